@@ -75,6 +75,16 @@
     X(partition_past_stays_open, "a leader stamps below a moment that was read as the past")      \
     X(partition_forgets_gone_keys, "a watched key may come and go without being noticed")         \
     X(control_moves_a_home_too_early, "a home moves before the next one has all of it")           \
+    X(control_promotes_too_early, "a branch takes over while the old home has permission")        \
+    X(control_promotes_any_branch, "a branch that is no confirmed standby passes for one")        \
+    X(control_confirms_too_early, "a standby is confirmed before it has caught up")               \
+    X(control_narrows_at_home_first, "a home drops a standby before the directory does")          \
+    X(directory_confirms_by_an_old_view, "a former leader's word confirms a standby")             \
+    X(partition_acknowledges_alone, "a write is acknowledged before the standby has it")          \
+    X(partition_shows_unacknowledged, "a read shows what the standby does not have yet")          \
+    X(partition_needs_no_permission, "a home that is cut off goes on answering strongly")         \
+    X(partition_follows_old_epochs, "a branch still takes parcels from a deposed home")           \
+    X(partition_joins_past_the_cutoff, "a branch with lost writes goes on without a copy")        \
     X(partition_forgets_former_promises, "a new home stamps below what the former one closed")    \
     X(partition_follows_over_gaps, "what comes after a gap is taken for the continuation")        \
     X(partition_moves_the_cursor_alone, "a branch counts as taken what its engine refused")       \

@@ -7,6 +7,7 @@
 #include "control/peer_clocks.h"
 #include "directory/feature_level.h"
 #include "world/deadline.h"
+#include "world/scope.h"
 
 namespace distkv::control {
 
@@ -21,6 +22,7 @@ namespace {
 
 constexpr time::Duration kPatienceOfOne = 1s;  // With one node; the next one may know better.
 constexpr time::Duration kAgainAfter = 60ms;
+constexpr time::Duration kRenewEvery = 500ms;
 
 Result<void> readable(const base::Bytes& command) {
     const auto decoded = directory::decode_command(command);
@@ -118,16 +120,31 @@ Task<Result<ClockFacts>> DirectoryClient::hail(NodeId node, Hail hail) {
 
 Task<Result<void>> DirectoryClient::catch_up() {
     const std::uint64_t life = copy_.life();
+    const time::MonoTime began = world_.mono_now();
     static_cast<void>(CO_TRY(co_await host_.read(kDirectoryGroup, shard::ReadKind::kReadIndex)));
     if (copy_.life() != life) {
         co_return base::fail(Errc::kRetry, "the copy has begun anew meanwhile");
     }
     fresh_in_life_ = life;
+    copy_.note_current(began);
     co_return Result<void>();
 }
 
 Task<Result<void>> DirectoryClient::catch_up(time::Budget budget) {
     co_return co_await world::with_deadline(world_.scheduler(), budget.deadline(), catch_up());
+}
+
+// Reads overlap, so that one that went to a dead leader does not delay the next.
+Task<void> DirectoryClient::keep_current() {
+    const auto renew = [this]() -> Task<void> {
+        static_cast<void>(
+            co_await catch_up(time::Budget::starting(world_.mono_now(), kDirectoryPermission)));
+    };
+    for (world::Scope reads(world_.scheduler());; co_await world_.sleep_for(kRenewEvery)) {
+        if (state().cluster().regions.size() > 1) {
+            reads.spawn("renew", renew());
+        }
+    }
 }
 
 NodeId DirectoryClient::leader() const {

@@ -39,6 +39,9 @@ public:
     world::Task<base::Result<void>> catch_up();
     world::Task<base::Result<void>> catch_up(time::Budget budget);
 
+    // Renews the permission of homes (directory_copy.h), until it is ended.
+    world::Task<void> keep_current();
+
     // catch_up() has succeeded since this process started, and the copy has not gone back since.
     [[nodiscard]] bool is_fresh() const { return fresh_in_life_ == copy_.life(); }
 

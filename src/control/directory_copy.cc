@@ -16,7 +16,14 @@ std::optional<base::Result<directory::Answer>> DirectoryCopy::answer_at(std::uin
     return found == answers_.end() ? std::nullopt : std::optional(found->second);
 }
 
+bool DirectoryCopy::permits(base::GroupId home, std::uint64_t epoch, time::MonoTime now) const {
+    const directory::Partition* const partition = state_.find(home);
+    return now < permits_until_ && partition != nullptr && partition->is_home() &&
+           partition->epoch == epoch && partition->deposed == directory::Deposed::kNo;
+}
+
 void DirectoryCopy::begin_anew() {
+    permits_until_ = time::MonoTime::min();
     state_ = {};
     ++life_;
     answers_.clear();

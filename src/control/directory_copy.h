@@ -14,6 +14,11 @@
 
 namespace distkv::control {
 
+// A read of the directory permits the homes that it names to answer for so long after it began.
+// That outlasts an election of the directory between the farthest places on Earth: 4.2 s of silence
+// and four round trips of 350 ms, beside the pauses between reads.
+inline constexpr time::Duration kDirectoryPermission = std::chrono::seconds(8);
+
 class DirectoryCopy {
 public:
     explicit DirectoryCopy(world::World& world) : changed_(world.scheduler()) {}
@@ -33,6 +38,12 @@ public:
     [[nodiscard]] std::optional<base::Result<directory::Answer>> answer_at(
         std::uint64_t index) const;
 
+    // The copy has all that the directory had decided at that moment.
+    void note_current(time::MonoTime at) {
+        permits_until_ = std::max(permits_until_, at + kDirectoryPermission);
+    }
+    [[nodiscard]] bool permits(base::GroupId home, std::uint64_t epoch, time::MonoTime now) const;
+
     // Of the machine.
     void begin_anew();
     void replace(directory::State state);
@@ -41,6 +52,7 @@ public:
 private:
     directory::State state_;
     std::uint64_t life_ = 1;
+    time::MonoTime permits_until_ = time::MonoTime::min();
     std::map<std::uint64_t, base::Result<directory::Answer>> answers_;  // Of the last few.
     world::Signal changed_;
 };

@@ -17,7 +17,8 @@ namespace {
 constexpr time::Duration kEvery = 500ms;
 constexpr std::uint64_t kTimesASecond = 2;
 static_assert(kEvery * kTimesASecond == 1s);
-constexpr time::Duration kUpFor = 4s;  // Several hails may be lost in a row.
+constexpr time::Duration kUpFor = 4s;         // Several hails may be lost in a row.
+constexpr time::Duration kTimeToStart = 10s;  // The machines of a cluster do not start all at once.
 
 // When a node dies, others come to lead many groups within a moment.
 constexpr time::Duration kGathers = 10ms;
@@ -139,6 +140,7 @@ Task<void> Hails::hail(DirectoryClient& client, NodeId node) {
     const time::MonoTime sent = world_.mono_now();
     const auto answered = co_await client.hail(node, std::move(hail));
     if (answered) {
+        answered_[node] = world_.mono_now();
         clocks_.take(node, sent, *answered);
         light_.take({.from = node,
                      .sent = answered->reading.wall,
@@ -175,6 +177,12 @@ std::optional<time::Duration> Hails::heard_ago(NodeId node) const {
     const auto found = heard_.find(node);
     return found == heard_.end() ? std::nullopt
                                  : std::optional(world_.mono_now() - found->second.at);
+}
+
+time::Duration Hails::silence_of(NodeId node) const {
+    const auto found = answered_.find(node);
+    const time::MonoTime since = found == answered_.end() ? began_ + kTimeToStart : found->second;
+    return node == world_.node() ? 0ns : std::max<time::Duration>(0ns, world_.mono_now() - since);
 }
 
 std::vector<NodeId> Hails::hears() const {

@@ -49,6 +49,9 @@ public:
     // How long ago this node heard of it; nothing: never since it was started.
     [[nodiscard]] std::optional<time::Duration> heard_ago(base::NodeId node) const;
 
+    // How long a node has answered no hail, directly or by a detour. Nodes get some time to start.
+    [[nodiscard]] time::Duration silence_of(base::NodeId node) const;
+
     // All others that are up and heard without a detour, ascending.
     [[nodiscard]] std::vector<base::NodeId> hears() const;
 
@@ -92,6 +95,7 @@ private:
     time::MonoTime began_;
     std::map<base::GroupId, Rate> led_here_;
     std::map<base::NodeId, Heard> heard_;
+    std::map<base::NodeId, time::MonoTime> answered_;
     std::set<base::NodeId> asked_;  // Has not answered yet.
     Excuses excuses_;               // Of this node.
     std::set<base::NodeId> full_;   // Whose disk has no room.

@@ -93,6 +93,7 @@ Task<Result<void>> Steward::lead(GroupId group, std::uint64_t term) {
 Task<Result<void>> Steward::lead_partition(GroupId group, std::uint64_t term) {
     CO_TRY(co_await configure(group));
     CO_TRY(co_await move_home(group, term));
+    CO_TRY(co_await tend_standbys(group, term));
     const shard::Group* here = led(group, term);
     if (here == nullptr) {
         co_return Result<void>();
@@ -134,8 +135,8 @@ Task<Result<void>> Steward::configure(GroupId group) {
     const directory::Keyspace& keyspace = *client_.state().find(partition->keyspace);
     const partition::GroupState& now = machine->now().state;
     const bool is_known = now.is_decided() && now.epoch >= partition->epoch;
-    const auto same = same_place(*partition);
-    if ((is_known && now.policy_version >= keyspace.policy_version) || !same) {
+    if (is_known && now.policy_version >= keyspace.policy_version &&
+        now.standbys_version >= partition->standbys.version) {
         co_return Result<void>();
     }
     partition::GroupState next = now;  // Where its rows stand never changes.
@@ -149,9 +150,14 @@ Task<Result<void>> Steward::configure(GroupId group) {
     next.slots = partition->slots;
     next.history_ms = keyspace.history_ms;
     next.follows = partition->follows;
-    next.after = partition->taken.after;
-    next.sealed = is_known && now.sealed;
-    co_return co_await partitions_.configure(group, next, *same);
+    next.after = partition->after;
+    next.sealed = (is_known && now.sealed) || partition->deposed != directory::Deposed::kNo;
+    next.has_branches = keyspace.regions.size() > 1;
+    next.has_standbys =
+        next.has_branches && keyspace.protection.acknowledge != directory::Acknowledge::kAsync;
+    next.standbys_version = partition->standbys.version;
+    next.standbys = partition->standbys.wanted;
+    co_return co_await partitions_.configure(group, next);
 }
 
 Task<Result<void>> Steward::change(GroupId group, std::optional<raft::Change> next) {

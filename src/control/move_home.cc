@@ -1,15 +1,16 @@
-// How the home of a partition moves to another region while both are there, and nothing is lost:
+// What the leader of a home does about the other regions: it chooses its standbys, and it hands the
+// home over when the keyspace wants it elsewhere. Nothing is lost by that:
 //
-//     old home   ── sealed: no more writes ──► hands over what is left ──► directory: MoveHome
-//     new home   ── takes writes, above all stamps of the old one ──► directory: ReportHome
-//     the others ── follow the log of the new home; a branch that lacked something gets a copy
-//     first
+//     old home   ── sealed: no more writes ──► sends what is left ──► directory: MoveHome
+//     new home   ── takes writes, above all stamps of the old one
+//     the others ── follow the new home; a branch that lacked something gets a copy first
 //
-// The directory and the group's log say which step comes next, so the next leader goes on from
-// there.
+// A deposed home that returns before it has a successor is sealed, and takes the same way. The
+// directory and the group's log say which step comes next, so the next leader goes on from there.
 #include <algorithm>
 
 #include "base/mutant.h"
+#include "control/standbys.h"
 #include "control/steward.h"
 
 namespace distkv::control {
@@ -17,58 +18,88 @@ namespace distkv::control {
 using base::GroupId;
 using base::Result;
 using partition::GroupState;
-using partition::SamePlace;
 using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::uint64_t kNearlyAll = 1000;  // Entries: so many are handed over in a moment.
-constexpr time::Duration kHandOver = 2s;    // No longer without writes.
-constexpr time::Duration kOthers = 500ms;   // The branches that stay need not be copied anew then.
+constexpr time::Duration kNearlyAll = 1s;  // A branch that lags more does not become the home.
+constexpr time::Duration kHandOver = 2s;   // No longer without writes.
+constexpr time::Duration kOthers = 500ms;  // The branches that stay need not be copied anew then.
 constexpr time::Duration kLook = 5ms;
 constexpr time::Duration kAgainAfter = 10s;
 
 }  // namespace
 
-// Returns where the branch goes on in the log of its home; nullopt while the new home has not
-// begun.
-std::optional<SamePlace> Steward::same_place(const directory::Partition& partition) const {
-    if (partition.is_home()) {
-        return SamePlace{};
+// Returns null unless the group is led here, and it and the directory agree that it is the home.
+const GroupState* Steward::home_state(GroupId group, std::uint64_t term) const {
+    const directory::Partition* const partition = client_.state().find(group);
+    const partition::StoreMachine* const machine = store_.find(group);
+    const bool is_home = partition != nullptr && machine != nullptr &&
+                         led(group, term) != nullptr && partition->is_home() &&
+                         machine->now().state.epoch == partition->epoch;
+    return is_home ? &machine->now().state : nullptr;
+}
+
+Task<Result<void>> Steward::tend_standbys(GroupId group, std::uint64_t term) {
+    const directory::State& directory = client_.state();
+    const GroupState* const now = home_state(group, term);
+    if (now == nullptr || now->sealed || (!now->has_standbys && now->standbys.empty())) {
+        co_return Result<void>();
     }
-    const directory::Partition* const home = client_.state().find(partition.follows);
-    if (home == nullptr) {
-        return std::nullopt;
+    const directory::Partition& home = *directory.find(group);
+    if (now->standbys_version != home.standbys.version) {
+        co_return Result<void>();
     }
-    const directory::TakenOver& taken = home->taken;
-    if (taken.from == GroupId{}) {
-        return SamePlace{};
+    Leading& leading = leading_[group];
+    const std::pair standbys(now->epoch, now->standbys_version);
+    if (std::exchange(leading.standbys, standbys) != standbys) {
+        leading.standbys_index = store_.find(group)->now().mark.at.index;
     }
-    return taken.since == 0 ? std::nullopt
-                            : std::optional(SamePlace{.from = taken.from,
-                                                      .until = taken.until,
-                                                      .to = partition.follows,
-                                                      .since = taken.since});
+    std::vector branches(directory.followers_of(group).begin(),
+                         directory.followers_of(group).end());
+    sort_as_standbys(directory, group, branches);
+    directory::SetStandbys next{
+        .group = group, .epoch = now->epoch, .version = now->standbys_version};
+    std::vector<Follower> followers;
+    for (const GroupId branch : branches) {
+        Follower& one = followers.emplace_back(
+            Follower{.group = branch,
+                     .progress = place_of_(branch).value_or(partition::Progress{}),
+                     .is_wanted = std::ranges::binary_search(home.standbys.wanted, branch),
+                     .is_confirmed = std::ranges::binary_search(home.standbys.confirmed, branch),
+                     .is_paused = directory.is_paused(*directory.find(branch))});
+        if (one.is_wanted && !one.is_confirmed &&
+            (one.progress.taken >= leading.standbys_index || MUTANT(control_confirms_too_early))) {
+            one.is_confirmed = true;
+            next.confirms.push_back(branch);
+        }
+    }
+    next.wanted = choose_standbys(directory.find(home.keyspace)->protection.acknowledge, followers);
+    if (next.wanted == home.standbys.wanted && next.confirms.empty()) {
+        co_return Result<void>();
+    }
+    if (MUTANT(control_narrows_at_home_first)) {
+        GroupState narrowed = *now;
+        narrowed.standbys = next.wanted;
+        CO_TRY(co_await partitions_.configure(group, narrowed));
+    }
+    static_cast<void>(CO_TRY(co_await submit(next)));
+    world_.log().debug(
+        "standbys_changed",
+        {{"group", group}, {"wanted", next.wanted.size()}, {"confirms", next.confirms.size()}});
+    co_return Result<void>();
 }
 
 Task<Result<void>> Steward::move_home(GroupId group, std::uint64_t term) {
-    const directory::Partition* const partition = client_.state().find(group);
-    const partition::StoreMachine* const machine = store_.find(group);
-    if (partition == nullptr || machine == nullptr || led(group, term) == nullptr ||
-        !partition->is_home() || machine->now().state.epoch != partition->epoch) {
+    if (home_state(group, term) == nullptr) {
         co_return Result<void>();
     }
-    const GroupState now = machine->now().state;
-    if (partition->taken.since == 0 && partition->taken.from != GroupId{} && now.home_since > 0) {
-        static_cast<void>(CO_TRY(co_await submit(
-            directory::ReportHome{.group = group, .epoch = now.epoch, .since = now.home_since})));
-        co_return Result<void>();
-    }
+    const GroupState now = *home_state(group, term);
     const auto to = client_.state().home_wanted(group);
     if (!now.sealed) {
         const auto place = to ? place_of_(*to) : std::nullopt;
-        if (!place || place->taken + kNearlyAll < place->committed || place->taken == 0 ||
+        if (!place || !place->caught_up || place->lag > kNearlyAll ||
             world_.mono_now() < leading_[group].move_again) {
             co_return Result<void>();
         }
@@ -97,12 +128,11 @@ Task<Result<void>> Steward::hand_home_over(GroupId group, GroupId to, std::uint6
         return place && place->taken >= place->committed;
     };
     for (;; co_await world_.sleep_for(kLook)) {
-        const shard::Group* const here = led(group, term);
-        if (here == nullptr) {
+        if (home_state(group, term) == nullptr) {
             co_return Result<void>();
         }
         const time::Duration waited = world_.mono_now() - began;
-        if (waited > kHandOver) {
+        if (waited > kHandOver || client_.state().find(to) == nullptr) {
             to = group;
         }
         const std::set<GroupId> others = client_.state().followers_of(group);
@@ -113,14 +143,20 @@ Task<Result<void>> Steward::hand_home_over(GroupId group, GroupId to, std::uint6
         }
     }
     const bool stays = to == group;
-    const directory::MoveHome moves{.group = group,
-                                    .to = to,
-                                    .epoch = epoch,
-                                    .until = place_of_(to).value_or(FollowerPlace{}).taken,
-                                    .after = CO_TRY(partitions_.promised(group))};
+    directory::MoveHome moves{.group = group,
+                              .to = to,
+                              .epoch = epoch,
+                              .after = CO_TRY(partitions_.promised(group)),
+                              .at = time::Hlc::at(clock_.stamping_wall())};
+    if (!stays) {
+        moves.level = {group};
+        std::ranges::copy_if(client_.state().followers_of(group), std::back_inserter(moves.level),
+                             [&](GroupId branch) { return branch != to && has_all(branch); });
+        sort_as_standbys(client_.state(), to, moves.level);
+    }
     static_cast<void>(CO_TRY(co_await submit(moves)));
     world_.log().info(stays ? "home_stays" : "home_moved",
-                      {{"group", group}, {"to", to}, {"epoch", epoch}, {"until", moves.until}});
+                      {{"group", group}, {"to", to}, {"epoch", epoch}});
     co_return stays ? base::fail(base::Errc::kRetry, "the home could not move") : Result<void>();
 }
 

@@ -24,13 +24,14 @@ constexpr time::Duration kPatience = 3s;
 
 Steward::Steward(world::World& world, shard::Host& host, partition::Store& store,
                  partition::Partitions& partitions, DirectoryClient& client, const Hails& hails,
-                 FollowerPlaces place_of, StewardWatch watch)
+                 clock::DurableClock& clock, FollowerPlaces place_of, StewardWatch watch)
     : world_(world),
       host_(host),
       store_(store),
       partitions_(partitions),
       client_(client),
       hails_(hails),
+      clock_(clock),
       place_of_(std::move(place_of)),
       watch_(std::move(watch)),
       tasks_(world.scheduler()) {}

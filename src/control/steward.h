@@ -24,17 +24,13 @@ struct StewardWatch {
 };
 
 // How far a branch has come that follows a group led here.
-struct FollowerPlace {
-    std::uint64_t taken = 0;      // Of that group's log.
-    std::uint64_t committed = 0;  // There.
-};
-using FollowerPlaces = std::function<std::optional<FollowerPlace>(base::GroupId follower)>;
+using FollowerPlaces = std::function<std::optional<partition::Progress>(base::GroupId follower)>;
 
 class Steward {
 public:
     Steward(world::World& world, shard::Host& host, partition::Store& store,
             partition::Partitions& partitions, DirectoryClient& client, const Hails& hails,
-            FollowerPlaces place_of, StewardWatch watch);
+            clock::DurableClock& clock, FollowerPlaces place_of, StewardWatch watch);
 
     // Until it is ended. Looks whenever the directory has changed, and now and then.
     world::Task<void> run();
@@ -49,6 +45,9 @@ private:
         raft::Membership membership;  // The last that was logged.
         bool busy = false;            // A task is at it.
         time::MonoTime move_again{};  // Not before, after a home could not move.
+        // The standbys of that epoch and version stand in the log at or before this index.
+        std::pair<std::uint64_t, std::uint64_t> standbys;
+        std::uint64_t standbys_index = 0;
     };
 
     // steward.cc: what is on this node
@@ -72,8 +71,9 @@ private:
     world::Task<base::Result<void>> move_home(base::GroupId group, std::uint64_t term);
     world::Task<base::Result<void>> hand_home_over(base::GroupId group, base::GroupId to,
                                                    std::uint64_t term);
-    [[nodiscard]] std::optional<partition::SamePlace> same_place(
-        const directory::Partition& partition) const;
+    world::Task<base::Result<void>> tend_standbys(base::GroupId group, std::uint64_t term);
+    [[nodiscard]] const partition::GroupState* home_state(base::GroupId group,
+                                                          std::uint64_t term) const;
 
     world::Task<base::Result<void>> change(base::GroupId group, std::optional<raft::Change> next);
     world::Task<base::Result<void>> report(base::GroupId group, std::uint64_t term);
@@ -90,6 +90,7 @@ private:
     partition::Partitions& partitions_;
     DirectoryClient& client_;
     const Hails& hails_;
+    clock::DurableClock& clock_;
     FollowerPlaces place_of_;
     StewardWatch watch_;
     std::map<base::GroupId, Leading> leading_;

@@ -143,6 +143,8 @@ base::Result<Answer> State::run(const SetRegions& command) {
     for (const RegionId region : std::exchange(keyspace.regions, command.regions)) {
         if (std::ranges::find(command.regions, region) == command.regions.end()) {
             std::erase(keyspace.paused, region);
+            RegionId& standby = keyspace.protection.standby;
+            standby = standby == region ? RegionId{} : standby;
             forget_branches(command.keyspace, region);
         }
     }

@@ -125,6 +125,14 @@ private:
                                                        keyspace.regions.end();
                                             }),
                     name + " is paused where it is not");
+            const auto& regions = contents_.cluster.regions;
+            require(keyspace.protection.standby == RegionId{} ||
+                        regions.contains(keyspace.protection.standby),
+                    name + " has its standby in an unknown region");
+            for (const Failover& failover : keyspace.failovers) {
+                require(regions.contains(failover.from) && regions.contains(failover.to),
+                        name + " has failed over between unknown regions");
+            }
         }
         require(contents_.partitions.size() <= kPartitionsMax, "there are too many partitions");
     }
@@ -242,6 +250,14 @@ private:
                 name + " is in a region where its keyspace is not");
         require(partition.is_home() || partition.region != RegionId{},
                 name + " follows another one and is in no region");
+        const Standbys& standbys = partition.standbys;
+        require(std::ranges::is_sorted(standbys.wanted) &&
+                    std::ranges::is_sorted(standbys.confirmed) &&
+                    std::ranges::includes(standbys.wanted, standbys.confirmed),
+                name + " has standbys out of order, or confirmed ones that are not wanted");
+        require(
+            partition.is_home() || (standbys == Standbys{} && partition.deposed == Deposed::kNo),
+            name + " has standbys or is deposed, but is no home");
         const auto followed = contents_.partitions.find(partition.follows);
         require(partition.is_home() || keyspace.state == KeyspaceState::kDropping ||
                     (followed != contents_.partitions.end() &&

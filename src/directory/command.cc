@@ -78,6 +78,7 @@ void fields(Fields& f, T& command) {
     f.since(2, command.regions, {},
             [](auto& f, auto& regions) { f.list(regions, kRegionsMax, kEachId); });
     f.since(2, command.level, model::Level::kStrong, kLevel);
+    f.since(2, command.protection, {}, kProtection);
 }
 
 template <class Fields, Like<DropKeyspace> T>
@@ -138,15 +139,36 @@ void fields(Fields& f, T& command) {
     f.id(command.group);
     f.id(command.to);
     f.number(command.epoch);
-    f.number(command.until);
     f.stamp(command.after);
+    f.stamp(command.at);
+    f.list(command.level, kRegionsMax, kEachId);
+    f.flag(command.lossy);
+    f.stamp(command.kept_until);
 }
 
-template <class Fields, Like<ReportHome> T>
+template <class Fields, Like<SetStandbys> T>
 void fields(Fields& f, T& command) {
     f.id(command.group);
     f.number(command.epoch);
-    f.number(command.since);
+    f.number(command.version);
+    f.list(command.confirms, kRegionsMax, kEachId);
+    f.list(command.wanted, kRegionsMax, kEachId);
+}
+
+template <class Fields, Like<SetProtection> T>
+void fields(Fields& f, T& command) {
+    f.id(command.keyspace);
+    f.number(command.expected_version);
+    kProtection(f, command.protection);
+}
+
+template <class Fields, Like<FailOver> T>
+void fields(Fields& f, T& command) {
+    f.choice(command.cause, FailoverCause::kSilence, FailoverCause::kPlanned);
+    f.table(command.homes, kPartitionsMax, kNumber);
+    f.id(command.to);
+    f.stamp(command.at);
+    f.number(command.silent_ms);
 }
 
 template <class Fields, Like<Place> T>
@@ -219,7 +241,9 @@ std::string_view name_of(const Command& command) {
         "add region",
         "pause region",
         "move home",
-        "report home"};
+        "set standbys",
+        "set protection",
+        "fail over"};
     return kNames[command.index()];
 }
 

@@ -91,6 +91,7 @@ struct CreateKeyspace {
     std::uint64_t history_ms = 0;
     std::vector<RegionId> regions = {};
     model::Level level = model::Level::kStrong;
+    Protection protection = {};
     bool operator==(const CreateKeyspace&) const = default;
 };
 struct DropKeyspace {
@@ -156,23 +157,51 @@ struct PauseRegion {
     bool operator==(const PauseRegion&) const = default;
 };
 
-// The home of a partition takes no more writes as of that epoch, and `to` has all that it had up to
-// `until`: from now on that one is the home, and the other branches follow it. `to` may be the
-// group itself, which then goes on.
+// Answers the new policy version, too.
+struct SetProtection {
+    KeyspaceId keyspace;
+    std::uint64_t expected_version = 0;
+    Protection protection;
+    bool operator==(const SetProtection&) const = default;
+};
+
+// ---- Homes --------------------------------------------------------------------------------------
+
+// The home of that epoch acknowledges nothing more: it is sealed, or its permission has run out.
+// `to` becomes the home, and the other branches follow it. `to` may be the group itself.
 struct MoveHome {
     GroupId group;
     GroupId to;
     std::uint64_t epoch = 0;
-    std::uint64_t until = 0;
-    time::Hlc after;
+    time::Hlc after;  // As in Partition.
+    time::Hlc at;
+    // Other branches that have the same as `to`, the best standby first.
+    std::vector<GroupId> level = {};
+    bool lossy = false;    // `to` may lack acknowledged writes,
+    time::Hlc kept_until;  // but none up to this stamp.
     bool operator==(const MoveHome&) const = default;
 };
-// Where the log of a home begins that has taken over.
-struct ReportHome {
+
+// From a home's leader. The branches in `confirms` have the entry of the home's log that holds the
+// standbys of `version`.
+struct SetStandbys {
     GroupId group;
     std::uint64_t epoch = 0;
-    std::uint64_t since = 0;
-    bool operator==(const ReportHome&) const = default;
+    std::uint64_t version = 0;
+    std::vector<GroupId> confirms;
+    std::vector<GroupId> wanted;
+    bool operator==(const SetStandbys&) const = default;
+};
+
+// Begins to move homes out of their region. Each is named with its epoch, and is left out if that
+// has changed, or if it has no other branch.
+struct FailOver {
+    FailoverCause cause = FailoverCause::kSilence;
+    std::map<GroupId, std::uint64_t> homes;
+    RegionId to;  // Only of a planned one.
+    time::Hlc at;
+    std::uint64_t silent_ms = 0;
+    bool operator==(const FailOver&) const = default;
 };
 
 // ---- Replicas -----------------------------------------------------------------------------------
@@ -226,7 +255,7 @@ using Command =
     std::variant<Bootstrap, SetFeatureLevel, Join, UpdateMember, Activate, Drain, Undrain, Remove,
                  SetDirectoryVoter, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
                  ReportMembers, ReplicaGone, ReplicaLost, SetHistory, SetRegions, OpenBranches,
-                 SetLevel, AddRegion, PauseRegion, MoveHome, ReportHome>;
+                 SetLevel, AddRegion, PauseRegion, MoveHome, SetStandbys, SetProtection, FailOver>;
 
 std::string_view name_of(const Command& command);  // "join": for people.
 

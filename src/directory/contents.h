@@ -25,6 +25,7 @@
 
 #include "base/id.h"
 #include "base/limits.h"
+#include "directory/protection.h"
 #include "model/entry_header.h"
 #include "model/feature_level.h"
 #include "model/key_name.h"
@@ -180,6 +181,8 @@ struct Keyspace {
     model::Level level = model::Level::kStrong;  // Of reads that name none.
     // Those to which nothing is sent for now; ascending.
     std::vector<RegionId> paused;
+    Protection protection;
+    std::vector<Failover> failovers;  // Oldest first.
 
     bool operator==(const Keyspace&) const = default;
 };
@@ -210,16 +213,6 @@ struct Replica {
     bool operator==(const Replica&) const = default;
 };
 
-// How a branch became the home after another one.
-struct TakenOver {
-    GroupId from;             // 0: it was founded as the home.
-    std::uint64_t until = 0;  // Everything is here that the other one's log had up to there.
-    time::Hlc after;          // Above this the new home stamps.
-    std::uint64_t since = 0;  // From there on its own log is that of the home. 0: not yet.
-
-    bool operator==(const TakenOver&) const = default;
-};
-
 struct Partition {
     KeyspaceId keyspace;
     model::SlotRange slots;
@@ -232,7 +225,10 @@ struct Partition {
     ReplicaId preferred_leader;      // A hint. kNobody: whoever.
     RegionId region;                 // Where all its replicas shall stand; 0: anywhere.
     GroupId follows;                 // Whose log it takes over; 0: it takes writes itself.
-    TakenOver taken;                 // Of a home.
+    // Only a home has these.
+    time::Hlc after;  // It stamps above this: former homes have stamped or promised so much.
+    Standbys standbys;
+    Deposed deposed = Deposed::kNo;
 
     [[nodiscard]] bool is_home() const { return follows == GroupId{}; }
     bool operator==(const Partition&) const = default;

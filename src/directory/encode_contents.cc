@@ -45,6 +45,21 @@ void fields(Fields& f, T& member) {
     f.flag(member.directory_voter);
 }
 
+template <class Fields, Like<Failover> T>
+void fields(Fields& f, T& failover) {
+    f.number(failover.id);
+    f.choice(failover.cause, FailoverCause::kSilence, FailoverCause::kPlanned);
+    f.id(failover.from);
+    f.id(failover.to);
+    f.number(failover.silent_ms);
+    f.stamp(failover.decided);
+    f.stamp(failover.finished);
+    f.number(failover.partitions);
+    f.number(failover.settled);
+    f.number(failover.lossy);
+    f.stamp(failover.kept_until);
+}
+
 template <class Fields, Like<Keyspace> T>
 void fields(Fields& f, T& keyspace) {
     f.text(keyspace.name, kNameBytesMax);
@@ -59,6 +74,10 @@ void fields(Fields& f, T& keyspace) {
     f.since(2, keyspace.level, model::Level::kStrong, kLevel);
     f.since(2, keyspace.paused, {},
             [](auto& f, auto& regions) { f.list(regions, kRegionsMax, kEachId); });
+    f.since(2, keyspace.protection, {}, kProtection);
+    f.since(2, keyspace.failovers, {}, [](auto& f, auto& failovers) {
+        f.list(failovers, kFailoversMax, [](auto& f, auto& one) { fields(f, one); });
+    });
 }
 
 template <class Fields, Like<Replica> T>
@@ -71,14 +90,11 @@ void fields(Fields& f, T& replica) {
     f.flag(replica.destroyed);
 }
 
-template <class Fields, Like<TakenOver> T>
-void fields(Fields& f, T& taken) {
-    f.id(taken.from);
-    if (taken.from != GroupId{}) {
-        f.number(taken.until);
-        f.stamp(taken.after);
-        f.number(taken.since);
-    }
+template <class Fields, Like<Standbys> T>
+void fields(Fields& f, T& standbys) {
+    f.number(standbys.version);
+    f.list(standbys.wanted, kRegionsMax, kEachId);
+    f.list(standbys.confirmed, kRegionsMax, kEachId);
 }
 
 template <class Fields, Like<Partition> T>
@@ -95,7 +111,10 @@ void fields(Fields& f, T& partition) {
     f.id(partition.preferred_leader);
     f.since(2, partition.region, {}, kEachId);
     f.since(2, partition.follows, {}, kEachId);
-    f.since(2, partition.taken, {}, [](auto& f, auto& taken) { fields(f, taken); });
+    f.since(2, partition.after.word, 0, kNumber);
+    f.since(2, partition.standbys, {}, [](auto& f, auto& standbys) { fields(f, standbys); });
+    f.since(2, partition.deposed, Deposed::kNo,
+            [](auto& f, auto& deposed) { f.choice(deposed, Deposed::kNo, Deposed::kAtAnyCost); });
 }
 
 template <class Fields, Like<Contents> T>

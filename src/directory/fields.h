@@ -212,6 +212,13 @@ inline constexpr auto kNumber = [](auto& f, auto& number) { f.number(number); };
 inline constexpr auto kLevel = [](auto& f, auto& level) {
     f.choice(level, model::Level::kStrong, model::Level::kSession);
 };
+inline constexpr auto kProtection = [](auto& f, auto& protection) {
+    f.choice(protection.acknowledge, Acknowledge::kAsync, Acknowledge::kSync);
+    f.id(protection.standby);
+    f.choice(protection.failover, FailoverRule::kLossless, FailoverRule::kManual);
+    f.flag(protection.fails_back);
+    f.choice(protection.orphans, OrphanRule::kReview, OrphanRule::kUnion);
+};
 
 // What several have in common.
 template <class Fields, Like<MemberInfo> T>

@@ -1,13 +1,57 @@
-// Which branch of a partition takes its writes.
+// Which branch of a partition takes its writes, and which ones must have them.
+#include <algorithm>
 #include <set>
 #include <utility>
 
+#include "base/mutant.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
 
 using base::Errc;
 using base::fail;
+
+namespace {
+
+void make_first(RegionId region, Keyspace& keyspace) {
+    const auto place = std::ranges::find(keyspace.regions, region);
+    std::rotate(keyspace.regions.begin(), place, place + 1);
+    std::erase(keyspace.paused, region);
+}
+
+// A new home waits for a standby from its first write on, if there is one.
+Standbys first_standbys(Acknowledge acknowledge, const MoveHome& command) {
+    if (acknowledge == Acknowledge::kAsync) {
+        return {};
+    }
+    if (command.level.empty()) {
+        return acknowledge == Acknowledge::kSync ? Standbys{.wanted = {command.group}} : Standbys{};
+    }
+    std::vector<GroupId> chosen = command.level;
+    chosen.resize(acknowledge == Acknowledge::kSync ? chosen.size() : 1);
+    std::ranges::sort(chosen);
+    return {.wanted = chosen, .confirmed = chosen};
+}
+
+// Returns the keyspace's last failover out of that region if it is not finished, else null.
+Failover* under_way(Keyspace& keyspace, RegionId from) {
+    const auto last = std::find_if(keyspace.failovers.rbegin(), keyspace.failovers.rend(),
+                                   [from](const Failover& each) { return each.from == from; });
+    return last == keyspace.failovers.rend() || last->is_finished() ? nullptr : &*last;
+}
+
+void note_settled(const MoveHome& command, RegionId to, Failover& failover) {
+    ++failover.settled;
+    failover.finished = std::max(failover.finished, command.at);
+    failover.to = to == failover.from ? failover.to : to;
+    if (command.lossy) {
+        failover.kept_until = failover.lossy++ == 0
+                                  ? command.kept_until
+                                  : std::min(failover.kept_until, command.kept_until);
+    }
+}
+
+}  // namespace
 
 std::optional<GroupId> State::home_wanted(GroupId home) const {
     const Partition& partition = contents_.partitions.at(home);
@@ -19,53 +63,148 @@ std::optional<GroupId> State::home_wanted(GroupId home) const {
     return partition_of(partition.keyspace, partition.slots.from, keyspace.regions.front());
 }
 
-base::Result<Answer> State::run(const MoveHome& command) {
-    const Partition& home = *TRY(active_partition(command.group));
-    const Partition& next = *TRY(active_partition(command.to));
-    const bool stays = command.to == command.group;
-    const std::string name = "partition " + to_string(command.group);
-    if (next.is_home() && next.epoch == command.epoch + 1 &&
-        (stays || next.taken.from == command.group)) {
-        return Answer{};
-    }
-    if (!home.is_home() || home.epoch != command.epoch) {
-        return fail(Errc::kInvalid, name + " is at epoch " + std::to_string(home.epoch) +
-                                        (home.is_home() ? "" : ", and not the home") +
+base::Result<Partition*> State::home_at(GroupId group, std::uint64_t epoch) {
+    Partition* const home = TRY(active_partition(group));
+    if (!home->is_home() || home->epoch != epoch) {
+        return fail(Errc::kInvalid, "partition " + to_string(group) + " is at epoch " +
+                                        std::to_string(home->epoch) +
+                                        (home->is_home() ? "" : ", and not the home") +
                                         ": plan again");
     }
-    if (!stays && next.follows != command.group) {
-        return fail(Errc::kInvalid,
-                    "partition " + to_string(command.to) + " does not follow " + name);
+    return home;
+}
+
+// Each must be named once, and be a branch of the home's partition other than `but`.
+base::Result<void> State::check_branches(GroupId home, GroupId but,
+                                         const std::vector<GroupId>& named) const {
+    for (const GroupId group : named) {
+        if (group == but || std::ranges::count(named, group) > 1 ||
+            (group != home && !followers_of(home).contains(group))) {
+            return fail(Errc::kInvalid, "partition " + to_string(group) +
+                                            " does not follow partition " + to_string(home) +
+                                            ", or is named twice");
+        }
     }
-    std::set<GroupId> branches = followers_of(command.group);
-    branches.insert(command.group);
+    return {};
+}
+
+void State::begin_epoch(GroupId home, GroupId next) {
+    std::set<GroupId> branches = followers_of(home);
+    branches.insert(home);
     for (const GroupId branch : branches) {
         forget(branch, contents_.partitions.at(branch));
     }
     for (const GroupId branch : branches) {
         Partition& one = contents_.partitions.at(branch);
-        one.epoch = command.epoch + 1;
-        one.follows = branch == command.to ? GroupId{} : command.to;
-        one.taken = stays ? one.taken : TakenOver{};
+        ++one.epoch;
+        one.follows = branch == next ? GroupId{} : next;
+        index(branch, one);
     }
-    if (!stays) {
-        contents_.partitions.at(command.to).taken = {
-            .from = command.group, .until = command.until, .after = command.after};
+}
+
+base::Result<Answer> State::run(const MoveHome& command) {
+    Partition& next = *TRY(active_partition(command.to));
+    if (next.is_home() && next.epoch == command.epoch + 1 && next.deposed == Deposed::kNo) {
+        return Answer{};
     }
-    for (const GroupId branch : branches) {
-        index(branch, contents_.partitions.at(branch));
+    Partition& home = *TRY(home_at(command.group, command.epoch));
+    TRY(check_branches(command.group, {}, {command.to}));
+    TRY(check_branches(command.group, command.to, command.level));
+    if (command.lossy && home.deposed != Deposed::kAtAnyCost) {
+        return fail(Errc::kInvalid,
+                    "partition " + to_string(command.group) + " must not lose acknowledged writes");
     }
+    Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
+    const bool moves = command.to != command.group;
+    const bool was_deposed = std::exchange(home.deposed, Deposed::kNo) != Deposed::kNo;
+    if (Failover* const failover = under_way(keyspace, home.region);
+        failover != nullptr && (moves || was_deposed)) {
+        note_settled(command, next.region, *failover);
+    }
+    if (moves) {
+        next.after = std::max(command.after, std::exchange(home.after, {}));
+        next.standbys = first_standbys(keyspace.protection.acknowledge, command);
+        home.standbys = {};
+        if (was_deposed && !keyspace.protection.fails_back &&
+            keyspace.regions.front() == home.region) {
+            make_first(next.region, keyspace);
+        }
+    }
+    begin_epoch(command.group, command.to);
     return Answer{.changed = true};
 }
 
-base::Result<Answer> State::run(const ReportHome& command) {
-    Partition& home = *TRY(active_partition(command.group));
-    if (!home.is_home() || home.epoch != command.epoch || home.taken.from == GroupId{}) {
+// A branch leaves `confirmed` here before the home stops waiting for it, and enters only after the
+// home has begun to. The version refuses what an earlier leader has seen.
+base::Result<Answer> State::run(const SetStandbys& command) {
+    Partition& home = *TRY(home_at(command.group, command.epoch));
+    Standbys& now = home.standbys;
+    if (home.deposed != Deposed::kNo ||
+        (command.version != now.version && !MUTANT(directory_confirms_by_an_old_view))) {
         return fail(Errc::kInvalid, "partition " + to_string(command.group) +
-                                        " has not taken over at epoch " +
-                                        std::to_string(command.epoch));
+                                        " is deposed, or has other standbys by now: plan again");
     }
-    return Answer{.changed = std::exchange(home.taken.since, command.since) != command.since};
+    TRY(check_branches(command.group, command.group, command.wanted));
+    Standbys next{.version = now.version, .wanted = command.wanted, .confirmed = {}};
+    std::ranges::sort(next.wanted);
+    next.version += next.wanted == now.wanted ? 0 : 1;
+    for (const GroupId branch : next.wanted) {
+        if (std::ranges::binary_search(now.confirmed, branch) ||
+            (std::ranges::binary_search(now.wanted, branch) &&
+             std::ranges::count(command.confirms, branch) > 0)) {
+            next.confirmed.push_back(branch);
+        }
+    }
+    return Answer{.changed = std::exchange(now, next) != next};
+}
+
+base::Result<Answer> State::run(const FailOver& command) {
+    Answer answer;
+    for (const auto& [group, epoch] : command.homes) {
+        if (home_at(group, epoch) && !followers_of(group).empty() && fail_over(group, command)) {
+            answer.changed = true;
+        }
+    }
+    return answer;
+}
+
+// Returns whether anything has changed.
+bool State::fail_over(GroupId group, const FailOver& command) {
+    Partition& home = contents_.partitions.at(group);
+    Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
+    const bool may_lose = command.cause == FailoverCause::kForced ||
+                          keyspace.protection.failover == FailoverRule::kAlways;
+    if (home.deposed != Deposed::kNo) {
+        return may_lose && std::exchange(home.deposed, Deposed::kAtAnyCost) != Deposed::kAtAnyCost;
+    }
+    const std::uint64_t id = revision() + 1;
+    Failover* failover = under_way(keyspace, home.region);
+    if (command.cause == FailoverCause::kPlanned) {
+        const bool repeats =
+            failover != nullptr && failover->id != id && keyspace.regions.front() == command.to;
+        if (repeats || command.to == home.region ||
+            std::ranges::count(keyspace.regions, command.to) == 0) {
+            return false;
+        }
+        make_first(command.to, keyspace);
+    } else {
+        home.deposed = may_lose ? Deposed::kAtAnyCost : Deposed::kLossless;
+        begin_epoch(group, group);
+    }
+    // Homes that are deposed a moment later belong to the same failover.
+    if (failover == nullptr || (failover->cause == FailoverCause::kPlanned && failover->id != id)) {
+        if (keyspace.failovers.size() == kFailoversMax) {
+            keyspace.failovers.erase(keyspace.failovers.begin());
+        }
+        failover = &keyspace.failovers.emplace_back(Failover{.id = id,
+                                                             .cause = command.cause,
+                                                             .from = home.region,
+                                                             .to = home.region,
+                                                             .silent_ms = command.silent_ms,
+                                                             .decided = command.at});
+    }
+    ++failover->partitions;
+    return true;
 }
 
 }  // namespace distkv::directory

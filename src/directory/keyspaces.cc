@@ -34,6 +34,7 @@ base::Result<void> State::check_room(std::size_t partitions) const {
 }
 
 base::Result<void> State::check_new(const CreateKeyspace& command) const {
+    TRY(check_standby(command.protection, command.regions));
     if (!is_name(command.name)) {
         return fail(Errc::kInvalid,
                     "a keyspace needs a name of 1 to 64 letters a-z, digits, '_-.'");
@@ -110,7 +111,8 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
                                .created = command.created,
                                .history_ms = command.history_ms,
                                .regions = command.regions,
-                               .level = command.level};
+                               .level = command.level,
+                               .protection = command.protection};
     const RegionId home = command.regions.empty() ? RegionId{} : command.regions.front();
     const std::uint64_t width = model::kSlots / partitions;
     for (std::uint64_t i = 0; i < partitions; ++i) {
@@ -174,6 +176,26 @@ base::Result<Answer> State::run(const SetPolicy& command) {
 base::Result<Answer> State::run(const SetHistory& command) {
     return set(command.keyspace, command.expected_version, &Keyspace::history_ms,
                command.history_ms);
+}
+
+base::Result<void> State::check_standby(const Protection& protection,
+                                        const std::vector<RegionId>& regions) const {
+    const RegionId standby = protection.standby;
+    if (standby == RegionId{} || std::ranges::find(regions, standby) != regions.end()) {
+        return {};
+    }
+    const auto known = cluster().regions.find(standby);
+    return fail(Errc::kInvalid,
+                "the standby must be one of the keyspace's regions; " +
+                    (known == cluster().regions.end() ? "region " + to_string(standby)
+                                                      : known->second.name) +
+                    " is not");
+}
+
+base::Result<Answer> State::run(const SetProtection& command) {
+    TRY(check_standby(command.protection, TRY(keyspace_at(command.keyspace))->regions));
+    return set(command.keyspace, command.expected_version, &Keyspace::protection,
+               command.protection);
 }
 
 base::Result<Answer> State::run(const SetLevel& command) {

@@ -97,6 +97,9 @@ private:
     base::Result<Answer> run(const SetPolicy& command);
     base::Result<Answer> run(const SetHistory& command);
     base::Result<Answer> run(const SetLevel& command);
+    base::Result<Answer> run(const SetProtection& command);
+    [[nodiscard]] base::Result<void> check_standby(const Protection& protection,
+                                                   const std::vector<RegionId>& regions) const;
     base::Result<Keyspace*> keyspace_at(KeyspaceId keyspace);
     static base::Result<void> check_version(const Keyspace& keyspace, std::uint64_t expected);
     [[nodiscard]] base::Result<void> check_room(std::size_t partitions) const;
@@ -123,7 +126,13 @@ private:
 
     // homes.cc
     base::Result<Answer> run(const MoveHome& command);
-    base::Result<Answer> run(const ReportHome& command);
+    base::Result<Answer> run(const SetStandbys& command);
+    base::Result<Answer> run(const FailOver& command);
+    base::Result<Partition*> home_at(GroupId group, std::uint64_t epoch);
+    [[nodiscard]] base::Result<void> check_branches(GroupId home, GroupId but,
+                                                    const std::vector<GroupId>& named) const;
+    void begin_epoch(GroupId home, GroupId next);
+    bool fail_over(GroupId group, const FailOver& command);
 
     // place.cc
     base::Result<Answer> run(const Place& command);

@@ -30,6 +30,7 @@ struct Context {
     time::Hlc seen;                  // Of kSession.
     std::optional<time::Hlc> as_of;  // A read of the past: what there was at that moment.
     Client client;
+    WriteLevel write_level = WriteLevel::kKeyspace;
 
     // Not encoded: the node that the client has asked sees to it.
     OnLag on_lag = OnLag::kRedirect;
@@ -49,7 +50,8 @@ struct Context {
     bool operator==(const Context& other) const {
         return keyspace == other.keyspace && level == other.level &&
                age_max_ms == other.age_max_ms && seen == other.seen && as_of == other.as_of &&
-               client == other.client && (explanation == nullptr) == (other.explanation == nullptr);
+               client == other.client && write_level == other.write_level &&
+               (explanation == nullptr) == (other.explanation == nullptr);
     }
 };
 

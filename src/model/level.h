@@ -27,6 +27,13 @@ enum class OnLag : std::uint8_t {
     kFail = 3,       // Nobody answers.
 };
 
+// Says who must have a write before it is acknowledged.
+enum class WriteLevel : std::uint8_t {
+    kKeyspace = 0,  // A majority in the home region, and the keyspace's standbys.
+    kQuorum = 1,    // Only that majority. A failover may lose the write.
+    kStrong = 2,    // As kKeyspace, but always at least one other region.
+};
+
 std::string_view name_of(Level level);  // "strong"
 std::string_view name_of(OnLag on_lag);
 

@@ -15,7 +15,7 @@ namespace limits = base::limits;
 
 namespace {
 
-constexpr std::uint8_t kVersion = 2;
+constexpr std::uint8_t kVersion = 3;
 
 enum class AnswerKind : std::uint8_t {
     kNothing = 0,
@@ -101,8 +101,13 @@ Result<Reply> decode_whole(base::ByteView bytes) {
     const std::uint8_t version = TRY(decoder.version(kVersion));
     Fields in(decoder);
     Reply reply;
-    if (version >= 2) {
+    if (version == 2) {
         reply.age_us = TRY(in.varint("age"));
+    } else if (version == 3) {
+        reply.replicated_to = TRY(in.varint("replicated to"));
+        if (reply.replicated_to == 0) {
+            return fail(Errc::kCorrupt, "version 3 names no region");
+        }
     }
     reply.watched_changed = TRY(in.flag("watched changed"));
     reply.at = TRY(time::Hlc::decode(decoder));
@@ -136,9 +141,10 @@ std::size_t bytes_max_of(const OpReply& answer) {
 
 Bytes encode(const Reply& reply) {
     base::Encoder out;
-    out.fixed(reply.age_us ? kVersion : std::uint8_t{1});
-    if (reply.age_us) {
-        out.varint(*reply.age_us);
+    const std::uint8_t version = reply.age_us ? 2 : reply.replicated_to != 0 ? 3 : 1;
+    out.fixed(version);
+    if (version > 1) {
+        out.varint(reply.age_us.value_or(reply.replicated_to));
     }
     out.fixed(static_cast<std::uint8_t>(reply.watched_changed));
     reply.at.encode(out);

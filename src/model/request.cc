@@ -280,7 +280,8 @@ Bytes encode(const Request& request, std::uint8_t version) {
         }
         out.bytes(context.client.name);
         out.varint(context.client.region.value);
-        encode_choice(out, context.explanation != nullptr);
+        out.fixed(static_cast<std::uint8_t>(2 * static_cast<int>(context.write_level) +
+                                            (context.explanation != nullptr ? 1 : 0)));
     }
     out.varint(request.id.coordinator);
     out.varint(request.id.incarnation);
@@ -324,7 +325,10 @@ Result<Request> decode_head(Fields& in, std::uint8_t version, Explanation* expla
         }
         context.client.name = TRY(in.bytes("client", kClientNameBytesMax));
         context.client.region.value = TRY(in.varint("region"));
-        context.explanation = TRY(in.flag("wants an explanation")) ? explanation : nullptr;
+        constexpr std::uint8_t kWishesMax = 2 * static_cast<std::uint8_t>(WriteLevel::kStrong) + 1;
+        const std::uint8_t wishes = TRY(in.byte("write level and explanation", kWishesMax));
+        context.explanation = wishes % 2 == 1 ? explanation : nullptr;
+        context.write_level = static_cast<WriteLevel>(wishes / 2);
     }
     request.id = {.coordinator = TRY(in.varint("coordinator")),
                   .incarnation = TRY(in.varint("incarnation")),

@@ -52,6 +52,8 @@ struct Reply {
     time::Hlc at;                  // When it happened, or as of when it was read.
     // Of a branch in another region than the home: what was acknowledged before that is there.
     std::optional<std::uint64_t> age_us;
+    // Of a write: bit n is set if region n, which is not the home, had it when it was acknowledged.
+    std::uint64_t replicated_to = 0;
     bool operator==(const Reply&) const = default;
 };
 
@@ -76,7 +78,7 @@ std::size_t bytes_max_of(const OpReply& answer);
 //     byte    level, of kBounded: varint greatest age in milliseconds; of kSession: 8 bytes stamp
 //     flag    as of, of 1: 8 bytes stamp          \  not in version 1, which nodes get that know
 //     bytes   name of the client, varint region    | nothing else
-//     flag    wants an explanation                /
+//     byte    1 wants explanation + 2 write level /
 //     varint  coordinator, varint incarnation, varint sequence: the proposal id
 //     varint  needs from
 //     varint  watched, at most kCommandElementsMax, then of each: bytes key, dot (8 bytes stamp,
@@ -103,8 +105,8 @@ base::Bytes encode(const Request& request, std::uint8_t version = kRequestVersio
 // A request that wants an explanation adds to that one; null: it gets none.
 base::Result<Request> decode_request(base::ByteView bytes, Explanation* explanation = nullptr);
 
-//     byte    version: 2 if it says its age, else 1
-//     varint  age in microseconds, only in version 2
+//     byte    version: 2 if it says its age, 3 if it names regions, else 1
+//     varint  in version 2: age in microseconds; in version 3: replicated to
 //     flag    a watched key changed
 //     8 bytes at
 //     varint  answers, at most kCommandElementsMax, none if a watched key changed; then of each:

@@ -82,7 +82,11 @@ struct Ground {
 
     partition::PartitionOptions partition_options() {
         return {.latest_from = [this](NodeId node) { return latest_from(node); },
-                .feature_level = [this] { return std::min(level_known, copy.feature_level()); }};
+                .feature_level = [this] { return std::min(level_known, copy.feature_level()); },
+                .directory_permits =
+                    [this](GroupId home, std::uint64_t epoch) {
+                        return copy.permits(home, epoch, world.mono_now());
+                    }};
     }
 
     stream::Parts stream_parts(Host& host, partition::Partitions& partitions,
@@ -294,14 +298,16 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Durat
     running.host.end();
 }
 
-void tend(world::Scope& actors, partition::Partitions& partitions, stream::Streams& streams,
-          control::Auditor& auditor, RoomWatch& room) {
-    actors.spawn("room", room.run());
+void tend(world::Scope& actors, Running& running, stream::Streams& streams) {
+    actors.spawn("hails", running.hails.run(running.directory));
+    actors.spawn("permission", running.directory.keep_current());
+    actors.spawn("failovers", running.failovers.run());
+    actors.spawn("room", running.room.run());
     actors.spawn("streams", streams.run());
-    actors.spawn("auditor", auditor.run());
-    actors.spawn("reap", partitions.reap());
-    actors.spawn("trim", partitions.trim());
-    actors.spawn("sum_up", partitions.sum_up());
+    actors.spawn("auditor", running.auditor.run());
+    actors.spawn("reap", running.partitions.reap());
+    actors.spawn("trim", running.partitions.trim());
+    actors.spawn("sum_up", running.partitions.sum_up());
 }
 
 // Others lead where this node has no room; and people are told.
@@ -315,11 +321,7 @@ void tell_room(Running& running, Room now) {
 }
 
 control::FollowerPlaces places_in(const stream::Streams& streams) {
-    return [&streams](base::GroupId follower) {
-        return streams.progress_of(follower).transform([](const auto& progress) {
-            return control::FollowerPlace{progress.taken, progress.committed};
-        });
-    };
+    return [&streams](GroupId follower) { return streams.progress_of(follower); };
 }
 
 Task<void> accompany(Running& running, const Companion& companion) {
@@ -349,9 +351,10 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
         world, *host, ground.calls, clock, ground.copy, ground.addresses,
         [&hails](NodeId from, const control::Hail& hail) { hails.take(from, hail); });
     stream::Streams streams(ground.stream_parts(*host, partitions, clock));
-    control::Steward steward(world, *host, ground.store, partitions, directory, hails,
+    control::Steward steward(world, *host, ground.store, partitions, directory, hails, clock,
                              places_in(streams), std::move(options.watch));
     control::Planner planner(world, *host, directory, hails);
+    control::Failovers failovers({world, *host, ground.calls, clock, partitions, directory, hails});
     control::Auditor auditor(world, *host, ground.calls, partitions, directory,
                              options.audit_every);
     coordinator::Coordinator coordinator(
@@ -368,8 +371,8 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     gateway::Service service(world, served);
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
-    Running running{world,   clock,       ground.store, *host,  partitions, directory, hails,
-                    auditor, coordinator, service,      served, room,       {}};
+    Running running{world,   clock,     ground.store, *host,   partitions, directory, hails,
+                    auditor, failovers, coordinator,  service, served,     room,      {}};
     tell = [&running](Room now) { tell_room(running, now); };
     Front front(running, watch, options);
     CO_TRY(co_await front.start());
@@ -387,10 +390,9 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
         announce(world, [&front] { return front.waits_for(); }, options.enrolment.info.endpoints));
     actors.spawn("enrolment", enrol(running, std::move(options.enrolment), enrolled));
     actors.spawn("meeting", find_others(world, directory, std::move(options.meeting)));
-    actors.spawn("hails", hails.run(directory));
     actors.spawn("steward", steward.run());
     actors.spawn("planner", planner.run());
-    tend(actors, partitions, streams, auditor, room);
+    tend(actors, running, streams);
     actors.spawn("leave", leave(running, ground.calls, front, options.farewell));
     if (companion) {
         actors.spawn("companion", accompany(running, companion));

@@ -13,6 +13,7 @@
 #include "clock/durable_clock.h"
 #include "control/auditor.h"
 #include "control/enrolment.h"
+#include "control/failovers.h"
 #include "control/hails.h"
 #include "control/steward.h"
 #include "coordinator/coordinator.h"
@@ -78,6 +79,7 @@ struct Running {
     control::DirectoryClient& directory;
     control::Hails& hails;
     control::Auditor& auditor;
+    control::Failovers& failovers;
     coordinator::Coordinator& coordinator;
     gateway::Service& service;
     ServedCluster& served;

@@ -55,9 +55,9 @@ RegionReport RegionWatch::own() const {
         }
         for (const base::GroupId follower : directory.followers_of(group)) {
             const auto progress = parts_.streams.progress_of(follower);
-            if (progress && parts_.hails.leader_of(follower) != NodeId{}) {
+            if (progress && progress->taken && parts_.hails.leader_of(follower) != NodeId{}) {
                 report.behind[follower] =
-                    progress->committed - std::min(progress->taken, progress->committed);
+                    progress->committed - std::min(*progress->taken, progress->committed);
             }
         }
     }

@@ -121,7 +121,8 @@ void Reactor::begin_stop() {
 }
 
 time::MonoTime Reactor::mono_now() {
-    return time::MonoTime(read_clock(CLOCK_MONOTONIC));
+    // Leases and permissions must also run out while the machine is suspended.
+    return time::MonoTime(read_clock(CLOCK_BOOTTIME));
 }
 
 time::WallTime Reactor::wall_now() {

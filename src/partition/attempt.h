@@ -35,8 +35,14 @@ struct Appended {
     model::Reply reply;
 };
 
+// or when the standbys have the writes up to the stamp of the reply.
+struct HeldBack {
+    model::Reply reply;
+};
+
 struct Partitions::Attempt {
-    std::variant<BringIn, AwaitApplied, AwaitCeiling, AwaitClock, GoOn, Answered, Scanned, Appended>
+    std::variant<BringIn, AwaitApplied, AwaitCeiling, AwaitClock, GoOn, Answered, Scanned, Appended,
+                 HeldBack>
         came_to;
 };
 

@@ -15,19 +15,26 @@ void StoreMachine::stage(const Configure& configure, std::uint64_t index, Staged
     if (!now.check_next(configure.state)) {
         return;
     }
-    const SamePlace& same = configure.same;
-    const Record::Cursor stands =
-        now.is_home() ? Record::Cursor{group_, index} : staged.followed.value_or(now_.followed);
-    if (same.from != base::GroupId{} && configure.state.follows == same.to &&
-        stands.source == same.from && stands.index >= same.until &&
-        (!now.is_home() || now.sealed)) {
-        staged.followed = Record::Cursor{same.to, same.since};
-    } else if (now.is_home() && now.is_decided() && !configure.state.is_home()) {
-        staged.followed = stands;  // A copy will come; until then it shows what it has.
+    if (now.is_home() && now.is_decided() && !configure.state.is_home()) {
+        staged.followed = Record::Cursor{group_, index};  // It shows what it has until it follows.
     }
     staged.state = configure.state;
-    const bool takes_over = now.is_decided() && !now.is_home() && configure.state.is_home();
-    staged.state->home_since = takes_over ? index : now.home_since;
+    staged.state->home_since = now.home_since;
+    if (now.is_decided() && !now.is_home() && configure.state.is_home()) {
+        staged.state->home_since = index;
+        staged.reigns = staged.reigns.value_or(now_.reigns);
+        staged.reigns->add({.epoch = configure.state.epoch,
+                            .inherited = staged.seen.newest(),
+                            .above = configure.state.after});
+    }
+}
+
+void StoreMachine::stage(const Joined& joined, Staged& staged) const {
+    if (staged.state.value_or(now_.state).follows == joined.source &&
+        staged.reigns.value_or(now_.reigns).may_join(staged.seen.newest(), joined.reigns)) {
+        staged.followed = Record::Cursor{joined.source, joined.since};
+        staged.reigns = joined.reigns;
+    }
 }
 
 // Two leaders may both have taken over the same; and who proposed it may have missed some.
@@ -104,7 +111,8 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     staged.clears = true;
     staged.sets.clear();
     staged.counts = record.counts;
-    staged.seen.join(record.seen);
+    staged.seen = std::move(record.seen);
+    staged.reigns = std::move(record.reigns);
     staged.remembered = std::move(record.remembered);
     staged.done.clear();
     staged.past_from = copied.past_from;

@@ -21,6 +21,7 @@ enum class Kind : std::uint8_t {
     kChanges = 5,
     kFollowed = 6,
     kCopied = 7,
+    kJoined = 8,
 };
 
 constexpr std::uint8_t kFailure = 0;  // Where a reply has its version.
@@ -88,27 +89,13 @@ Result<Changes> decode_changes(base::Decoder& in, model::SpaceId space) {
 void encode(const Configure& configure, base::Encoder& out) {
     put_kind(out, Kind::kConfigure);
     configure.state.encode(out);
-    if (configure.same != SamePlace{}) {
-        out.varint(configure.same.from.value);
-        out.varint(configure.same.until);
-        out.varint(configure.same.to.value);
-        out.varint(configure.same.since);
-    }
 }
 
-Result<Configure> decode_configure(base::Decoder& in) {
-    Configure configure{.state = TRY(GroupState::decode(in))};
-    if (!in.rest().empty()) {
-        configure.same.from.value = TRY(in.varint());
-        configure.same.until = TRY(in.varint());
-        configure.same.to.value = TRY(in.varint());
-        configure.same.since = TRY(in.varint());
-        if (configure.same == SamePlace{}) {
-            return base::fail(Errc::kCorrupt, "a home that has moved from nowhere");
-        }
-    }
-    TRY(in.finish());
-    return configure;
+void encode(const Joined& joined, base::Encoder& out) {
+    put_kind(out, Kind::kJoined);
+    out.varint(joined.source.value);
+    out.varint(joined.since);
+    joined.reigns.encode(out);
 }
 
 void encode(const Clear& clear, base::Encoder& out) {
@@ -253,7 +240,12 @@ Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
             }
             break;
         case Kind::kConfigure:
-            entry.what = TRY(decode_configure(in));
+            entry.what = Configure{TRY(GroupState::decode(in))};
+            TRY(in.finish());
+            return entry;
+        case Kind::kJoined:
+            entry.what = Joined{{TRY(in.varint())}, TRY(in.varint()), TRY(Reigns::decode(in))};
+            TRY(in.finish());
             return entry;
         case Kind::kClear: {
             Clear clear{.needs_from = TRY(in.varint()), .answer = {}};

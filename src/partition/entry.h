@@ -1,9 +1,7 @@
 // The entries of a partition's group: the header that every shard's entries have, then
 //
 //     byte    kind
-//     kind 2, configure: the group's new state (group_state.h); where a home has moved, varint
-//     group,
-//                        position, group, position: the fields of SamePlace
+//     kind 2, configure: the group's new state (group_state.h)
 //     kind 3, clear:     varint number below which the coordinator needs no answers, bytes answer
 //     kind 4, audit:     nothing
 //     kind 6, followed:  varint group, position before the first entry, position of the last,
@@ -12,6 +10,7 @@
 //                        number of rows; of each row: byte 1 if it is a name of the past, else 0,
 //                        bytes name, bytes value; then bytes record, varint stamp, both empty or 0
 //                        but in the last piece; varint attempt
+//     kind 8, joined:    varint group, position; reigns (reigns.h)
 //     kind 5, changes:   varint number of requests, at least 1, then of each:
 //         its id: varint coordinator, incarnation, sequence
 //         varint number below which the coordinator needs no answers
@@ -41,6 +40,7 @@
 #include "model/request.h"
 #include "partition/group_state.h"
 #include "partition/key_counts.h"
+#include "partition/reigns.h"
 #include "raft/entry.h"
 #include "storage/change_set.h"
 
@@ -69,20 +69,18 @@ struct Changes {
     bool operator==(const Changes&) const = default;
 };
 
-// Where a home has moved: whoever has the log of `from` up to `until` has what `to` had when it
-// took over, at `since` of its own log, and goes on there.
-struct SamePlace {
-    base::GroupId from;  // 0: nothing has moved.
-    std::uint64_t until = 0;
-    base::GroupId to;
+// Says how the reign of a home began. A branch that holds exactly what the home inherited goes on
+// at position `since` of the home's log; in any other branch this changes nothing.
+struct Joined {
+    base::GroupId source;
     std::uint64_t since = 0;
+    Reigns reigns;
 
-    bool operator==(const SamePlace&) const = default;
+    bool operator==(const Joined&) const = default;
 };
 
 struct Configure {
     GroupState state;
-    SamePlace same = {};
 
     bool operator==(const Configure&) const = default;
 };
@@ -136,7 +134,7 @@ struct Copied {
 
 struct Entry {
     model::EntryHeader header;
-    std::variant<Changes, Configure, Clear, Audit, Followed, Copied> what;
+    std::variant<Changes, Configure, Clear, Audit, Followed, Copied, Joined> what;
 
     // Whether what it supersedes stays for those who read the past.
     [[nodiscard]] bool keeps_the_past() const { return header.feature_level >= 2; }

@@ -22,7 +22,7 @@ time::Hlc Evaluation::gone_since(time::Hlc now) const {
 }
 
 bool Evaluation::watched_are_as_they_were(const model::Request& request, time::Hlc now,
-                                          const GoneKeys& gone) const {
+                                          const LastWrites& gone) const {
     return std::ranges::all_of(request.watched, [&](const model::Watched& watched) {
         return is_as_it_was(watched, keys_.at(watched.key).state, now, gone);
     });

@@ -33,7 +33,7 @@ public:
 
     // The versions that were watched are still what they were.
     [[nodiscard]] bool watched_are_as_they_were(const model::Request& request, time::Hlc now,
-                                                const GoneKeys& gone) const;
+                                                const LastWrites& gone) const;
 
     // Evaluates one operation and merges what it writes. A key of which more must be there first,
     // all of it, is named instead.

@@ -18,68 +18,111 @@ std::uint64_t taken_from(GroupId source, const Record& record) {
     return record.followed.source == source ? record.followed.index : 0;
 }
 
-}  // namespace
-
-// What is written behind a change of the home must not be there: the log is that of the home then.
-Result<void> Partitions::check_follows(const Leading& leading, const GroupState& now,
-                                       GroupId source) {
-    return leading.state_proposed.value_or(now).follows == source && now.follows == source
-               ? Result<void>()
-               : base::fail(Errc::kRetry, "the group does not follow group " + to_string(source));
-}
-
-Task<Result<Partitions::Standing>> Partitions::follow(GroupId id, Followed next,
-                                                      std::optional<time::MonoTime> current_at,
-                                                      time::Hlc closed) {
-    const Here replica = CO_TRY(here(id));
-    Leading* leading = CO_TRY(lead(id, replica));
-    const Record& record = replica.machine.now();
-    CO_TRY(check_follows(*leading, record.state, next.source));
-    const std::uint64_t stands = leading->followed_index > record.mark.at.index
-                                     ? leading->followed
-                                     : taken_from(next.source, record);
-    const bool continues =
-        next.after == stands || (next.after > stands && MUTANT(partition_follows_over_gaps));
-    if (!continues || next.until == next.after) {
-        const std::uint64_t taken = taken_from(next.source, record);
-        if (taken >= next.until || MUTANT(partition_takes_a_part_for_all)) {
-            leading->current_at = std::max(leading->current_at, current_at);
-            leading->closed = std::max(leading->closed, closed);
-            followed_.wake_all();
-        }
-        co_return Standing{taken, stands};
-    }
-    // No replica could apply what cannot be read; nor what was not decided there: it was no home
-    // then.
+// No replica could apply what cannot be read, or what the source wrote while it was no home.
+Result<void> check_entries(const Followed& next, model::SpaceId space) {
     for (const base::Bytes& bytes : next.entries) {
         if (bytes.empty()) {
             continue;
         }
-        const Entry entry = CO_TRY(decode_entry(bytes, record.state.space()));
+        const Entry entry = TRY(decode_entry(bytes, space));
         if (std::holds_alternative<Followed>(entry.what) ||
             std::holds_alternative<Copied>(entry.what)) {
-            co_return base::fail(Errc::kRetry, "group " + to_string(next.source) +
-                                                   " followed another one at that time");
+            return base::fail(Errc::kRetry, "group " + to_string(next.source) +
+                                                " followed another one at that time");
         }
     }
-    const std::uint64_t until = next.until;
-    const GroupId source = next.source;
-    const Entry entry{.header = {.feature_level = options_.feature_level()},
-                      .what = std::move(next)};
-    const raft::Position at = CO_TRY(host_.append(id, raft::Body(encode(entry))));
-    leading->followed = until;
-    leading->followed_index = at.index;
-    leading->last_index = at.index;
-    const std::uint64_t term = leading->term;
-    CO_TRY(co_await host_.outcome(id, at));
-    const std::uint64_t taken = taken_from(source, CO_TRY(here(id)).machine.now());
-    leading = CO_TRY(lead_now(id));
-    if (taken >= until && leading->term == term) {
-        leading->current_at = std::max(leading->current_at, current_at);
-        leading->closed = std::max(leading->closed, closed);
+    return {};
+}
+
+}  // namespace
+
+// This is the fence: once a branch has proposed another epoch, it takes nothing of the former one.
+Result<Partitions::Leading*> Partitions::lead_follower(GroupId id, GroupId source,
+                                                       std::uint64_t epoch) {
+    Leading* const leading = TRY(lead_now(id));
+    const auto follows = [&](const GroupState& state) {
+        return state.follows == source &&
+               (state.epoch == epoch || MUTANT(partition_follows_old_epochs));
+    };
+    if (!follows(store_.find(id)->now().state) ||
+        (leading->state_proposed && !follows(*leading->state_proposed))) {
+        return base::fail(Errc::kRetry, "the group does not follow group " + to_string(source) +
+                                            " in epoch " + std::to_string(epoch));
     }
+    return leading;
+}
+
+void Partitions::believe(GroupId id, Leading& leading, const Told& told) {
+    leading.current_at = std::max(leading.current_at, told.current_at);
+    leading.closed = std::max(leading.closed, told.closed);
+    const time::Hlc newest = store_.find(id)->now().seen.newest();
+    leading.acknowledged = std::max(leading.acknowledged, std::min(told.acknowledged, newest));
+    wake_answers(id, leading.acknowledged);
     followed_.wake_all();
-    co_return Standing{taken, until};
+}
+
+// Only a leader that is sure to lead gives permission: its lease holds, or it commits an entry. A
+// later leader then knows that all permissions were given before it began.
+Task<Result<Standing>> Partitions::follow(GroupId id, Followed next, Told told) {
+    const GroupId source = next.source;
+    const std::uint64_t until = next.until;
+    Leading* leading = CO_TRY(lead_follower(id, source, told.epoch));
+    const Record* record = &store_.find(id)->now();
+    if (told.asks_permission) {
+        leading->permitted_at = world_.mono_now();
+    }
+    std::uint64_t expects = leading->followed_index > record->mark.at.index
+                                ? leading->followed
+                                : taken_from(source, *record);
+    const bool continues =
+        next.after == expects || (next.after > expects && MUTANT(partition_follows_over_gaps));
+    const bool appends = continues && until > next.after;
+    if (appends) {
+        CO_TRY(check_entries(next, record->state.space()));
+        const Entry entry{.header = {.feature_level = options_.feature_level()},
+                          .what = std::move(next)};
+        const raft::Position at = CO_TRY(host_.append(id, raft::Body(encode(entry))));
+        leading->followed = expects = until;
+        leading->followed_index = at.index;
+        leading->last_index = at.index;
+        CO_TRY(co_await host_.outcome(id, at));
+        leading = CO_TRY(lead_follower(id, source, told.epoch));
+        record = &store_.find(id)->now();
+    }
+    const std::uint64_t taken = taken_from(source, *record);
+    if (until > 0 && (taken >= until || MUTANT(partition_takes_a_part_for_all))) {
+        believe(id, *leading, told);
+    }
+    co_return Standing{.taken = taken,
+                       .expects = expects,
+                       .newest = record->seen.newest(),
+                       .permits = told.asks_permission && (appends || host_.is_current(id))};
+}
+
+Task<Result<void>> Partitions::join(GroupId id, std::uint64_t epoch, Joined home) {
+    Leading* const leading = CO_TRY(lead_follower(id, home.source, epoch));
+    const Record& record = store_.find(id)->now();
+    if (!record.reigns.may_join(record.seen.newest(), home.reigns)) {
+        co_return Result<void>();
+    }
+    const Entry entry{.header = {.feature_level = options_.feature_level()},
+                      .what = std::move(home)};
+    const raft::Position at = CO_TRY(host_.append(id, raft::Body(encode(entry))));
+    leading->last_index = at.index;
+    co_return co_await host_.outcome(id, at);
+}
+
+Result<Survivor> Partitions::survivor(GroupId id) {
+    const Leading& leading = *TRY(lead_now(id));
+    const Record& record = store_.find(id)->now();
+    if (!record.state.is_decided() || !record.is_whole()) {
+        return base::fail(Errc::kRetry, "the branch here has not received everything yet");
+    }
+    return Survivor{.epoch = record.state.epoch,
+                    .tip = record.tip(),
+                    .closed = std::max(leading.closed, record.seen.newest()),
+                    .silence = age_of(id).value_or(time::Duration::max()),
+                    .permitted = world_.mono_now() - leading.permitted_at};
 }
 
 Result<time::Hlc> Partitions::promised(GroupId id) {
@@ -113,14 +156,13 @@ time::Hlc Partitions::close(GroupId id) {
     }
     const time::Hlc closed = std::max(record.seen.newest(), std::min(now, core.ceiling()));
     leading.past_read = std::max(leading.past_read, closed);
+    leading.closed = std::max(leading.closed, closed);
     return closed;
 }
 
-Task<Result<void>> Partitions::take_copy(GroupId id, Copied piece) {
-    const Here replica = CO_TRY(here(id));
-    Leading* const leading = CO_TRY(lead(id, replica));
-    CO_TRY(check_follows(*leading, replica.machine.now().state, piece.source));
-    CO_TRY(replica.machine.check(piece));
+Task<Result<void>> Partitions::take_copy(GroupId id, std::uint64_t epoch, Copied piece) {
+    Leading* const leading = CO_TRY(lead_follower(id, piece.source, epoch));
+    CO_TRY(store_.find(id)->check(piece));
     const Record::Cursor as_of{piece.source, piece.index};
     const Record::Copying after{as_of, piece.attempt, piece.number + 1};
     const bool is_last = !piece.record.empty();
@@ -153,7 +195,8 @@ std::optional<Partitions::Freshness> Partitions::freshness_of(GroupId id) const 
         found->second.epoch != store_.find(id)->now().state.epoch) {
         return std::nullopt;
     }
-    return Freshness{world_.mono_now() - *found->second.current_at, found->second.closed};
+    return Freshness{world_.mono_now() - *found->second.current_at, found->second.closed,
+                     found->second.acknowledged};
 }
 
 std::optional<time::Duration> Partitions::age_of(GroupId id) const {

@@ -10,13 +10,13 @@ namespace distkv::partition {
 
 using namespace std::chrono_literals;
 
-void GoneKeys::add(base::ByteView key, time::Hlc written) {
+void LastWrites::add(base::ByteView key, time::Hlc written) {
     places_.resize(kPlaces);
     time::Hlc& place = places_[model::scan_hash(key) % kPlaces];
     place = std::max(place, written);
 }
 
-time::Hlc GoneKeys::last_written(base::ByteView key) const {
+time::Hlc LastWrites::last_written(base::ByteView key) const {
     return places_.empty() ? all_ : std::max(all_, places_[model::scan_hash(key) % kPlaces]);
 }
 
@@ -26,7 +26,7 @@ time::Hlc gone_since(const crdt::Header& header, time::Hlc now) {
 }
 
 bool is_as_it_was(const model::Watched& watched, const crdt::KeyState& state, time::Hlc now,
-                  const GoneKeys& gone) {
+                  const LastWrites& gone) {
     const model::Version version = commands::version_of(state, now);
     if (!model::is_absence(watched.version) || version != model::Version()) {
         return version == watched.version;

@@ -15,19 +15,20 @@
 
 namespace distkv::partition {
 
-class GoneKeys {
+// When keys were last written, at the latest. Keys share places, so its size is fixed.
+class LastWrites {
 public:
-    GoneKeys() = default;
-    explicit GoneKeys(time::Hlc all_before) : all_(all_before) {}
+    LastWrites() = default;
+    explicit LastWrites(time::Hlc all_before) : all_(all_before) {}
 
     void add(base::ByteView key, time::Hlc written);
     void add_all(time::Hlc written) { all_ = written; }
 
-    // Not earlier than the last write to the key; of one that is not there.
+    // Not earlier than the last write that was added for the key.
     [[nodiscard]] time::Hlc last_written(base::ByteView key) const;
 
 private:
-    static constexpr std::size_t kPlaces = 1024;  // 8 KiB, once a key has gone.
+    static constexpr std::size_t kPlaces = 1024;  // 8 KiB, once a key was added.
 
     time::Hlc all_;
     std::vector<time::Hlc> places_;
@@ -39,6 +40,6 @@ time::Hlc gone_since(const crdt::Header& header, time::Hlc now);
 
 // The watched key is what it was; `now` is what keys live by.
 bool is_as_it_was(const model::Watched& watched, const crdt::KeyState& state, time::Hlc now,
-                  const GoneKeys& gone);
+                  const LastWrites& gone);
 
 }  // namespace distkv::partition

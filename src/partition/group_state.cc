@@ -10,6 +10,8 @@ using base::Result;
 namespace {
 
 constexpr std::uint8_t kVersion = 3;
+constexpr std::uint8_t kHasBranches = 1;
+constexpr std::uint8_t kHasStandbys = 2;
 
 }  // namespace
 
@@ -36,6 +38,9 @@ Result<void> GroupState::check_next(const GroupState& next) const {
         return base::fail(Errc::kInvalid,
                           "a sealed group takes writes again with another epoch only");
     }
+    if (next.epoch == epoch && next.standbys_version < standbys_version) {
+        return base::fail(Errc::kInvalid, "the group knows of later standbys");
+    }
     if (next.epoch < epoch || next.policy_version < policy_version) {
         return base::fail(Errc::kInvalid, "epoch " + std::to_string(epoch) + " and policy " +
                                               std::to_string(policy_version) + " do not go back");
@@ -43,14 +48,19 @@ Result<void> GroupState::check_next(const GroupState& next) const {
     return {};
 }
 
+bool GroupState::knows_other_homes() const {
+    return after != time::Hlc{} || home_since > 0 || has_branches || has_standbys ||
+           standbys_version > 0 || !standbys.empty();
+}
+
 bool GroupState::says_more() const {
     const GroupState plain;
     return own_space != plain.own_space || origin != plain.origin ||
-           history_ms != plain.history_ms || follows != plain.follows || took_over();
+           history_ms != plain.history_ms || follows != plain.follows || knows_other_homes();
 }
 
 void GroupState::encode(base::Encoder& out) const {
-    out.fixed(took_over() ? kVersion : static_cast<std::uint8_t>(says_more() ? 2 : 1));
+    out.fixed(knows_other_homes() ? kVersion : static_cast<std::uint8_t>(says_more() ? 2 : 1));
     out.varint(keyspace.value);
     out.varint(policy_version);
     out.varint(lineage);
@@ -64,9 +74,16 @@ void GroupState::encode(base::Encoder& out) const {
         out.varint(history_ms);
         out.varint(follows.value);
     }
-    if (took_over()) {
+    if (knows_other_homes()) {
         out.varint(after.word);
         out.varint(home_since);
+        out.fixed(static_cast<std::uint8_t>((has_branches ? kHasBranches : 0) |
+                                            (has_standbys ? kHasStandbys : 0)));
+        out.varint(standbys_version);
+        out.varint(standbys.size());
+        for (const base::GroupId standby : standbys) {
+            out.varint(standby.value);
+        }
     }
 }
 
@@ -97,8 +114,16 @@ Result<GroupState> GroupState::decode(base::Decoder& in) {
     if (version >= 3) {
         state.after.word = TRY(in.varint());
         state.home_since = TRY(in.varint());
-        if (!state.took_over()) {
-            return base::fail(Errc::kCorrupt, "a home that took over from nobody");
+        const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
+        state.has_branches = (flags & kHasBranches) != 0;
+        state.has_standbys = (flags & kHasStandbys) != 0;
+        state.standbys_version = TRY(in.varint());
+        for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
+            state.standbys.push_back({TRY(in.varint())});
+        }
+        if (flags > (kHasBranches | kHasStandbys) || !state.knows_other_homes()) {
+            return base::fail(Errc::kCorrupt,
+                              "a group's state has unknown flags, or the wrong version");
         }
     }
     return state;

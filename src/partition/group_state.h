@@ -6,14 +6,16 @@
 //     varint  first slot, slot behind the last
 //     byte    1 sealed, else 0
 //     varint  own space, region, incarnation, history in milliseconds, group that it follows
-//     varint  stamp above which it writes, position from which on it is the home
+//     varint  stamp above which it writes, position from which on it is the home; byte 1 has
+//             branches + 2 has standbys; varint version of the standbys, their number, each group
 //
-// The last line is not there in version 2, nor the one before it in version 1. Each is written
+// The last item is not there in version 2, nor the one before it in version 1. Each is written
 // while more would say nothing: so programs that know only version 1 can read it until a cluster
 // uses what is new.
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "base/codec.h"
 #include "base/result.h"
@@ -28,7 +30,7 @@ struct GroupState {
     std::uint64_t lineage = 0;         // Stays when a partition is cut into two.
     std::uint64_t epoch = 0;           // Of whoever may write: grows with each hand-over.
     model::SlotRange slots;
-    bool sealed = false;  // No more writes as of this epoch; and reads only at the eventual level.
+    bool sealed = false;  // No more writes as of this epoch, and no strong reads.
     // Whose rows the store has them as; 0: as the keyspace's (model/key_name.h). Only a copy of
     // another branch changes it (branch.cc).
     model::SpaceId own_space;
@@ -41,6 +43,12 @@ struct GroupState {
     // from where on its log is that of a home. Before, it has what was taken over.
     time::Hlc after;
     std::uint64_t home_since = 0;
+    bool has_branches = false;  // Another one could take over, so a home needs permission.
+    bool has_standbys =
+        false;  // By the keyspace's policy; so a branch may hold unacknowledged writes.
+    // Of a home: the branches that must have a write before it is acknowledged.
+    std::uint64_t standbys_version = 0;
+    std::vector<base::GroupId> standbys;
 
     bool operator==(const GroupState&) const = default;
 
@@ -56,7 +64,8 @@ struct GroupState {
     // Whether `next` may take this one's place: same keyspace, same lineage, nothing goes back.
     [[nodiscard]] base::Result<void> check_next(const GroupState& next) const;
 
-    [[nodiscard]] bool took_over() const { return after != time::Hlc{} || home_since > 0; }
+    // What version 2 has no room for.
+    [[nodiscard]] bool knows_other_homes() const;
 
     // What version 1 has no room for.
     [[nodiscard]] bool says_more() const;

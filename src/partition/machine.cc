@@ -50,6 +50,7 @@ Task<Result<Mark>> StoreMachine::open() {
     if (!record.empty()) {
         now_ = CO_TRY(decode_record(record));
         recorded_ = now_.mark;
+        written_ = LastWrites(now_.seen.newest());
     }
     CO_TRY(co_await open_past());
     has_rows_ = !record.empty();
@@ -58,7 +59,7 @@ Task<Result<Mark>> StoreMachine::open() {
 }
 
 Result<Entry> StoreMachine::read(base::ByteView bytes, const Staged& staged) const {
-    Entry entry = TRY(decode_entry(bytes, staged.state.value_or(now_.state).space()));
+    Entry entry = TRY(decode_entry(bytes, (staged.state ? *staged.state : now_.state).space()));
     if (entry.header.feature_level > store_.feature_level_known()) {
         return base::fail(Errc::kInvalid, "an entry needs feature level " +
                                               std::to_string(entry.header.feature_level) +
@@ -76,6 +77,10 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
     Entry decoded = TRY(read(entry.body.view(), staged));
     if (const auto* configure = std::get_if<Configure>(&decoded.what)) {
         stage(*configure, entry.index, staged);
+        return {};
+    }
+    if (const auto* joined = std::get_if<Joined>(&decoded.what)) {
+        stage(*joined, staged);
         return {};
     }
     if (const auto* followed = std::get_if<Followed>(&decoded.what)) {
@@ -168,8 +173,13 @@ void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
     for (Staged::Done& done : staged.done) {
         record.remembered.add(done.id, done.needs_from, done.at, std::move(done.answer));
     }
-    record.seen.join(staged.seen);
-    record.state = staged.state.value_or(record.state);
+    record.seen = staged.seen;
+    if (staged.reigns) {
+        record.reigns = *staged.reigns;
+    }
+    if (staged.state) {
+        record.state = *staged.state;
+    }
     record.followed = staged.followed.value_or(record.followed);
     record.copying = staged.copying.value_or(record.copying);
     record.counts = staged.counts;
@@ -196,9 +206,30 @@ void StoreMachine::note_past(const Staged& staged, Past& past) {
     }
 }
 
+// Brings what memory holds about keys up to date with a batch that the engine has taken.
+void StoreMachine::note_keys(const Staged& staged) {
+    if (staged.clears) {
+        store_.tier().forget(staged.state.value_or(now_.state).slots);
+        past_.forget();
+    }
+    const bool by_key = now_.state.has_standbys && !staged.clears;
+    if (!by_key) {
+        written_ = LastWrites(staged.seen.newest());
+    }
+    for (const Staged::Set& set : staged.sets) {
+        for (const storage::KeyChange& change : set.changes.keys) {
+            store_.tier().apply(change);
+            if (by_key) {
+                written_.add(change.name.key, set.at);
+            }
+        }
+    }
+}
+
 Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mark& after) {
     Staged staged;
     staged.counts = now_.counts;
+    staged.seen = now_.seen;
     for (const raft::Entry& entry : entries) {
         TRY(stage(entry, staged));
     }
@@ -219,15 +250,7 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
             return base::fail(Errc::kRetry, applied.error().detail);
         }
     }
-    if (staged.clears) {
-        store_.tier().forget(staged.state.value_or(now_.state).slots);
-        past_.forget();
-    }
-    for (const Staged::Set& set : staged.sets) {
-        for (const storage::KeyChange& change : set.changes.keys) {
-            store_.tier().apply(change);
-        }
-    }
+    note_keys(staged);
     past_kept_from_ = staged.past_from.value_or(past_kept_from_);
     if (next) {
         const bool moved = next->state.own_space != now_.state.own_space;
@@ -286,6 +309,7 @@ void StoreMachine::begin_anew() {
     store_.tier().forget(now_.state.slots);
     life_ = store_.next_life();
     now_ = Record();
+    written_ = LastWrites();
     rows_until_ = 0;
     recorded_.reset();
     past_.forget();

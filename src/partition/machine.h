@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "partition/entry.h"
+#include "partition/gone_keys.h"
 #include "partition/past.h"
 #include "partition/record.h"
 #include "partition/saved_state.h"
@@ -57,6 +58,11 @@ public:
     // Of everything that was applied.
     [[nodiscard]] const Record& now() const { return now_; }
 
+    // Not earlier than the last write to that key, and not later than the last write to any.
+    [[nodiscard]] time::Hlc last_written(base::ByteView key) const {
+        return written_.last_written(key);
+    }
+
     // From this stamp on the past can be read; 0: none of it.
     [[nodiscard]] time::Hlc past_kept_from() const { return past_kept_from_; }
     // Whether everything as of that moment is still here; kInvalid says from when on it is.
@@ -99,6 +105,7 @@ private:
     [[nodiscard]] base::Result<Entry> read(base::ByteView bytes, const Staged& staged) const;
     base::Result<void> stage_effects(Entry entry, Staged& staged) const;
     void stage(const Configure& configure, std::uint64_t index, Staged& staged) const;
+    void stage(const Joined& joined, Staged& staged) const;
     base::Result<void> stage(const Followed& followed, Staged& staged) const;
     base::Result<void> stage(Copied copied, Staged& staged) const;
     base::Result<void> stage_last(const Copied& copied, Staged& staged) const;
@@ -111,6 +118,7 @@ private:
     world::Task<base::Result<base::Bytes>> own_row(base::Bytes key);
     world::Task<base::Result<void>> open_past();
     void begin_anew();
+    void note_keys(const Staged& staged);
     static void settle(Staged& staged, const shard::Mark& after, Record& record);
     static void note_past(const Staged& staged, Past& past);
     Record add_next_record(Staged& staged, const shard::Mark& after);
@@ -136,6 +144,7 @@ private:
     std::uint64_t life_;
     Record now_;
     std::uint64_t rows_until_ = 0;  // The last entry that the rows may contain, if it is not now().
+    LastWrites written_;            // Tells keys apart only where the keyspace has standbys.
     Past past_;
     time::Hlc past_kept_from_;       // 0: none is kept.
     base::Bytes past_written_from_;  // No row of past_rows() stands before; empty: there are none.

@@ -29,14 +29,14 @@ Partitions::Partitions(world::World& world, shard::Host& host, Store& store,
       host_(host),
       store_(store),
       clock_(clock),
-      options_(options),
+      options_(std::move(options)),
       followed_(world.scheduler()) {}
 
 Task<Result<Reply>> Partitions::execute(GroupId group, const Request& request) {
     if (request.context.as_of) {
         return read_past(group, request);
     }
-    return request.writes() ? write(group, request) : read(group, request);
+    return request.writes() ? write_acknowledged(group, request) : read(group, request);
 }
 
 Result<Partitions::Here> Partitions::here(GroupId id) const {
@@ -82,8 +82,11 @@ Result<Partitions::Leading*> Partitions::lead(GroupId id, const Here& here) {
         if (leads_on) {  // As another home: what it has promised holds.
             leading.past_read = std::max(leading.past_read, before.past_read);
             leading.looked = before.looked;
+            leading.closed = before.closed;
+            leading.acknowledged = before.acknowledged;
         }
-        leading.gone = GoneKeys(leading.seen.newest());
+        leading.permitted_at = leads_on ? before.permitted_at : world_.mono_now();
+        leading.gone = LastWrites(leading.seen.newest());
         // Far ahead is only what comes from stamps that ran ahead, not from looking at keys.
         leading.lived_by =
             std::min(std::max({core.stamp_floor(), leading.seen.newest(), state.after}),
@@ -133,8 +136,6 @@ Result<void> Partitions::check_route(const GroupState& state, const Request& req
     const bool needs_home = request.context.level == model::Level::kStrong || request.context.as_of;
     if (request.writes() || needs_home) {
         TRY(check_takes_writes(state));
-    } else if (request.context.level != model::Level::kEventual) {
-        TRY(check_open(state));
     }
     for (const model::Op& op : request.ops) {
         TRY(check_slot(state, placement::slot_of(op.key)));
@@ -151,16 +152,17 @@ std::uint64_t Partitions::requests_of(GroupId id) const {
 }
 
 // The entry is written even when the state is that already: then it is certain that it is decided.
-Task<Result<void>> Partitions::configure(GroupId id, GroupState state, SamePlace same) {
+Task<Result<void>> Partitions::configure(GroupId id, GroupState state) {
     const Here replica = CO_TRY(here(id));
     Leading* leading = CO_TRY(lead(id, replica));
     CO_TRY(leading->state_proposed.value_or(replica.machine.now().state).check_next(state));
-    Entry entry{.header = {.feature_level = options_.feature_level()},
-                .what = Configure{state, same}};
+    Entry entry{.header = {.feature_level = options_.feature_level()}, .what = Configure{state}};
     const raft::Position at = CO_TRY(host_.append(id, raft::Body(encode(entry))));
     leading->state_proposed = state;
     leading->state_index = at.index;
-    co_return co_await host_.outcome(id, at);
+    Result<void> decided = co_await host_.outcome(id, at);
+    wake_answers(id);
+    co_return decided;
 }
 
 }  // namespace distkv::partition

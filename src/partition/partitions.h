@@ -12,6 +12,9 @@
 // because its time has come; nothing more will be written as of a moment that has passed) it needs
 // a ceiling (raft/core.h), and may wait for a quorum to promise it.
 //
+// Where other regions could take over, a home needs permission, and answers wait until the standbys
+// have what they show (acknowledge.cc).
+//
 // Errors of both: kRedirect: not the leader, the detail says who is; kRetry: nothing has happened;
 // kUnknown: it may have happened, or may still; kInvalid: never will.
 #pragma once
@@ -26,6 +29,7 @@
 #include "model/request.h"
 #include "model/scan.h"
 #include "partition/evaluation.h"
+#include "partition/following.h"
 #include "partition/machine.h"
 #include "partition/overlay.h"
 #include "partition/sum.h"
@@ -58,6 +62,10 @@ struct PartitionOptions {
     // it. The next leader may know only of a lower one for a while, and so may this one after a
     // start: what a group began to write at a higher level must bear that.
     std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
+
+    // Whether the directory has lately named that group as the home of that epoch.
+    std::function<bool(base::GroupId, std::uint64_t epoch)> directory_permits =
+        [](base::GroupId, std::uint64_t) { return true; };
 };
 
 class Partitions {
@@ -107,22 +115,15 @@ public:
     [[nodiscard]] time::Hlc close(base::GroupId group);
 
     // Takes over what the branch has committed that this one follows (entry.h); returns when that
-    // is committed here, too. Nothing happens where it does not begin at `expects`. `current_at`:
-    // at that moment of this node's clock, there was no more than this; nothing: there may have
-    // been.
-    // `closed`: what close() said there, with this.
-    struct Standing {
-        std::uint64_t taken = 0;    // Of the other one's log, for good.
-        std::uint64_t expects = 0;  // With what is on the way.
+    // is committed here, too. Nothing happens where it does not begin at `expects`.
+    world::Task<base::Result<Standing>> follow(base::GroupId group, Followed next, Told told);
 
-        bool operator==(const Standing&) const = default;
-    };
-    world::Task<base::Result<Standing>> follow(base::GroupId group, Followed next,
-                                               std::optional<time::MonoTime> current_at,
-                                               time::Hlc closed);
+    // Lets a branch go on in the log of a new home, if it holds what that one began with.
+    world::Task<base::Result<void>> join(base::GroupId group, std::uint64_t epoch, Joined home);
 
     // Takes a piece of a copy of that branch; kRetry: another piece comes next, or another copy.
-    world::Task<base::Result<void>> take_copy(base::GroupId group, Copied piece);
+    world::Task<base::Result<void>> take_copy(base::GroupId group, std::uint64_t epoch,
+                                              Copied piece);
     // Of a group that is led here, for a branch that follows it.
     world::Task<base::Result<StoreMachine::Copy>> copy(base::GroupId group,
                                                        const StoreMachine::TakeRow& take);
@@ -132,13 +133,36 @@ public:
     struct Freshness {
         time::Duration age;
         time::Hlc closed;
+        time::Hlc acknowledged;
     };
     [[nodiscard]] std::optional<Freshness> freshness_of(base::GroupId group) const;
     [[nodiscard]] std::optional<time::Duration> age_of(base::GroupId group) const;
 
+    // Of a branch that is led here, and could take over.
+    [[nodiscard]] base::Result<Survivor> survivor(base::GroupId group);
+
+    // Tells a home that is led here what a branch has answered to a parcel.
+    struct Receipt {
+        std::uint64_t epoch = 0;
+        base::GroupId follower;
+        model::RegionId region;
+        time::Hlc newest;
+        time::MonoTime permits_until{};
+    };
+    void take_receipt(base::GroupId group, const Receipt& receipt);
+
+    // Returns Told::acknowledged for a branch; nullopt without the directory's permission.
+    [[nodiscard]] std::optional<time::Hlc> acknowledged_for(base::GroupId group,
+                                                            base::GroupId follower);
+
+    // Whether the group is a home that is led here, and no other region can have taken over.
+    [[nodiscard]] bool has_permission(base::GroupId group);
+
+    // Makes the answers that wait for standbys look again, up to that stamp.
+    void wake_answers(base::GroupId group, time::Hlc until = time::kHlcMax);
+
     // Has the group decide on its state. kInvalid: it has decided on another one.
-    world::Task<base::Result<void>> configure(base::GroupId group, GroupState state,
-                                              SamePlace same = {});
+    world::Task<base::Result<void>> configure(base::GroupId group, GroupState state);
 
     // Of a sealed group that is led here: whoever takes writes after it stamps above this.
     [[nodiscard]] base::Result<time::Hlc> promised(base::GroupId group);
@@ -152,7 +176,7 @@ private:
         std::uint64_t requests = 0;
         Overlay overlay;
         model::VersionVector seen;                 // Applied, or on the way.
-        GoneKeys gone;                             // The same.
+        LastWrites gone;                           // The same.
         std::optional<GroupState> state_proposed;  // On the way.
         std::uint64_t state_index = 0;
         // How far the branch will be with what is on the way; once that entry is applied, the
@@ -170,6 +194,10 @@ private:
         time::MonoTime lived_at{};
         time::Hlc looked;  // Something was found gone, or was evaluated, as of then.
 
+        time::Hlc acknowledged;                     // The standbys have every write up to this.
+        std::map<base::GroupId, Receipt> receipts;  // Of a home: the best of each branch.
+        time::MonoTime permitted_at{};              // Of a branch: it gave no permission later.
+
         // No key is to go before that, as far as reap() knows. 0: it has not looked yet.
         std::uint64_t next_expiry_ms = 0;
         time::MonoTime reap_again{};
@@ -182,9 +210,23 @@ private:
     struct Attempt;
 
     // follow.cc
-    [[nodiscard]] static base::Result<void> check_follows(const Leading& leading,
-                                                          const GroupState& now,
-                                                          base::GroupId source);
+    base::Result<Leading*> lead_follower(base::GroupId group, base::GroupId source,
+                                         std::uint64_t epoch);
+    void believe(base::GroupId group, Leading& leading, const Told& told);
+
+    // acknowledge.cc
+    class Waiting;
+    [[nodiscard]] base::Result<void> check_permission(base::GroupId group, const Here& here);
+    [[nodiscard]] static time::Hlc held_by_standbys(const Leading& leading, const Record& record,
+                                                    base::GroupId but = {});
+    [[nodiscard]] static time::Hlc acknowledged(Leading& leading, const Record& record);
+    [[nodiscard]] static time::Hlc held_elsewhere(Leading& leading, const Record& record);
+    base::Result<Attempt> show(base::GroupId group, const Here& here, const model::Request& request,
+                               model::Reply reply);
+    world::Task<base::Result<void>> await_standbys(base::GroupId group, time::Hlc stamp,
+                                                   model::WriteLevel level = {});
+    world::Task<base::Result<model::Reply>> write_acknowledged(base::GroupId group,
+                                                               const model::Request& request);
 
     // partitions.cc
     [[nodiscard]] base::Result<Here> here(base::GroupId group) const;
@@ -204,17 +246,18 @@ private:
     world::Task<base::Result<model::Reply>> read(base::GroupId group,
                                                  const model::Request& request);
     base::Result<Attempt> try_read(base::GroupId group, const Here& here,
-                                   const model::Request& request);
-    // Where writes are taken, nothing less than everything is as easy to have.
-    [[nodiscard]] static bool is_strong(const Here& here, const model::Request& request);
+                                   const model::Request& request, bool strong);
+    // A home with permission answers every level but the eventual one strongly: that costs no more.
+    [[nodiscard]] bool is_strong(base::GroupId group, const Here& here,
+                                 const model::Request& request);
     world::Task<base::Result<void>> wait_followed();
     world::Task<base::Result<void>> await_session(base::GroupId group,
                                                   const model::Request& request);
     [[nodiscard]] bool has_seen(base::GroupId group, const Here& here,
                                 const model::Request& request) const;
     [[nodiscard]] base::Result<void> check_branch(base::GroupId group, const Here& here,
-                                                  const model::Request& request,
-                                                  model::Reply& reply) const;
+                                                  const model::Request& request, bool strong,
+                                                  model::Reply& reply);
     [[nodiscard]] bool stays_gone(base::GroupId group, const Here& here, Leading& leading,
                                   time::Hlc since);
     [[nodiscard]] time::Hlc time_of(Leading& leading);
@@ -289,6 +332,7 @@ private:
     clock::DurableClock& clock_;
     PartitionOptions options_;
     std::map<base::GroupId, Leading> leading_;
+    std::multimap<std::pair<base::GroupId, time::Hlc>, world::Signal*> waiting_;  // For standbys.
     world::Signal followed_;  // Some branch here has come further.
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
 };

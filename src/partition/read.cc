@@ -22,16 +22,21 @@ using world::Task;
 namespace {
 
 constexpr time::Duration kSessionPatience = std::chrono::milliseconds(50);
+// Longer than a home needs to hear from a standby anywhere on Earth.
+constexpr time::Duration kStandbyPatience = std::chrono::milliseconds(500);
 
 }  // namespace
 
 std::optional<Result<Reply>> Partitions::read_now(GroupId id, const Request& request) {
     const Result<Here> replica = here(id);
-    if (!replica || request.context.as_of ||
-        (is_strong(*replica, request) && !host_.read_now(id))) {
+    if (!replica || request.context.as_of) {
         return std::nullopt;
     }
-    Result<Attempt> attempt = try_read(id, *replica, request);
+    const bool strong = is_strong(id, *replica, request);
+    if (strong && !host_.read_now(id)) {
+        return std::nullopt;
+    }
+    Result<Attempt> attempt = try_read(id, *replica, request, strong);
     if (!attempt) {
         return std::unexpected(std::move(attempt).error());
     }
@@ -43,7 +48,7 @@ std::optional<Result<Reply>> Partitions::read_now(GroupId id, const Request& req
 
 Task<Result<Reply>> Partitions::read(GroupId id, const Request& request) {
     for (int n = 0; n < kAttemptsMax; ++n) {
-        const bool strong = is_strong(CO_TRY(here(id)), request);
+        const bool strong = is_strong(id, CO_TRY(here(id)), request);
         const time::MonoTime began = world_.mono_now();
         if (strong) {
             static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
@@ -52,12 +57,23 @@ Task<Result<Reply>> Partitions::read(GroupId id, const Request& request) {
             CO_TRY(co_await await_session(id, request));
             explain(id, request, began, "had what the client has seen");
         }
-        Attempt attempt = CO_TRY(try_read(id, CO_TRY(here(id)), request));
+        Attempt attempt = CO_TRY(try_read(id, CO_TRY(here(id)), request, strong));
         if (auto* answered = std::get_if<Answered>(&attempt.came_to)) {
             explain(id, request, began, "read what is applied here", answered->reply.at);
             co_return std::move(answered->reply);
         }
         const time::MonoTime waited_from = world_.mono_now();
+        if (auto* held = std::get_if<HeldBack>(&attempt.came_to)) {
+            const time::Duration patience = strong ? kStandbyPermission : kStandbyPatience;
+            if (!co_await world::with_deadline(world_.scheduler(), waited_from + patience,
+                                               await_standbys(id, held->reply.at))) {
+                co_return base::fail(
+                    Errc::kRedirect,
+                    "the last write to the key is not known to be in the standby region");
+            }
+            explain(id, request, waited_from, "waited for the standby to have it", held->reply.at);
+            co_return std::move(held->reply);
+        }
         const char* const what = name_of(attempt);
         CO_TRY(co_await wait(id, attempt));
         explain(id, request, waited_from, what);
@@ -84,9 +100,10 @@ time::Hlc Partitions::time_of(Leading& leading) {
     return std::max({wall, slowed, leading.looked});
 }
 
-bool Partitions::is_strong(const Here& here, const Request& request) {
+bool Partitions::is_strong(GroupId id, const Here& here, const Request& request) {
     return request.context.level == model::Level::kStrong ||
-           (request.context.level != model::Level::kEventual && here.machine.now().state.is_home());
+           (request.context.level != model::Level::kEventual &&
+            here.machine.now().state.is_home() && check_permission(id, here));
 }
 
 // The stamps of a group ascend along its log: who has one has all before it.
@@ -100,7 +117,8 @@ bool Partitions::has_seen(GroupId id, const Here& here, const Request& request) 
 Task<Result<void>> Partitions::await_session(GroupId id, const Request& request) {
     const time::MonoTime due = world_.mono_now() + kSessionPatience;
     while (!has_seen(id, CO_TRY(here(id)), request)) {
-        if (!co_await world::with_deadline(world_.scheduler(), due, wait_followed())) {
+        if (store_.find(id)->now().state.is_home() ||
+            !co_await world::with_deadline(world_.scheduler(), due, wait_followed())) {
             co_return base::fail(Errc::kRedirect, "what the client has seen has not come here yet");
         }
     }
@@ -113,12 +131,14 @@ Task<Result<void>> Partitions::wait_followed() {
 }
 
 // What a branch answers must be as recent as was asked, and only its leader knows how recent it is.
+// A home without permission is like a branch of unknown age.
 Result<void> Partitions::check_branch(GroupId id, const Here& here, const Request& request,
-                                      Reply& reply) const {
+                                      bool strong, Reply& reply) {
     const model::Context& context = request.context;
-    if (here.machine.now().state.is_home()) {
+    if (here.machine.now().state.is_home() &&
+        (strong || context.level == model::Level::kEventual)) {
         if (context.level != model::Level::kStrong && options_.feature_level() >= 2 &&
-            !here.machine.now().state.sealed && host_.is_current(id)) {
+            host_.is_current(id) && (strong || check_permission(id, here))) {
             reply.age_us = 0;
         }
         return {};
@@ -201,9 +221,11 @@ void explain_layer(const Request& request, base::NodeId node, bool was_in_memory
 // Keys come and go by time, and two replicas' clocks differ; so only the leader says what has gone,
 // and only if every later one will say so too. A key found alive needs no such care.
 Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
-                                                 const Request& request) {
+                                                 const Request& request, bool strong) {
     TRY(check_route(here.machine.now().state, request));
-    const bool strong = is_strong(here, request);
+    if (strong) {
+        TRY(check_permission(id, here));
+    }
     const Result<Leading*> leading = lead(id, here);
     if (leading) {
         ++(*leading)->requests;
@@ -211,7 +233,7 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
         TRY(check_alone(here));
     }
     Reply reply;
-    TRY(check_branch(id, here, request, reply));
+    TRY(check_branch(id, here, request, strong, reply));
     // Whatever is stamped up to this has been applied here. A follower may have heard more than it
     // was sent: up to when nothing was written. (At a branch, others write.)
     reply.at = here.machine.now().seen.newest();
@@ -222,7 +244,7 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
     }
     if (auto answer = read_lone_value(request, state, store_.tier())) {
         reply.answers.push_back(*std::move(answer));
-        return Attempt{Answered{std::move(reply)}};
+        return show(id, here, request, std::move(reply));
     }
     const time::Hlc now = leading ? time_of(**leading) : time::Hlc::at(clock_.stamping_wall());
     std::map<base::ByteView, crdt::KeyState> states;
@@ -260,14 +282,14 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
         return !is_as_it_was(watched, states.at(watched.key), now, (*leading)->gone);
     });
     if (reply.watched_changed) {
-        return Attempt{Answered{std::move(reply)}};
+        return show(id, here, request, std::move(reply));
     }
     explain_layer(request, world_.node(), store_.tier().counts().misses == misses);
     std::size_t bytes = 0;
     for (const model::Op& op : request.ops) {
         TRY(add_answer(commands::answer(op.action, states.at(op.key), now), bytes, reply));
     }
-    return Attempt{Answered{std::move(reply)}};
+    return show(id, here, request, std::move(reply));
 }
 
 }  // namespace distkv::partition

@@ -38,7 +38,7 @@ Task<Result<time::Hlc>> Partitions::close_past(GroupId id, time::Hlc as_of) {
             co_return base::fail(Errc::kRetry, "the leader has changed meanwhile");
         }
     }
-    CO_TRY(check_takes_writes(store_.find(id)->now().state));
+    CO_TRY(check_permission(id, CO_TRY(here(id))));
     if (MUTANT(partition_past_stays_open)) {
         co_return as_of;
     }
@@ -46,6 +46,7 @@ Task<Result<time::Hlc>> Partitions::close_past(GroupId id, time::Hlc as_of) {
     if (leading->last_index > store_.find(id)->now().mark.at.index) {
         CO_TRY(co_await host_.outcome(id, {leading->last_index, leading->term}));
     }
+    CO_TRY(co_await await_standbys(id, as_of));
     co_return as_of;
 }
 

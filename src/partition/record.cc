@@ -4,16 +4,17 @@ namespace distkv::partition {
 
 namespace {
 
-constexpr std::uint8_t kVersion = 3;
+constexpr std::uint8_t kVersion = 4;
 constexpr std::size_t kMarkBytesMax = std::size_t{1} << 20;
 
 }  // namespace
 
 base::Bytes encode(const Record& record) {
     base::Encoder out;
-    const bool copies = record.copying != Record::Copying{};
+    const bool moved = record.reigns != Reigns{};
+    const bool copies = moved || record.copying != Record::Copying{};
     const bool follows = copies || record.followed != Record::Cursor{};
-    out.fixed(copies ? kVersion : static_cast<std::uint8_t>(follows ? 2 : 1));
+    out.fixed(static_cast<std::uint8_t>(moved ? kVersion : copies ? 3 : follows ? 2 : 1));
     out.bytes(shard::encode_mark(record.mark));
     record.seen.encode(out);
     record.state.encode(out);
@@ -28,6 +29,9 @@ base::Bytes encode(const Record& record) {
         out.varint(record.copying.as_of.index);
         out.varint(record.copying.attempt);
         out.varint(record.copying.next_piece);
+    }
+    if (moved) {
+        record.reigns.encode(out);
     }
     return std::move(out).take();
 }
@@ -56,8 +60,14 @@ base::Result<Record> decode_record(base::ByteView bytes) {
         record.copying.as_of.index = TRY(in.varint());
         record.copying.attempt = TRY(in.varint());
         record.copying.next_piece = TRY(in.varint());
-        if (record.copying.next_piece == 0) {
+        if (version == 3 && record.copying.next_piece == 0) {
             return base::fail(base::Errc::kCorrupt, "a copy that has not begun");
+        }
+    }
+    if (version >= 4) {
+        record.reigns = TRY(Reigns::decode(in));
+        if (record.reigns == Reigns{}) {
+            return base::fail(base::Errc::kCorrupt, "a record of version 4 names no second home");
         }
     }
     TRY(in.finish());

@@ -1,18 +1,21 @@
 // Everything that a partition's entries have come to beside the rows of its keys: one row of the
 // engine, and the beginning of a saved state.
 //
-//     byte    version: 3 while a branch is copied, 2 of one that has followed another, else 1
+//     byte    version: 4 once the home has moved, 3 while a branch is copied, 2 of one that has
+//             followed another, else 1
 //     bytes   mark (shard/machine.h)
 //     ...     what was applied: version vector
 //     ...     state of the group (group_state.h), counts of keys (key_counts.h), remembered
 //             proposals (remembered.h)
 //     varint  group that is followed, position in its log: from version 2 on
 //     varint  of the copy: group, position, attempt, next piece: from version 3 on
+//     ...     reigns (reigns.h): from version 4 on
 #pragma once
 
 #include "model/version_vector.h"
 #include "partition/group_state.h"
 #include "partition/key_counts.h"
+#include "partition/reigns.h"
 #include "partition/remembered.h"
 #include "shard/machine.h"
 
@@ -41,6 +44,9 @@ struct Record {
         bool operator==(const Copying&) const = default;
     };
     Copying copying;
+    Reigns reigns;
+
+    [[nodiscard]] Tip tip() const { return {reigns.last().epoch, seen.newest()}; }
     // Whether there is a state that can be read.
     [[nodiscard]] bool is_whole() const { return state.is_home() || followed.index > 0; }
 

@@ -24,6 +24,9 @@ Task<Result<model::ScanPage>> Partitions::scan(GroupId id, model::Scan scan) {
     for (int n = 0; n < kAttemptsMax; ++n) {
         Attempt attempt = CO_TRY(try_scan(id, scan, walk));
         if (std::holds_alternative<Scanned>(attempt.came_to)) {
+            if (store_.find(id)->now().state.is_home()) {
+                CO_TRY(co_await await_standbys(id, walk.page.at));
+            }
             co_return std::move(walk.page);
         }
         CO_TRY(co_await wait(id, attempt));
@@ -37,8 +40,8 @@ Result<Partitions::Attempt> Partitions::try_scan(GroupId id, const model::Scan& 
     Leading* const leading = TRY(lead(id, replica));
     const Record& record = replica.machine.now();
     TRY(check_route(record.state, scan.keyspace, scan.policy_version));
-    if (scan.keys_min > 0) {
-        TRY(check_takes_writes(record.state));
+    if (scan.keys_min > 0 || record.state.is_home()) {
+        TRY(check_permission(id, replica));
     }
     TRY(check_slot(record.state, scan.from.slot()));
     if (!record.is_whole()) {

@@ -164,6 +164,7 @@ Task<Result<void>> StoreMachine::load(shard::Source& source, const Mark& mark) {
     }
     CO_TRY(co_await open_past());
     now_ = std::move(record);
+    written_ = LastWrites(now_.seen.newest());
     co_return co_await store_.flush();
 }
 

@@ -24,7 +24,8 @@ struct StoreMachine::Staged {
         base::Bytes answer;
     };
     std::vector<Done> done;
-    model::VersionVector seen;
+    model::VersionVector seen;  // Afterwards.
+    std::optional<Reigns> reigns;
     std::optional<GroupState> state;
     std::optional<Record::Cursor> followed;
     std::optional<Record::Copying> copying;

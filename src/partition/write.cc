@@ -132,10 +132,18 @@ Result<void> Partitions::check_name(const Leading& leading, const Request& reque
 Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& request) {
     const Here replica = TRY(here(id));
     Leading* leading = TRY(lead(id, replica));
-    TRY(check_route(leading->state_proposed.value_or(replica.machine.now().state), request));
+    const GroupState& state =
+        leading->state_proposed ? *leading->state_proposed : replica.machine.now().state;
+    TRY(check_route(state, request));
     ++leading->requests;
     if (leading->state_proposed && leading->state_proposed->epoch != leading->epoch) {
         return Attempt{AwaitApplied{{leading->state_index, leading->term}}};
+    }
+    TRY(check_permission(id, replica));
+    if (request.context.write_level == model::WriteLevel::kStrong && !state.has_branches) {
+        return base::fail(Errc::kInvalid,
+                          "a strong write waits for a second region, and this keyspace has none; "
+                          "add one, or write at the level quorum");
     }
     if (const auto index = leading->overlay.find(request.id)) {
         return Attempt{AwaitApplied{{*index, leading->term}}};
@@ -274,7 +282,8 @@ Result<std::optional<Partitions::Attempt>> Partitions::take_stamps(Leading& lead
 // From the first stamp to the append nothing waits, so that nothing comes between.
 Result<Partitions::Attempt> Partitions::evaluate(GroupId id, Leading& leading, const Here& here,
                                                  const Request& request) {
-    const GroupState state = leading.state_proposed.value_or(here.machine.now().state);
+    const GroupState& state =
+        leading.state_proposed ? *leading.state_proposed : here.machine.now().state;
     Wants wants = wants_of(request);
     for (std::size_t n = 0; n <= wants.size(); ++n) {
         Evaluation evaluation;

@@ -35,8 +35,9 @@ enum class Service : std::uint8_t {
     kCopies = 8,
     kRelays = 9,
     kRegions = 10,
+    kSurvivors = 11,
 };
-inline constexpr std::size_t kServices = 11;
+inline constexpr std::size_t kServices = 12;
 
 struct Question {
     std::uint64_t number = 0;

@@ -125,16 +125,19 @@ Task<void> ClusterPlanet::use(World& world) {
     co_await clients.join();
 }
 
+// Only a node whose program has run can have changed.
 void ClusterPlanet::look() {
-    for (const auto& [id, node] : up_) {
-        for (const auto& [group, machine] : node->store.machines()) {
-            look_at_age(*node, *machine, group);
-            const shard::Group* here = node->host.find(group);
-            if (here == nullptr || here->core.role() != raft::Role::kLeader ||
-                here->applied.at.term != here->core.term() || !machine->now().state.is_home()) {
-                continue;
-            }
-            look_at_stamps(id, group, machine->now().seen.newest());
+    const auto ran = up_.find(std::exchange(planet_->stage().ran_last, {}));
+    if (ran == up_.end()) {
+        return;
+    }
+    node::Running& node = *ran->second;
+    for (const auto& [group, machine] : node.store.machines()) {
+        look_at_age(node, *machine, group);
+        const shard::Group* here = machine->now().state.is_home() ? node.host.find(group) : nullptr;
+        if (here != nullptr && here->core.role() == raft::Role::kLeader &&
+            here->applied.at.term == here->core.term()) {
+            look_at_stamps(ran->first, group, machine->now().seen.newest());
         }
     }
 }

@@ -137,6 +137,7 @@ world::Task<void> Reactor::run_program() {
 }
 
 void Reactor::run() {
+    stage_.ran_last = node();
     if (node_.paused_) {
         return;
     }

@@ -24,6 +24,7 @@ struct Stage {
     Weather weather = Weather::calm();
     bool peers_are_strangers = false;    // Until they are introduced, as with sockets.
     std::set<base::NodeId> good_clocks;  // Their walls never err.
+    base::NodeId ran_last;               // Whose program has run last; a checker may reset it.
     Trace::Lines diary;                  // What nodes log, with its time; empty: nobody reads it.
 
     [[nodiscard]] TrueTime now() const { return events.now(); }

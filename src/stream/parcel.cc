@@ -7,7 +7,7 @@ namespace distkv::stream {
 
 using base::Errc;
 using base::Result;
-using partition::Partitions;
+using partition::Standing;
 
 namespace {
 
@@ -17,6 +17,10 @@ constexpr std::uint8_t kVersion = 1;
 constexpr std::uint8_t kNotTaken = 0;
 constexpr std::uint8_t kStanding = 1;
 constexpr std::uint8_t kLedBy = 2;
+constexpr std::uint8_t kPermits = 3;
+
+constexpr std::uint8_t kIsAll = 1;
+constexpr std::uint8_t kAsksPermission = 2;
 
 void put(const Moment& moment, base::Encoder& out) {
     out.varint(moment.life);
@@ -45,18 +49,23 @@ Result<Part> take_part(base::Decoder& in) {
     Part part;
     part.group.value = TRY(in.varint());
     part.what.source.value = TRY(in.varint());
+    part.epoch = TRY(in.varint());
     part.what.after = TRY(in.varint());
     part.what.until = TRY(in.varint());
-    const std::uint8_t all = TRY(in.fixed<std::uint8_t>());
-    const time::Hlc closed = TRY(time::Hlc::decode(in));
+    const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
+    part.closed = TRY(time::Hlc::decode(in));
+    part.acknowledged = TRY(time::Hlc::decode(in));
+    if (const std::uint64_t since = TRY(in.varint()); since > 0) {
+        part.began = partition::Joined{part.what.source, since, TRY(partition::Reigns::decode(in))};
+    }
     const std::uint64_t entries = TRY(in.varint());
-    if (all > 1 || part.what.until < part.what.after ||
+    if (flags > (kIsAll | kAsksPermission) || part.what.until < part.what.after ||
         entries != part.what.until - part.what.after) {
         return base::fail(Errc::kCorrupt,
                           "a part of a parcel goes back, or lacks entries, or has too many");
     }
-    part.is_all = all == 1;
-    part.closed = closed;
+    part.is_all = (flags & kIsAll) != 0;
+    part.asks_permission = (flags & kAsksPermission) != 0;
     for (std::uint64_t i = 0; i < entries; ++i) {
         part.what.entries.emplace_back(TRY(in.bytes(base::limits::kFrameBytesMax)));
     }
@@ -69,8 +78,11 @@ Result<Taken> take_taken(base::Decoder& in) {
         return NotTaken();
     }
     const std::uint64_t number = TRY(in.varint());
-    if (kind == kStanding) {
-        return Partitions::Standing{.taken = number, .expects = TRY(in.varint())};
+    if (kind == kStanding || kind == kPermits) {
+        return Standing{.taken = number,
+                        .expects = TRY(in.varint()),
+                        .newest = TRY(time::Hlc::decode(in)),
+                        .permits = kind == kPermits};
     }
     if (kind != kLedBy || number == 0) {
         return base::fail(Errc::kCorrupt, "a part is taken or not, or some node leads the branch");
@@ -92,6 +104,7 @@ base::Bytes encode(const Piece& piece) {
     base::Encoder out;
     out.fixed(kVersion);
     out.varint(piece.group.value);
+    out.varint(piece.epoch);
     out.raw(partition::encode(partition::Entry{.header = {}, .what = piece.what}));
     return std::move(out).take();
 }
@@ -99,7 +112,7 @@ base::Bytes encode(const Piece& piece) {
 Result<Piece> decode_piece(base::ByteView bytes) {
     base::Decoder in(bytes);
     static_cast<void>(TRY(in.version(kVersion)));
-    Piece piece{.group = {TRY(in.varint())}, .what = {}};
+    Piece piece{.group = {TRY(in.varint())}, .what = {}, .epoch = TRY(in.varint())};
     partition::Entry entry = TRY(partition::decode_entry(in.rest(), {}));
     auto* const copied = std::get_if<partition::Copied>(&entry.what);
     if (copied == nullptr) {
@@ -117,10 +130,17 @@ base::Bytes encode(const Parcel& parcel) {
     for (const Part& part : parcel.parts) {
         out.varint(part.group.value);
         out.varint(part.what.source.value);
+        out.varint(part.epoch);
         out.varint(part.what.after);
         out.varint(part.what.until);
-        out.fixed(static_cast<std::uint8_t>(part.is_all));
+        out.fixed(static_cast<std::uint8_t>((part.is_all ? kIsAll : 0) |
+                                            (part.asks_permission ? kAsksPermission : 0)));
         part.closed.encode(out);
+        part.acknowledged.encode(out);
+        out.varint(part.began ? part.began->since : 0);
+        if (part.began) {
+            part.began->reigns.encode(out);
+        }
         out.varint(part.what.entries.size());
         for (const base::Bytes& entry : part.what.entries) {
             out.bytes(entry);
@@ -146,10 +166,11 @@ base::Bytes encode(const Receipt& receipt) {
     put(receipt.now, out);
     out.varint(receipt.parts.size());
     for (const Taken& part : receipt.parts) {
-        if (const auto* standing = std::get_if<Partitions::Standing>(&part)) {
-            out.fixed(kStanding);
+        if (const auto* standing = std::get_if<Standing>(&part)) {
+            out.fixed(standing->permits ? kPermits : kStanding);
             out.varint(standing->taken);
             out.varint(standing->expects);
+            standing->newest.encode(out);
             continue;
         }
         const base::NodeId leader = std::get<NotTaken>(part).leader;

@@ -6,22 +6,27 @@
 //     byte    version, 1
 //     varint  life of the receiver, its time in nanoseconds: as its last answer said; 0: none has
 //     varint  number of parts, then of each:
-//         varint group that follows, group that is followed
+//         varint group that follows, group that is followed, epoch
 //         varint position before the first entry, position of the last
-//         byte   1 if that is all that was committed when the parcel was made, else 0
+//         byte   1 if that is all that was committed when the parcel was made; + 2 if the home
+//                asks for permission
 //         8 bytes stamp: nothing behind it will be stamped up to this
+//         8 bytes stamp: all other standbys have the writes up to this
+//         varint position at which the home's reign began, or 0; if not 0: its reigns
 //         varint number of entries, then bytes of each
 //
 // A copy of a branch goes in questions of its own (kCopies), a piece each: byte 1, varint group
-// that follows, then the entry (partition/entry.h) that it becomes there. The answer is empty.
+// that follows, epoch, then the entry (partition/entry.h) that it becomes. The answer is empty.
 //
 // The answer to a parcel:
 //
 //     byte    version, 1
 //     varint  life, time in nanoseconds
 //     varint  number of parts, as many as were sent, then of each:
-//         byte   1, varint positions that are taken over, and expected next; or byte 0: it was not
-//                taken; or byte 2, varint node: it was not taken, and that one leads the branch
+//         byte   1, or 3 if the branch gives permission; varint positions that are taken over, and
+//                expected next; 8 bytes stamp of its last write
+//         or byte 0: it was not taken
+//         or byte 2, varint node: it was not taken, and that one leads the branch
 #pragma once
 
 #include <cstdint>
@@ -47,7 +52,12 @@ struct Part {
     base::GroupId group;
     partition::Followed what;
     bool is_all = false;
-    time::Hlc closed;
+    time::Hlc closed;  // These four are as in partition::Told.
+    std::uint64_t epoch = 0;
+    time::Hlc acknowledged;
+    bool asks_permission = false;
+    // From a home that has taken over, while it does not know where the branch stands.
+    std::optional<partition::Joined> began = {};
 
     bool operator==(const Part&) const = default;
 };
@@ -69,7 +79,7 @@ struct NotTaken {
 
     bool operator==(const NotTaken&) const = default;
 };
-using Taken = std::variant<NotTaken, partition::Partitions::Standing>;
+using Taken = std::variant<NotTaken, partition::Standing>;
 
 struct Receipt {
     Moment now;
@@ -81,6 +91,7 @@ struct Receipt {
 struct Piece {
     base::GroupId group;
     partition::Copied what;
+    std::uint64_t epoch = 0;
 
     bool operator==(const Piece&) const = default;
 };

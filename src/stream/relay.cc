@@ -150,6 +150,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
             }
             part->is_all = part->is_all && fresh.has_value();
             part->closed = part->is_all ? fresh->closed : time::Hlc{};
+            part->acknowledged = part->is_all ? fresh->acknowledged : time::Hlc{};
             const bool claims_more = MUTANT(stream_relays_as_if_it_were_new);
             relayed.ages.push_back(part->is_all && !claims_more ? fresh->age : time::Duration{0});
             relayed.parcel.parts.push_back(*std::move(part));
@@ -170,7 +171,8 @@ Task<Result<Part>> Relay::passed_on(const Lacking& lacking, GroupId mine, std::s
     const std::uint64_t life = group->life;
     const std::uint64_t have = machine->now().followed.index;
     Part part{.group = lacking.group,
-              .what = {.source = lacking.source, .after = lacking.after, .until = lacking.after}};
+              .what = {.source = lacking.source, .after = lacking.after, .until = lacking.after},
+              .epoch = machine->now().state.epoch};
     if (have > lacking.after && bytes_max > 0) {
         const std::uint64_t index = CO_TRY(co_await find(mine, lacking.source, lacking.after));
         const auto entries = CO_TRY(co_await parts_.host.committed(mine, index - 1, bytes_max));
@@ -249,7 +251,8 @@ std::map<NodeId, std::vector<Lacking>> Relay::silent_ones() {
         std::vector<GroupId> others;
         std::ranges::copy_if(directory.followers_of(source), std::back_inserter(others),
                              [&](GroupId other) { return other != group; });
-        if (others.empty() || (age && *age < kSilent && !is_relayed)) {
+        if (others.empty() || machine->now().followed.source != source ||
+            (age && *age < kSilent && !is_relayed)) {
             continue;
         }
         const NodeId node = parts_.leader_of(others[turn_ % others.size()]);
@@ -270,7 +273,7 @@ Task<void> Relay::run() {
 }
 
 // Keeps the last part of each branch's log, because a branch that asks lacks only what was sent
-// since the home fell silent.
+// since the home fell silent. A home's next leader needs it, too.
 void Relay::keep_logs() {
     const time::MonoTime now = parts_.world.mono_now();
     if (now < keep_again_) {
@@ -280,7 +283,9 @@ void Relay::keep_logs() {
     std::map<GroupId, Kept> kept;
     for (const GroupId group : parts_.host.groups()) {
         const partition::StoreMachine* const machine = parts_.store.find(group);
-        if (machine != nullptr && !machine->now().state.is_home()) {
+        const bool leads = parts_.host.find(group)->core.role() == raft::Role::kLeader;
+        if (machine != nullptr && machine->now().state.has_branches &&
+            !(leads && machine->now().state.is_home())) {
             const std::uint64_t applied = machine->now().mark.at.index;
             const auto before = kept_.find(group);
             kept[group] = {.from = before == kept_.end() ? applied : before->second.next,
@@ -331,7 +336,11 @@ Task<Result<bool>> Relay::take(base::Bytes answer, time::MonoTime asked_at,
         // A branch that cannot take it must not keep the others waiting.
         const auto standing = co_await world::with_deadline(
             parts_.world.scheduler(), parts_.world.mono_now() + kPatience,
-            parts_.partitions.follow(part.group, std::move(part.what), current_at, part.closed));
+            parts_.partitions.follow(part.group, std::move(part.what),
+                                     {.epoch = part.epoch,
+                                      .current_at = current_at,
+                                      .closed = part.closed,
+                                      .acknowledged = part.acknowledged}));
         more = more || (!part.is_all && is_new && standing && standing->taken >= until);
         if (standing && current_at && before < *current_at) {
             relayed_[part.group] = parts_.world.mono_now() + kGoesOn;

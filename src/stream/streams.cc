@@ -15,7 +15,7 @@ using base::Errc;
 using base::GroupId;
 using base::NodeId;
 using base::Result;
-using partition::Partitions;
+using partition::Standing;
 using world::Task;
 using namespace std::chrono_literals;
 
@@ -27,10 +27,10 @@ constexpr time::Duration kNobody = 500ms;      // Nobody follows what is led her
 constexpr time::Duration kAgainAfter = 100ms;  // What was not taken.
 constexpr time::Duration kSoon = 20ms;
 constexpr time::Duration kPatience = 5s;
-constexpr time::Duration kCopyPatience = 30s;
-constexpr int kUnderWayMax = 16;  // Parcels to one node: so many may be on the way over an ocean.
-constexpr std::size_t kPieceBytes = std::size_t{1} << 20;  // Of a copy, of which one is under way.
-constexpr int kCopiesMax = 16;
+constexpr time::Duration kGatherForStandby = 1ms;  // Clients wait for these parcels.
+constexpr time::Duration kAskAgainAfter = 500ms;
+constexpr int kUnderWayMax = 256;  // Parcels to one node: so many may be on the way over an ocean.
+constexpr std::size_t kUnderWayBytesMax = std::size_t{16} << 20;
 constexpr std::size_t kParcelBytes = std::size_t{1} << 20;  // Unless one entry is larger.
 
 }  // namespace
@@ -55,17 +55,14 @@ Task<Result<base::Bytes>> Streams::serve(base::Bytes bytes) {
     Receipt receipt;
     receipt.parts.resize(parcel.parts.size());
     const auto take = [&](std::size_t place) -> Task<void> {
-        Part& part = parcel.parts[place];
-        const bool tells = part.is_all && parcel.echo.life == life;
-        const auto standing = co_await parts_.partitions.follow(
-            part.group, std::move(part.what), tells ? std::optional(parcel.echo.at) : std::nullopt,
-            part.closed);
+        const GroupId group = parcel.parts[place].group;
+        const auto standing = co_await take_part(std::move(parcel.parts[place]), parcel.echo);
         if (standing) {
             receipt.parts[place] = *standing;
         } else {
-            receipt.parts[place] = not_taken(part.group);
+            receipt.parts[place] = not_taken(group);
             parts_.world.log().debug("parcel_not_taken",
-                                     {{"group", part.group}, {"why", to_string(standing.error())}});
+                                     {{"group", group}, {"why", to_string(standing.error())}});
         }
     };
     world::Scope all(parts_.world.scheduler());
@@ -75,6 +72,20 @@ Task<Result<base::Bytes>> Streams::serve(base::Bytes bytes) {
     co_await all.join();
     receipt.now = {life, parts_.world.mono_now()};
     co_return encode(receipt);
+}
+
+Task<Result<Standing>> Streams::take_part(Part part, Moment echo) {
+    if (part.began) {
+        CO_TRY(co_await parts_.partitions.join(part.group, part.epoch, *std::move(part.began)));
+    }
+    const bool tells_age = part.is_all && echo.life == parts_.clock.incarnation();
+    co_return co_await parts_.partitions.follow(
+        part.group, std::move(part.what),
+        {.epoch = part.epoch,
+         .current_at = tells_age ? std::optional(echo.at) : std::nullopt,
+         .closed = part.closed,
+         .acknowledged = part.acknowledged,
+         .asks_permission = part.asks_permission});
 }
 
 // Says who leads the branch, as far as the replica here knows.
@@ -88,7 +99,7 @@ NotTaken Streams::not_taken(GroupId id) const {
 
 Task<Result<base::Bytes>> Streams::serve_copy(base::Bytes bytes) {
     Piece piece = CO_TRY(decode_piece(CO_TRY(packer_.unpack(bytes))));
-    CO_TRY(co_await parts_.partitions.take_copy(piece.group, std::move(piece.what)));
+    CO_TRY(co_await parts_.partitions.take_copy(piece.group, piece.epoch, std::move(piece.what)));
     co_return base::Bytes();
 }
 
@@ -100,7 +111,9 @@ Task<void> Streams::run() {
         const bool is_busy = co_await round();
         begin_copies();
         if (feeds_.empty()) {
-            co_await parts_.world.sleep_for(kNobody);
+            // A branch here may become the home at any time, and its writes wait for the stream.
+            const bool may_come = parts_.directory().cluster().regions.size() > 1;
+            co_await parts_.world.sleep_for(may_come ? kQuiet : kNobody);
             continue;
         }
         if (!is_busy) {
@@ -108,7 +121,9 @@ Task<void> Streams::run() {
             static_cast<void>(co_await world::with_deadline(
                 parts_.world.scheduler(), parts_.world.mono_now() + kQuiet, something_new()));
         }
-        co_await parts_.world.sleep_for(kGather);
+        const bool hurries =
+            std::ranges::any_of(feeds_, [](const auto& at) { return at.second.is_standby; });
+        co_await parts_.world.sleep_for(hurries ? kGatherForStandby : kGather);
     }
 }
 
@@ -121,20 +136,29 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
         const shard::Group* const group = parts_.host.find(source);
         const auto& followers = directory.followers_of(source);
         if (followers.empty() || group == nullptr || group->core.role() != raft::Role::kLeader ||
-            parts_.store.find(source) == nullptr ||
-            !parts_.store.find(source)->now().state.is_home()) {
+            parts_.store.find(source) == nullptr) {
+            continue;
+        }
+        // No branch gets a copy before the home's log says that the home needs permission.
+        const partition::GroupState& state = parts_.store.find(source)->now().state;
+        if (!state.is_home() || !state.has_branches) {
             continue;
         }
         for (const GroupId follower : followers) {
             const auto known = feeds_.find(follower);
             Feed& feed = feeds[follower];
             if (known != feeds_.end() && known->second.term == group->core.term() &&
-                known->second.life == group->life) {
+                known->second.life == group->life && known->second.epoch == state.epoch) {
                 feed = known->second;
             } else {
-                feed = {.source = source, .term = group->core.term(), .life = group->life};
+                feed = {.source = source,
+                        .term = group->core.term(),
+                        .life = group->life,
+                        .epoch = state.epoch,
+                        .current_at = parts_.world.mono_now()};
                 parts_.host.keep_log(source, 0);  // Until it is known what is needed.
             }
+            feed.is_standby = std::ranges::binary_search(state.standbys, follower);
             if (directory.is_paused(*directory.find(follower))) {
                 feed.again = parts_.world.mono_now() + kNobody;
             }
@@ -149,6 +173,7 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
         if (!feeds.contains(follower)) {  // Its log is kept by whoever leads now.
             parts_.host.keep_log(feed.source, UINT64_MAX);
             parts_.host.pin_log(feed.source, UINT64_MAX);
+            parts_.partitions.wake_answers(feed.source);
         }
     }
     feeds_ = std::move(feeds);
@@ -178,23 +203,33 @@ Task<Result<void>> Streams::something_new() {
     co_return Result<void>();
 }
 
-// False: there was nothing to send.
+// Returns whether there may be more to send.
 Task<bool> Streams::round() {
-    bool sent_any = false;
+    bool is_busy = false;
     for (const auto& [node, followers] : due()) {
-        if (ways_[node].under_way >= kUnderWayMax) {
+        Way& way = ways_[node];
+        if (way.under_way >= kUnderWayMax || way.bytes >= kUnderWayBytesMax) {
+            continue;
+        }
+        const time::MonoTime now = parts_.world.mono_now();
+        if (now < way.sent_at + kGather &&
+            std::ranges::none_of(
+                followers, [this](GroupId each) { return feeds_.at(each).is_standby; })) {
+            is_busy = true;
             continue;
         }
         // Read before anything else: "that is all" must be true of a later moment.
-        const Moment said = ways_[node].said;
+        const Moment said = way.said;
         for (Packed& packed : co_await pack(node, followers)) {
-            sent_any = true;
+            is_busy = true;
             packed.parcel.echo = said;
-            ++ways_[node].under_way;
+            ++way.under_way;
+            way.bytes += packed.bytes;
+            way.sent_at = now;
             under_way_.spawn("parcel", deliver(node, std::move(packed)));
         }
     }
-    co_return sent_any;
+    co_return is_busy;
 }
 
 // Where something was committed, or nothing has been said for a while. One parcel; and another
@@ -210,20 +245,30 @@ Task<std::vector<Streams::Packed>> Streams::pack(NodeId node,
         if (!part || feed == feeds_.end()) {
             continue;
         }
-        const bool says_something = feed->second.asks || part->what.until > part->what.after;
+        const bool is_last = vouch(*part);
+        const bool says_something = feed->second.asks || part->what.until > part->what.after ||
+                                    part->acknowledged > feed->second.acknowledged;
         const time::MonoTime now = parts_.world.mono_now();
         if (!says_something && now < feed->second.said_at + kQuiet) {
             continue;
         }
         feed->second.said_at = now;
+        feed->second.acknowledged = part->acknowledged;
         const std::size_t more = bytes_of(*part);
         if (packed.empty() || bytes + more > kPartsBytesMax) {
             packed.emplace_back();
             bytes = 0;
         }
         bytes += more;
-        packed.back().sent.push_back(
-            {node, follower, part->what.source, part->what.until, feed->second.round});
+        packed.back().bytes = bytes;
+        packed.back().sent.push_back({.to = node,
+                                      .group = follower,
+                                      .source = part->what.source,
+                                      .until = part->what.until,
+                                      .round = feed->second.round,
+                                      .epoch = part->epoch,
+                                      .at = now,
+                                      .is_last = is_last});
         packed.back().parcel.parts.push_back(*std::move(part));
     }
     co_return packed;
@@ -235,9 +280,10 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
     if (feed.copies || feed.sent == 0) {
         co_return std::nullopt;
     }
-    Part part{.group = follower, .what = {.source = feed.source}};
+    Part part{.group = follower, .what = {.source = feed.source}, .epoch = feed.epoch};
     if (!feed.sent) {
-        if (std::exchange(feed.asks, true)) {
+        if (std::exchange(feed.asks, true) &&
+            parts_.world.mono_now() < feed.said_at + kAskAgainAfter) {
             co_return std::nullopt;
         }
         co_return part;
@@ -276,16 +322,30 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
         }
         again->second.sent = part.what.until;
     }
-    source = parts_.host.find(part.what.source);
-    const partition::StoreMachine* const machine = parts_.store.find(part.what.source);
-    // One that is sealed, or was the home, does not know what the next one has written.
-    part.is_all = source != nullptr && machine != nullptr && machine->now().state.is_home() &&
-                  !machine->now().state.sealed && source->applied.at.index == part.what.until &&
-                  parts_.host.is_current(part.what.source);
-    if (part.is_all) {
-        part.closed = parts_.partitions.close(part.what.source);
-    }
     co_return part;
+}
+
+// Adds what the home can promise about a part. Returns whether the part ends where the log does.
+bool Streams::vouch(Part& part) {
+    const GroupId source = part.what.source;
+    const partition::StoreMachine* const machine = parts_.store.find(source);
+    if (machine == nullptr || machine->now().state.epoch != part.epoch) {
+        return false;
+    }
+    const partition::Record& record = machine->now();
+    if (part.what.until == 0 && record.state.home_since > 0) {
+        part.began = partition::Joined{source, record.state.home_since, record.reigns};
+    }
+    const auto acknowledged = parts_.partitions.acknowledged_for(source, part.group);
+    part.asks_permission = acknowledged.has_value();
+    part.acknowledged = acknowledged.value_or(time::Hlc{});
+    const bool is_last = record.mark.at.index == part.what.until;
+    part.is_all =
+        is_last && parts_.partitions.has_permission(source) && parts_.host.is_current(source);
+    if (part.is_all) {
+        part.closed = parts_.partitions.close(source);
+    }
+    return is_last;
 }
 
 Task<void> Streams::deliver(NodeId node, Packed packed) {
@@ -295,6 +355,7 @@ Task<void> Streams::deliver(NodeId node, Packed packed) {
     Result<Receipt> receipt = answer ? decode_receipt(*answer) : std::unexpected(answer.error());
     Way& way = ways_[node];
     --way.under_way;
+    way.bytes -= packed.bytes;
     if (!receipt || receipt->parts.size() != sent.size()) {
         receipt = Receipt{.now = {}, .parts = {}};
         receipt->parts.resize(sent.size());
@@ -312,17 +373,22 @@ Task<void> Streams::deliver(NodeId node, Packed packed) {
 
 void Streams::take(const Sent& sent, const Taken& taken) {
     const auto found = feeds_.find(sent.group);
-    if (found == feeds_.end() || found->second.round != sent.round ||
-        found->second.source != sent.source || found->second.leader != sent.to) {
+    if (found == feeds_.end() || found->second.epoch != sent.epoch) {
         return;
     }
     Feed& feed = found->second;
+    if (const auto* standing = std::get_if<Standing>(&taken)) {
+        note_progress(sent, *standing, feed);
+    }
+    if (feed.round != sent.round || feed.leader != sent.to) {
+        return;
+    }
     feed.asks = false;
     if (const auto* why = std::get_if<NotTaken>(&taken)) {
         go_back(sent, *why, feed);
         return;
     }
-    const auto& standing = std::get<Partitions::Standing>(taken);
+    const auto& standing = std::get<Standing>(taken);
     // Before it took over, the log here was that of a follower.
     const partition::StoreMachine* const source = parts_.store.find(feed.source);
     const bool follows_a_home =
@@ -332,6 +398,30 @@ void Streams::take(const Sent& sent, const Taken& taken) {
     if (standing.expects != sent.until || !feed.sent) {
         feed.sent = follows_a_home ? standing.expects : 0;
         ++feed.round;
+    }
+}
+
+// What a branch has taken stays taken, so every receipt counts, in whatever order they come.
+void Streams::note_progress(const Sent& sent, const Standing& standing, Feed& feed) {
+    const partition::StoreMachine* const source = parts_.store.find(sent.source);
+    const directory::Partition* const branch = parts_.directory().find(sent.group);
+    if (source == nullptr || branch == nullptr ||
+        standing.taken < std::max<std::uint64_t>(1, source->now().state.home_since)) {
+        return;
+    }
+    if (sent.is_last && standing.taken >= sent.until) {
+        feed.current_at = std::max(feed.current_at, sent.at);
+        feed.caught_up = true;
+    }
+    parts_.partitions.take_receipt(
+        sent.source, {.epoch = sent.epoch,
+                      .follower = sent.group,
+                      .region = branch->region,
+                      .newest = standing.newest,
+                      .permits_until = standing.permits ? sent.at + partition::kStandbyPermission
+                                                        : time::MonoTime{}});
+    if (feed.is_standby && standing.taken != feed.has) {
+        look_again();  // Reads in the other regions wait to hear of it.
     }
 }
 
@@ -368,102 +458,18 @@ void Streams::keep_logs() {
     }
 }
 
-void Streams::begin_copies() {
-    for (auto& [follower, feed] : feeds_) {
-        if (feed.sent == 0 && !feed.copies && copying_ < kCopiesMax &&
-            feed.again <= parts_.world.mono_now()) {
-            feed.copies = true;
-            ++copying_;
-            under_way_.spawn("copy", copy(follower, feed.source, feed.term));
-        }
-    }
-}
-
-Task<void> Streams::copy(GroupId follower, GroupId source, std::uint64_t term) {
-    const Result<std::uint64_t> copied = co_await copy_all(follower, source);
-    --copying_;
-    const auto found = feeds_.find(follower);
-    if (found == feeds_.end() || found->second.term != term) {
-        co_return;
-    }
-    Feed& feed = found->second;
-    feed.copies = false;
-    ++feed.round;
-    keep_logs();
-    if (copied) {
-        feed.sent = *copied;
-        parts_.world.log().info("branch_copied", {{"group", follower}, {"as_of", *copied}});
-        co_return;
-    }
-    feed.sent.reset();
-    feed.again = parts_.world.mono_now() + kAgainAfter;
-    parts_.world.log().debug("branch_not_copied",
-                             {{"group", follower}, {"why", to_string(copied.error())}});
-}
-
-// As of which position of the log.
-Task<Result<std::uint64_t>> Streams::copy_all(GroupId follower, GroupId source) {
-    const shard::Group* const group = parts_.host.find(source);
-    if (group == nullptr) {
-        co_return base::fail(Errc::kRetry, "the group is not here any more");
-    }
-    partition::Copied piece{
-        .source = source, .index = group->applied.at.index, .attempt = parts_.world.rng().next()};
-    if (const auto feed = feeds_.find(follower); feed != feeds_.end()) {
-        feed->second.taken = piece.index;  // What is behind it in the log is needed afterwards.
-        keep_logs();
-    }
-    std::size_t bytes = 0;
-    const auto pass_on = [&]() -> Task<Result<void>> {
-        partition::Copied next{.source = source,
-                               .index = piece.index,
-                               .attempt = piece.attempt,
-                               .number = piece.number + 1};
-        bytes = 0;
-        co_return co_await send(follower, std::exchange(piece, std::move(next)));
-    };
-    const auto take = [&](partition::Copied::Row row) -> Task<Result<void>> {
-        const std::size_t more = row.name.size() + row.value.size();
-        if (bytes + more > kPieceBytes && !piece.rows.empty()) {
-            CO_TRY(co_await pass_on());
-        }
-        bytes += more;
-        piece.rows.push_back(std::move(row));
-        co_return Result<void>();
-    };
-    const partition::StoreMachine::Copy copy =
-        CO_TRY(co_await parts_.partitions.copy(source, take));
-    base::Bytes record = partition::encode(copy.record);
-    if (bytes + record.size() > kPieceBytes && !piece.rows.empty()) {
-        CO_TRY(co_await pass_on());
-    }
-    piece.record = std::move(record);
-    piece.past_from = copy.past_from;
-    const std::uint64_t index = piece.index;
-    CO_TRY(co_await pass_on());
-    co_return index;
-}
-
-Task<Result<void>> Streams::send(GroupId follower, partition::Copied piece) {
-    const auto feed = feeds_.find(follower);
-    const NodeId leader = feed == feeds_.end() ? NodeId{} : feed->second.leader;
-    if (leader == NodeId{}) {
-        co_return base::fail(Errc::kRetry, "nobody is known to lead the branch");
-    }
-    static_cast<void>(CO_TRY(co_await parts_.calls.ask(
-        {leader, {0}}, peer::Service::kCopies,
-        packer_.pack(encode(Piece{follower, std::move(piece)})), kCopyPatience)));
-    co_return Result<void>();
-}
-
-std::optional<Streams::Progress> Streams::progress_of(GroupId follower) const {
+std::optional<partition::Progress> Streams::progress_of(GroupId follower) const {
     const auto found = feeds_.find(follower);
     const shard::Group* const source =
         found == feeds_.end() ? nullptr : parts_.host.find(found->second.source);
-    if (source == nullptr || !found->second.has) {
+    if (source == nullptr) {
         return std::nullopt;
     }
-    return Progress{*found->second.has, source->applied.at.index};
+    const Feed& feed = found->second;
+    return partition::Progress{.taken = feed.has,
+                               .committed = source->applied.at.index,
+                               .lag = parts_.world.mono_now() - feed.current_at,
+                               .caught_up = feed.caught_up};
 }
 
 }  // namespace distkv::stream

@@ -30,13 +30,8 @@ public:
     // Until it is ended. Also asks elsewhere where the home is silent (relay.h).
     world::Task<void> run();
 
-    // Of a branch that a group led here is followed by: what it has, as it has said last. Nothing:
-    // it has said nothing since this node leads.
-    struct Progress {
-        std::uint64_t taken = 0;
-        std::uint64_t committed = 0;
-    };
-    [[nodiscard]] std::optional<Progress> progress_of(base::GroupId follower) const;
+    // Of a branch that follows a group led here; nullopt for any other.
+    [[nodiscard]] std::optional<partition::Progress> progress_of(base::GroupId follower) const;
 
 private:
     // To one branch, since this node leads what it follows.
@@ -44,9 +39,14 @@ private:
         base::GroupId source;
         std::uint64_t term = 0;
         std::uint64_t life = 0;
-        base::NodeId leader;   // Of the branch, as far as is known; 0: nobody is.
-        base::NodeId refused;  // Says that it does not lead the branch, though others say so,
-        base::NodeId led_by;   // but this one.
+        std::uint64_t epoch = 0;
+        time::MonoTime current_at{};  // See partition::Progress.
+        bool caught_up = false;
+        bool is_standby = false;
+        time::Hlc acknowledged;  // As it was told last.
+        base::NodeId leader;     // Of the branch, as far as is known; 0: nobody is.
+        base::NodeId refused;    // Says that it does not lead the branch, though others say so,
+        base::NodeId led_by;     // but this one.
         std::optional<std::uint64_t> has;    // For good, as it has said last.
         std::optional<std::uint64_t> taken;  // What is behind this must stay in the log.
         std::optional<std::uint64_t> sent;   // Nothing: it must be asked first.
@@ -58,6 +58,8 @@ private:
     };
     struct Way {  // To a node.
         int under_way = 0;
+        std::size_t bytes = 0;  // Under way.
+        time::MonoTime sent_at{};
         Moment said;
     };
     struct Sent {  // A part, for when the receipt comes.
@@ -66,9 +68,13 @@ private:
         base::GroupId source;
         std::uint64_t until = 0;
         std::uint64_t round = 0;
+        std::uint64_t epoch = 0;
+        time::MonoTime at{};
+        bool is_last = false;  // Nothing more was committed then.
     };
 
     world::Task<base::Result<base::Bytes>> serve(base::Bytes parcel);
+    world::Task<base::Result<partition::Standing>> take_part(Part part, Moment echo);
     [[nodiscard]] NotTaken not_taken(base::GroupId group) const;
     world::Task<base::Result<base::Bytes>> serve_copy(base::Bytes piece);
     world::Task<bool> round();
@@ -79,18 +85,23 @@ private:
     struct Packed {
         Parcel parcel;
         std::vector<Sent> sent;  // Of each part.
+        std::size_t bytes = 0;
     };
     world::Task<std::vector<Packed>> pack(base::NodeId node,
                                           const std::vector<base::GroupId>& followers);
     world::Task<std::optional<Part>> next_part(base::GroupId follower, std::size_t bytes_max);
+    [[nodiscard]] bool vouch(Part& part);
     world::Task<void> deliver(base::NodeId node, Packed packed);
     void take(const Sent& sent, const Taken& taken);
+    void note_progress(const Sent& sent, const partition::Standing& standing, Feed& feed);
     void go_back(const Sent& sent, const NotTaken& why, Feed& feed);
     void keep_logs();
+
+    // copy.cc
     void begin_copies();
-    world::Task<void> copy(base::GroupId follower, base::GroupId source, std::uint64_t term);
-    world::Task<base::Result<std::uint64_t>> copy_all(base::GroupId follower, base::GroupId source);
-    world::Task<base::Result<void>> send(base::GroupId follower, partition::Copied piece);
+    world::Task<void> copy(base::GroupId follower, Feed began);
+    world::Task<base::Result<std::uint64_t>> copy_all(base::GroupId follower, const Feed& began);
+    world::Task<base::Result<void>> send(Piece piece);
 
     Parts parts_;
     std::map<base::GroupId, Feed> feeds_;  // By the group that follows.

@@ -1,0 +1,146 @@
+#include "control/failovers.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace distkv::control {
+
+using base::GroupId;
+using base::NodeId;
+using base::Result;
+using directory::Deposed;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kWatchEvery = 100ms;
+constexpr time::Duration kSurvivorPatience = 1s;
+constexpr time::Duration kCommandPatience = 3s;
+
+}  // namespace
+
+Failovers::Failovers(const Parts& parts) : parts_(parts) {
+    parts_.calls.serve(
+        peer::Service::kSurvivors,
+        [this](world::Address, base::Bytes, time::Budget) -> Task<Result<base::Bytes>> {
+            co_return encode(led_here());
+        });
+}
+
+Survivors Failovers::led_here() const {
+    Survivors survivors;
+    for (const GroupId group : parts_.host.groups()) {
+        if (const auto survivor = parts_.partitions.survivor(group)) {
+            survivors[group] = *survivor;
+        }
+    }
+    return survivors;
+}
+
+Task<Survivors> Failovers::ask_survivors() {
+    Survivors all;
+    // A former leader may answer beside the present one.
+    const auto add = [&all](const Survivors& more) {
+        for (const auto& [group, one] : more) {
+            partition::Survivor& known = all.try_emplace(group, one).first->second;
+            known = std::pair(one.epoch, one.tip) > std::pair(known.epoch, known.tip) ? one : known;
+        }
+    };
+    const auto ask = [&](NodeId node) -> Task<void> {
+        const auto answer = co_await parts_.calls.ask({node, {0}}, peer::Service::kSurvivors, {},
+                                                      kSurvivorPatience);
+        if (answer) {
+            add(decode_survivors(*answer).value_or(Survivors()));
+        }
+    };
+    world::Scope asking(parts_.world.scheduler());
+    for (const NodeId node : parts_.directory.addresses().others()) {
+        if (parts_.hails.silence_of(node) < kFailoverSilence * 3 / 4) {
+            asking.spawn("ask", ask(node));
+        }
+    }
+    co_await asking.join();
+    add(led_here());
+    co_return all;
+}
+
+time::Duration Failovers::silence_of(const directory::Partition& partition) const {
+    std::vector<time::Duration> silences;
+    for (const auto& [id, replica] : partition.replicas) {
+        if (replica.role != directory::Role::kNone && replica.role != directory::Role::kLearner) {
+            silences.push_back(parts_.hails.silence_of(replica.node));
+        }
+    }
+    std::ranges::sort(silences);
+    return silences.empty() ? 0ns : silences[silences.size() / 2];
+}
+
+// Returns the homes that are silent or deposed.
+std::vector<GroupId> Failovers::homes_in_doubt() {
+    const directory::State& state = parts_.directory.state();
+    std::vector<GroupId> homes;
+    for (const auto& [group, partition] : state.contents().partitions) {
+        if (state.followers_of(group).empty() ||
+            state.find(partition.keyspace)->state != directory::KeyspaceState::kActive) {
+            continue;
+        }
+        if (partition.deposed != Deposed::kNo) {
+            deposed_.try_emplace({group, partition.epoch}, parts_.world.mono_now());
+        }
+        if (partition.deposed != Deposed::kNo || silence_of(partition) >= kFailoverSilence) {
+            homes.push_back(group);
+        }
+    }
+    if (homes.empty()) {
+        deposed_.clear();
+    }
+    return homes;
+}
+
+Task<void> Failovers::run() {
+    for (;; co_await parts_.world.sleep_for(kWatchEvery)) {
+        if (parts_.directory.leads_in_term() != 0 && !parts_.clock.asks() &&
+            !homes_in_doubt().empty()) {
+            co_await decide(co_await ask_survivors());
+        }
+    }
+}
+
+Task<void> Failovers::decide(Survivors survivors) {
+    const directory::State& state = parts_.directory.state();
+    directory::FailOver depose{.at = time::Hlc::at(parts_.clock.stamping_wall())};
+    world::Scope commands(parts_.world.scheduler());
+    for (const GroupId home : homes_in_doubt()) {
+        const directory::Partition& partition = *state.find(home);
+        if (partition.deposed != Deposed::kNo) {
+            const time::Duration since =
+                parts_.world.mono_now() - deposed_.at({home, partition.epoch});
+            if (auto move = successor_of(state, home, survivors, since, depose.at)) {
+                parts_.world.log().info(
+                    "home_succeeded", {{"group", home}, {"by", move->to}, {"lossy", move->lossy}});
+                commands.spawn("move_home", submit(*std::move(move)));
+            }
+        } else if (may_depose(state, home, survivors)) {
+            depose.homes[home] = partition.epoch;
+            depose.silent_ms = static_cast<std::uint64_t>(silence_of(partition) / 1ms);
+        }
+    }
+    if (!depose.homes.empty()) {
+        parts_.world.log().warn("failing_over",
+                                {{"homes", depose.homes.size()}, {"silent_ms", depose.silent_ms}});
+        commands.spawn("fail_over", submit(std::move(depose)));
+    }
+    co_await commands.join();
+}
+
+// The next round sees what has come of it.
+Task<void> Failovers::submit(directory::Command command) {
+    const auto answer = co_await parts_.directory.submit(
+        std::move(command), time::Budget::starting(parts_.world.mono_now(), kCommandPatience));
+    if (!answer) {
+        parts_.world.log().info("failover_delayed", {{"why", answer.error()}});
+    }
+}
+
+}  // namespace distkv::control

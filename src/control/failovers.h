@@ -1,0 +1,53 @@
+// What the leader of the directory does when the home of a partition falls silent:
+//
+//     most of its replicas answer no hails, and no branch hears it   ──► directory: FailOver
+//     the branches enter the next epoch, which fences the old home off
+//     its permission has run out; the foremost branch is known       ──► directory: MoveHome
+//
+// succession.h has the rules. Both commands name the epoch, so a leader with an old view changes
+// nothing, and the next leader goes on from what the directory says.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "control/hails.h"
+#include "control/succession.h"
+
+namespace distkv::control {
+
+class Failovers {
+public:
+    struct Parts {
+        world::World& world;
+        shard::Host& host;
+        peer::Calls& calls;
+        clock::DurableClock& clock;
+        partition::Partitions& partitions;
+        DirectoryClient& directory;
+        const Hails& hails;
+    };
+    // Answers Service::kSurvivors from now on; the question is empty.
+    explicit Failovers(const Parts& parts);
+
+    // Until it is ended.
+    world::Task<void> run();
+
+    // Asks all nodes that are not silent about the branches that they lead.
+    world::Task<Survivors> ask_survivors();
+
+    // How long a majority of the partition's voters has not been heard.
+    [[nodiscard]] time::Duration silence_of(const directory::Partition& partition) const;
+
+private:
+    [[nodiscard]] Survivors led_here() const;
+    [[nodiscard]] std::vector<base::GroupId> homes_in_doubt();
+    world::Task<void> decide(Survivors survivors);
+    world::Task<void> submit(directory::Command command);
+
+    Parts parts_;
+    // When this node first knew of each deposed home, by its group and epoch.
+    std::map<std::pair<base::GroupId, std::uint64_t>, time::MonoTime> deposed_;
+};
+
+}  // namespace distkv::control

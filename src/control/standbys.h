@@ -1,0 +1,28 @@
+// Which branches a home should wait for. Pure.
+#pragma once
+
+#include <vector>
+
+#include "directory/state.h"
+#include "partition/following.h"
+
+namespace distkv::control {
+
+// Sorts branches by how well they would serve as the standby of `home`: the region that the
+// keyspace names comes first, then the nearest.
+void sort_as_standbys(const directory::State& state, base::GroupId home,
+                      std::vector<base::GroupId>& branches);
+
+struct Follower {
+    base::GroupId group;
+    partition::Progress progress;
+    bool is_wanted = false;  // As in directory::Standbys.
+    bool is_confirmed = false;
+    bool is_paused = false;
+};
+
+// `followers` are sorted as above. The result ascends.
+std::vector<base::GroupId> choose_standbys(directory::Acknowledge acknowledge,
+                                           const std::vector<Follower>& followers);
+
+}  // namespace distkv::control

@@ -1,0 +1,34 @@
+// Whether a silent home is deposed, and which branch succeeds it. Pure.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "directory/state.h"
+#include "partition/following.h"
+
+namespace distkv::control {
+
+// A home counts as lost after so long without an answer.
+inline constexpr time::Duration kFailoverSilence = std::chrono::seconds(2);
+
+// What the leaders of branches have said.
+//
+//     byte    version, 1
+//     varint  number of branches, then of each, ascending: varint group, epoch, reign, newest
+//     stamp,
+//             closed stamp, silence and time since the last permission in nanoseconds
+using Survivors = std::map<base::GroupId, partition::Survivor>;
+base::Bytes encode(const Survivors& survivors);
+base::Result<Survivors> decode_survivors(base::ByteView bytes);
+
+// True if no branch hears the home any more, and one may take over by the keyspace's rule.
+bool may_depose(const directory::State& state, base::GroupId home, const Survivors& survivors);
+
+// Returns the command that ends the failover of a home that was deposed at least `since` ago;
+// nullopt if it is too early, or if the branches that it takes have not answered.
+std::optional<directory::MoveHome> successor_of(const directory::State& state, base::GroupId home,
+                                                const Survivors& survivors, time::Duration since,
+                                                time::Hlc now);
+
+}  // namespace distkv::control

@@ -1,0 +1,92 @@
+// What a keyspace wants when a region is lost, and what has happened when one was.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "base/id.h"
+#include "model/origin.h"
+#include "time/hlc.h"
+
+namespace distkv::directory {
+
+// Which other regions must have a write before it is acknowledged.
+enum class Acknowledge : std::uint8_t {
+    kAsync = 0,     // None.
+    kSemiSync = 1,  // One; none while no other region keeps up.
+    kSync = 2,      // All that keep up, and always at least one.
+};
+
+// When another region takes over from a silent home without being asked to.
+enum class FailoverRule : std::uint8_t {
+    kLossless = 0,  // Only if no acknowledged write can be lost.
+    kAlways = 1,
+    kManual = 2,
+};
+
+// What becomes of an orphan: a write that a former home has, and its successor never received.
+enum class OrphanRule : std::uint8_t {
+    kReview = 0,
+    kNewest = 1,
+    kFirstWrite = 2,
+    kSum = 3,
+    kMinimum = 4,
+    kUnion = 5,
+};
+
+struct Protection {
+    Acknowledge acknowledge = Acknowledge::kAsync;
+    model::RegionId standby;  // The preferred one; 0: the nearest.
+    FailoverRule failover = FailoverRule::kLossless;
+    bool fails_back = false;  // A region that returns becomes the home again.
+    OrphanRule orphans = OrphanRule::kReview;
+
+    bool operator==(const Protection&) const = default;
+};
+
+// The branches that must have a write before the home of a partition acknowledges it. The home
+// copies `wanted` into its own log, and obeys that. Both lists ascend, and may name a branch whose
+// region the keyspace has left.
+struct Standbys {
+    std::uint64_t version = 0;  // Of `wanted`.
+    std::vector<base::GroupId> wanted;
+    // Part of `wanted`. Each has every acknowledged write, and the home waits for it.
+    std::vector<base::GroupId> confirmed;
+
+    bool operator==(const Standbys&) const = default;
+};
+
+// A deposed home has lost its epoch, and has no successor yet.
+enum class Deposed : std::uint8_t {
+    kNo = 0,
+    kLossless = 1,  // The successor must have every acknowledged write.
+    kAtAnyCost = 2,
+};
+
+enum class FailoverCause : std::uint8_t {
+    kSilence = 0,  // The cluster decided it.
+    kForced = 1,   // An operator did, and accepted loss.
+    kPlanned = 2,  // An operator did, while the region lived: its homes hand over by themselves.
+};
+
+// One failover of one keyspace.
+struct Failover {
+    std::uint64_t id = 0;  // The directory's revision; the same for keyspaces that moved together.
+    FailoverCause cause = FailoverCause::kSilence;
+    model::RegionId from;
+    model::RegionId to;           // Of the last home that moved; `from` if all of them stayed.
+    std::uint64_t silent_ms = 0;  // Before it was decided.
+    time::Hlc decided;
+    time::Hlc finished;  // When the last of `settled` got its home.
+    std::uint64_t partitions = 0;
+    std::uint64_t settled = 0;  // Partitions that have a home again.
+    std::uint64_t lossy = 0;    // Settled ones that may have lost acknowledged writes.
+    time::Hlc kept_until;       // If any is lossy: no write up to this stamp was lost.
+
+    [[nodiscard]] bool is_finished() const { return settled >= partitions; }
+    bool operator==(const Failover&) const = default;
+};
+inline constexpr std::size_t kFailoversMax = 16;  // A keyspace remembers the latest ones.
+
+}  // namespace distkv::directory

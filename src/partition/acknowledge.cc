@@ -1,0 +1,214 @@
+// What must hold before a client is answered, where another region could take over.
+//
+// Permission: no other branch is the home yet. The directory gives it for some seconds, and so does
+// each standby with its receipts. A successor waits until one of the two has run out.
+//
+// Acknowledgement: every standby has the writes that the answer shows, so a successor has them too.
+// Writes are applied as soon as their region has committed them; only answers are held back.
+#include <algorithm>
+#include <utility>
+
+#include "base/mutant.h"
+#include "partition/attempt.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using model::Reply;
+using model::Request;
+using model::WriteLevel;
+using world::Task;
+
+// An answer's place among those that wait for standbys.
+class Partitions::Waiting {
+public:
+    Waiting(Partitions& owner, GroupId group, time::Hlc stamp)
+        : owner_(owner),
+          woken_(owner.world_.scheduler()),
+          place_(owner.waiting_.emplace(std::pair(group, stamp), &woken_)) {}
+    ~Waiting() { owner_.waiting_.erase(place_); }
+    Waiting(const Waiting&) = delete;
+    Waiting& operator=(const Waiting&) = delete;
+
+    world::Signal::Wait wait() { return woken_.wait(); }
+
+private:
+    Partitions& owner_;
+    world::Signal woken_;
+    decltype(Partitions::waiting_)::iterator place_;
+};
+
+void Partitions::wake_answers(GroupId id, time::Hlc until) {
+    const auto end = waiting_.upper_bound({id, until});
+    for (auto each = waiting_.lower_bound({id, time::Hlc{}}); each != end; ++each) {
+        each->second->wake_all();
+    }
+}
+
+// ---- Permission
+
+Result<void> Partitions::check_permission(GroupId id, const Here& here) {
+    const GroupState& state = here.machine.now().state;
+    TRY(check_takes_writes(state));
+    if (!state.has_branches || MUTANT(partition_needs_no_permission)) {
+        return {};
+    }
+    const Leading& leading = *TRY(lead(id, here));
+    if (!options_.directory_permits(id, state.epoch)) {
+        return base::fail(
+            Errc::kRetry,
+            "the directory has not confirmed this home lately; another region may have taken over");
+    }
+    for (const GroupId standby : state.standbys) {
+        const auto receipt = leading.receipts.find(standby);
+        if (receipt == leading.receipts.end() ||
+            world_.mono_now() >= receipt->second.permits_until) {
+            return base::fail(Errc::kRetry,
+                              "the standby region does not answer; it may have taken over");
+        }
+    }
+    return {};
+}
+
+bool Partitions::has_permission(GroupId id) {
+    const Result<Here> replica = here(id);
+    return replica && check_permission(id, *replica);
+}
+
+// ---- What the standbys have
+
+time::Hlc Partitions::held_by_standbys(const Leading& leading, const Record& record, GroupId but) {
+    time::Hlc held = record.seen.newest();
+    for (const GroupId standby : record.state.standbys) {
+        const auto receipt = leading.receipts.find(standby);
+        if (standby != but) {
+            held = std::min(
+                held, receipt == leading.receipts.end() ? time::Hlc{} : receipt->second.newest);
+        }
+    }
+    return std::max(held, leading.acknowledged);
+}
+
+// It never goes back: a branch that becomes a standby later is confirmed only when it has all this.
+time::Hlc Partitions::acknowledged(Leading& leading, const Record& record) {
+    if (record.state.is_home()) {
+        leading.acknowledged = held_by_standbys(leading, record);
+    }
+    return leading.acknowledged;
+}
+
+// Returns the stamp up to which writes are acknowledged, and also in at least one other region.
+time::Hlc Partitions::held_elsewhere(Leading& leading, const Record& record) {
+    time::Hlc foremost;
+    for (const auto& [follower, receipt] : leading.receipts) {
+        foremost = std::max(foremost, receipt.newest);
+    }
+    return std::min(foremost, acknowledged(leading, record));
+}
+
+void Partitions::take_receipt(GroupId id, const Receipt& receipt) {
+    const Result<Leading*> leading = lead_now(id);
+    if (!leading || (*leading)->epoch != receipt.epoch) {
+        return;
+    }
+    Receipt& best = (*leading)->receipts.try_emplace(receipt.follower, receipt).first->second;
+    best.newest = std::max(best.newest, receipt.newest);
+    best.permits_until = std::max(best.permits_until, receipt.permits_until);
+    wake_answers(id, held_elsewhere(**leading, store_.find(id)->now()));
+}
+
+std::optional<time::Hlc> Partitions::acknowledged_for(GroupId id, GroupId follower) {
+    const Result<Leading*> leading = lead_now(id);
+    if (!leading || !options_.directory_permits(id, (*leading)->epoch)) {
+        return std::nullopt;
+    }
+    return held_by_standbys(**leading, store_.find(id)->now(), follower);
+}
+
+// ---- Answers
+
+// Ends a read. It is held back only if one of its own keys has an unacknowledged write.
+Result<Partitions::Attempt> Partitions::show(GroupId id, const Here& here, const Request& request,
+                                             Reply reply) {
+    const Record& record = here.machine.now();
+    const bool waits =
+        record.state.is_home() ? !record.state.standbys.empty() : record.state.has_standbys;
+    if (!waits || request.context.level == model::Level::kEventual ||
+        MUTANT(partition_shows_unacknowledged)) {
+        return Attempt{Answered{std::move(reply)}};
+    }
+    const time::Hlc safe = acknowledged(*TRY(lead(id, here)), record);
+    if (safe < reply.at) {
+        reply.at = safe;
+        for (const model::Op& op : request.ops) {
+            reply.at = std::max(reply.at, here.machine.last_written(op.key));
+        }
+        for (const model::Watched& watched : request.watched) {
+            reply.at = std::max(reply.at, here.machine.last_written(watched.key));
+        }
+    }
+    return reply.at <= safe ? Attempt{Answered{std::move(reply)}}
+                            : Attempt{HeldBack{std::move(reply)}};
+}
+
+// Waits until the standbys have what is applied here up to that stamp. Fails if another home or a
+// copy comes first: the same stamp may stand for other writes then.
+Task<Result<void>> Partitions::await_standbys(GroupId id, time::Hlc stamp, WriteLevel level) {
+    const Record* record = &CO_TRY(here(id)).machine.now();
+    if (record->state.is_home() && record->state.standbys.empty() && level != WriteLevel::kStrong) {
+        co_return Result<void>();
+    }
+    const auto history = std::pair(record->state.epoch, record->tip().reign);
+    stamp = std::min(stamp, record->seen.newest());
+    for (Waiting waiting(*this, id, stamp);; co_await waiting.wait()) {
+        Leading& leading = *CO_TRY(lead_now(id));
+        record = &store_.find(id)->now();
+        if (history != std::pair(record->state.epoch, record->tip().reign)) {
+            co_return base::fail(Errc::kRedirect, "the home of the partition has changed");
+        }
+        if (stamp <= (level == WriteLevel::kStrong ? held_elsewhere(leading, *record)
+                                                   : acknowledged(leading, *record))) {
+            co_return Result<void>();
+        }
+    }
+}
+
+Task<Result<Reply>> Partitions::write_acknowledged(GroupId id, const Request& request) {
+    const WriteLevel level = request.context.write_level;
+    Reply reply = CO_TRY(co_await write(id, request));
+    const auto unknown = [](const std::string& why) {
+        return base::fail(Errc::kUnknown, "the write is not acknowledged: " + why);
+    };
+    const Result<Here> replica = here(id);
+    if (!replica) {
+        co_return unknown(replica.error().detail);
+    }
+    const GroupState& state = replica->machine.now().state;
+    if (!state.has_branches) {
+        co_return reply;
+    }
+    const std::uint64_t epoch = state.epoch;
+    const bool waits =
+        level == WriteLevel::kStrong || (level == WriteLevel::kKeyspace && !state.standbys.empty());
+    if (waits && !MUTANT(partition_acknowledges_alone)) {
+        const time::MonoTime began = world_.mono_now();
+        if (const Result<void> held = co_await await_standbys(id, reply.at, level); !held) {
+            co_return unknown(held.error().detail);
+        }
+        explain(id, request, began, "waited for another region to have it");
+    }
+    if (!options_.directory_permits(id, epoch) && !MUTANT(partition_needs_no_permission)) {
+        co_return unknown("another region may have taken over");
+    }
+    if (const auto leading = leading_.find(id); leading != leading_.end()) {
+        for (const auto& [follower, receipt] : leading->second.receipts) {
+            reply.replicated_to |=
+                receipt.newest >= reply.at ? std::uint64_t{1} << receipt.region.value : 0;
+        }
+    }
+    co_return reply;
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,59 @@
+// What a home and the branches that follow it tell each other, beside the entries of the log.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+
+#include "partition/reigns.h"
+#include "time/instant.h"
+
+namespace distkv::partition {
+
+// A standby's receipt permits its home to answer for so long after the parcel was sent. It is as
+// long as the silence that starts a failover, so it has run out by then if the home is dead.
+inline constexpr time::Duration kStandbyPermission = std::chrono::seconds(2);
+
+// What comes to a branch with entries of its home's log. It holds once the branch has them.
+struct Told {
+    std::uint64_t epoch = 0;
+    // The home had no more than this at that moment of the branch's clock; nullopt: it may have
+    // had.
+    std::optional<time::MonoTime> current_at = {};
+    time::Hlc closed;        // The home will stamp nothing more up to this.
+    time::Hlc acknowledged;  // All other standbys have the writes up to this.
+    bool asks_permission = false;
+};
+
+// What the branch answers.
+struct Standing {
+    std::uint64_t taken = 0;    // Of the home's log, for good.
+    std::uint64_t expects = 0;  // With what is on the way.
+    time::Hlc newest;           // The last write among what is taken.
+    bool permits = false;       // See kStandbyPermission.
+
+    bool operator==(const Standing&) const = default;
+};
+
+// How far a branch has come, as the leader of its home knows it.
+struct Progress {
+    std::optional<std::uint64_t> taken;  // Of the home's log; nullopt: the branch has not said.
+    std::uint64_t committed = 0;         // At the home.
+    // The branch has all that was committed so long ago. Until it has `caught_up` once, this is the
+    // time since the leader began to send.
+    time::Duration lag{};
+    bool caught_up = false;
+};
+
+// What the leader of a branch says when its home seems to be lost.
+struct Survivor {
+    std::uint64_t epoch = 0;  // It takes nothing of earlier ones any more.
+    Tip tip;
+    time::Hlc closed;            // It has every write up to this.
+    time::Duration silence{};    // Since it last knew that it had everything.
+    time::Duration permitted{};  // Since it last gave permission, at least.
+
+    bool operator==(const Survivor&) const = default;
+};
+
+}  // namespace distkv::partition

@@ -1,0 +1,61 @@
+// Which homes have written what a branch holds.
+//
+// A reign is the time during which one branch is the home. It begins with what that branch held
+// then, and adds one log, along which stamps ascend. So the list of reigns and the newest stamp
+// name a state exactly, and two branches can tell from them where their histories part.
+//
+//     varint  number of reigns, then of each: varint epoch, stamp inherited, stamp above
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "base/codec.h"
+#include "base/result.h"
+#include "time/hlc.h"
+
+namespace distkv::partition {
+
+struct Reign {
+    std::uint64_t epoch = 0;  // In which it began. 0: the reign of the partition's founder.
+    time::Hlc inherited;      // The newest write of earlier reigns that it has: their cutoff.
+    time::Hlc above;          // All its own writes are stamped above this.
+
+    bool operator==(const Reign&) const = default;
+};
+
+// How far a branch has come. Equal tips mean equal keys. As with the ends of Raft's logs, a greater
+// tip has all acknowledged writes that a smaller one has.
+struct Tip {
+    std::uint64_t reign = 0;
+    time::Hlc newest;
+
+    auto operator<=>(const Tip&) const = default;
+};
+
+class Reigns {
+public:
+    static constexpr std::size_t kReignsMax = 256;  // Older ones are forgotten.
+
+    void add(const Reign& next);
+    [[nodiscard]] const Reign& last() const { return reigns_.back(); }
+
+    // A branch has these reigns, and writes up to `newest`. Returns the stamp up to which a home
+    // with the reigns `home` has the same writes; the branch's later ones are orphans. Returns
+    // zero if the two remember no common reign.
+    [[nodiscard]] time::Hlc cutoff(time::Hlc newest, const Reigns& home) const;
+
+    // Whether that branch is of an earlier reign, and holds exactly what the home began with.
+    [[nodiscard]] bool may_join(time::Hlc newest, const Reigns& home) const;
+
+    void encode(base::Encoder& out) const;
+    static base::Result<Reigns> decode(base::Decoder& in);
+
+    bool operator==(const Reigns&) const = default;
+
+private:
+    std::vector<Reign> reigns_{Reign{}};  // Never empty; epochs ascend.
+};
+
+}  // namespace distkv::partition
