@@ -153,8 +153,9 @@ Task<Result<void>> Steward::configure(GroupId group) {
     next.after = partition->after;
     next.sealed = (is_known && now.sealed) || partition->deposed != directory::Deposed::kNo;
     next.has_branches = keyspace.regions.size() > 1;
-    next.has_standbys =
-        next.has_branches && keyspace.protection.acknowledge != directory::Acknowledge::kAsync;
+    next.has_standbys = !partition->standbys.wanted.empty();
+    next.needs_standby =
+        next.has_branches && keyspace.protection.acknowledge == directory::Acknowledge::kSync;
     next.standbys_version = partition->standbys.version;
     next.standbys = partition->standbys.wanted;
     co_return co_await partitions_.configure(group, next);

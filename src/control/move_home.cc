@@ -44,11 +44,14 @@ const GroupState* Steward::home_state(GroupId group, std::uint64_t term) const {
 Task<Result<void>> Steward::tend_standbys(GroupId group, std::uint64_t term) {
     const directory::State& directory = client_.state();
     const GroupState* const now = home_state(group, term);
-    if (now == nullptr || now->sealed || (!now->has_standbys && now->standbys.empty())) {
+    if (now == nullptr || now->sealed) {
         co_return Result<void>();
     }
     const directory::Partition& home = *directory.find(group);
-    if (now->standbys_version != home.standbys.version) {
+    const directory::Acknowledge acknowledge =
+        directory.find(home.keyspace)->protection.acknowledge;
+    if (now->standbys_version != home.standbys.version ||
+        (acknowledge == directory::Acknowledge::kAsync && !now->has_standbys)) {
         co_return Result<void>();
     }
     Leading& leading = leading_[group];
@@ -75,7 +78,7 @@ Task<Result<void>> Steward::tend_standbys(GroupId group, std::uint64_t term) {
             next.confirms.push_back(branch);
         }
     }
-    next.wanted = choose_standbys(directory.find(home.keyspace)->protection.acknowledge, followers);
+    next.wanted = choose_standbys(acknowledge, followers);
     if (next.wanted == home.standbys.wanted && next.confirms.empty()) {
         co_return Result<void>();
     }
@@ -121,7 +124,6 @@ Task<Result<void>> Steward::move_home(GroupId group, std::uint64_t term) {
 
 // To itself, when the other one does not take what is left: then it goes on as the home.
 Task<Result<void>> Steward::hand_home_over(GroupId group, GroupId to, std::uint64_t term) {
-    const std::uint64_t epoch = store_.find(group)->now().state.epoch;
     const time::MonoTime began = world_.mono_now();
     const auto has_all = [this](GroupId branch) {
         const auto place = place_of_(branch);
@@ -142,6 +144,7 @@ Task<Result<void>> Steward::hand_home_over(GroupId group, GroupId to, std::uint6
             break;
         }
     }
+    const std::uint64_t epoch = home_state(group, term)->epoch;
     const bool stays = to == group;
     directory::MoveHome moves{.group = group,
                               .to = to,

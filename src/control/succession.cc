@@ -101,19 +101,22 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
                              .lossy = true};
     bool has_run_out =
         since >= kDirectoryPermission + kDriftMargin || MUTANT(control_promotes_too_early);
+    time::Hlc closed;
     for (const GroupId branch : fenced) {
         const Survivor& one = survivors.at(branch);
-        move.after = std::max(move.after, one.closed);
+        closed = std::max(closed, one.closed);
         if (is_confirmed(partition, branch)) {
             move.lossy = false;
             has_run_out =
                 has_run_out || one.permitted >= partition::kStandbyPermission + kDriftMargin;
         }
     }
-    if (fenced.empty() || !has_run_out ||
-        (move.lossy && partition.deposed != directory::Deposed::kAtAnyCost)) {
+    if (fenced.empty() || !has_run_out || (move.lossy && !state.may_lose(partition))) {
         return std::nullopt;
     }
+    // Where stamps run ahead of all clocks, the old home went on from there while it was permitted.
+    move.after = std::max(move.after, closed.ahead_by(move.lossy ? kDirectoryPermission
+                                                                 : partition::kStandbyPermission));
     const auto tip_of = [&](GroupId branch) { return survivors.at(branch).tip; };
     move.to = *std::ranges::max_element(fenced, {}, tip_of);
     move.kept_until = survivors.at(move.to).closed;

@@ -109,8 +109,17 @@ TEST(DirectoryBytes, OfEachCommand) {
         {SetLevel{KeyspaceId{2}, 4, model::Level::kSession}, "0215020403"},
         {AddRegion{"m", "1,2"}, "0216016d03312c32"},
         {PauseRegion{KeyspaceId{2}, RegionId{3}, true}, "0217020301"},
-        {MoveHome{GroupId{2}, GroupId{3}, 4, 5, time::Hlc{6}}, "0218020304050600000000000000"},
-        {ReportHome{GroupId{2}, 3, 4}, "0219020304"},
+        {MoveHome{GroupId{2}, GroupId{3}, 4, {5}, {6}, {GroupId{7}}, true, {8}},
+         "021802030405000000000000000600000000000000010701"
+         "0800000000000000"},
+        {SetStandbys{GroupId{2}, 3, 4, {GroupId{5}}, {GroupId{6}}}, "021902030401050106"},
+        {SetProtection{
+             KeyspaceId{2},
+             3,
+             {Acknowledge::kSync, RegionId{4}, FailoverRule::kAlways, true, OrphanRule::kSum}},
+         "021a02030204010103"},
+        {FailOver{FailoverCause::kPlanned, {{GroupId{3}, 4}}, RegionId{5}, {6}, 7},
+         "021b0201030405060000000000000007"},
     };
     static_assert(std::size(cases) == std::variant_size_v<Command>);
     for (const auto& [command, bytes] : cases) {
@@ -148,7 +157,7 @@ TEST(DirectoryBytes, WhatCameWithAFeatureLevelIsWrittenFromThenOn) {
     const CreateKeyspace plain{"x", 3, at(2), {{NodeId{1}}}, 0, {}};
     CreateKeyspace with_history = plain;
     with_history.history_ms = 5;
-    EXPECT_EQ(hex(encode(with_history)), "02" + hex(encode(plain)).substr(2) + "050000");
+    EXPECT_EQ(hex(encode(with_history)), "02" + hex(encode(plain)).substr(2) + "0500000000000000");
     EXPECT_EQ(decode_command(encode(with_history)).value(), Command(with_history));
     EXPECT_FALSE(decode_command(encode(with_history), 1).has_value());
 }

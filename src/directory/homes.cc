@@ -33,10 +33,13 @@ Standbys first_standbys(Acknowledge acknowledge, const MoveHome& command) {
     return {.wanted = chosen, .confirmed = chosen};
 }
 
-// Returns the keyspace's last failover out of that region if it is not finished, else null.
-Failover* under_way(Keyspace& keyspace, RegionId from) {
-    const auto last = std::find_if(keyspace.failovers.rbegin(), keyspace.failovers.rend(),
-                                   [from](const Failover& each) { return each.from == from; });
+// Returns the keyspace's last planned, or unplanned, failover out of that region if it is not
+// finished, else null.
+Failover* under_way(Keyspace& keyspace, RegionId from, bool planned) {
+    const auto last = std::find_if(
+        keyspace.failovers.rbegin(), keyspace.failovers.rend(), [&](const Failover& each) {
+            return each.from == from && (each.cause == FailoverCause::kPlanned) == planned;
+        });
     return last == keyspace.failovers.rend() || last->is_finished() ? nullptr : &*last;
 }
 
@@ -61,6 +64,12 @@ std::optional<GroupId> State::home_wanted(GroupId home) const {
         return std::nullopt;
     }
     return partition_of(partition.keyspace, partition.slots.from, keyspace.regions.front());
+}
+
+bool State::may_lose(const Partition& home) const {
+    return home.deposed == Deposed::kAtAnyCost ||
+           (home.deposed != Deposed::kNo &&
+            find(home.keyspace)->protection.failover == FailoverRule::kAlways);
 }
 
 base::Result<Partition*> State::home_at(GroupId group, std::uint64_t epoch) {
@@ -110,14 +119,14 @@ base::Result<Answer> State::run(const MoveHome& command) {
     Partition& home = *TRY(home_at(command.group, command.epoch));
     TRY(check_branches(command.group, {}, {command.to}));
     TRY(check_branches(command.group, command.to, command.level));
-    if (command.lossy && home.deposed != Deposed::kAtAnyCost) {
+    if (command.lossy && !may_lose(home)) {
         return fail(Errc::kInvalid,
                     "partition " + to_string(command.group) + " must not lose acknowledged writes");
     }
     Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
     const bool moves = command.to != command.group;
     const bool was_deposed = std::exchange(home.deposed, Deposed::kNo) != Deposed::kNo;
-    if (Failover* const failover = under_way(keyspace, home.region);
+    if (Failover* const failover = under_way(keyspace, home.region, !was_deposed);
         failover != nullptr && (moves || was_deposed)) {
         note_settled(command, next.region, *failover);
     }
@@ -172,14 +181,14 @@ base::Result<Answer> State::run(const FailOver& command) {
 bool State::fail_over(GroupId group, const FailOver& command) {
     Partition& home = contents_.partitions.at(group);
     Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
-    const bool may_lose = command.cause == FailoverCause::kForced ||
-                          keyspace.protection.failover == FailoverRule::kAlways;
+    const bool forced = command.cause == FailoverCause::kForced;
+    const bool planned = command.cause == FailoverCause::kPlanned;
     if (home.deposed != Deposed::kNo) {
-        return may_lose && std::exchange(home.deposed, Deposed::kAtAnyCost) != Deposed::kAtAnyCost;
+        return forced && std::exchange(home.deposed, Deposed::kAtAnyCost) != Deposed::kAtAnyCost;
     }
     const std::uint64_t id = revision() + 1;
-    Failover* failover = under_way(keyspace, home.region);
-    if (command.cause == FailoverCause::kPlanned) {
+    Failover* failover = under_way(keyspace, home.region, planned);
+    if (planned) {
         const bool repeats =
             failover != nullptr && failover->id != id && keyspace.regions.front() == command.to;
         if (repeats || command.to == home.region ||
@@ -188,11 +197,14 @@ bool State::fail_over(GroupId group, const FailOver& command) {
         }
         make_first(command.to, keyspace);
     } else {
-        home.deposed = may_lose ? Deposed::kAtAnyCost : Deposed::kLossless;
+        home.deposed = forced ? Deposed::kAtAnyCost : Deposed::kLossless;
+        if (Failover* const overtaken = under_way(keyspace, home.region, true)) {
+            --overtaken->partitions;
+        }
         begin_epoch(group, group);
     }
     // Homes that are deposed a moment later belong to the same failover.
-    if (failover == nullptr || (failover->cause == FailoverCause::kPlanned && failover->id != id)) {
+    if (failover == nullptr || (planned && failover->id != id)) {
         if (keyspace.failovers.size() == kFailoversMax) {
             keyspace.failovers.erase(keyspace.failovers.begin());
         }

@@ -1,6 +1,7 @@
 // The home of a partition moves from one of its branches to another.
 #include <gtest/gtest.h>
 
+#include "base/mutant.h"
 #include "directory/check.h"
 #include "directory/history_test.h"
 #include "directory/state.h"
@@ -59,11 +60,9 @@ TEST(DirectoryHomes, MoveToTheFirstOfTheRegions) {
     EXPECT_TRUE(refusal(state, PauseRegion{kDefault, kHome, true}).contains("has its home in"));
     EXPECT_TRUE(refusal(state, SetRegions{kDefault, 3, {kAway, kFar}}).contains("move it first"));
 
-    const MoveHome move{.group = home, .to = away, .epoch = 1, .until = 20, .after = at(5)};
+    const MoveHome move{.group = home, .to = away, .epoch = 1, .after = at(5)};
     EXPECT_TRUE(state.apply(move)->changed);
     EXPECT_FALSE(state.apply(move)->changed);
-    EXPECT_FALSE(state.apply(ReportHome{away, 2, 0})->changed);
-    EXPECT_TRUE(state.apply(ReportHome{away, 2, 9})->changed);
     EXPECT_EQ(check(state.contents()), std::vector<std::string>{});
     for (const State& each : {state, State::decode(state.encode()).value()}) {
         EXPECT_EQ(each.partition_of(kDefault, {0}), away);
@@ -71,7 +70,7 @@ TEST(DirectoryHomes, MoveToTheFirstOfTheRegions) {
         EXPECT_EQ(each.followers_of(away), (std::set{home, far}));
         EXPECT_TRUE(each.followers_of(home).empty());
         EXPECT_EQ(each.find(far)->epoch, 2);
-        EXPECT_EQ(each.find(away)->taken, (TakenOver{home, 20, at(5), 9}));
+        EXPECT_EQ(each.find(away)->after, at(5));
         EXPECT_EQ(each.home_wanted(away), std::nullopt);
     }
     EXPECT_TRUE(state.apply(SetRegions{kDefault, 3, {kAway, kFar}})->changed);
@@ -80,10 +79,10 @@ TEST(DirectoryHomes, MoveToTheFirstOfTheRegions) {
 
 TEST(DirectoryHomes, MayStayAfterAll) {
     auto [state, home, away, far] = three_branches();
-    const MoveHome stay{.group = home, .to = home, .epoch = 1, .until = 20, .after = at(5)};
+    const MoveHome stay{.group = home, .to = home, .epoch = 1, .after = at(5)};
     EXPECT_TRUE(state.apply(stay)->changed);
     EXPECT_FALSE(state.apply(stay)->changed);
-    EXPECT_EQ(state.find(home)->taken, TakenOver{});
+    EXPECT_EQ(state.find(home)->after, time::Hlc{});
     EXPECT_EQ(state.find(far)->epoch, 2);
     EXPECT_EQ(state.followers_of(home), (std::set{away, far}));
     EXPECT_EQ(check(state.contents()), std::vector<std::string>{});
@@ -95,15 +94,62 @@ TEST(DirectoryHomes, DoNotMoveByAnOldPlan) {
         const std::string why = refusal(state, command);
         EXPECT_TRUE(why.contains(text)) << why;
     };
-    says(ReportHome{home, 1, 9}, "has not taken over");
     says(MoveHome{.group = away, .to = far, .epoch = 1}, "not the home");
     ASSERT_TRUE(state.apply(MoveHome{.group = home, .to = away, .epoch = 1})->changed);
     says(MoveHome{.group = home, .to = far, .epoch = 1}, "plan again");
     says(MoveHome{.group = away, .to = far, .epoch = 1}, "is at epoch 2");
     says(MoveHome{.group = away, .to = GroupId{99}, .epoch = 2}, "there is no partition 99");
-    says(ReportHome{away, 1, 9}, "at epoch 1");
     ASSERT_TRUE(state.apply(PauseRegion{kDefault, kFar, true}).has_value());
     says(SetRegions{kDefault, 2, {kFar, kAway, kHome}}, "resume it");
+}
+
+// A leader's confirmation is delayed, while its successor drops that standby and wants it again.
+bool takes_a_late_confirmation() {
+    auto [state, home, away, far] = three_branches();
+    EXPECT_TRUE(state.apply(SetStandbys{home, 1, 0, {away}, {away}})->changed);
+    EXPECT_TRUE(state.find(home)->standbys.confirmed.empty()) << "the home did not wait for it yet";
+    EXPECT_TRUE(state.apply(SetStandbys{home, 1, 1, {}, {}})->changed);
+    EXPECT_TRUE(state.apply(SetStandbys{home, 1, 2, {}, {away}})->changed);
+    static_cast<void>(state.apply(SetStandbys{home, 1, 1, {away}, {away}}));
+    return !state.find(home)->standbys.confirmed.empty();
+}
+
+TEST(DirectoryHomes, ConfirmOnlyTheStandbysThatTheyWaitFor) {
+    EXPECT_FALSE(takes_a_late_confirmation());
+#if DISTKV_MUTANTS
+    const base::PlantedBug bug("directory_confirms_by_an_old_view");
+    EXPECT_TRUE(takes_a_late_confirmation());
+#endif
+}
+
+TEST(DirectoryHomes, AreDeposedAndSucceeded) {
+    auto [state, home, away, far] = three_branches();
+    ASSERT_TRUE(state.apply(SetProtection{kDefault, 2, {Acknowledge::kSemiSync}})->changed);
+    const FailOver silent{.homes = {{home, 1}}, .at = at(5), .silent_ms = 2000};
+    EXPECT_TRUE(state.apply(silent)->changed);
+    EXPECT_FALSE(state.apply(silent)->changed);
+    EXPECT_TRUE(refusal(state, SetStandbys{home, 2, 0, {}, {away}}).contains("is deposed"));
+    EXPECT_TRUE(
+        refusal(state, MoveHome{.group = home, .to = home, .epoch = 1}).contains("at epoch 2"));
+    const MoveHome lossy{.group = home,
+                         .to = away,
+                         .epoch = 2,
+                         .at = at(6),
+                         .level = {far},
+                         .lossy = true,
+                         .kept_until = at(3)};
+    EXPECT_TRUE(refusal(state, lossy).contains("must not lose"));
+    EXPECT_TRUE(
+        state.apply(FailOver{.cause = FailoverCause::kForced, .homes = {{home, 2}}})->changed);
+    EXPECT_TRUE(state.apply(lossy)->changed);
+    EXPECT_EQ(state.find(away)->standbys.confirmed, std::vector{far});
+    EXPECT_EQ(state.home_wanted(away), std::nullopt) << "it does not fail back";
+    ASSERT_EQ(state.find(kDefault)->failovers.size(), 1);
+    const Failover& told = state.find(kDefault)->failovers.front();
+    EXPECT_TRUE(told.is_finished());
+    EXPECT_EQ(std::tuple(told.from, told.to, told.finished, told.kept_until),
+              std::tuple(kHome, kAway, at(6), at(3)));
+    EXPECT_EQ(State::decode(state.encode()).value().contents(), state.contents());
 }
 
 }  // namespace

@@ -60,7 +60,7 @@ struct Standbys {
 // A deposed home has lost its epoch, and has no successor yet.
 enum class Deposed : std::uint8_t {
     kNo = 0,
-    kLossless = 1,  // The successor must have every acknowledged write.
+    kLossless = 1,  // The successor needs every acknowledged write, unless the rule is kAlways.
     kAtAnyCost = 2,
 };
 

@@ -66,6 +66,9 @@ public:
     // Which branch shall be the home instead of this one. nullopt: it stays, or none is there yet.
     [[nodiscard]] std::optional<GroupId> home_wanted(GroupId home) const;
 
+    // Whether it is deposed, and its successor may lack acknowledged writes.
+    [[nodiscard]] bool may_lose(const Partition& home) const;
+
     // That is sent nothing for now.
     [[nodiscard]] bool is_paused(const Partition& branch) const;
 

@@ -17,6 +17,7 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .calm = options.calm,
             .regions = std::move(regions),
             .branches = has_branches,
+            .disasters = options.disasters,
             .length = options.length};
 }
 
@@ -41,7 +42,7 @@ std::string options_of(const SimCluster& options) {
             text += (text.empty() ? "" : " ") + std::string(name) + " " + std::to_string(value);
         }
     }
-    return text;
+    return options.disasters ? text + " --disasters" : text;
 }
 
 }  // namespace
@@ -81,6 +82,11 @@ Exit run_sim_cluster(const SimCluster& options, const Output& output) {
             options.regions == 1
                 ? "--nodes-per-region is for --regions 2 and more; --nodes would be right"
                 : "--nodes is for one region; --nodes-per-region would be right");
+    }
+    if (options.disasters && options.regions < 3) {
+        return complain(
+            output, Exit::kBadUsage,
+            "--disasters needs a majority that outlives a region; --regions 3 to 5 would be right");
     }
     return run_swarm(options, cluster_scenario(options), output);
 }

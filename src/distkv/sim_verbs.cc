@@ -91,6 +91,9 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
             "Sao Paulo and Singapore, which follow");
     add_whole(app, "--nodes-per-region", cluster_.nodes_per_region, {1, 3})
         ->description("Nodes in each of several regions, 1 to 3 (default: 1 or 3, by the seed)");
+    add_flag(
+        app, "--disasters", cluster_.disasters,
+        "Whole regions die, are cut off and return; others take over (needs --regions 3 or more)");
     add_swarm(app, cluster_);
     app.add_option("--trace", cluster_.trace, "Write what nodes log to a file (one seed)")
         ->type_name("FILE");

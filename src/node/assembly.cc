@@ -298,12 +298,12 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Durat
     running.host.end();
 }
 
-void tend(world::Scope& actors, Running& running, stream::Streams& streams) {
+void tend(world::Scope& actors, Running& running) {
     actors.spawn("hails", running.hails.run(running.directory));
     actors.spawn("permission", running.directory.keep_current());
     actors.spawn("failovers", running.failovers.run());
     actors.spawn("room", running.room.run());
-    actors.spawn("streams", streams.run());
+    actors.spawn("streams", running.streams.run());
     actors.spawn("auditor", running.auditor.run());
     actors.spawn("reap", running.partitions.reap());
     actors.spawn("trim", running.partitions.trim());
@@ -371,8 +371,9 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     gateway::Service service(world, served);
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
-    Running running{world,   clock,     ground.store, *host,   partitions, directory, hails,
-                    auditor, failovers, coordinator,  service, served,     room,      {}};
+    Running running{world,       clock,   ground.store, *host,     partitions,
+                    directory,   hails,   auditor,      failovers, streams,
+                    coordinator, service, served,       room,      {}};
     tell = [&running](Room now) { tell_room(running, now); };
     Front front(running, watch, options);
     CO_TRY(co_await front.start());
@@ -382,6 +383,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     }
 
     Result<void> enrolled;
+    const peer::Calls::Serving serving(ground.calls);
     world::Scope actors(world.scheduler());
     actors.spawn("clock", clock.keep());
     actors.spawn("frames", ground.switchboard.run());
@@ -392,7 +394,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     actors.spawn("meeting", find_others(world, directory, std::move(options.meeting)));
     actors.spawn("steward", steward.run());
     actors.spawn("planner", planner.run());
-    tend(actors, running, streams);
+    tend(actors, running);
     actors.spawn("leave", leave(running, ground.calls, front, options.farewell));
     if (companion) {
         actors.spawn("companion", accompany(running, companion));

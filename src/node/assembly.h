@@ -26,6 +26,7 @@
 #include "node/served_cluster.h"
 #include "partition/partitions.h"
 #include "shard/host.h"
+#include "stream/streams.h"
 
 namespace distkv::node {
 
@@ -80,6 +81,7 @@ struct Running {
     control::Hails& hails;
     control::Auditor& auditor;
     control::Failovers& failovers;
+    stream::Streams& streams;
     coordinator::Coordinator& coordinator;
     gateway::Service& service;
     ServedCluster& served;

@@ -133,9 +133,7 @@ std::optional<time::Hlc> Partitions::acknowledged_for(GroupId id, GroupId follow
 Result<Partitions::Attempt> Partitions::show(GroupId id, const Here& here, const Request& request,
                                              Reply reply) {
     const Record& record = here.machine.now();
-    const bool waits =
-        record.state.is_home() ? !record.state.standbys.empty() : record.state.has_standbys;
-    if (!waits || request.context.level == model::Level::kEventual ||
+    if (!record.state.has_standbys || request.context.level == model::Level::kEventual ||
         MUTANT(partition_shows_unacknowledged)) {
         return Attempt{Answered{std::move(reply)}};
     }

@@ -20,6 +20,9 @@ void StoreMachine::stage(const Configure& configure, std::uint64_t index, Staged
     }
     staged.state = configure.state;
     staged.state->home_since = now.home_since;
+    if (!configure.state.is_home()) {
+        staged.state->has_standbys = now.has_standbys;
+    }
     if (now.is_decided() && !now.is_home() && configure.state.is_home()) {
         staged.state->home_since = index;
         staged.reigns = staged.reigns.value_or(now_.reigns);
@@ -34,6 +37,8 @@ void StoreMachine::stage(const Joined& joined, Staged& staged) const {
         staged.reigns.value_or(now_.reigns).may_join(staged.seen.newest(), joined.reigns)) {
         staged.followed = Record::Cursor{joined.source, joined.since};
         staged.reigns = joined.reigns;
+        staged.state = staged.state.value_or(now_.state);
+        staged.state->has_standbys = joined.has_standbys;
     }
 }
 
@@ -47,9 +52,15 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
         return {};
     }
     for (const base::Bytes& bytes : followed.entries) {
-        if (!bytes.empty()) {
-            TRY(stage_effects(TRY(read(bytes, staged)), staged));
+        if (bytes.empty()) {
+            continue;
         }
+        Entry entry = TRY(read(bytes, staged));
+        if (const auto* home = std::get_if<Configure>(&entry.what)) {
+            staged.state = staged.state.value_or(now_.state);
+            staged.state->has_standbys = home->state.has_standbys;
+        }
+        TRY(stage_effects(std::move(entry), staged));
     }
     staged.followed = Record::Cursor{followed.source, followed.until};
     const Record::Copying copying = staged.copying.value_or(now_.copying);
@@ -106,6 +117,7 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     const GroupState state = staged.state.value_or(now_.state);
     remove(rows_of(state), staged.batch);
     staged.state = beside_of(state);
+    staged.state->has_standbys = record.state.has_standbys;
     staged.followed = staged.copying->as_of;
     staged.copying = Record::Copying{};
     staged.clears = true;

@@ -147,13 +147,21 @@ TEST(Branch, GoesOnWhereANewHomeBegins) {
             return state;
         };
         const GroupState elsewhere = goes_elsewhere(two.branch.now().state);
-        const SamePlace lacks{.from = kHome, .until = log.last() + 1, .to = {9}, .since = 4};
-        two.take(Configure{elsewhere, lacks});
+        two.take(Configure{elsewhere});
+        const auto began_with = [](std::uint64_t stamp) {
+            Joined joined{.source = {9}, .since = 4};
+            joined.reigns.add({.epoch = 2, .inherited = {stamp}});
+            return joined;
+        };
+        const std::uint64_t newest = two.branch.now().seen.newest().word;
+        two.take(began_with(newest + 1));
+        two.take(began_with(newest - 1));
         EXPECT_EQ(two.branch.now().followed, (Record::Cursor{kHome, log.last()}));
-        const SamePlace same{.from = kHome, .until = log.last(), .to = {9}, .since = 4};
-        two.take(Configure{elsewhere, same});
+        two.take(began_with(newest));
         EXPECT_EQ(two.branch.now().followed, (Record::Cursor{{9}, 4}));
-        log.add({.header = {.feature_level = 2}, .what = Configure{goes_elsewhere(sealed), same}});
+        EXPECT_EQ(decode_record(encode(two.branch.now())).value(), two.branch.now());
+        log.add({.header = {.feature_level = 2}, .what = Configure{goes_elsewhere(sealed)}});
+        log.add({.header = {.feature_level = 2}, .what = began_with(newest)});
         log.play(two.home);
         EXPECT_EQ(two.home.now().followed, (Record::Cursor{{9}, 4}));
 
@@ -164,6 +172,7 @@ TEST(Branch, GoesOnWhereANewHomeBegins) {
         EXPECT_EQ(two.branch.now().state.home_since, two.log.last());
         two.take(Configure{home});
         EXPECT_EQ(two.branch.now().state.home_since, two.log.last() - 1) << "as it was";
+        EXPECT_EQ(two.branch.now().tip(), (Tip{home.epoch, {newest}}));
     });
 }
 

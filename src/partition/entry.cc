@@ -93,9 +93,7 @@ void encode(const Configure& configure, base::Encoder& out) {
 
 void encode(const Joined& joined, base::Encoder& out) {
     put_kind(out, Kind::kJoined);
-    out.varint(joined.source.value);
-    out.varint(joined.since);
-    joined.reigns.encode(out);
+    joined.encode(out);
 }
 
 void encode(const Clear& clear, base::Encoder& out) {
@@ -205,6 +203,23 @@ Result<Entry> decode_one_request(Entry entry, base::Decoder& in, model::SpaceId 
 
 }  // namespace
 
+void Joined::encode(base::Encoder& out) const {
+    out.varint(source.value);
+    out.varint(since);
+    reigns.encode(out);
+    out.fixed(static_cast<std::uint8_t>(has_standbys));
+}
+
+Result<Joined> Joined::decode(base::Decoder& in) {
+    Joined joined{{TRY(in.varint())}, TRY(in.varint()), TRY(Reigns::decode(in))};
+    const std::uint8_t flag = TRY(in.fixed<std::uint8_t>());
+    if (flag > 1) {
+        return base::fail(Errc::kCorrupt, "a home has standbys or not");
+    }
+    joined.has_standbys = flag == 1;
+    return joined;
+}
+
 base::Bytes encode(const Entry& entry) {
     const auto* const changes = std::get_if<Changes>(&entry.what);
     if (changes != nullptr && entry.header.feature_level < 2) {
@@ -244,7 +259,7 @@ Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
             TRY(in.finish());
             return entry;
         case Kind::kJoined:
-            entry.what = Joined{{TRY(in.varint())}, TRY(in.varint()), TRY(Reigns::decode(in))};
+            entry.what = TRY(Joined::decode(in));
             TRY(in.finish());
             return entry;
         case Kind::kClear: {

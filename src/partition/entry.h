@@ -10,7 +10,7 @@
 //                        number of rows; of each row: byte 1 if it is a name of the past, else 0,
 //                        bytes name, bytes value; then bytes record, varint stamp, both empty or 0
 //                        but in the last piece; varint attempt
-//     kind 8, joined:    varint group, position; reigns (reigns.h)
+//     kind 8, joined:    varint group, position; reigns (reigns.h); byte 1 has standbys, else 0
 //     kind 5, changes:   varint number of requests, at least 1, then of each:
 //         its id: varint coordinator, incarnation, sequence
 //         varint number below which the coordinator needs no answers
@@ -75,7 +75,10 @@ struct Joined {
     base::GroupId source;
     std::uint64_t since = 0;
     Reigns reigns;
+    bool has_standbys = false;  // As in GroupState.
 
+    void encode(base::Encoder& out) const;
+    static base::Result<Joined> decode(base::Decoder& in);
     bool operator==(const Joined&) const = default;
 };
 

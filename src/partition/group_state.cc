@@ -12,6 +12,7 @@ namespace {
 constexpr std::uint8_t kVersion = 3;
 constexpr std::uint8_t kHasBranches = 1;
 constexpr std::uint8_t kHasStandbys = 2;
+constexpr std::uint8_t kNeedsStandby = 4;
 
 }  // namespace
 
@@ -50,7 +51,7 @@ Result<void> GroupState::check_next(const GroupState& next) const {
 
 bool GroupState::knows_other_homes() const {
     return after != time::Hlc{} || home_since > 0 || has_branches || has_standbys ||
-           standbys_version > 0 || !standbys.empty();
+           needs_standby || standbys_version > 0 || !standbys.empty();
 }
 
 bool GroupState::says_more() const {
@@ -78,7 +79,8 @@ void GroupState::encode(base::Encoder& out) const {
         out.varint(after.word);
         out.varint(home_since);
         out.fixed(static_cast<std::uint8_t>((has_branches ? kHasBranches : 0) |
-                                            (has_standbys ? kHasStandbys : 0)));
+                                            (has_standbys ? kHasStandbys : 0) |
+                                            (needs_standby ? kNeedsStandby : 0)));
         out.varint(standbys_version);
         out.varint(standbys.size());
         for (const base::GroupId standby : standbys) {
@@ -117,11 +119,12 @@ Result<GroupState> GroupState::decode(base::Decoder& in) {
         const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
         state.has_branches = (flags & kHasBranches) != 0;
         state.has_standbys = (flags & kHasStandbys) != 0;
+        state.needs_standby = (flags & kNeedsStandby) != 0;
         state.standbys_version = TRY(in.varint());
         for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
             state.standbys.push_back({TRY(in.varint())});
         }
-        if (flags > (kHasBranches | kHasStandbys) || !state.knows_other_homes()) {
+        if (flags > (kHasBranches | kHasStandbys | kNeedsStandby) || !state.knows_other_homes()) {
             return base::fail(Errc::kCorrupt,
                               "a group's state has unknown flags, or the wrong version");
         }

@@ -7,7 +7,8 @@
 //     byte    1 sealed, else 0
 //     varint  own space, region, incarnation, history in milliseconds, group that it follows
 //     varint  stamp above which it writes, position from which on it is the home; byte 1 has
-//             branches + 2 has standbys; varint version of the standbys, their number, each group
+//             branches + 2 has standbys + 4 needs one; varint version of the standbys, their
+//             number, each group
 //
 // The last item is not there in version 2, nor the one before it in version 1. Each is written
 // while more would say nothing: so programs that know only version 1 can read it until a cluster
@@ -44,8 +45,9 @@ struct GroupState {
     time::Hlc after;
     std::uint64_t home_since = 0;
     bool has_branches = false;  // Another one could take over, so a home needs permission.
-    bool has_standbys =
-        false;  // By the keyspace's policy; so a branch may hold unacknowledged writes.
+    // Writes may be unacknowledged. A branch learns it from its home's log, before any such write.
+    bool has_standbys = false;
+    bool needs_standby = false;  // The home takes no writes without one.
     // Of a home: the branches that must have a write before it is acknowledged.
     std::uint64_t standbys_version = 0;
     std::vector<base::GroupId> standbys;

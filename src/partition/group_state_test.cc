@@ -31,6 +31,9 @@ GroupState taken_over() {
     state.follows = {};
     state.after = {12};
     state.home_since = 13;
+    state.has_branches = true;
+    state.standbys_version = 4;
+    state.standbys = {{5}, {6}};
     return state;
 }
 
@@ -55,7 +58,9 @@ TEST(GroupState, GoldenBytes) {
         {with_more(),
          Bytes("\x02\x03\x02\xac\x02\x05\x80\x01\x80\x80\x01\x01\x09\x02\x01\x0a\x0b", 17)},
         {taken_over(),
-         Bytes("\x03\x03\x02\xac\x02\x05\x80\x01\x80\x80\x01\x01\x09\x02\x01\x0a\0\x0c\x0d", 19)},
+         Bytes("\x03\x03\x02\xac\x02\x05\x80\x01\x80\x80\x01\x01\x09\x02\x01\x0a\0\x0c\x0d"
+               "\x01\x04\x02\x05\x06",
+               24)},
         {example(), Bytes("\x01\x03\x02\xac\x02\x05\x80\x01\x80\x80\x01\x01", 12)},
     };
     for (const auto& [state, bytes] : cases) {

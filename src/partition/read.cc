@@ -254,8 +254,7 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
         if (missing.size() == kBringAtOnce) {
             break;
         }
-        const model::KeyName name{here.machine.now().state.space(), placement::slot_of(key),
-                                  base::Bytes(key)};
+        const model::KeyName name{state.space(), placement::slot_of(key), base::Bytes(key)};
         storage::Load load = TRY(store_.load(name, want));
         if (!load.state) {
             missing.push_back(std::move(load.missing));

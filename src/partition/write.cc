@@ -140,6 +140,9 @@ Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& req
         return Attempt{AwaitApplied{{leading->state_index, leading->term}}};
     }
     TRY(check_permission(id, replica));
+    if (state.needs_standby && !state.has_standbys) {
+        return base::fail(Errc::kRetry, "the keyspace is sync, and no second region has it yet");
+    }
     if (request.context.write_level == model::WriteLevel::kStrong && !state.has_branches) {
         return base::fail(Errc::kInvalid,
                           "a strong write waits for a second region, and this keyspace has none; "

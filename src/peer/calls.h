@@ -62,6 +62,18 @@ public:
     // Refuses what comes from now on (kRedirect), and returns when what came before is answered.
     world::Task<base::Result<void>> finish();
 
+    // Ends the calls that are being served when it is destroyed. It must go before their handlers.
+    class Serving {
+    public:
+        explicit Serving(Calls& calls) : calls_(calls) {}
+        ~Serving() { calls_.serving_.cancel(); }
+        Serving(const Serving&) = delete;
+        Serving& operator=(const Serving&) = delete;
+
+    private:
+        Calls& calls_;
+    };
+
     [[nodiscard]] const CallCounts& counts() const { return counts_; }
 
 private:

@@ -296,6 +296,12 @@ void Core::check_quorum() {
     }
     if (transfer_ && now_ >= transfer_->gives_up) {
         transfer_.reset();
+        if (lease_given_up_ && options_.leases) {
+            // Only a new term brings the lease back, and streams between regions depend on it.
+            become_follower(hard_state_.term, kNobody);
+            campaign(true);
+            return;
+        }
     }
     const Member* self = membership_.find(options_.id);
     const bool has_had_its_time = now_ - led_since_ > 4 * options_.timeouts.election_max;

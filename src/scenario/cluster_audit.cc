@@ -92,6 +92,11 @@ void ClusterPlanet::finish() {
         }
     }
     compare_branches();
+    judge_ledger();
+    judge_rest();
+    if (counts_.lossy_failovers > 0) {
+        return;  // Clients have seen writes vanish, as the policy allowed.
+    }
     // What two clocks that pass for right may stand apart, and how far a new leader may begin ahead
     // of its own. Alone with a wrong clock, nobody knows better.
     const bool erred = planet_->stage().walls_erred();
@@ -104,7 +109,6 @@ void ClusterPlanet::finish() {
     counts_.levels_judged = travellers_.answers();
     counts_.operations_judged = verdict.judged;
     counts_.undecided = verdict.undecided;
-    judge_rest();
 }
 
 void ClusterPlanet::judge_rest() {
@@ -128,11 +132,17 @@ void ClusterPlanet::judge_rest() {
         miss("node " + to_string(leaver_) + " has not been removed");
     }
     judge_upgrade(state);
-    if (run_.branches) {
+    if (run_.branches && (!run_.disasters || dead_.empty())) {
         judge_regions(state);
     }
+    if (run_.disasters) {
+        judge_protection(state);
+    }
     for (const auto& [group, partition] : state.contents().partitions) {
-        judge_partition(state, group, partition);
+        if (!is_lost(partition) &&
+            (partition.is_home() || !is_lost(*state.find(partition.follows)))) {
+            judge_partition(state, group, partition);
+        }
     }
 }
 

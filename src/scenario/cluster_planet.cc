@@ -40,7 +40,8 @@ ClusterPlanet::ClusterPlanet(const ClusterRun& run)
     CHECK(!run.branches || (run.regions.size() > 1 && run.nodes % run.regions.size() == 0));
     would_block_ppm_ = rng_.below(2) == 0 ? 0 : 100'000;
     stall_ppm_ = rng_.below(2) == 0 ? 0 : 20'000;
-    if (run.nodes >= 3) {
+    CHECK(run.branches || !run.disasters);
+    if (replaces_a_node()) {
         leaver_ = {1 + rng_.below(run.nodes)};
         leaver_dies_ = rng_.below(2) == 0 && replicas_wanted() > 1;
         spoiled_ = {1 + (leaver_.value + rng_.below(run.nodes - 1)) % run.nodes};  // Another one.
@@ -55,11 +56,14 @@ void ClusterPlanet::settle_on(sim::Planet& planet) {
     if (run_.upgrades) {
         plan_upgrades();
     }
+    if (run_.disasters) {
+        plan_disasters();
+    }
 }
 
 std::vector<sim::Site> ClusterPlanet::sites() const {
     std::vector<sim::Site> sites = sites_in(run_.regions, servers() + kClientMachines);
-    if (run_.branches) {
+    if (run_.branches && replaces_a_node()) {
         // The one that joins stands where it can take the place of the one that goes.
         sites[servers() - 1].place = sites[leaver_.value - 1].place;
     }
@@ -132,12 +136,14 @@ void ClusterPlanet::look() {
         return;
     }
     node::Running& node = *ran->second;
+    look_at_failovers(node.directory.state());
     for (const auto& [group, machine] : node.store.machines()) {
         look_at_age(node, *machine, group);
         const shard::Group* here = machine->now().state.is_home() ? node.host.find(group) : nullptr;
         if (here != nullptr && here->core.role() == raft::Role::kLeader &&
             here->applied.at.term == here->core.term()) {
             look_at_stamps(ran->first, group, machine->now().seen.newest());
+            look_at_home(node, group, machine->now().state);
         }
     }
 }
@@ -205,6 +211,10 @@ Task<void> ClusterPlanet::accompany(node::Running& running) {
     if (run_.branches) {
         people.spawn("regions", open_regions(running));
     }
+    if (run_.disasters) {
+        people.spawn("protect", protect(running));
+        people.spawn("ledger", keep_ledger(running));
+    }
     if (run_.upgrades) {
         people.spawn("history", keep_history(running));
     }
@@ -225,11 +235,12 @@ node::AssemblyOptions ClusterPlanet::options_of(const World& world) {
                  .feature_level = feature_level_known(node)},
         .founds = {}};
     if (node == NodeId{1}) {
-        options.enrolment.founds = directory::Bootstrap{.cluster = {run_.seed + 1},
-                                                        .name = "simulated",
-                                                        .feature_level = feature_level_known(node),
-                                                        .partitions = kPartitions,
-                                                        .replication_factor = replicas_wanted()};
+        options.enrolment.founds =
+            directory::Bootstrap{.cluster = {run_.seed + 1},
+                                 .name = "simulated",
+                                 .feature_level = feature_level_known(node),
+                                 .partitions = run_.disasters ? kPartitions / 4 : kPartitions,
+                                 .replication_factor = replicas_wanted()};
     }
     for (std::uint64_t other = 1; other <= std::min<std::size_t>(run_.nodes, 3); ++other) {
         options.contacts.push_back({.node = {other},

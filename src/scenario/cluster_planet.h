@@ -11,6 +11,7 @@
 #include "node/assembly.h"
 #include "scenario/cluster_run.h"
 #include "scenario/kv_users.h"
+#include "scenario/ledger.h"
 #include "scenario/travellers.h"
 
 namespace distkv::scenario {
@@ -33,7 +34,8 @@ public:
     [[nodiscard]] const ClusterCounts& counts() const { return counts_; }
 
 private:
-    [[nodiscard]] std::size_t servers() const { return run_.nodes + (run_.nodes >= 3 ? 1 : 0); }
+    [[nodiscard]] std::size_t servers() const { return run_.nodes + (replaces_a_node() ? 1 : 0); }
+    [[nodiscard]] bool replaces_a_node() const { return run_.nodes >= 3 && !run_.disasters; }
     [[nodiscard]] bool is_server(base::NodeId node) const { return node.value <= servers(); }
     [[nodiscard]] std::int64_t now() const;
     [[nodiscard]] bool keeps_time() const { return run_.nodes > 1; }
@@ -66,6 +68,22 @@ private:
     void judge_regions(const directory::State& state);
     void judge_branch(const directory::State& state, base::GroupId group,
                       const directory::Partition& partition);
+
+    // cluster_disasters.cc
+    [[nodiscard]] const directory::State* newest_directory() const;
+    void plan_disasters();
+    void strike();
+    void tell(const std::set<base::NodeId>& nodes, const std::string& what) const;
+    void black_out(const std::set<base::NodeId>& victims, time::Duration length);
+    void cut_off(const std::set<base::NodeId>& victims, time::Duration length);
+    world::Task<void> protect(node::Running& running);
+    world::Task<void> keep_ledger(node::Running& running);
+    void look_at_home(node::Running& running, base::GroupId group,
+                      const partition::GroupState& state);
+    void look_at_failovers(const directory::State& state);
+    void judge_ledger();
+    [[nodiscard]] bool is_lost(const directory::Partition& branch) const;
+    void judge_protection(const directory::State& state);
 
     // cluster_operator.cc
     world::Task<void> operate(node::Running& running);
@@ -122,6 +140,14 @@ private:
         std::map<std::string, std::string> cells;  // Of each key.
     };
     std::map<State, std::vector<Replica>> contents_;  // By the place in the log of the home.
+
+    directory::Protection protection_;  // As the operator wants it.
+    // The latest epoch of each partition, and its home.
+    std::map<std::pair<model::KeyspaceId, model::SlotId>, std::pair<std::uint64_t, base::GroupId>>
+        homes_;
+    std::uint64_t revision_seen_ = 0;
+    std::map<std::pair<std::uint64_t, directory::RegionId>, directory::Failover> failovers_;
+    Ledger ledger_{{1}, [this] { return now(); }};
 
     KvUsers users_;
     Travellers travellers_;

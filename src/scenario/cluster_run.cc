@@ -56,6 +56,13 @@ ClusterReport run_cluster(const ClusterRun& run) {
                       {"ages judged", counts.ages_judged},
                       {"levels judged", counts.levels_judged},
                       {"sooner than light", counts.sooner_than_light}};
+    if (run.disasters) {
+        report.figures.insert({{"disasters", counts.disasters},
+                               {"failovers", counts.failovers},
+                               {"lossy failovers", counts.lossy_failovers},
+                               {"writes read back", counts.writes_read_back},
+                               {"writes lost", counts.writes_lost}});
+    }
     return report;
 }
 

@@ -25,6 +25,8 @@ struct ClusterRun {
     // Each of these is a region of the cluster, too, and has as many nodes. The default keyspace
     // has its home in the first, and branches in all others, of which some come later.
     bool branches = false;
+    // Whole regions die and are cut off, instead of one node that is replaced. Needs branches.
+    bool disasters = false;
     std::uint64_t database = 0;  // That clients use; their first write makes it, unless it is 0.
     // All begin with a former program, and are restarted with this one, each in its turn. One is
     // put back to the former program for a while.
@@ -62,6 +64,11 @@ struct ClusterCounts {
     std::uint64_t ages_judged = 0;
     std::uint64_t levels_judged = 0;      // Answers to those who travel.
     std::uint64_t sooner_than_light = 0;  // Answers between nodes, if both clocks were right.
+    std::uint64_t disasters = 0;
+    std::uint64_t failovers = 0;
+    std::uint64_t lossy_failovers = 0;
+    std::uint64_t writes_read_back = 0;  // Of the ledger.
+    std::uint64_t writes_lost = 0;       // Acknowledged ones among those.
 };
 
 struct ClusterReport : sim::RunReport {

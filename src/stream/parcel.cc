@@ -21,6 +21,7 @@ constexpr std::uint8_t kPermits = 3;
 
 constexpr std::uint8_t kIsAll = 1;
 constexpr std::uint8_t kAsksPermission = 2;
+constexpr std::uint8_t kBegan = 4;
 
 void put(const Moment& moment, base::Encoder& out) {
     out.varint(moment.life);
@@ -55,11 +56,11 @@ Result<Part> take_part(base::Decoder& in) {
     const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
     part.closed = TRY(time::Hlc::decode(in));
     part.acknowledged = TRY(time::Hlc::decode(in));
-    if (const std::uint64_t since = TRY(in.varint()); since > 0) {
-        part.began = partition::Joined{part.what.source, since, TRY(partition::Reigns::decode(in))};
+    if ((flags & kBegan) != 0) {
+        part.began = TRY(partition::Joined::decode(in));
     }
     const std::uint64_t entries = TRY(in.varint());
-    if (flags > (kIsAll | kAsksPermission) || part.what.until < part.what.after ||
+    if (flags > (kIsAll | kAsksPermission | kBegan) || part.what.until < part.what.after ||
         entries != part.what.until - part.what.after) {
         return base::fail(Errc::kCorrupt,
                           "a part of a parcel goes back, or lacks entries, or has too many");
@@ -134,12 +135,12 @@ base::Bytes encode(const Parcel& parcel) {
         out.varint(part.what.after);
         out.varint(part.what.until);
         out.fixed(static_cast<std::uint8_t>((part.is_all ? kIsAll : 0) |
-                                            (part.asks_permission ? kAsksPermission : 0)));
+                                            (part.asks_permission ? kAsksPermission : 0) |
+                                            (part.began ? kBegan : 0)));
         part.closed.encode(out);
         part.acknowledged.encode(out);
-        out.varint(part.began ? part.began->since : 0);
         if (part.began) {
-            part.began->reigns.encode(out);
+            part.began->encode(out);
         }
         out.varint(part.what.entries.size());
         for (const base::Bytes& entry : part.what.entries) {

@@ -9,10 +9,10 @@
 //         varint group that follows, group that is followed, epoch
 //         varint position before the first entry, position of the last
 //         byte   1 if that is all that was committed when the parcel was made; + 2 if the home
-//                asks for permission
+//                asks for permission; + 4 if it says how its reign began
 //         8 bytes stamp: nothing behind it will be stamped up to this
 //         8 bytes stamp: all other standbys have the writes up to this
-//         varint position at which the home's reign began, or 0; if not 0: its reigns
+//         ...    how the reign began (partition/entry.h, Joined), if it says so
 //         varint number of entries, then bytes of each
 //
 // A copy of a branch goes in questions of its own (kCopies), a piece each: byte 1, varint group

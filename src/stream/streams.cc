@@ -334,7 +334,8 @@ bool Streams::vouch(Part& part) {
     }
     const partition::Record& record = machine->now();
     if (part.what.until == 0 && record.state.home_since > 0) {
-        part.began = partition::Joined{source, record.state.home_since, record.reigns};
+        part.began = partition::Joined{source, record.state.home_since, record.reigns,
+                                       record.state.has_standbys};
     }
     const auto acknowledged = parts_.partitions.acknowledged_for(source, part.group);
     part.asks_permission = acknowledged.has_value();

@@ -1,0 +1,248 @@
+// Whole regions die, are cut off and return, while an operator changes who must acknowledge.
+//
+//   - A home has no permission any more when its successor begins.
+//   - Until a failover admits a loss, clients see nothing of all this: every other checker holds.
+//   - After that, only writes within the admitted span and the published lag may be missing.
+//   - In the end every partition has a home and standbys again, if living regions allow it.
+#include <algorithm>
+
+#include "scenario/cluster_planet.h"
+
+namespace distkv::scenario {
+
+using base::GroupId;
+using base::NodeId;
+using directory::Acknowledge;
+using directory::FailoverRule;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr model::KeyspaceId kStruck{1};
+constexpr time::Duration kDisasterMax = 16s;    // Longer than the slowest failover.
+constexpr time::Duration kReadBackBefore = 5s;  // The end.
+constexpr std::size_t kWritesAtOnce = 8;        // Through one node.
+
+time::Duration up_to(base::Rng& rng, time::Duration longest) {
+    return time::Duration(rng.between(0, longest.count()));
+}
+
+}  // namespace
+
+// Returns null while no node runs.
+const directory::State* ClusterPlanet::newest_directory() const {
+    const auto newest = std::ranges::max_element(
+        up_, {}, [](const auto& at) { return at.second->directory.state().revision(); });
+    return newest == up_.end() ? nullptr : &newest->second->directory.state();
+}
+
+// ---- What happens
+
+void ClusterPlanet::plan_disasters() {
+    constexpr Acknowledge kInTurn[] = {Acknowledge::kSemiSync, Acknowledge::kSync,
+                                       Acknowledge::kSemiSync, Acknowledge::kAsync};
+    protection_.acknowledge = kInTurn[run_.seed / 2 % std::size(kInTurn)];
+    const bool may_lose = protection_.acknowledge == Acknowledge::kAsync || rng_.below(6) == 0;
+    protection_.failover = may_lose ? FailoverRule::kAlways : FailoverRule::kLossless;
+    protection_.fails_back = rng_.below(2) == 0;
+    for (time::Duration at = run_.length / 8; at < run_.length * 3 / 5;
+         at += up_to(rng_, kDisasterMax)) {
+        planet_->stage().events.schedule_in(at, [this] { strike(); });
+    }
+}
+
+void ClusterPlanet::strike() {
+    const directory::State* const state = newest_directory();
+    if (state == nullptr || enrolled_.size() < servers() || state->find(kStruck) == nullptr ||
+        state->find(kStruck)->regions.empty()) {
+        return;
+    }
+    const std::vector<GroupId> homes = state->partitions_in(kStruck);
+    const directory::Partition& home = *state->find(homes[rng_.below(homes.size())]);
+    const std::vector<directory::RegionId>& regions = state->find(kStruck)->regions;
+    const directory::RegionId any = regions[rng_.below(regions.size())];
+    const directory::RegionId standby =
+        home.standbys.wanted.empty() ? any : state->find(home.standbys.wanted.front())->region;
+    if (rng_.below(4) == 0) {
+        protection_.standby = any;
+    } else if (rng_.below(10) == 0) {
+        protection_.acknowledge = static_cast<Acknowledge>(rng_.below(3));
+    }
+    const std::set<directory::RegionId> choices[] = {
+        {home.region}, {home.region}, {home.region},         {home.region},
+        {standby},     {any},         {home.region, standby}};
+    const std::set<directory::RegionId>& struck = choices[rng_.below(std::size(choices))];
+    std::set<NodeId> victims;
+    int votes_to_spare = 0;
+    for (const auto& [node, member] : state->contents().members) {
+        if (struck.contains(member.region)) {
+            victims.insert(node);
+        }
+        votes_to_spare += !member.directory_voter ? 0 : struck.contains(member.region) ? -1 : 1;
+    }
+    ++counts_.disasters;
+    if (dead_.empty() && votes_to_spare > 0 && rng_.below(16) == 0) {
+        tell(victims, "are lost for ever");
+        std::ranges::for_each(victims, [this](NodeId node) { bury(node); });
+    } else if (rng_.below(5) < 2) {
+        black_out(victims, up_to(rng_, kDisasterMax));
+    } else {
+        cut_off(victims, up_to(rng_, kDisasterMax));
+    }
+}
+
+void ClusterPlanet::tell(const std::set<NodeId>& nodes, const std::string& what) const {
+    std::string line = std::to_string(now() / 1'000'000) + " ms disaster: nodes";
+    for (const NodeId node : nodes) {
+        line += " " + to_string(node);
+    }
+    if (run_.story) {
+        run_.story(line + " " + what);
+    }
+}
+
+void ClusterPlanet::black_out(const std::set<NodeId>& victims, time::Duration length) {
+    tell(victims, "have no power for " + std::to_string(length / 1ms) + " ms");
+    for (const NodeId id : victims) {
+        sim::Node& node = planet_->node(id);
+        if (node.up()) {
+            node.crash();
+        }
+        planet_->stage().events.schedule_in(length, [&node] {
+            if (!node.up()) {
+                node.start();
+            }
+        });
+    }
+}
+
+// Clients still reach both sides.
+void ClusterPlanet::cut_off(const std::set<NodeId>& victims, time::Duration length) {
+    const std::uint64_t how = rng_.below(4);
+    const bool sends = how == 0;
+    const bool hears = how == 1;
+    tell(victims, std::string(sends   ? "hear nothing"
+                              : hears ? "are not heard"
+                                      : "are cut off") +
+                      " for " + std::to_string(length / 1ms) + " ms");
+    for (const NodeId from : enrolled_) {
+        for (const NodeId to : enrolled_) {
+            if (victims.contains(from) != victims.contains(to) &&
+                !(victims.contains(from) ? sends : hears)) {
+                planet_->fabric().cut(from, to);
+                planet_->stage().events.schedule_in(
+                    length, [this, from, to] { planet_->fabric().mend(from, to); });
+            }
+        }
+    }
+}
+
+// Keeps the policy as it shall be. Now and then the operator mistakes a living home for a dead one.
+Task<void> ClusterPlanet::protect(node::Running& running) {
+    for (;; co_await running.world.sleep_for(500ms)) {
+        const directory::State& state = running.directory.state();
+        const directory::Keyspace* const keyspace = state.find(kStruck);
+        if (keyspace == nullptr || running.directory.leads_in_term() == 0) {
+            continue;
+        }
+        const time::Budget budget = time::Budget::starting(running.world.mono_now(), 3s);
+        if (keyspace->protection != protection_) {
+            static_cast<void>(co_await running.directory.submit(
+                directory::SetProtection{kStruck, keyspace->policy_version, protection_}, budget));
+        } else if (now() < (run_.length * 3 / 5).count() && running.world.rng().below(60) == 0) {
+            directory::FailOver hasty{.at = time::Hlc::at(running.clock.stamping_wall())};
+            for (const GroupId home : state.partitions_in(kStruck)) {
+                hasty.homes[home] = state.find(home)->epoch;
+            }
+            static_cast<void>(co_await running.directory.submit(std::move(hasty), budget));
+        }
+    }
+}
+
+Task<void> ClusterPlanet::keep_ledger(node::Running& running) {
+    world::Scope writes(running.world.scheduler());
+    while (!is_quiet()) {
+        if (writes.size() < kWritesAtOnce) {
+            writes.spawn("write", ledger_.write(running));
+        }
+        ledger_.note_lags(running);
+        co_await running.world.sleep_for(up_to(running.world.rng(), 200ms * servers()));
+    }
+    co_await running.world.sleep_for(
+        std::max<time::Duration>(0ns, run_.length - kReadBackBefore - time::Duration(now())));
+    co_await ledger_.read_back(running);
+}
+
+// ---- What must hold
+
+void ClusterPlanet::look_at_home(node::Running& running, GroupId group,
+                                 const partition::GroupState& state) {
+    if (!state.is_decided()) {
+        return;
+    }
+    auto& [epoch, latest] = homes_[{state.keyspace, state.slots.from}];
+    if (state.epoch > epoch) {
+        epoch = state.epoch;
+        latest = group;
+    }
+    if (latest != group && running.host.is_current(group) &&
+        running.partitions.has_permission(group)) {
+        violate("two homes: group " + to_string(group) + " on node " +
+                to_string(running.world.node()) + " still has permission, and group " +
+                to_string(latest) + " has taken over");
+    }
+}
+
+void ClusterPlanet::look_at_failovers(const directory::State& state) {
+    if (state.revision() > revision_seen_) {
+        revision_seen_ = state.revision();
+        for (const directory::Failover& failover : state.find(kStruck)->failovers) {
+            failovers_[{failover.id, failover.from}] = failover;
+        }
+    }
+}
+
+void ClusterPlanet::judge_ledger() {
+    time::Hlc kept_until = time::kHlcMax;
+    for (const auto& [name, failover] : failovers_) {
+        counts_.failovers += failover.to != failover.from ? 1 : 0;
+        if (failover.lossy > 0) {
+            ++counts_.lossy_failovers;
+            kept_until = std::min(kept_until, failover.kept_until);
+        }
+    }
+    std::ranges::move(ledger_.judge(kept_until), std::back_inserter(violations_));
+    for (const Ledger::Write& write : ledger_.writes()) {
+        counts_.writes_read_back += write.at_the_end ? 1 : 0;
+        counts_.writes_lost += write.acknowledged && write.at_the_end == "" ? 1 : 0;
+    }
+}
+
+bool ClusterPlanet::is_lost(const directory::Partition& branch) const {
+    return run_.disasters && std::ranges::any_of(branch.replicas, [this](const auto& at) {
+               return dead_.contains(at.second.node);
+           });
+}
+
+void ClusterPlanet::judge_protection(const directory::State& state) {
+    for (const GroupId group : state.partitions_in(kStruck)) {
+        const directory::Partition& home = *state.find(group);
+        const auto lives = [&](GroupId branch) { return !is_lost(*state.find(branch)); };
+        const bool has_standby = std::ranges::any_of(home.standbys.confirmed, lives);
+        const std::string name = "group " + to_string(group);
+        if (is_lost(home)) {
+            if (has_standby) {
+                miss(name + " is lost, and its standby has not taken over");
+            }
+        } else if (!has_standby && protection_.acknowledge != Acknowledge::kAsync) {
+            miss(name + " has no standby");
+        } else if (std::ranges::any_of(ledger_.writes(), [&](const Ledger::Write& write) {
+                       return !write.at_the_end && state.partition_of(kStruck, write.slot) == group;
+                   })) {
+            miss(name + " answers no strong reads");
+        }
+    }
+}
+
+}  // namespace distkv::scenario

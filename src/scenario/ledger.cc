@@ -1,0 +1,107 @@
+#include "scenario/ledger.h"
+
+#include <algorithm>
+
+#include "placement/slot.h"
+
+namespace distkv::scenario {
+
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kOutlastsAFailover = 9s;
+constexpr time::Duration kReadBackWithin = 4s;
+
+// Returns how far the last branch lags; nullopt if the node does not know that of all.
+std::optional<time::Duration> greatest_lag(const node::Running& running, base::GroupId home) {
+    std::optional<time::Duration> greatest;
+    for (const base::GroupId branch : running.directory.state().followers_of(home)) {
+        const auto progress = running.streams.progress_of(branch);
+        if (!progress || !progress->caught_up) {
+            return std::nullopt;
+        }
+        greatest = std::max(greatest.value_or(0ns), progress->lag);
+    }
+    return greatest;
+}
+
+}  // namespace
+
+Task<void> Ledger::write(node::Running& running) {
+    const std::size_t number = writes_.size();
+    const std::string key = "ledger" + std::to_string(number);
+    writes_.push_back({.key = key, .slot = placement::slot_of(key)});
+    const auto reply = co_await running.coordinator.execute(
+        {.keyspace = keyspace_,
+         .budget = time::Budget::starting(running.world.mono_now(), kOutlastsAFailover)},
+        {{key, model::Increment{1}}}, {});
+    Write& write = writes_[number];
+    if (reply) {
+        write.acknowledged = now_();
+        write.stamp = reply->at;
+    } else {
+        write.refused = reply.error().code != base::Errc::kUnknown;
+    }
+}
+
+void Ledger::note_lags(node::Running& running) {
+    for (const auto& [group, machine] : running.store.machines()) {
+        const auto lag = greatest_lag(running, group);
+        if (!lag || !running.host.is_current(group) || !running.partitions.has_permission(group)) {
+            continue;
+        }
+        const partition::Record& home = machine->now();
+        const std::int64_t before = now_() - (*lag + time::kServerDrift.over(*lag)).count();
+        for (Write& write : writes_) {
+            write.is_outside_rpo |= write.acknowledged && *write.acknowledged < before &&
+                                    home.state.holds(write.slot) &&
+                                    write.stamp > home.reigns.last().above;
+        }
+    }
+}
+
+Task<void> Ledger::read_back(node::Running& running) {
+    std::vector<model::Op> reads;
+    std::vector<std::size_t> numbers;
+    for (std::size_t number = 0; number < writes_.size(); ++number) {
+        if (!writes_[number].at_the_end) {
+            reads.push_back({writes_[number].key, model::Get{}});
+            numbers.push_back(number);
+        }
+    }
+    const auto answers = co_await running.coordinator.execute_each(
+        {.keyspace = keyspace_,
+         .budget = time::Budget::starting(running.world.mono_now(), kReadBackWithin)},
+        reads);
+    for (std::size_t i = 0; i < answers.size(); ++i) {
+        if (answers[i]) {
+            writes_[numbers[i]].at_the_end =
+                std::get<model::MaybeBytes>(answers[i]->reply.answer).value_or("");
+        }
+    }
+}
+
+std::vector<std::string> Ledger::judge(time::Hlc kept_until) const {
+    std::vector<std::string> violations;
+    for (const Write& write : writes_) {
+        if (!write.at_the_end) {
+            continue;
+        }
+        const bool is_there = !write.at_the_end->empty();
+        if (is_there && *write.at_the_end != "1") {
+            violations.push_back(write.key + " was incremented once, and is " + *write.at_the_end);
+        } else if (is_there && write.refused) {
+            violations.push_back(write.key + " was refused, and is there");
+        } else if (!is_there && write.acknowledged &&
+                   (write.stamp <= kept_until || write.is_outside_rpo)) {
+            violations.push_back(write.key + " was acknowledged at " +
+                                 std::to_string(*write.acknowledged / 1'000'000) +
+                                 " ms, and is lost");
+        }
+    }
+    return violations;
+}
+
+}  // namespace distkv::scenario
