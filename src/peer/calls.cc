@@ -49,7 +49,7 @@ Calls::Calls(world::World& world, world::Switchboard& switchboard)
     : world_(world),
       // An answer to a question of an earlier start must not fit one of this start.
       last_number_(MUTANT(calls_number_from_one) ? 0 : world.rng().next() >> 1U),
-      serving_(world.scheduler()) {
+      serving_(std::in_place, world.scheduler()) {
     switchboard.connect(world::FrameFormat::kCalls,
                         [this](const world::Frame& frame) { receive(frame); });
     serve(Service::kPassOn, [this](Address from, Bytes body, time::Budget budget) {
@@ -138,13 +138,13 @@ void Calls::take(Address from, Question& question) {
         send(from, {question.number, base::fail(Errc::kRedirect, "this node is about to stop")});
         return;
     }
-    if (serving_.size() >= base::limits::kCallsServedMax) {
+    if (serving_->size() >= base::limits::kCallsServedMax) {
         ++counts_.too_many;
         send(from, {question.number, base::fail(Errc::kRetry, "too many calls are being served")});
         return;
     }
     ++counts_.served;
-    serving_.spawn("serve_call", answer(from, std::move(question)));
+    serving_->spawn("serve_call", answer(from, std::move(question)));
 }
 
 Task<void> Calls::answer(Address from, Question question) {
@@ -167,7 +167,7 @@ void Calls::give_up(Address silent) {
 
 Task<Result<void>> Calls::finish() {
     finishes_ = true;
-    co_await serving_.join();
+    co_await serving_->join();
     co_return Result<void>();
 }
 

@@ -66,7 +66,7 @@ public:
     class Serving {
     public:
         explicit Serving(Calls& calls) : calls_(calls) {}
-        ~Serving() { calls_.serving_.cancel(); }
+        ~Serving() { calls_.serving_.emplace(calls_.world_.scheduler()); }
         Serving(const Serving&) = delete;
         Serving& operator=(const Serving&) = delete;
 
@@ -100,7 +100,7 @@ private:
     std::uint64_t last_number_;
     bool finishes_ = false;
     CallCounts counts_;
-    world::Scope serving_;
+    std::optional<world::Scope> serving_;
 };
 
 }  // namespace distkv::peer
