@@ -124,7 +124,8 @@ TEST(DirectoryHomes, ConfirmOnlyTheStandbysThatTheyWaitFor) {
 
 TEST(DirectoryHomes, AreDeposedAndSucceeded) {
     auto [state, home, away, far] = three_branches();
-    ASSERT_TRUE(state.apply(SetProtection{kDefault, 2, {Acknowledge::kSemiSync}})->changed);
+    ASSERT_TRUE(
+        state.apply(SetProtection{kDefault, 2, {.acknowledge = Acknowledge::kSemiSync}})->changed);
     const FailOver silent{.homes = {{home, 1}}, .at = at(5), .silent_ms = 2000};
     EXPECT_TRUE(state.apply(silent)->changed);
     EXPECT_FALSE(state.apply(silent)->changed);

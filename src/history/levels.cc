@@ -60,6 +60,9 @@ public:
     }
 
     void answer(const Visit& visit) {
+        if (visit.may_vanish) {
+            return;
+        }
         Known& known = sessions_[visit.session];
         std::uint64_t& learnt = known.writes_of[visit.key];
         for (auto at = writes_.upper_bound({visit.key, learnt});
@@ -144,7 +147,7 @@ std::vector<std::string> judge_levels(std::vector<Visit> visits) {
     std::ranges::sort(visits, {}, question);
     Progress answered;
     for (const Visit& visit : visits) {
-        answered.take(visit.key, *visit.returned, visit.count);
+        answered.take(visit.key, *visit.returned, visit.may_vanish ? 0 : visit.count);
     }
     Judge judge;
     for (const Visit& visit : visits) {

@@ -38,6 +38,7 @@ struct Visit {
     std::optional<std::int64_t> returned;  // Nothing: unknown; an increment may have happened.
     std::uint64_t count = 0;               // The answer; 0: there was no such key.
     std::optional<std::int64_t> age{};     // That it says it has at most.
+    bool may_vanish = false;  // It may show unacknowledged writes, so it binds no later answer.
 };
 
 // In any order. A line for each answer that breaks a promise, which names the promise first.

@@ -22,14 +22,19 @@ TEST(Reigns, SayWhereTwoHistoriesPart) {
         std::uint64_t cutoff;
         bool may_join;
     } cases[] = {
-        {"same reign", {{3, {10}}}, 10, {{3, {10}}}, 10, false},
-        {"level", {}, 10, {{3, {10}}}, 10, true},
-        {"behind", {}, 8, {{3, {10}}}, 8, false},
-        {"beyond the cutoff", {}, 12, {{3, {10}}}, 10, false},
-        {"missed a reign without writes", {}, 10, {{3, {10}}, {5, {10}}}, 10, true},
-        {"an orphan with the stamp of another write", {}, 20, {{3, {10}}, {5, {20}}}, 10, false},
-        {"a second failover lowered the cutoff", {{3, {10}}}, 20, {{5, {8}}}, 8, false},
-        {"its own reign wrote nothing", {{3, {10}}}, 10, {{5, {10}}}, 10, true},
+        {"same reign", {{3, {10}, {}}}, 10, {{3, {10}, {}}}, 10, false},
+        {"level", {}, 10, {{3, {10}, {}}}, 10, true},
+        {"behind", {}, 8, {{3, {10}, {}}}, 8, false},
+        {"beyond the cutoff", {}, 12, {{3, {10}, {}}}, 10, false},
+        {"missed a reign without writes", {}, 10, {{3, {10}, {}}, {5, {10}, {}}}, 10, true},
+        {"an orphan with the stamp of another write",
+         {},
+         20,
+         {{3, {10}, {}}, {5, {20}, {}}},
+         10,
+         false},
+        {"a second failover lowered the cutoff", {{3, {10}, {}}}, 20, {{5, {8}, {}}}, 8, false},
+        {"its own reign wrote nothing", {{3, {10}, {}}}, 10, {{5, {10}, {}}}, 10, true},
     };
     for (const auto& each : cases) {
         const Reigns branch = after_the_founder(each.branch);

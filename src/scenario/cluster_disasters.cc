@@ -46,7 +46,7 @@ void ClusterPlanet::plan_disasters() {
     const bool may_lose = protection_.acknowledge == Acknowledge::kAsync || rng_.below(6) == 0;
     protection_.failover = may_lose ? FailoverRule::kAlways : FailoverRule::kLossless;
     protection_.fails_back = rng_.below(2) == 0;
-    for (time::Duration at = run_.length / 8; at < run_.length * 3 / 5;
+    for (time::Duration at = run_.length / 8; at < run_.length * 2 / 3;
          at += up_to(rng_, kDisasterMax)) {
         planet_->stage().events.schedule_in(at, [this] { strike(); });
     }

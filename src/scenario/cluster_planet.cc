@@ -34,7 +34,8 @@ ClusterPlanet::ClusterPlanet(const ClusterRun& run)
       users_(users_options()),
       travellers_({.endpoints = endpoints(),
                    .now = [this] { return now(); },
-                   .is_quiet = [this] { return is_quiet(); }}) {
+                   .is_quiet = [this] { return is_quiet(); },
+                   .homes_fail = run.disasters}) {
     CHECK(run.nodes >= 1 &&
           run.nodes <= kClusterNodesMax * std::max<std::size_t>(run.regions.size(), 1));
     CHECK(!run.branches || (run.regions.size() > 1 && run.nodes % run.regions.size() == 0));

@@ -95,8 +95,9 @@ std::size_t ClusterPlanet::replicas_wanted() const {
 // later in all.
 Task<void> ClusterPlanet::open_regions(node::Running& running) {
     base::Rng rng = rng_.fork("regions");
-    const std::int64_t begins = rng.between(0, (run_.length / 10).count());
-    const std::int64_t grows = begins + rng.between(0, (run_.length / 5).count());
+    const std::int64_t begins = run_.disasters ? 0 : rng.between(0, (run_.length / 10).count());
+    const std::int64_t grows =
+        run_.disasters ? 0 : begins + rng.between(0, (run_.length / 5).count());
     const std::size_t at_first = 2 + rng.below(run_.regions.size() - 1);
     std::int64_t moves = grows + rng.between(0, (run_.length / 3).count());
     for (;; co_await running.world.sleep_for(kPoll)) {

@@ -9,16 +9,19 @@ using namespace std::chrono_literals;
 
 ClusterReport run_cluster(const ClusterRun& run) {
     ClusterPlanet machines(run);
-    sim::Planet planet({.seed = run.seed,
-                        .sites = machines.sites(),
-                        .length = run.length,
-                        .heal_percent = 50,
-                        .weather = run.calm ? sim::Weather::calm()
-                                            : weather_that_spares_disks(run.seed, run.length),
-                        .reactors_per_node = 1,
-                        .clock_error_max = 50ms,
-                        .good_clocks = machines.good_clocks()},
-                       [&machines](world::World& world) { return machines.run_machine(world); });
+    // In bad weather few failovers come to an end, so every third run has disasters alone.
+    const bool calm = run.calm || (run.disasters && run.seed % 3 == 0);
+    sim::Planet planet(
+        {.seed = run.seed,
+         .sites = machines.sites(),
+         .length = run.length,
+         .heal_percent = 50,
+         .weather = calm ? sim::Weather::calm() : weather_that_spares_disks(run.seed, run.length),
+         .reactors_per_node = 1,
+         .clock_error_max = 50ms,
+         .good_clocks = machines.good_clocks(),
+         .calm_for = run.disasters ? run.length / 6 : 0ns},
+        [&machines](world::World& world) { return machines.run_machine(world); });
     planet.stage().diary = run.story;
     planet.stage().peers_are_strangers = true;
     machines.settle_on(planet);

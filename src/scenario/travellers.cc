@@ -121,6 +121,7 @@ Task<void> Travellers::read(Traveller& traveller) {
                 .promise = promise,
                 .called = options_.now(),
                 .returned = {}};
+    visit.may_vanish = options_.homes_fail && promise == Promise::kEventual;
     // Often several at once, which may be of several partitions.
     const std::uint64_t count = rng.below(2) == 0 ? 1 : 1 + rng.below(kCounters);
     std::vector<std::string> words{"WITH", std::string(level)};

@@ -20,6 +20,7 @@ public:
         std::vector<std::string> endpoints;  // In all regions.
         std::function<std::int64_t()> now;   // True time in nanoseconds, the same for all.
         std::function<bool()> is_quiet;      // While it is, nobody asks for anything.
+        bool homes_fail = false;  // Then a failover may take back what eventual reads have shown.
     };
     explicit Travellers(Options options) : options_(std::move(options)) {}
 

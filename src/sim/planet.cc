@@ -99,7 +99,15 @@ void Planet::run(const std::function<bool()>& stop) {
     for (const auto& node : nodes_) {
         node->start();
     }
-    nemesis_.begin(heals_at());
+    if (options_.calm_for == Duration{}) {
+        nemesis_.begin(heals_at());
+    } else {
+        stage_.events.schedule_in(options_.calm_for,
+                                  [this, weather = std::exchange(stage_.weather, Weather::calm())] {
+                                      stage_.weather = weather;
+                                      nemesis_.begin(heals_at());
+                                  });
+    }
     while (stage_.events.run_next(ends_at())) {
         if (stop && stop()) {
             return;

@@ -45,6 +45,9 @@ struct PlanetOptions {
     // The clocks of these nodes stay right, whatever the weather. Then the others may also have
     // gone wrong while a node was down.
     std::set<base::NodeId> good_clocks{};
+
+    // The weather begins only after so long.
+    time::Duration calm_for{};
 };
 
 class Planet {

@@ -1,0 +1,215 @@
+// What clients notice when a region is lost, and that the swarm finds each bug planted in failover.
+#include <cstdlib>
+#include <fstream>
+#include <sstream>
+
+#include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "scenario/cluster_run.h"
+#include "scenario/swarm_test.h"
+#include "scenario/three_nodes_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using directory::Acknowledge;
+using world::Task;
+
+constexpr time::Duration kStruckAt = 16s;
+
+// Virginia (node 1) is the home, Ireland (2) the nearest to it, Tokyo (3) far away.
+class Protected : public ThreeNodes {
+public:
+    Protected(std::uint64_t seed, Acknowledge acknowledge, time::Duration after)
+        : ThreeNodes(seed, kStruckAt + after, three_continents(), true) {
+        at(kStruckAt - 5s, [=, this](ThreeNodes&) { spawn(3, protect(*running(3), acknowledge)); });
+    }
+
+    // The node must live to the end.
+    void spawn(std::uint64_t node, Task<void> task) {
+        scopes_.try_emplace(node, running(node)->world.scheduler())
+            .first->second.spawn("test", std::move(task));
+    }
+
+    void cut_off(std::uint64_t node, bool still_hears = false) {
+        for (std::uint64_t other = 1; other <= kServers; ++other) {
+            if (other != node) {
+                planet().fabric().cut({node}, {other});
+            }
+            if (other != node && !still_hears) {
+                planet().fabric().cut({other}, {node});
+            }
+        }
+    }
+
+    // The longest write from Tokyo around the trouble; none may fail.
+    [[nodiscard]] std::int64_t pause_ms() const {
+        const Noticed seen = noticed(3, kStruckAt, 1h);
+        EXPECT_EQ(seen.failed, 0) << seen.problem;
+        return seen.longest / 1ms;
+    }
+
+private:
+    static Task<void> protect(node::Running& running, Acknowledge acknowledge) {
+        const auto& [id, keyspace] = *running.directory.state().contents().keyspaces.begin();
+        const auto done = co_await running.directory.submit(
+            directory::SetProtection{id, keyspace.policy_version, {.acknowledge = acknowledge}},
+            time::Budget::starting(running.world.mono_now(), 3s));
+        EXPECT_TRUE(done.has_value());
+    }
+
+    std::map<std::uint64_t, world::Scope> scopes_;
+};
+
+TEST(Failover, WritesGoOnWithinSecondsWhenTheHomeDies) {
+    for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+        Protected planet(seed, Acknowledge::kSemiSync, 12s);
+        planet.at(kStruckAt, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
+        planet.run();
+        std::cout << "PAUSE " << planet.pause_ms() << "\n";
+        EXPECT_LE(planet.pause_ms(), 7000) << "seed " << seed;
+    }
+}
+
+TEST(Failover, AStandbyThatDiesIsReplaced) {
+    Protected planet(1, Acknowledge::kSemiSync, 8s);
+    planet.at(kStruckAt, [](ThreeNodes& its) { its.planet().node({2}).crash(); });
+    planet.run();
+    std::cout << "PAUSE " << planet.pause_ms() << "\n";
+    EXPECT_LE(planet.pause_ms(), 4500);
+    const directory::State& state = planet.running(3)->directory.state();
+    for (const base::GroupId home : state.partitions_in({1})) {
+        const std::vector<base::GroupId>& standbys = state.find(home)->standbys.confirmed;
+        ASSERT_EQ(standbys.size(), 1);
+        EXPECT_EQ(state.find(standbys.front())->region, state.region_named("asia-pac"));
+    }
+}
+
+TEST(Failover, APlannedOnePausesWritesForASecond) {
+    Protected planet(1, Acknowledge::kSemiSync, 6s);
+    planet.at(kStruckAt, [&](ThreeNodes&) {
+        planet.spawn(
+            3, ThreeNodes::set_regions(*planet.running(3), {"eu-west", "us-east", "asia-pac"}));
+    });
+    planet.run();
+    std::cout << "PAUSE " << planet.pause_ms() << "\n";
+    constexpr std::int64_t kOneWriteMs = 212 + 80;
+    EXPECT_LE(planet.pause_ms(), 1000 + 212 + kOneWriteMs);
+    const directory::State& state = planet.running(3)->directory.state();
+    EXPECT_EQ(state.partitions_in({1}), state.partitions_in({1}, *state.region_named("eu-west")));
+}
+
+// ---- docs/availability.md
+
+// Adds a cell to the row for each level of reads, and one for a write.
+Task<void> probe(node::Running& running, std::string& row) {
+    using enum model::Level;
+    const std::pair<model::Level, model::Action> asked[] = {{kEventual, model::Get{}},
+                                                            {kSession, model::Get{}},
+                                                            {kBounded, model::Get{}},
+                                                            {kStrong, model::Get{}},
+                                                            {kStrong, model::Increment{1}}};
+    for (const auto& [level, action] : asked) {
+        const auto reply = co_await running.coordinator.execute(
+            {.keyspace = {1},
+             .level = level,
+             .age_max_ms = 2000,
+             .budget = time::Budget::starting(running.world.mono_now(), 1s)},
+            {{"probe", action}}, {});
+        row += reply ? " yes |" : " no |";
+    }
+}
+
+std::string matrix_of(Acknowledge acknowledge) {
+    const std::pair<std::string, void (*)(Protected&)> faults[] = {
+        {"home dead", [](Protected& its) { its.planet().node({1}).crash(); }},
+        {"home cut off", [](Protected& its) { its.cut_off(1); }},
+        {"home hears, but is not heard", [](Protected& its) { its.cut_off(1, true); }},
+        {"nearest region dead", [](Protected& its) { its.planet().node({2}).crash(); }},
+        {"far region cut off", [](Protected& its) { its.cut_off(3); }}};
+    std::string table =
+        "| fault | client in | eventual | session | bounded | strong | write "
+        "|\n|---|---|---|---|---|---|---|\n";
+    for (const auto& [name, strike] : faults) {
+        std::map<std::uint64_t, std::string> rows;
+        Protected planet(1, acknowledge, 16s);
+        planet.at(kStruckAt, [&](ThreeNodes&) { strike(planet); });
+        planet.at(kStruckAt + 10s, [&](ThreeNodes&) {
+            for (const std::uint64_t node : {1, 3}) {
+                if (planet.running(node) != nullptr) {
+                    planet.spawn(node, probe(*planet.running(node), rows[node]));
+                }
+            }
+        });
+        planet.run();
+        for (const auto& [node, row] : rows) {
+            table +=
+                "| " + name + " | " + std::string(three_continents()[node - 1]) + " |" + row + "\n";
+        }
+    }
+    return table;
+}
+
+TEST(FailoverLong, ThePageAboutAvailabilityIsTrue) {
+    std::stringstream page;
+    page << std::ifstream("docs/availability.md").rdbuf();
+    for (const Acknowledge each :
+         {Acknowledge::kAsync, Acknowledge::kSemiSync, Acknowledge::kSync}) {
+        const std::string section =
+            (each == Acknowledge::kAsync ? "## Async\n" : "## Semi-sync and sync\n") +
+            matrix_of(each);
+        EXPECT_TRUE(page.str().contains(section)) << "the page should say:\n" << section;
+    }
+}
+
+// ---- The swarm
+
+ClusterReport with_disasters(std::uint64_t seed) {
+    return run_cluster({.seed = seed,
+                        .nodes = 3,
+                        .calm = true,
+                        .regions = three_continents(),
+                        .branches = true,
+                        .disasters = true,
+                        .length = 90s});
+}
+
+TEST(FailoverLong, DisastersLoseNothingButWhatIsAdmitted) {
+    ClusterCounts sum;
+    for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+        const ClusterReport report = with_disasters(seed);
+        EXPECT_EQ(first_violation(report), "") << "seed " << seed;
+        sum.failovers += report.counts.failovers;
+        sum.writes_read_back += report.counts.writes_read_back;
+    }
+    EXPECT_GE(sum.failovers, 4);
+    EXPECT_GE(sum.writes_read_back, 2000);
+}
+
+#if DISTKV_MUTANTS
+class FailoverBugsLong : public ::testing::TestWithParam<const char*> {};
+
+TEST_P(FailoverBugsLong, AreFound) {
+    constexpr std::uint64_t kSeedsMax = 60;
+    const base::PlantedBug bug(GetParam());
+    for (std::uint64_t seed = 1; seed <= kSeedsMax; ++seed) {
+        if (const std::string found = first_violation(with_disasters(seed)); !found.empty()) {
+            std::cout << GetParam() << ", seed " << seed << ": " << found << "\n";
+            return;
+        }
+    }
+    ADD_FAILURE() << "no seed finds " << GetParam();
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    , FailoverBugsLong,
+    ::testing::Values("control_promotes_too_early", "control_promotes_any_branch",
+                      "control_confirms_too_early", "control_narrows_at_home_first",
+                      "partition_acknowledges_alone", "partition_shows_unacknowledged",
+                      "partition_needs_no_permission", "partition_follows_old_epochs",
+                      "partition_joins_past_the_cutoff"));
+#endif
+
+}  // namespace
+}  // namespace distkv::scenario::test
