@@ -192,12 +192,15 @@ class Writer(Client):
 
 
 class Planet:
+    regions = REGIONS
+
     def __init__(self, options, folder):
         self.options, self.folder = options, folder
         self.chance = random.Random(options.seed)
         self.environment = {**os.environ, "WAN_SOCK": str(folder / "wan.sock")}
         self.prefix = f"planet{os.getpid()}n"
-        places = [region for region, nodes in REGIONS.items() for _ in range(nodes)] + list(REGIONS)
+        places = [region for region, nodes in self.regions.items() for _ in range(nodes)]
+        places += REGIONS  # One more host in each, for its clients.
         self.hosts = [Host(f"{self.prefix}{i + 1}", i + 1, place) for i, place in enumerate(places)]
         self.disk = folder / "disk"
         self.nodes, self.clients, self.book = [], [], Book()
@@ -236,6 +239,9 @@ class Planet:
         return (f'[tls]\nca = "{certificates}/ca.pem"\ncertificate = "{certificates}/any.pem"\n'
                 f'key = "{certificates}/any.key"\n')
 
+    def data_of(self, number, _region):
+        return self.disk / "data" if number == 2 else self.folder / f"data{number}"
+
     def start(self):
         self.make_network()
         secured = self.make_certificates()
@@ -243,7 +249,7 @@ class Planet:
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={DISK_MB}m", "planet", self.disk], check=True)
         for number, host in enumerate(self.hosts[:-len(REGIONS)], 1):
             joins = [f"{self.nodes[0].host}:{HTTP}"] if self.nodes else []
-            data = self.disk / "data" if number == 2 else self.folder / f"data{number}"
+            data = self.data_of(number, host.region)
             node = Node(number, self.folder, data, (PEER, RESP, HTTP), joins, host=host.address,
                         enter=host.enter, visit=host.enter, region=host.region, more=secured)
             self.nodes.append(node)
@@ -291,13 +297,16 @@ class Planet:
         time.sleep(self.chance.uniform(1, 10))
         self.wan("heal")
 
-    def fault_region(self):
-        region = self.chance.choice(list(REGIONS))
-        self.say(f"cut {region} off")
+    def cut_off(self, region):
         for one in self.hosts:
             for other in self.hosts:
                 if one.region == region != other.region:
                     self.wan("down", one.name, other.name, "both")
+
+    def fault_region(self):
+        region = self.chance.choice(list(REGIONS))
+        self.say(f"cut {region} off")
+        self.cut_off(region)
         time.sleep(self.chance.uniform(2, 12))
         self.wan("heal")
 
@@ -327,7 +336,7 @@ class Planet:
     def say(self, what):
         print(f"  {time.monotonic() - self.began:5.1f} s  {what}", flush=True)
 
-    def torment(self):
+    def start_clients(self):
         self.began = time.monotonic()
         for host in self.hosts[-len(REGIONS):]:
             near = [node for node in self.nodes if node.region == host.region]
@@ -335,6 +344,9 @@ class Planet:
                 name = f"{host.region}-{kind.__name__.lower()}-{len(self.clients)}"
                 self.clients.append(kind(name, host, near, self.book, self.options.seed))
                 self.clients[-1].start()
+
+    def torment(self):
+        self.start_clients()
         while time.monotonic() < self.began + self.options.seconds and not self.book.violations:
             time.sleep(self.chance.uniform(0.5, 4))
             fault = self.chance.choice(self.options.faults)
@@ -479,11 +491,10 @@ def parse():
     return options
 
 
-def main():
-    options = parse()
+def run(kind, options):
     folder = pathlib.Path(tempfile.mkdtemp(prefix="distkv-planet-"))
     print(f"seed {options.seed}, logs in {folder}", flush=True)
-    planet = Planet(options, folder)
+    planet = kind(options, folder)
     why = "it did not come to an end"
     try:
         planet.start()
@@ -505,4 +516,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(run(Planet, parse()))
