@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "directory/partition.h"
+
 namespace distkv::control {
 
 using base::GroupId;
@@ -66,14 +68,19 @@ Task<Survivors> Failovers::ask_survivors() {
 }
 
 time::Duration Failovers::silence_of(const directory::Partition& partition) const {
-    std::vector<time::Duration> silences;
+    std::vector<time::Duration> voters;
+    time::Duration longest{};
     for (const auto& [id, replica] : partition.replicas) {
+        const time::Duration silence = parts_.hails.silence_of(replica.node);
+        longest = std::max(longest, silence);
         if (replica.role != directory::Role::kNone && replica.role != directory::Role::kLearner) {
-            silences.push_back(parts_.hails.silence_of(replica.node));
+            voters.push_back(silence);
         }
     }
-    std::ranges::sort(silences);
-    return silences.empty() ? 0ns : silences[silences.size() / 2];
+    std::ranges::sort(voters);
+    // The voters of a group that is changing may be others than it has reported.
+    return voters.empty() || directory::is_changing(partition) ? longest
+                                                               : voters[voters.size() / 2];
 }
 
 // Returns the homes that are silent or deposed.
