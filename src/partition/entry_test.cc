@@ -59,10 +59,9 @@ Entry configure() {
 }
 
 // A branch goes on in the log of another home.
-Entry configure_elsewhere() {
-    Entry entry = configure();
-    std::get<Configure>(entry.what).same = {.from = {2}, .until = 3, .to = {4}, .since = 5};
-    return entry;
+Entry joined() {
+    return {.header = {.feature_level = 2},
+            .what = Joined{.source = {4}, .since = 5, .has_standbys = true}};
 }
 
 Entry clear() {
@@ -100,7 +99,7 @@ TEST(PartitionEntry, GoldenBytes) {
              Bytes("\x07\x02\xac\x02\xab\x02\0\0\x03yes\x02\x01", 14) + set_with_length() +
              Bytes("\x07\x02\xad\x02\xab\x02\x04shop\x02\x03yes\x02\x01", 18) + set_with_length()},
         {configure(), Bytes("\x01\x01\0\x02\x01\x01\0\0\0\0\x01\0", 12)},
-        {configure_elsewhere(), Bytes("\x01\x01\0\x02\x01\x01\0\0\0\0\x01\0\x02\x03\x04\x05", 16)},
+        {joined(), Bytes("\x01\x02\0\x08\x04\x05\x01\0\0\0\x01", 11)},
         {clear(), Bytes("\x01\x01\0\x03\x09\x01\x61", 7)},
         {{.header = {.feature_level = 1}, .what = Audit{}}, Bytes("\x01\x01\0\x04", 4)},
         {followed(), Bytes("\x01\x02\0\x06\x07\x14\x16\x02\x02"

@@ -1,5 +1,4 @@
 // What clients notice when a region is lost, and that the swarm finds each bug planted in failover.
-#include <cstdlib>
 #include <fstream>
 #include <sstream>
 
@@ -7,6 +6,7 @@
 
 #include "base/mutant.h"
 #include "scenario/cluster_run.h"
+#include "scenario/ledger.h"
 #include "scenario/swarm_test.h"
 #include "scenario/three_nodes_test.h"
 
@@ -50,7 +50,6 @@ public:
         return seen.longest / 1ms;
     }
 
-private:
     static Task<void> protect(node::Running& running, Acknowledge acknowledge) {
         const auto& [id, keyspace] = *running.directory.state().contents().keyspaces.begin();
         const auto done = co_await running.directory.submit(
@@ -59,6 +58,7 @@ private:
         EXPECT_TRUE(done.has_value());
     }
 
+private:
     std::map<std::uint64_t, world::Scope> scopes_;
 };
 
@@ -67,8 +67,7 @@ TEST(Failover, WritesGoOnWithinSecondsWhenTheHomeDies) {
         Protected planet(seed, Acknowledge::kSemiSync, 12s);
         planet.at(kStruckAt, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
         planet.run();
-        std::cout << "PAUSE " << planet.pause_ms() << "\n";
-        EXPECT_LE(planet.pause_ms(), 7000) << "seed " << seed;
+        EXPECT_LE(planet.pause_ms(), 6000) << "seed " << seed;
     }
 }
 
@@ -76,7 +75,6 @@ TEST(Failover, AStandbyThatDiesIsReplaced) {
     Protected planet(1, Acknowledge::kSemiSync, 8s);
     planet.at(kStruckAt, [](ThreeNodes& its) { its.planet().node({2}).crash(); });
     planet.run();
-    std::cout << "PAUSE " << planet.pause_ms() << "\n";
     EXPECT_LE(planet.pause_ms(), 4500);
     const directory::State& state = planet.running(3)->directory.state();
     for (const base::GroupId home : state.partitions_in({1})) {
@@ -93,11 +91,124 @@ TEST(Failover, APlannedOnePausesWritesForASecond) {
             3, ThreeNodes::set_regions(*planet.running(3), {"eu-west", "us-east", "asia-pac"}));
     });
     planet.run();
-    std::cout << "PAUSE " << planet.pause_ms() << "\n";
     constexpr std::int64_t kOneWriteMs = 212 + 80;
     EXPECT_LE(planet.pause_ms(), 1000 + 212 + kOneWriteMs);
     const directory::State& state = planet.running(3)->directory.state();
     EXPECT_EQ(state.partitions_in({1}), state.partitions_in({1}, *state.region_named("eu-west")));
+}
+
+// Asks one thing of the key "k"; `shown` says afterwards whether the answer had a value.
+Task<void> ask_for_k(node::Running& running, model::Action action, model::Level level,
+                     bool& shown) {
+    const auto reply = co_await running.coordinator.execute(
+        {.keyspace = {1},
+         .level = level,
+         .budget = time::Budget::starting(running.world.mono_now(), 1s)},
+        {{"k", action}}, {});
+    shown = reply && reply->answers.front().version != model::Version();
+}
+
+// The home takes a write just after it was cut off, and is asked for it.
+bool shows_what_vanishes(model::Level level) {
+    bool written = false;
+    bool before = false;
+    bool after = false;
+    Protected planet(1, Acknowledge::kSemiSync, 10s);
+    const auto ask = [&](time::Duration at, std::uint64_t node, const model::Action& action,
+                         bool& shown) {
+        planet.at(kStruckAt + at, [=, &planet, &shown](ThreeNodes&) {
+            planet.spawn(node, ask_for_k(*planet.running(node), action, level, shown));
+        });
+    };
+    planet.at(kStruckAt, [&](ThreeNodes&) { planet.cut_off(1); });
+    ask(10ms, 1, model::Increment{1}, written);
+    ask(100ms, 1, model::Get{}, before);
+    ask(8s, 3, model::Get{}, after);
+    planet.run();
+    EXPECT_FALSE(written);
+    return before && !after;
+}
+
+TEST(Failover, OnlyEventualReadsShowWhatMayVanish) {
+    EXPECT_TRUE(shows_what_vanishes(model::Level::kEventual));
+    EXPECT_FALSE(shows_what_vanishes(model::Level::kSession));
+    EXPECT_FALSE(shows_what_vanishes(model::Level::kStrong));
+#if DISTKV_MUTANTS
+    const base::PlantedBug bug("partition_shows_unacknowledged");
+    EXPECT_TRUE(shows_what_vanishes(model::Level::kStrong));
+#endif
+}
+
+Task<void> pause_tokyo(node::Running& running) {
+    const directory::PauseRegion pause{
+        {1}, *running.directory.state().region_named("asia-pac"), true};
+    EXPECT_TRUE(co_await running.directory.submit(
+        pause, time::Budget::starting(running.world.mono_now(), 3s)));
+}
+
+// Ireland is chosen as the standby just after it was cut off. It lacks a write that the home had
+// acknowledged alone. Then the home is cut off instead.
+bool loses_to_a_new_standby() {
+    Ledger ledger({1}, [] { return 0; });
+    Protected planet(1, Acknowledge::kAsync, 18s);
+    planet.at(kStruckAt - 2s,
+              [&](ThreeNodes&) { planet.spawn(1, pause_tokyo(*planet.running(1))); });
+    planet.at(kStruckAt, [&](ThreeNodes&) {
+        planet.cut_off(2);
+        planet.spawn(1, ledger.write(*planet.running(1)));
+        planet.spawn(1, Protected::protect(*planet.running(1), Acknowledge::kSemiSync));
+    });
+    planet.at(kStruckAt + 3s, [&](ThreeNodes&) {
+        planet.planet().fabric().mend_everything();
+        planet.cut_off(1);
+    });
+    planet.at(kStruckAt + 13s,
+              [&](ThreeNodes&) { planet.spawn(2, ledger.read_back(*planet.running(2))); });
+    planet.run();
+    EXPECT_TRUE(ledger.writes().front().acknowledged);
+    return !ledger.judge(time::kHlcMax).empty();
+}
+
+TEST(Failover, AStandbyCountsOnlyOnceItHasEverything) {
+    EXPECT_FALSE(loses_to_a_new_standby());
+#if DISTKV_MUTANTS
+    const base::PlantedBug bug("control_confirms_too_early");
+    EXPECT_TRUE(loses_to_a_new_standby());
+#endif
+}
+
+// Deposes a home that lives. Then a parcel of its former epoch arrives late.
+Task<void> send_late(node::Running& running, bool& taken) {
+    const directory::State& state = running.directory.state();
+    const base::GroupId home = state.partitions_in({1}).front();
+    const base::GroupId here = state.partitions_in({1}, *state.region_named("eu-west")).front();
+    const std::uint64_t epoch = state.find(home)->epoch;
+    EXPECT_TRUE(
+        co_await running.directory.submit(directory::FailOver{.homes = {{home, epoch}}},
+                                          time::Budget::starting(running.world.mono_now(), 3s)));
+    while (running.store.find(here)->now().state.epoch == epoch) {
+        co_await running.store.applied().wait();
+    }
+    taken = (co_await running.partitions.follow(here, {.source = home},
+                                                {.epoch = epoch, .asks_permission = true}))
+                .has_value();
+}
+
+bool takes_a_late_parcel() {
+    bool taken = true;
+    Protected planet(1, Acknowledge::kSemiSync, 3s);
+    planet.at(kStruckAt,
+              [&](ThreeNodes&) { planet.spawn(2, send_late(*planet.running(2), taken)); });
+    planet.run();
+    return taken;
+}
+
+TEST(Failover, ABranchRefusesTheEpochOfADeposedHome) {
+    EXPECT_FALSE(takes_a_late_parcel());
+#if DISTKV_MUTANTS
+    const base::PlantedBug bug("partition_follows_old_epochs");
+    EXPECT_TRUE(takes_a_late_parcel());
+#endif
 }
 
 // ---- docs/availability.md
@@ -205,10 +316,8 @@ TEST_P(FailoverBugsLong, AreFound) {
 INSTANTIATE_TEST_SUITE_P(
     , FailoverBugsLong,
     ::testing::Values("control_promotes_too_early", "control_promotes_any_branch",
-                      "control_confirms_too_early", "control_narrows_at_home_first",
-                      "partition_acknowledges_alone", "partition_shows_unacknowledged",
-                      "partition_needs_no_permission", "partition_follows_old_epochs",
-                      "partition_joins_past_the_cutoff"));
+                      "control_narrows_at_home_first", "partition_acknowledges_alone",
+                      "partition_needs_no_permission", "partition_joins_past_the_cutoff"));
 #endif
 
 }  // namespace
