@@ -82,6 +82,12 @@ Task<Result<void>> spread(world::World& world, const DevPlan& plan, std::size_t 
     co_return co_await set_default(world, plan, "regions", std::move(names), budget);
 }
 
+Task<Result<void>> begin_at_home(world::World& world, const DevPlan& plan, time::Budget budget) {
+    CO_TRY(co_await spread(world, plan, 1, budget));
+    CO_TRY(co_await set_default(world, plan, "level", "session", budget));
+    co_return co_await set_default(world, plan, "acknowledge", "semi-sync", budget);
+}
+
 // Asks over HTTP, as anybody would, until it is ready or the time is up.
 Result<void> wait_until_ready(const DevPlan& plan, const Making& making, os::Together& together) {
     std::vector<std::string> endpoints{plan.http};
@@ -100,7 +106,10 @@ Result<void> wait_until_ready(const DevPlan& plan, const Making& making, os::Tog
                 outcome = {};
                 // At first at home alone, or replicas would move there again from everywhere.
                 if (i == 1 && making.is_under_way()) {
-                    outcome = co_await spread(world, plan, 1, budget);
+                    outcome = co_await begin_at_home(world, plan, budget);
+                }
+                if (!outcome) {
+                    co_return;
                 }
                 ++i;
                 continue;
@@ -110,9 +119,6 @@ Result<void> wait_until_ready(const DevPlan& plan, const Making& making, os::Tog
         }
         if (outcome && making.is_under_way()) {
             outcome = co_await spread(world, plan, kDevRegions.size(), budget);
-        }
-        if (outcome && making.is_under_way()) {
-            outcome = co_await set_default(world, plan, "level", "session", budget);
         }
         if (outcome) {
             making.finish();

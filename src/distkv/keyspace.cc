@@ -34,6 +34,11 @@ constexpr Setting kSettings[] = {{"history", Kind::kText, true, "history=24h"},
                                  {"regions", Kind::kList, true, "regions=us-east,eu-west"},
                                  {"replication", Kind::kNumber, true, "replication=3"},
                                  {"home", Kind::kText, true, "home=us-east"},
+                                 {"acknowledge", Kind::kText, true, "acknowledge=semi-sync"},
+                                 {"standby", Kind::kText, true, "standby=nearest"},
+                                 {"failover", Kind::kText, true, "failover=lossless"},
+                                 {"failback", Kind::kText, true, "failback=true"},
+                                 {"orphans", Kind::kText, true, "orphans=review"},
                                  {"mode", Kind::kText, false, "mode=primary"},
                                  {"partitions", Kind::kNumber, false, "partitions=64"}};
 

@@ -144,7 +144,8 @@ public:
         if (const auto* error = std::get_if<base::Error>(&done->answers.at(0).answer)) {
             co_return http_problem(*error, true);
         }
-        const Spread spread = regions_.spread_of(context->keyspace, asked->key);
+        const Spread spread =
+            regions_.spread_of(context->keyspace, asked->key, done->replicated_to);
         HttpReply reply = said({{"primary_region", shown(spread.primary)},
                                 {"replicated_to", shown(spread.acknowledged)},
                                 {"replicating_to", shown(spread.on_the_way)},

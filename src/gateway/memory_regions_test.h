@@ -16,7 +16,8 @@ public:
     std::string region = "eu-west";  // Of the node that answers.
 
     std::string here() override { return region; }
-    Spread spread_of(model::KeyspaceId /*keyspace*/, base::ByteView /*key*/) override {
+    Spread spread_of(model::KeyspaceId /*keyspace*/, base::ByteView /*key*/,
+                     std::uint64_t /*replicated_to*/) override {
         return spread;
     }
     world::Task<PlanetFacts> facts(time::Budget /*budget*/) override { co_return planet; }

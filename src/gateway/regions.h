@@ -43,7 +43,9 @@ public:
     // That of this node; empty: not known yet.
     virtual std::string here() = 0;
 
-    virtual Spread spread_of(model::KeyspaceId keyspace, base::ByteView key) = 0;
+    // `replicated_to` is that of the write's model::Reply.
+    virtual Spread spread_of(model::KeyspaceId keyspace, base::ByteView key,
+                             std::uint64_t replicated_to) = 0;
 
     virtual world::Task<PlanetFacts> facts(time::Budget budget) = 0;
 };

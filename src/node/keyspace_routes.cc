@@ -9,6 +9,7 @@
 #include "gateway/http_problem.h"
 #include "node/history_text.h"
 #include "node/new_keyspace.h"
+#include "node/protection_words.h"
 
 namespace distkv::node {
 
@@ -56,18 +57,21 @@ std::uint64_t moving_of(const State& state, KeyspaceId id) {
 Json::Object keyspace_json(const State& state, KeyspaceId id) {
     const directory::Keyspace& keyspace = *state.find(id);
     const bool has_home = !keyspace.regions.empty();
-    return {{"name", keyspace.name},
-            {"state", directory::name_of(keyspace.state)},
-            {"mode", has_home ? Json("primary") : Json()},
-            {"home",
-             has_home ? Json(state.cluster().regions.at(keyspace.regions.front()).name) : Json()},
-            {"moving", moving_of(state, id)},
-            {"regions", names_of(state, keyspace.regions)},
-            {"paused", names_of(state, keyspace.paused)},
-            {"partitions", keyspace.partitions},
-            {"replication", keyspace.replication_factor},
-            {"history", history_text(keyspace.history_ms)},
-            {"level", model::name_of(keyspace.level)}};
+    Json::Object told{
+        {"name", keyspace.name},
+        {"state", directory::name_of(keyspace.state)},
+        {"mode", has_home ? Json("primary") : Json()},
+        {"home",
+         has_home ? Json(state.cluster().regions.at(keyspace.regions.front()).name) : Json()},
+        {"moving", moving_of(state, id)},
+        {"regions", names_of(state, keyspace.regions)},
+        {"paused", names_of(state, keyspace.paused)},
+        {"partitions", keyspace.partitions},
+        {"replication", keyspace.replication_factor},
+        {"history", history_text(keyspace.history_ms)},
+        {"level", model::name_of(keyspace.level)}};
+    std::ranges::move(protection_json(state, keyspace.protection), std::back_inserter(told));
+    return told;
 }
 
 HttpReply say(Json json) {
@@ -122,7 +126,10 @@ Result<std::vector<RegionId>> regions_in(const State& state, const Json& body) {
 
 Result<void> check_mode(const Json& body) {
     const std::string mode = body.find("mode") == nullptr ? "primary" : TRY(text_in(body, "mode"));
-    constexpr const char* kLater[] = {"global", "active", "pinned", "semi-sync", "sync"};
+    constexpr const char* kLater[] = {"global", "active", "pinned"};
+    if (mode == "async" || mode == "semi-sync" || mode == "sync") {
+        return fail(Errc::kInvalid, "mode: '" + mode + "' is a value of 'acknowledge'");
+    }
     if (mode == "primary") {
         return {};
     }
@@ -135,8 +142,11 @@ Result<void> check_mode(const Json& body) {
 
 // {"name":"shop","partitions":64,"replication":3,"history":"24h","regions":["us-east"]}
 Result<Command> create(const KeyspaceRouteParts& parts, const Json& body) {
-    TRY(check_names(body, {"name", "partitions", "replication", "history", "level", "regions",
-                           "home", "mode"}));
+    std::vector<std::string> names{"name",  "partitions", "replication", "history",
+                                   "level", "regions",    "home",        "mode"};
+    std::ranges::transform(kProtectionSettings, std::back_inserter(names),
+                           &ProtectionSetting::name);
+    TRY(check_names(body, names));
     TRY(check_mode(body));
     NewKeyspace wanted{.name = TRY(text_in(body, "name")),
                        .regions = TRY(regions_in(parts.directory.state(), body))};
@@ -157,7 +167,11 @@ Result<Command> create(const KeyspaceRouteParts& parts, const Json& body) {
                                         "' is a database of Redis clients, which has one");
     }
     wanted.replication = TRY(number_in(body, "replication", wanted.replication));
-    return planned(std::move(wanted), parts.clock, parts.directory.state(), parts.hails);
+    directory::CreateKeyspace command =
+        TRY(planned(std::move(wanted), parts.clock, parts.directory.state(), parts.hails));
+    command.protection = TRY(protection_in(parts.directory.state(), body, {}));
+    TRY(check_sync(command.protection, command.regions.size()));
+    return command;
 }
 
 Result<ClusterChange::Commands> drop(const State& state, const HttpTurn& turn) {
@@ -235,8 +249,24 @@ std::vector<HttpRoute> settings(const ClusterChange& change) {
                         return fail(Errc::kInvalid,
                                     "regions: a list of names is needed, the home first");
                     }
+                    TRY(check_sync(change.state().find(id)->protection, regions.size()));
                     return directory::SetRegions{id, version, std::move(regions)};
                 })};
+}
+
+HttpRoute protection_setting(const ClusterChange& change, const ProtectionSetting& one) {
+    return setting(
+        change, one.name, one.what, one.example,
+        [change, one](KeyspaceId id, std::uint64_t version, const Json& body) -> Result<Command> {
+            if (body.find(one.name) == nullptr) {
+                return fail(Errc::kInvalid,
+                            std::string(one.name) + ": a value like " + one.example + " is needed");
+            }
+            const directory::Keyspace& keyspace = *change.state().find(id);
+            const auto protection = TRY(protection_in(change.state(), body, keyspace.protection));
+            TRY(check_sync(protection, keyspace.regions.size()));
+            return directory::SetProtection{id, version, protection};
+        });
 }
 
 }  // namespace
@@ -273,6 +303,9 @@ std::vector<HttpRoute> keyspace_routes(const ClusterChange& change,
          .answer = change.as_named(
              [change](const HttpTurn& turn) { return drop(change.state(), turn); })}};
     std::ranges::move(settings(change), std::back_inserter(all));
+    for (const ProtectionSetting& one : kProtectionSettings) {
+        all.push_back(protection_setting(change, one));
+    }
     return all;
 }
 

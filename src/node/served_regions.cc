@@ -38,18 +38,25 @@ std::map<std::string, std::size_t> ServedRegions::voters_of(
     return voters;
 }
 
-// A region has a write for certain if those outside of it are no majority.
-Spread ServedRegions::spread_of(model::KeyspaceId keyspace, base::ByteView key) {
+// A region has a write for certain if its branch has said so, or if the voters outside of it are
+// no majority.
+Spread ServedRegions::spread_of(model::KeyspaceId keyspace, base::ByteView key,
+                                std::uint64_t replicated_to) {
     const auto group = copy_.state().partition_of(keyspace, placement::slot_of(key));
     if (!group) {
         return {};
     }
     const directory::Partition& partition = *copy_.state().find(*group);
-    Spread spread{
-        .primary = region_of(hails_.leader_of(*group)), .acknowledged = {}, .on_the_way = {}};
+    const auto& regions = copy_.state().cluster().regions;
+    Spread spread{.primary = partition.region == model::RegionId{}
+                                 ? region_of(hails_.leader_of(*group))
+                                 : regions.at(partition.region).name,
+                  .acknowledged = {},
+                  .on_the_way = {}};
     for (const base::GroupId branch : copy_.state().followers_of(*group)) {
         const model::RegionId region = copy_.state().find(branch)->region;
-        spread.on_the_way.push_back(copy_.state().cluster().regions.at(region).name);
+        const bool has_it = (replicated_to >> region.value & 1U) != 0;
+        (has_it ? spread.acknowledged : spread.on_the_way).push_back(regions.at(region).name);
     }
     const std::size_t all = directory::wanted_voters(partition);
     for (const auto& [region, voters] : voters_of(partition)) {

@@ -21,7 +21,8 @@ public:
         : world_(world), coordinator_(coordinator), copy_(copy), hails_(hails) {}
 
     std::string here() override { return region_of(world_.node()); }
-    gateway::Spread spread_of(model::KeyspaceId keyspace, base::ByteView key) override;
+    gateway::Spread spread_of(model::KeyspaceId keyspace, base::ByteView key,
+                              std::uint64_t replicated_to) override;
     world::Task<gateway::PlanetFacts> facts(time::Budget budget) override;
 
 private:
