@@ -193,6 +193,11 @@ def use(browser):
     browser.wait("the second does not", f"{seen(2)} === 'not yet'")
     browser.click("#heal")
     browser.wait("after the healing it does", is_span(seen(2)))
+    browser.click(f"{regions} .kill")
+    browser.wait("the first is killed, and goes dark",
+                 f"{count('li.dead')} === 1 && {count('#map .link.dead')} === 2")
+    browser.click("li.dead .kill")
+    browser.wait("it is revived", f"{count('.dead')} === 0 && {count('.nodes .up')} === 3")
     browser.wait("no fault is left", "document.querySelector('#heal').hidden")
 
 

@@ -7,10 +7,9 @@
 #include <vector>
 
 #include "distkv/dev_door.h"
-#include "distkv/dev_faults.h"
+#include "distkv/dev_nodes.h"
 #include "distkv/dev_plan.h"
 #include "distkv/dev_words.h"
-#include "distkv/server_node.h"
 #include "distkv/stopwatch.h"
 #include "node/http_call.h"
 #include "wire/json.h"
@@ -154,33 +153,18 @@ private:
     bool temporary_ = false;
 };
 
-using Nodes = std::vector<std::unique_ptr<ServerNode>>;
-
-Result<void> start(const DevPlan& plan, DevFaults& faults, base::LogDial& dial,
-                   os::Together& together, Nodes& nodes) {
-    for (const Settings& settings : plan.nodes) {
-        if (together.is_stopped()) {
-            break;
-        }
-        std::error_code error;
-        std::filesystem::create_directories(settings.data, error);
-        auto node = TRY(
-            ServerNode::start({.settings = settings,
-                               .log_dial = dial,
-                               // Only one can hear them.
-                               .stop_on_signals = &settings == plan.nodes.data(),
-                               .together = &together,
-                               .read_again = {},
-                               .memtable_bytes = std::size_t{8} << 20,
-                               .farewell = 1s,
-                               .one_way_more = faults.ways_from(plan, settings),
-                               .wall_ahead = faults.clock_of(settings),
-                               .more_routes = fault_routes(plan.is_planet() ? &faults : nullptr)}));
-        if (node != nullptr) {
-            nodes.push_back(std::move(node));
-        }
-    }
-    return {};
+// Signals are heard apart from the cluster's nodes, because any of those may be killed. This stays
+// after the first signal: a second one ends the nodes without waiting.
+Result<std::unique_ptr<os::Node>> hear_signals(os::Together& together) {
+    auto hearer = TRY(os::Node::make({.node = {1},
+                                      .stop_on_signals = true,
+                                      .together = &together,
+                                      .log_level = base::LogLevel::kOff}));
+    hearer->start([](world::World& world) -> Task<void> {
+        world::Signal never(world.scheduler());
+        co_await never.wait();
+    });
+    return hearer;
 }
 
 // Until it is asked to stop.
@@ -191,11 +175,11 @@ Result<void> run(const Dev& options, const Output& output) {
     const DevPlan plan = plan_of(options, data.path());
     const Making making(plan, data.path());
     base::LogDial dial(options.verbose ? base::LogLevel::kInfo : base::LogLevel::kError);
-    DevFaults faults;
     os::Together together;
-    Nodes nodes;
+    const auto hearer = TRY(hear_signals(together));
+    DevNodes nodes(plan, dial, together);
     DevDoor door(plan, together);
-    Result<void> outcome = start(plan, faults, dial, together, nodes);
+    Result<void> outcome = nodes.start();
     if (outcome) {
         outcome = door.start();
     }
@@ -213,12 +197,10 @@ Result<void> run(const Dev& options, const Output& output) {
     } else if (!outcome) {
         together.stop();
     }
-    for (const auto& node : nodes) {
-        if (const auto ended = node->join(); !ended) {
-            outcome = ended;
-        }
-    }
     if (const auto ended = door.join(); !ended) {
+        outcome = ended;
+    }
+    if (const auto ended = nodes.join(); !ended) {
         outcome = ended;
     }
     return outcome;

@@ -36,6 +36,8 @@ constexpr Kind kKinds[] = {
     {"cut", 1, 2, R"({"fault":"cut","regions":["us-east","eu-west"]})"},
     {"slow", 2, 2, R"({"fault":"slow","regions":["us-east","eu-west"],"by":"300ms"})"},
     {"skew", 1, 1, R"({"fault":"skew","regions":["us-east"],"by":"2s"})"},
+    {"kill", 1, 1, R"({"fault":"kill","regions":["us-east"]})"},
+    {"revive", 1, 1, R"({"fault":"revive","regions":["us-east"]})"},
     {"heal", 0, 2, R"({"fault":"heal"})"}};
 
 std::string text_in(const Json& object, std::string_view name) {
@@ -76,8 +78,9 @@ Result<DevFaults::Wanted> DevFaults::understand(const Json& wanted) {
     const std::string name = text_in(wanted, "fault");
     const auto* const kind = std::ranges::find(kKinds, name, &Kind::name);
     if (kind == std::end(kKinds)) {
-        return base::fail(Errc::kInvalid, "there is no fault " + in_quotes(name) +
-                                              "; cut, slow, skew or heal would be right");
+        return base::fail(Errc::kInvalid,
+                          "there is no fault " + in_quotes(name) +
+                              "; cut, slow, skew, kill, revive or heal would be right");
     }
     Wanted understood{.fault = kind->name, .regions = {}};
     const Json* const regions = wanted.find("regions");
@@ -105,9 +108,45 @@ Result<DevFaults::Wanted> DevFaults::understand(const Json& wanted) {
     return understood;
 }
 
-Result<void> DevFaults::take(const Json& wanted) {
+Result<void> DevFaults::kill(Region region, std::string_view asked_in) {
+    const std::string name(kDevRegions.at(region));
+    if (dead_.at(region)) {
+        return {};
+    }
+    if (std::ranges::count_if(dead_, [](bool dead) { return !dead; }) == 1) {
+        return base::fail(Errc::kInvalid,
+                          name + " is the last living region; revive another one first");
+    }
+    if (name == asked_in) {
+        return base::fail(Errc::kRedirect, "a node of " + name +
+                                               " cannot answer after its own death; the planet's "
+                                               "port for HTTP (8009 by default) would be right");
+    }
+    power_.kill(name);
+    dead_.at(region) = true;
+    return {};
+}
+
+Result<void> DevFaults::revive(Region region) {
+    if (dead_.at(region)) {
+        TRY(power_.revive(kDevRegions.at(region)));
+        dead_.at(region) = false;
+    }
+    return {};
+}
+
+Result<void> DevFaults::take(const Json& wanted, std::string_view asked_in) {
     const auto [fault, regions, by] = TRY(understand(wanted));
+    if (fault == "kill") {
+        return kill(*regions.begin(), asked_in);
+    }
+    if (fault == "revive") {
+        return revive(*regions.begin());
+    }
     for (Region one = 0; one < kDevRegions.size(); ++one) {
+        if (fault == "heal" && (regions.empty() || regions == std::set{one})) {
+            TRY(revive(one));
+        }
         if ((fault == "skew" || fault == "heal") && (regions.empty() || regions.contains(one))) {
             clocks_ahead_.at(one) = by.count();
         }
@@ -143,6 +182,9 @@ Json DevFaults::json() const {
     for (Region region = 0; region < kDevRegions.size(); ++region) {
         if (const time::Duration ahead{clocks_ahead_.at(region)}; ahead != 0ms) {
             faults.push_back(fault("skew", {region}, ahead));
+        }
+        if (dead_.at(region)) {
+            faults.push_back(fault("kill", {region}, {}));
         }
     }
     return Json::Object{{"faults", std::move(faults)}};
@@ -183,18 +225,21 @@ std::function<time::Duration()> DevFaults::clock_of(const node::Settings& node) 
     return [&ahead = clocks_ahead_.at(region)] { return time::Duration(ahead); };
 }
 
-std::vector<gateway::HttpRoute> fault_routes(DevFaults* faults) {
-    const auto answer = [faults](const HttpTurn& turn) -> Task<HttpReply> {
+std::vector<gateway::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take) {
+    const auto answer = [faults, take](const HttpTurn& turn) -> Task<HttpReply> {
         if (faults == nullptr) {
             co_return gateway::http_problem(gateway::Problem::kNoSuchPath,
                                             "faults are made only on a planet of distkv dev");
         }
         if (turn.request.method == "POST") {
             const auto wanted = wire::parse_json(turn.request.body);
-            const auto taken =
-                wanted ? faults->take(*wanted) : Result<void>(std::unexpected(wanted.error()));
-            if (!taken) {
-                co_return gateway::http_problem(taken.error(), true);
+            if (!wanted) {
+                co_return gateway::http_problem(wanted.error(), true);
+            }
+            if (const auto taken = co_await take(*wanted); !taken) {
+                co_return taken.error().code == Errc::kRedirect
+                    ? gateway::http_problem(gateway::Problem::kWrongNode, taken.error().detail)
+                    : gateway::http_problem(taken.error(), true);
             }
         }
         co_return gateway::http_json(faults->json().line() + "\n");

@@ -1,5 +1,6 @@
 // Faults that people make on a planet of `distkv dev` while it runs: links between its regions that
-// are cut or slow, and clocks that are ahead. Its nodes look at them from threads of their own.
+// are cut or slow, clocks that are ahead, and regions that are dead. Its nodes look at them from
+// threads of their own.
 #pragma once
 
 #include <array>
@@ -8,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -21,12 +23,21 @@ namespace distkv::distkv {
 
 class DevFaults {
 public:
+    // Ends and starts the nodes of a region.
+    struct Power {
+        std::function<void(std::string_view region)> kill;
+        std::function<base::Result<void>(std::string_view region)> revive;
+    };
+    explicit DevFaults(Power power) : power_(std::move(power)) {}
+
     // {"fault":"cut","regions":["us-east","eu-west"]}, or of one region from all others;
     // {"fault":"slow","regions":["us-east","eu-west"],"by":"300ms"}, there and back;
     // {"fault":"skew","regions":["us-east"],"by":"2s"}, so much are its clocks ahead;
+    // {"fault":"kill","regions":["us-east"]}, and "revive";
     // {"fault":"heal"}, everything, or what concerns {"regions":[...]}.
-    // kInvalid: it is none of these, and nothing changes.
-    base::Result<void> take(const wire::Json& wanted);
+    // kInvalid: it is none of these, or would kill the last region. kRedirect: it would kill the
+    // region that has to answer. Nothing changes in both cases. One thread calls this at a time.
+    base::Result<void> take(const wire::Json& wanted, std::string_view asked_in);
 
     // {"faults":[...]}: those that are on, as take() understands them.
     [[nodiscard]] wire::Json json() const;
@@ -48,6 +59,8 @@ private:
         time::Duration by{};
     };
     static base::Result<Wanted> understand(const wire::Json& wanted);
+    base::Result<void> kill(Region region, std::string_view asked_in);
+    base::Result<void> revive(Region region);
 
     // The two ends in any order.
     [[nodiscard]] const Link& link(Region one, Region other) const {
@@ -56,9 +69,14 @@ private:
 
     std::array<std::array<Link, kDevRegions.size()>, kDevRegions.size()> links_;
     std::array<std::atomic<time::Duration::rep>, kDevRegions.size()> clocks_ahead_{};
+    std::array<std::atomic<bool>, kDevRegions.size()> dead_{};
+    Power power_;
 };
 
+// Has DevFaults::take() called on a thread that may wait.
+using TakeFault = std::function<world::Task<base::Result<void>>(const wire::Json& wanted)>;
+
 // GET and POST /v1/dev/faults. Null: this is no planet of `distkv dev`, and whoever asks is told.
-std::vector<gateway::HttpRoute> fault_routes(DevFaults* faults);
+std::vector<gateway::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take);
 
 }  // namespace distkv::distkv

@@ -10,12 +10,12 @@ using namespace std::chrono_literals;
 class Faults : public testing::Test {
 protected:
     void take(std::string_view fault) {
-        const auto taken = faults_.take(*wire::parse_json(fault));
+        const auto taken = faults_.take(*wire::parse_json(fault), "asia-pac");
         EXPECT_TRUE(taken.has_value()) << fault << ": " << taken.error().detail;
     }
     void refused(std::string_view fault, std::string_view why) {
         const std::string before = faults_.json().line();
-        const auto taken = faults_.take(*wire::parse_json(fault));
+        const auto taken = faults_.take(*wire::parse_json(fault), "asia-pac");
         ASSERT_FALSE(taken.has_value()) << fault;
         EXPECT_TRUE(taken.error().detail.contains(why)) << taken.error().detail;
         EXPECT_EQ(faults_.json().line(), before);
@@ -27,7 +27,15 @@ protected:
     }
 
     DevPlan plan_ = plan_of(*settle({.nodes_per_region = 3, .wan = 0.5}), "/data");
-    DevFaults faults_;
+    std::string switched_;
+    base::Result<void> revival_;
+    DevFaults faults_{
+        {.kill = [this](std::string_view region) { switched_.append(" -").append(region); },
+         .revive =
+             [this](std::string_view region) {
+                 switched_.append(" +").append(region);
+                 return revival_;
+             }}};
 };
 
 TEST_F(Faults, WithoutThemRegionsAreAsFarAsTheyAre) {
@@ -75,9 +83,31 @@ TEST_F(Faults, WaysGrowAndClocksRunAhead) {
     EXPECT_EQ(clock(), 0s);
 }
 
+TEST_F(Faults, RegionsDieOnceAndOneStays) {
+    refused(R"({"fault":"kill","regions":["tokyo"]})", "cannot answer after its own death");
+    take(R"({"fault":"revive","regions":["us-east"]})");
+    take(R"({"fault":"kill","regions":["us-east"]})");
+    take(R"({"fault":"kill","regions":["eu-west"]})");
+    take(R"({"fault":"kill","regions":["eu-west"]})");
+    refused(R"({"fault":"kill","regions":["tokyo"]})", "asia-pac is the last living region");
+    take(R"({"fault":"heal","regions":["us-east","eu-west"]})");
+    EXPECT_EQ(switched_, " -us-east -eu-west");
+    take(R"({"fault":"revive","regions":["eu-west"]})");
+    EXPECT_EQ(faults_.json().line(), R"({"faults":[{"fault":"kill","regions":["us-east"]}]})");
+    take(R"({"fault":"heal"})");
+    EXPECT_EQ(switched_, " -us-east -eu-west +eu-west +us-east");
+}
+
+TEST_F(Faults, ARegionThatCannotStartStaysDead) {
+    take(R"({"fault":"kill","regions":["us-east"]})");
+    revival_ = base::fail(base::Errc::kRetry, "its port is taken");
+    refused(R"({"fault":"revive","regions":["us-east"]})", "its port is taken");
+}
+
 TEST_F(Faults, WhatIsNoneIsRefusedAndChangesNothing) {
     take(R"({"fault":"cut","regions":["us-east","eu-west"]})");
-    refused(R"({"fault":"burn"})", "there is no fault 'burn'; cut, slow, skew or heal");
+    refused(R"({"fault":"burn"})",
+            "there is no fault 'burn'; cut, slow, skew, kill, revive or heal");
     refused("[]", "there is no fault ''");
     refused(R"({"fault":"cut"})", "cut does not concern 0 regions");
     refused(R"({"fault":"cut","regions":["frankfurt"]})", "there is no region 'frankfurt' here");

@@ -229,6 +229,11 @@ public:
     [[nodiscard]] std::string node(std::size_t number, const char* what) const {
         return *said_.find("nodes")->items()->at(number).find(what)->text();
     }
+    // What `distkv planet WORDS` says.
+    [[nodiscard]] std::string fault(const std::string& words) const {
+        const Ran ran = run_line("planet " + words + " --at " + door());
+        return ran.out + ran.err;
+    }
     void kill() { process_->kill(); }
 
 private:
@@ -262,15 +267,31 @@ TEST(Dev, IsThreeRegionsAndSaysWhere) {
     }
     EXPECT_EQ(regions, (std::set<std::string>{"asia-pac", "eu-west", "us-east"}));
 
-    const auto planet = [&](const std::string& words) {
-        const Ran ran = run_line("planet " + words + " --at " + door);
-        return ran.out + ran.err;
-    };
-    EXPECT_EQ(planet("cut tokyo us-east"), "us-east and asia-pac do not hear each other.\n");
-    EXPECT_TRUE(planet("cut mars").contains("there is no region 'mars' here"));
-    EXPECT_EQ(planet("heal"), "There are no faults.\n");
+    EXPECT_EQ(process.fault("cut tokyo us-east"), "us-east and asia-pac do not hear each other.\n");
+    EXPECT_TRUE(process.fault("cut mars").contains("there is no region 'mars' here"));
+    EXPECT_EQ(process.fault("heal"), "There are no faults.\n");
     const std::string& id = *cluster->find("cluster")->find("id")->text();
     expect_lag(far, {std::stoull(id)});
+}
+
+TEST(Dev, GoesOnWithoutItsFounderAndRevivesIt) {
+    const Folder folder;
+    const Planet planet(folder, {"--wan", "none"});
+    written(planet.door());
+    EXPECT_EQ(planet.fault("kill us-east"), "us-east is dead.\n");
+    EXPECT_EQ(ask({.endpoint = planet.door(),
+                   .target = "/v1/dev/faults",
+                   .fields = {{"X-Region", "us-east"}}})
+                  .status,
+              200);
+    {
+        const auto squatter = os::listen_at(*os::parse_endpoint(planet.node(0, "resp")));
+        EXPECT_TRUE(squatter.has_value()) << "the dead node still has its port";
+        EXPECT_TRUE(planet.fault("revive us-east").contains("us-east stays dead: listen.resp"));
+    }
+    EXPECT_EQ(planet.fault("revive us-east"), "There are no faults.\n");
+    EXPECT_EQ(ask({.endpoint = planet.door(), .target = "/v1/kv/default/a?level=strong"}).body,
+              "x");
 }
 
 TEST(Dev, LeavesItsKeyspaceAloneWhenItStartsAgain) {

@@ -45,6 +45,8 @@ inline constexpr std::string_view kPlanetExamples =
   distkv planet cut asia-pac                it hears nobody
   distkv planet slow us-east asia-pac 300ms so much longer takes the way there and back
   distkv planet skew eu-west 2s             its clocks are 2 s ahead
+  distkv planet kill us-east                its nodes crash
+  distkv planet revive us-east              they start again, with their data
   distkv planet heal)";
 
 inline constexpr std::string_view kCluster =

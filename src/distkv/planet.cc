@@ -47,6 +47,7 @@ void tell(const Json& answer, const Output& output) {
         }
         output.out << regions
                    << (kind == "cut"    ? " do not hear each other"
+                       : kind == "kill" ? " is dead"
                        : kind == "slow" ? " are " + by + " farther apart, there and back"
                                         : ": clocks are " + by + " ahead")
                    << ".\n";

@@ -1,4 +1,4 @@
-// `distkv planet ...`: cuts links and moves clocks on a planet of `distkv dev` that runs.
+// `distkv planet ...`: cuts links, moves clocks and kills regions of a running `distkv dev`.
 #pragma once
 
 #include <string>

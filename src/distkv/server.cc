@@ -45,11 +45,12 @@ Exit run_server(const Server& options, const Output& output) {
         return complain(output, Exit::kBadUsage, settings.error().detail);
     }
     base::LogDial dial(settings->log_level);
-    const auto node = ServerNode::start({.settings = *settings,
-                                         .log_dial = dial,
-                                         .stop_on_signals = true,
-                                         .read_again = [&options] { return settings_of(options); },
-                                         .more_routes = fault_routes(nullptr)});
+    const auto node = ServerNode::start(
+        {.settings = *settings,
+         .log_dial = dial,
+         .stop_on_signals = true,
+         .read_again = [&options] { return settings_of(options); },
+         .more_routes = [](world::World&) { return fault_routes(nullptr, nullptr); }});
     if (!node) {
         return complain(output, Exit::kRefused, node.error().detail);
     }

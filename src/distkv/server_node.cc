@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <future>
 #include <utility>
 
 #include "base/limits.h"
@@ -213,8 +214,9 @@ public:
         large.log_lines = options_.log_lines;
         node_ = TRY(os::Node::make(std::move(large)));
         node_->start([this](World& world) -> Task<void> {
-            outcome_ = co_await node::run(
-                world, assembly(), [this](node::Running& running) { return accompany(running); });
+            outcome_ = co_await node::run(world, assembly(world), [this](node::Running& running) {
+                return accompany(running);
+            });
             if (!outcome_) {
                 world.log().error("node_ended", {{"why", outcome_.error()}});
                 if (options_.together != nullptr && !options_.together->is_stopped()) {
@@ -225,14 +227,16 @@ public:
         return {};
     }
 
+    void wait_until_listening(time::Duration patience) { listens_.wait_for(patience); }
     void stop() { node_->stop(); }
+    void kill() { node_->kill(); }
     Result<void> join() {
         node_->join();
         return outcome_;
     }
 
 private:
-    [[nodiscard]] node::AssemblyOptions assembly() const {
+    [[nodiscard]] node::AssemblyOptions assembly(World& its_world) const {
         const Settings& settings = options_.settings;
         const node::Membership& member = *identity_.member;
         node::AssemblyOptions assembly;
@@ -279,12 +283,15 @@ private:
             return node::advertised(settings, ports);
         };
         assembly.reserve_bytes = settings.reserve_bytes;
-        assembly.more_routes = options_.more_routes;
+        if (options_.more_routes) {
+            assembly.more_routes = options_.more_routes(its_world);
+        }
         assembly.client_networks = settings.client_networks;
         return assembly;
     }
 
     Task<void> accompany(node::Running& running) {
+        listening_.set_value();
         world::Scope people(running.world.scheduler());
         people.spawn("identity", keep_identity(running, identity_));
         if (options_.read_again) {
@@ -344,6 +351,8 @@ private:
     Identity identity_;
     std::string secret_;
     Result<void> outcome_;
+    std::promise<void> listening_;
+    std::future<void> listens_ = listening_.get_future();
     world::Signal* hung_up_ = nullptr;
     std::unique_ptr<os::Node> node_;  // Ends first.
 };
@@ -376,6 +385,12 @@ Result<std::unique_ptr<ServerNode>> ServerNode::start(ServerOptions options) {
     return std::unique_ptr<ServerNode>(new ServerNode(std::move(parts)));
 }
 
+void ServerNode::wait_until_listening(time::Duration patience) {
+    parts_->wait_until_listening(patience);
+}
+void ServerNode::kill() {
+    parts_->kill();
+}
 void ServerNode::stop() {
     parts_->stop();
 }

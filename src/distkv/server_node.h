@@ -30,7 +30,7 @@ struct ServerOptions {
     // See os::NetworkOptions and os::NodeOptions.
     std::function<std::optional<time::Duration>(const os::Endpoint&)> one_way_more = nullptr;
     std::function<time::Duration()> wall_ahead = nullptr;
-    std::vector<gateway::HttpRoute> more_routes = {};
+    std::function<std::vector<gateway::HttpRoute>(world::World&)> more_routes = nullptr;
 };
 
 class ServerNode {
@@ -45,7 +45,12 @@ public:
     ServerNode(const ServerNode&) = delete;
     ServerNode& operator=(const ServerNode&) = delete;
 
+    // Returns when its ports for clients are open, or after that time.
+    void wait_until_listening(time::Duration patience);
+
     void stop();
+    // Ends it as a crash would: it hands nothing over, answers nothing more and flushes nothing.
+    void kill();
     // Returns when it has left. An error: its disk can no longer be trusted, or it never started.
     base::Result<void> join();
 

@@ -106,7 +106,7 @@ void ServerVerbs::add_dev(CLI::App& program, Actions& actions) {
 
 void ServerVerbs::add_planet(CLI::App& program, Actions& actions) {
     CLI::App& planet =
-        add_verb(program, "planet", "Cut links of a planet of `distkv dev`, and heal it",
+        add_verb(program, "planet", "Cut links and kill regions of `distkv dev`, and heal it",
                  help::kPlanet, help::kPlanetExamples);
     const auto add = [&](const std::string& name, std::string_view one_line) -> CLI::App& {
         CLI::App& app = add_verb(planet, name, one_line, help::kPlanet, help::kPlanetExamples);
@@ -133,6 +133,10 @@ void ServerVerbs::add_planet(CLI::App& program, Actions& actions) {
     CLI::App& skew = add("skew", "The clocks of a region are ahead");
     region(skew, "region", planet_.region, "Which one")->required();
     skew.add_option("by", planet_.by, "How far")->type_name("TIME")->required();
+    CLI::App& kill = add("kill", "The nodes of a region crash");
+    region(kill, "region", planet_.region, "Which one")->required();
+    CLI::App& revive = add("revive", "The nodes of a dead region start again, with their data");
+    region(revive, "region", planet_.region, "Which one")->required();
     CLI::App& heal = add("heal", "Everything is as it was");
     region(heal, "region", planet_.region, "Only what concerns this one");
     region(heal, "other", planet_.other, "Only the link to this one");

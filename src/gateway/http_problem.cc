@@ -32,6 +32,7 @@ constexpr auto kKinds = std::to_array<ProblemKind>({
     {"target-too-long", 414, "The key or the line around it is too long",
      "Nothing happened. The detail says the limit."},
     {"expectation-unmet", 417, "This expectation cannot be met", "Nothing happened."},
+    {"wrong-node", 421, "This node cannot do that", "Nothing happened. Ask another node."},
     {"fields-too-long", 431, "The header fields are too many or too long",
      "Nothing happened. The detail says the limit."},
     {"unreadable", 500, "What is stored cannot be read",

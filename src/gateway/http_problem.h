@@ -27,6 +27,7 @@ enum class Problem : std::uint8_t {
     kBodyTooLong,
     kTargetTooLong,
     kExpectationUnmet,
+    kWrongNode,
     kFieldsTooLong,
     kUnreadable,
     kNotUnderstood,

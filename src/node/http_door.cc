@@ -24,6 +24,7 @@ using world::Task;
 namespace {
 
 constexpr std::size_t kReadBytes = std::size_t{64} << 10;
+constexpr int kWrongNodeStatus = 421;  // The node has done nothing, and another one can do it.
 
 // The nearest to the client first.
 std::vector<BehindDoor> in_order(const std::vector<BehindDoor>& nodes,
@@ -119,7 +120,8 @@ private:
         Result<HttpSaid> said = base::fail(Errc::kRetry, "there are no nodes");
         for (const BehindDoor& node : in_order(nodes_, here)) {
             said = co_await ask(node, request);
-            if (said || (said.error().code != Errc::kRetry && writes)) {
+            if (said ? said->status != kWrongNodeStatus
+                     : said.error().code != Errc::kRetry && writes) {
                 break;  // It may have happened: nobody else is to do it again.
             }
         }

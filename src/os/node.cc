@@ -187,6 +187,16 @@ void Node::stop() {
     }
 }
 
+void Node::kill() {
+    for (const auto& mailbox : siblings_.mailboxes) {
+        mailbox->post([](world::World& there) {
+            // The second request cancels, and no task runs between the two.
+            static_cast<Reactor&>(there).begin_stop();
+            static_cast<Reactor&>(there).begin_stop();
+        });
+    }
+}
+
 void Node::join() {
     for (std::thread& thread : threads_) {
         if (thread.joinable()) {

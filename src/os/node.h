@@ -5,6 +5,7 @@
 //     start() starts a main function on every reactor
 //     join()  returns when all of them have ended
 //     stop()  asks them to (any thread); after the grace period those still there are cancelled
+//     kill()  cancels them where they wait, without asking (any thread)
 #pragma once
 
 #include <cstdint>
@@ -77,6 +78,7 @@ public:
 
     void start(Main main);
     void stop();
+    void kill();
     void join();
 
 private:

@@ -52,6 +52,10 @@ function drawLink(svg, link, places, planet) {
   const others = [...places].filter(([name]) => !ends.includes(name)).map(([, place]) => place);
   const {path, middle} = curve(places.get(from), places.get(to), others);
   const isCut = hasFault(planet.faults, 'cut', ends);
+  if (planet.regions.some(({name, dead}) => dead && ends.includes(name))) {
+    svg.append(element('path', {class: 'link dead', d: path}));
+    return;
+  }
   const line = element('path', {class: isCut ? 'link cut' : 'link', d: path});
   svg.append(line);
   if (!isCut && link.ms !== null && isHome(from)) {
@@ -68,13 +72,13 @@ function drawLink(svg, link, places, planet) {
 function drawRegion(svg, region, {x, y}, planet) {
   const copies = copiesIn(region.name, planet.keyspaces);
   const isHome = region.home_of.length > 0;
-  const state = !region.healthy ? 'down' : isHome ? 'home' : 'copy';
+  const state = region.dead ? 'dead' : !region.healthy ? 'down' : isHome ? 'home' : 'copy';
   const age = copies && copies.age_ms !== null ? `${span(copies.age_ms)} old` : '';
   svg.append(element('circle', {class: `halo ${state}`, cx: x, cy: y, r: 13}),
              element('circle', {class: `region ${state}`, cx: x, cy: y, r: 6}),
              element('text', {class: 'name', x, y: y + 29}, region.name),
              element('text', {class: 'age', x, y: y + 44},
-                     !region.healthy ? 'silent' : isHome ? 'home' : age));
+                     region.dead ? 'dead' : !region.healthy ? 'silent' : isHome ? 'home' : age));
 }
 
 // Draws everything anew where the map, or what it shows, has changed.

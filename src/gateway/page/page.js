@@ -36,10 +36,7 @@ function sayWhatFailed(error) {
 // A button that makes a fault and, pressed again, takes it back.
 function faultButton(button, isOn, make, heal) {
   button.setAttribute('aria-pressed', isOn);
-  button.onclick = async () => {
-    await (isOn ? heal() : make()).catch(sayWhatFailed);
-    await refresh();
-  };
+  button.onclick = () => (isOn ? heal() : make()).then(refresh, sayWhatFailed);
 }
 
 // Requests of clients a second, since the last look. Nothing: not known yet.
@@ -64,7 +61,8 @@ function showData(item, region) {
   const copies = copiesIn(region.name, planet.keyspaces);
   const isHome = region.home_of.length > 0;
   const age = copies?.age_ms ?? null;
-  const [figure, words] = !region.healthy ? ['silent', 'nobody there is heard']
+  const [figure, words] = region.dead ? ['dead', 'its nodes were killed']
+    : !region.healthy ? ['silent', 'nobody there is heard']
     : isHome ? ['home', 'takes the writes'] : !copies ? ['no copy', '']
     : age === null ? [copies.state, 'age not known'] : [span(age), 'behind, at most'];
   setText(find('.data strong', item), figure);
@@ -77,7 +75,8 @@ function showData(item, region) {
     history.splice(0, history.length - historyLength);
   }
   showHistory(find('.history path', item), history);
-  item.className = !region.healthy ? 'down' : age > lateMs ? 'late' : isHome ? 'home' : '';
+  item.className = region.dead ? 'dead'
+    : !region.healthy ? 'down' : age > lateMs ? 'late' : isHome ? 'home' : '';
 }
 
 function showRegion(item, region) {
@@ -89,7 +88,7 @@ function showRegion(item, region) {
           rate === null ? '' : `${Math.round(rate).toLocaleString('en')} requests/s`);
   const nodes = planet.nodes.filter((node) => node.region === region.name);
   find('.nodes', item).replaceChildren(...nodes.map((node) => {
-    const state = !node.up ? 'silent' : node.clock_is_off ? 'clock off'
+    const state = region.dead ? 'dead' : !node.up ? 'silent' : node.clock_is_off ? 'clock off'
       : node.disk_is_full ? 'disk full' : node.state === 'active' ? 'up' : node.state;
     const shown = document.createElement('li');
     shown.className = state === 'up' ? 'up' : 'trouble';
@@ -105,6 +104,9 @@ function showRegion(item, region) {
   faultButton(find('.skew', item), hasFault(planet.faults, 'skew', [region.name]),
               () => makeFault('skew', [region.name], '2s'),
               () => makeFault('skew', [region.name], '0s'));
+  setText(find('.kill', item), region.dead ? 'Revive' : 'Kill');
+  faultButton(find('.kill', item), region.dead,
+              () => makeFault('kill', [region.name]), () => makeFault('revive', [region.name]));
 }
 
 function showLink(item, link) {

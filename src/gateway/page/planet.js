@@ -23,7 +23,8 @@ export async function look() {
       ['/v1/regions', '/v1/lag', '/v1/cluster', '/v1/traffic', '/v1/dev/faults'].map(askOrNothing));
   return planet && {
     at: performance.now(),
-    regions: planet.regions,
+    regions: planet.regions.map((region) =>
+        ({...region, dead: hasFault(faults?.faults, 'kill', [region.name])})),
     links: planet.round_trips,
     keyspaces: lag?.keyspaces ?? [],
     nodes: cluster?.nodes ?? [],
