@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <string>
+#include <utility>
 
 #include "gateway/words.h"
 #include "model/session_token.h"
@@ -32,7 +33,21 @@ Result<std::uint64_t> parse_age(ByteView text) {
     return amount * each;
 }
 
+constexpr ByteView kWriteLevels[] = {"default", "quorum", "strong"};  // As model::WriteLevel.
+
+Result<model::WriteLevel> parse_write_level(ByteView word) {
+    const auto* const found = std::ranges::find(kWriteLevels, word);
+    if (found == std::end(kWriteLevels)) {
+        return refuse("the level of a write is quorum, strong or default, not " + quoted(word));
+    }
+    return static_cast<model::WriteLevel>(found - kWriteLevels);
+}
+
 }  // namespace
+
+ByteView word_for(model::WriteLevel level) {
+    return kWriteLevels[std::to_underlying(level)];
+}
 
 void Consistency::apply(model::Context& context) const {
     if (level) {
@@ -40,11 +55,12 @@ void Consistency::apply(model::Context& context) const {
         context.age_max_ms = age_max_ms;
     }
     context.on_lag = on_lag.value_or(context.on_lag);
+    context.write_level = write_level.value_or(context.write_level);
 }
 
 Result<Consistency> take_consistency(wire::RespArguments& words) {
     Consistency said;
-    if (!says(words[0], "ONLAG")) {
+    if (!says(words[0], "ONLAG") && !says(words[0], "WRITE")) {
         said.level = TRY(model::parse_level(lower_case(words[0])));
         words = words.subspan(1);
         if (said.level == model::Level::kBounded) {
@@ -59,6 +75,10 @@ Result<Consistency> take_consistency(wire::RespArguments& words) {
         said.on_lag = TRY(model::parse_on_lag(words.size() < 2 ? "" : lower_case(words[1])));
         words = words.subspan(2);
     }
+    if (!words.empty() && says(words[0], "WRITE")) {
+        said.write_level = TRY(parse_write_level(words.size() < 2 ? "" : lower_case(words[1])));
+        words = words.subspan(2);
+    }
     return said;
 }
 
@@ -69,6 +89,8 @@ Result<bool> take_parameter(ByteView name, ByteView value, Consistency& into) {
         into.age_max_ms = TRY(parse_age(value));
     } else if (name == "on_lag" && !into.on_lag) {
         into.on_lag = TRY(model::parse_on_lag(value));
+    } else if (name == "write_level" && !into.write_level) {
+        into.write_level = TRY(parse_write_level(value));
     } else {
         return false;
     }

@@ -35,6 +35,25 @@ TEST(Consistency, IsSaidInAField) {
     }
 }
 
+TEST(Consistency, WritesHaveALevelOfTheirOwn) {
+    EXPECT_EQ(parse_consistency("write-level=quorum").value(),
+              Consistency{.write_level = model::WriteLevel::kQuorum});
+    expect_dialogue({
+        {"CONSISTENCY eventual", "OK"},
+        {"CONSISTENCY WRITE quorum", "OK"},
+        {"CONSISTENCY", "\"eventual write quorum\""},
+        {"CONSISTENCY strong", "OK"},
+        {"WITH WRITE strong SET a 1", "OK"},
+        {"CONSISTENCY WRITE all",
+         "(error) ERR the level of a write is quorum, strong or default, not 'all'"},
+        {"CONSISTENCY WRITE",
+         "(error) ERR the level of a write is quorum, strong or default, not ''"},
+        {"CONSISTENCY", "\"strong write quorum\""},
+        {"CONSISTENCY default", "OK"},
+        {"CONSISTENCY", "\"strong\""},
+    });
+}
+
 TEST(Consistency, IsSaidForAConnection) {
     expect_dialogue({
         {"CONSISTENCY", "\"strong\""},

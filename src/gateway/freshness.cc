@@ -22,7 +22,7 @@ void readwrite(Turn& turn) {
     say_ok(turn);
 }
 
-// CONSISTENCY [strong | session | bounded age | eventual | default] [ONLAG word]
+// CONSISTENCY [strong | session | bounded age | eventual | default] [ONLAG word] [WRITE level]
 void consistency(Turn& turn) {
     auto words = turn.words.subspan(1);
     if (words.empty()) {
@@ -38,6 +38,9 @@ void consistency(Turn& turn) {
         said += context->on_lag != model::OnLag::kRedirect
                     ? " onlag " + std::string(name_of(context->on_lag))
                     : "";
+        if (context->write_level != model::WriteLevel::kKeyspace) {
+            said += " write " + std::string(word_for(context->write_level));
+        }
         turn.out.bulk(said);
         return;
     }
@@ -45,7 +48,10 @@ void consistency(Turn& turn) {
     if (says(words[0], "DEFAULT")) {
         words = words.subspan(1);
     } else if (const auto said = take_consistency(words)) {
-        wanted = *said;
+        // Words about reads leave writes as they are, and the other way round.
+        const Consistency& before = turn.client.consistency;
+        wanted = said->level || said->on_lag ? *said : before;
+        wanted.write_level = said->write_level ? said->write_level : before.write_level;
     } else {
         turn.out.error(error_text(said.error(), false));
         return;

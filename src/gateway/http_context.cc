@@ -82,6 +82,23 @@ Result<HttpView> http_wishes(const HttpTurn& turn, time::WallTime now, model::Co
     return view;
 }
 
+Result<wire::HttpTarget> http_write_wishes(const HttpTurn& turn, model::Context& context) {
+    Consistency said =
+        TRY(parse_consistency(wire::find_field(turn.request.fields, "Consistency").value_or("")));
+    wire::HttpTarget rest;
+    for (const wire::HttpTarget::Parameter& each : turn.target.query) {
+        if (each.name != "write_level") {
+            rest.query.push_back(each);
+        } else if (!TRY(take_parameter(each.name, each.value, said))) {
+            return base::fail(base::Errc::kInvalid,
+                              "the level of the write is named twice; name it once");
+        }
+    }
+    context.level = model::Level::kStrong;
+    context.write_level = said.write_level.value_or(model::WriteLevel::kKeyspace);
+    return rest;
+}
+
 void note_seen(model::Context& context, time::Hlc at) {
     context.seen = std::max(context.seen, at);
 }

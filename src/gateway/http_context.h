@@ -23,6 +23,10 @@ base::Result<model::Context> http_context(Service& service, const HttpTurn& turn
 base::Result<HttpView> http_wishes(const HttpTurn& turn, time::WallTime now,
                                    model::Context& context);
 
+// Makes `context` that of a write, at the write level that the request names. Returns a target
+// with the rest of the query.
+base::Result<wire::HttpTarget> http_write_wishes(const HttpTurn& turn, model::Context& context);
+
 // The client has seen what happened up to then.
 void note_seen(model::Context& context, time::Hlc at);
 

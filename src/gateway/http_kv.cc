@@ -46,17 +46,16 @@ struct Asked {
 // What depends on the method.
 base::Result<void> take_rest(Service& service, const HttpTurn& turn, Asked& asked) {
     if (turn.request.method == "DELETE") {
-        asked.context.level = model::Level::kStrong;
         asked.removes = true;
-        return http_no_query(turn.target);
+        return http_no_query(TRY(http_write_wishes(turn, asked.context)));
     }
     if (turn.request.method != "PUT") {
         asked.view = TRY(http_wishes(turn, service.world().wall_now(), asked.context));
         return {};
     }
-    asked.context.level = model::Level::kStrong;
     asked.value = turn.request.body;
-    asked.lifetime = TRY(http_ttl(turn.target));
+    const wire::HttpTarget rest = TRY(http_write_wishes(turn, asked.context));
+    asked.lifetime = TRY(http_ttl(rest));
     if (wire::find_field(turn.request.fields, "Content-Range")) {
         return base::fail(base::Errc::kInvalid, "a value is written whole, not in ranges");
     }
@@ -309,12 +308,13 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .refuse = refuse,
          .body_bytes_max = base::limits::kValueBytesMax,
          .measured = Measured::kWrite,
-         .query = {{"ttl", "1800"}, {"ttl_ms", "500"}}},
+         .query = {{"ttl", "1800"}, {"ttl_ms", "500"}, {"write_level", "quorum"}}},
         {.method = "DELETE",
          .path = Bytes(kPath),
          .what = "Removes a key.",
          .answer = by(remove),
-         .measured = Measured::kWrite}};
+         .measured = Measured::kWrite,
+         .query = {{"write_level", "quorum"}}}};
 }
 
 }  // namespace distkv::gateway

@@ -77,6 +77,10 @@ Result<Write> parse_write(base::ByteView body) {
     return Write{*key->text(), *value->text()};
 }
 
+Result<void> take_write_level(const HttpTurn& turn, model::Context& context) {
+    return http_no_query(TRY(http_write_wishes(turn, context)));
+}
+
 // ---- What answers say
 
 HttpReply said(Json::Object members) {
@@ -135,7 +139,9 @@ public:
         if (!context) {
             co_return http_problem(context.error(), true);
         }
-        context->level = model::Level::kStrong;
+        if (const auto taken = take_write_level(turn, *context); !taken) {
+            co_return http_problem(taken.error(), true);
+        }
         const auto done = co_await service_.cluster().execute(
             *context, {{asked->key, model::Set{.value = asked->value, .lifetime = {}}}}, {});
         if (!done) {

@@ -41,7 +41,9 @@ Result<model::Lifetime> http_ttl(const wire::HttpTarget& target) {
     }
     const wire::HttpTarget::Parameter& said = target.query.front();
     if (target.query.size() > 1 || (said.name != "ttl" && said.name != "ttl_ms")) {
-        return wrong("the query is one of ttl=SECONDS and ttl_ms=MILLISECONDS, or empty");
+        return wrong(
+            "the query is one of ttl=SECONDS and ttl_ms=MILLISECONDS, and may have "
+            "write_level=quorum or strong");
     }
     return lifetime_in(said, said.name == "ttl" ? 1000 : 1);
 }
@@ -82,7 +84,8 @@ Result<HttpView> http_view(const wire::HttpTarget& target, time::WallTime now) {
 }
 
 Result<void> http_no_query(const wire::HttpTarget& target) {
-    return target.query.empty() ? Result<void>() : wrong("only GET and PUT take parameters here");
+    return target.query.empty() ? Result<void>()
+                                : wrong("the only parameter here is write_level=quorum or strong");
 }
 
 }  // namespace distkv::gateway

@@ -66,7 +66,7 @@ void say(const model::Certificate& certificate, Turn& turn) {
 
 }  // namespace
 
-// WITH [level] [ONLAG word] [CERTIFICATE] command ...
+// WITH [level] [ONLAG word] [WRITE level] [CERTIFICATE] command ...
 Task<void> with(Turn& turn) {
     auto words = turn.words.subspan(1);
     Result<Consistency> wanted = Consistency{};
