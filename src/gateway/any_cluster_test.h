@@ -179,6 +179,10 @@ public:
     }
     NodeFacts facts() override { return {.id = {1}, .version = "any", .members = 1}; }
     base::ClusterId id() override { return {7}; }
+    const Losses& losses() override {
+        static const Losses none;
+        return none;
+    }
     time::Hlc now() override { return time::Hlc::at(world_.wall_now()); }
     std::string region_of(base::NodeId /*node*/) override { return "here"; }
     Result<Region> find_region(ByteView name) override {

@@ -20,6 +20,7 @@
 #include "base/bytes.h"
 #include "base/id.h"
 #include "base/result.h"
+#include "gateway/losses.h"
 #include "model/key_name.h"
 #include "model/past.h"
 #include "model/request.h"
@@ -136,6 +137,8 @@ public:
     virtual base::ClusterId id() = 0;
     // The time that stamps are judged by.
     virtual time::Hlc now() = 0;
+    // What finished failovers may have lost. It is cheap to ask, and holds until the caller waits.
+    virtual const Losses& losses() = 0;
 
     // "us-east"; empty: that is not known.
     virtual std::string region_of(base::NodeId node) = 0;

@@ -52,6 +52,10 @@ struct Connection {
     OwnWrites written;                 // By commands whose answers tell nothing of others' writes.
     std::optional<Region> region;  // Where it is. None: as its address says, once that is asked.
 
+    std::uint64_t checked = 0;  // As in model::SessionToken.
+    // No failover up to this one concerns the connection while it stays in this keyspace.
+    std::pair<std::uint64_t, model::KeyspaceId> unharmed;
+
     std::optional<Transaction> transaction;
     std::map<base::Bytes, model::Version> watched;  // All in the keyspace above.
 

@@ -126,12 +126,13 @@ Result<void> check(const Consistency& consistency) {
     return {};
 }
 
-Result<time::Hlc> seen_with(Cluster& cluster, ByteView token) {
-    const time::Hlc seen = TRY(model::parse_token(cluster.id(), token));
-    if (seen > cluster.now().ahead_by(time::SkewLimits{}.refusal)) {
-        return refuse("the session token lies in the future: " + to_string(seen));
+Result<model::SessionToken> seen_with(Cluster& cluster, model::SessionToken session,
+                                      ByteView token) {
+    const model::SessionToken said = TRY(model::parse_token(cluster.id(), token));
+    if (said.seen > cluster.now().ahead_by(time::SkewLimits{}.refusal)) {
+        return refuse("the session token lies in the future: " + to_string(said.seen));
     }
-    return seen;
+    return cluster.losses().join(session, said);
 }
 
 }  // namespace distkv::gateway

@@ -46,8 +46,8 @@ base::Result<bool> take_parameter(base::ByteView name, base::ByteView value, Con
 // Refuses kBounded without an age, and an age without kBounded.
 base::Result<void> check(const Consistency& consistency);
 
-// Returns the latest stamp that the token stands for. kInvalid: the text says what is wrong with
-// it.
-base::Result<time::Hlc> seen_with(Cluster& cluster, base::ByteView token);
+// Returns the session joined with that of the token. kInvalid: the text says what is wrong with it.
+base::Result<model::SessionToken> seen_with(Cluster& cluster, model::SessionToken session,
+                                            base::ByteView token);
 
 }  // namespace distkv::gateway

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "gateway/http_problem.h"
 #include "model/session_token.h"
 
 namespace distkv::gateway {
@@ -29,31 +30,58 @@ Result<model::RegionId> region_of(Cluster& cluster, const HttpTurn& turn) {
 
 // Answers to requests that were under way together come in any order, so a client may bring along
 // the tokens of all.
-Result<time::Hlc> seen_by(Cluster& cluster, wire::HttpFields fields) {
-    time::Hlc seen;
+Result<model::SessionToken> seen_by(Cluster& cluster, wire::HttpFields fields) {
+    model::SessionToken seen;
     for (const wire::HttpField& field : fields) {
         if (wire::same_name(field.name, kSession)) {
             base::ByteView tokens = field.value;
             do {
-                seen = std::max(seen, TRY(seen_with(cluster, wire::take_item(tokens))));
+                seen = TRY(seen_with(cluster, seen, wire::take_item(tokens)));
             } while (!tokens.empty());
         }
     }
     return seen;
 }
 
-}  // namespace
-
-Result<model::Context> http_context(Service& service, const HttpTurn& turn,
-                                    base::ByteView keyspace_name) {
+Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
+                                      base::ByteView keyspace_name) {
     Cluster& cluster = service.cluster();
     const Keyspace keyspace = TRY(cluster.find_keyspace(keyspace_name));
-    return model::Context{.keyspace = keyspace.id,
-                          .level = keyspace.level,
-                          .seen = TRY(seen_by(cluster, turn.request.fields)),
-                          .client = {base::Bytes(turn.peer.substr(0, model::kClientNameBytesMax)),
-                                     TRY(region_of(cluster, turn))},
-                          .budget = turn.budget};
+    const model::SessionToken session = TRY(seen_by(cluster, turn.request.fields));
+    return HttpContext{{.keyspace = keyspace.id,
+                        .level = keyspace.level,
+                        .seen = session.seen,
+                        .client = {base::Bytes(turn.peer.substr(0, model::kClientNameBytesMax)),
+                                   TRY(region_of(cluster, turn))},
+                        .budget = turn.budget},
+                       session.seen == time::Hlc{} ? std::nullopt : std::optional(session.checked)};
+}
+
+std::string token_of(Cluster& cluster, const HttpContext& context) {
+    return model::to_token(cluster.id(), context.seen,
+                           context.checked.value_or(cluster.losses().latest));
+}
+
+}  // namespace
+
+std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpTurn& turn,
+                                                   base::ByteView keyspace) {
+    Result<HttpContext> context = unchecked_context(service, turn, keyspace);
+    if (!context) {
+        return std::unexpected(http_problem(context.error(), false));
+    }
+    if (context->checked) {
+        model::SessionToken session{context->seen, *context->checked};
+        const auto lost = service.cluster().losses().check(session, keyspace);
+        context->seen = session.seen;
+        context->checked = session.checked;
+        if (lost) {
+            HttpReply reply = http_problem(Problem::kLostInFailover, *lost);
+            add_session(reply, service, *context);
+            return std::unexpected(std::move(reply));
+        }
+    }
+    return *std::move(context);
 }
 
 Result<HttpView> http_wishes(const HttpTurn& turn, time::WallTime now, model::Context& context) {
@@ -103,10 +131,9 @@ void note_seen(model::Context& context, time::Hlc at) {
     context.seen = std::max(context.seen, at);
 }
 
-void add_session(HttpReply& reply, Service& service, const model::Context& context) {
-    if (context.seen != time::Hlc{}) {
-        reply.fields.push_back(
-            {base::Bytes(kSession), model::to_token(service.cluster().id(), context.seen)});
+void add_session(HttpReply& reply, Service& service, const HttpContext& context) {
+    if (context.seen != time::Hlc{} || context.checked) {
+        reply.fields.push_back({base::Bytes(kSession), token_of(service.cluster(), context)});
     }
 }
 
@@ -114,15 +141,14 @@ Json age_of(const model::Certificate& certificate) {
     return certificate.age_us ? Json(static_cast<double>(*certificate.age_us) / 1000) : Json();
 }
 
-Json json_of(const model::Certificate& certificate, Service& service,
-             const model::Context& context) {
+Json json_of(const model::Certificate& certificate, Service& service, const HttpContext& context) {
     Cluster& cluster = service.cluster();
     return Json::Object{{"level", std::string(name_of(certificate.level))},
                         {"age_ms", age_of(certificate)},
                         {"region", cluster.region_of(certificate.node)},
                         {"node", certificate.node.value},
                         {"time", to_string(certificate.at)},
-                        {"session", model::to_token(cluster.id(), context.seen)}};
+                        {"session", token_of(cluster, context)}};
 }
 
 }  // namespace distkv::gateway

@@ -7,6 +7,9 @@
 //     X-DistKV-Certificate   1: the answer says what it is worth, as ?certificate=true
 #pragma once
 
+#include <expected>
+#include <optional>
+
 #include "gateway/http_query.h"
 #include "gateway/http_route.h"
 #include "gateway/service.h"
@@ -14,9 +17,14 @@
 
 namespace distkv::gateway {
 
-// Its level is that of the keyspace.
-base::Result<model::Context> http_context(Service& service, const HttpTurn& turn,
-                                          base::ByteView keyspace);
+struct HttpContext : model::Context {
+    // As in model::SessionToken; nullopt: the session begins with the answer to this request.
+    std::optional<std::uint64_t> checked;
+};
+
+// Its level is that of the keyspace. An error is the answer to the request.
+std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpTurn& turn,
+                                                   base::ByteView keyspace);
 
 // Reads what a GET asks for, and sets the level in `context`: the one that the request names, else
 // session if it has a token, else the one that `context` had.
@@ -31,10 +39,10 @@ base::Result<wire::HttpTarget> http_write_wishes(const HttpTurn& turn, model::Co
 void note_seen(model::Context& context, time::Hlc at);
 
 // The token to go on with.
-void add_session(HttpReply& reply, Service& service, const model::Context& context);
+void add_session(HttpReply& reply, Service& service, const HttpContext& context);
 
 wire::Json age_of(const model::Certificate& certificate);  // In milliseconds; null: not known.
 wire::Json json_of(const model::Certificate& certificate, Service& service,
-                   const model::Context& context);
+                   const HttpContext& context);
 
 }  // namespace distkv::gateway

@@ -50,7 +50,7 @@ Task<HttpReply> tell(Service& service, const HttpTurn& turn) {
     }
     auto context = http_context(service, turn, turn.target.segments.at(kNameSegment));
     if (!context) {
-        co_return http_problem(context.error(), false);
+        co_return context.error();
     }
     const std::size_t wanted = from->keys_max;
     Json::Array keys;

@@ -32,7 +32,7 @@ using OrProblem = std::expected<T, HttpReply>;
 
 // What a request says about its key.
 struct Asked {
-    model::Context context;
+    HttpContext context;
     const Bytes& key;
     HttpCondition condition;
     bool removes = false;
@@ -71,7 +71,7 @@ OrProblem<Asked> asked_of(Service& service, const HttpTurn& turn) {
     }
     auto context = http_context(service, turn, turn.target.segments[2]);
     if (!context) {
-        return std::unexpected(http_problem(context.error(), false));
+        return std::unexpected(context.error());
     }
     auto condition = http_condition(turn.request.fields);
     if (!condition) {
@@ -141,7 +141,7 @@ HttpReply say_value(const Asked& asked, Reply found) {
 }
 
 Task<HttpReply> get(Service& service, Asked& asked) {
-    model::Context& context = asked.context;
+    HttpContext& context = asked.context;
     if (asked.view.versions_max > 0) {
         const auto page = co_await service.cluster().versions(
             context, asked.key, context.as_of.value_or(time::Hlc{}), asked.view.versions_max);

@@ -134,10 +134,10 @@ public:
     [[nodiscard]] Task<HttpReply> write(const HttpTurn& turn) const {
         const time::MonoTime began = service_.world().pass_began();
         const auto asked = parse_write(turn.request.body);
-        auto context =
-            asked ? http_context(service_, turn, kDefaultKeyspace) : std::unexpected(asked.error());
+        auto context = asked ? http_context(service_, turn, kDefaultKeyspace)
+                             : std::unexpected(http_problem(asked.error(), true));
         if (!context) {
-            co_return http_problem(context.error(), true);
+            co_return context.error();
         }
         if (const auto taken = take_write_level(turn, *context); !taken) {
             co_return http_problem(taken.error(), true);
@@ -167,7 +167,10 @@ public:
         const time::MonoTime began = service_.world().pass_began();
         const Bytes& key = turn.target.segments[1];
         auto context = http_context(service_, turn, kDefaultKeyspace);
-        const auto view = context ? view_of(turn, *context) : std::unexpected(context.error());
+        if (!context) {
+            co_return context.error();
+        }
+        const auto view = view_of(turn, *context);
         if (!view) {
             co_return http_problem(view.error(), false);
         }

@@ -26,6 +26,8 @@ constexpr auto kKinds = std::to_array<ProblemKind>({
     {"wrong-method", 405, "This path has other methods", "The field Allow names them."},
     {"wrong-type", 409, "The key holds no string",
      "Only strings can be read over HTTP; PUT and DELETE replace and remove keys of any type."},
+    {"lost-in-failover", 409, "What the session has seen may be lost",
+     "Nothing happened. Go on with the token of this answer."},
     {"condition-failed", 412, "The key is not as the request wants it",
      "Nothing happened. Read it again, and decide anew."},
     {"body-too-long", 413, "The body is too long", "Nothing happened. The detail says the limit."},

@@ -23,6 +23,7 @@ enum class Problem : std::uint8_t {
     kNoSuchKey,
     kWrongMethod,
     kWrongType,
+    kLostInFailover,
     kConditionFailed,
     kBodyTooLong,
     kTargetTooLong,

@@ -32,6 +32,7 @@ public:
     std::uint64_t requests = 0;                          // That waited.
     std::vector<ServedSlots> served;
     Region clients_are_in;  // By their addresses.
+    Losses lost;
 
     // A key of a type that strings' commands refuse.
     void make_set(const base::Bytes& key, model::KeyspaceId keyspace = {1});
@@ -59,6 +60,7 @@ public:
     }
     base::ClusterId id() override { return {7}; }
     time::Hlc now() override;
+    const Losses& losses() override { return lost; }
     std::string region_of(base::NodeId node) override {
         return node == base::NodeId{} ? "" : node == base::NodeId{1} ? "eu-west" : "us-east";
     }

@@ -26,6 +26,33 @@ bool is_http(RespArguments words) {
     return says(words[0], "POST") || says(words[0], "HOST:");
 }
 
+// Answers LOST, and returns true, if the connection must hear of a failover first (losses.h).
+bool tells_loss(Turn& turn, const Command& command) {
+    Connection& client = turn.client;
+    const Losses& losses = turn.service.cluster().losses();
+    if (client.checked >= losses.latest || command.name == "info" || !keyspace_of(turn)) {
+        return false;
+    }
+    const std::pair now(losses.latest, client.keyspace->id);
+    if (std::exchange(client.unharmed, now) == now) {
+        return false;
+    }
+    model::SessionToken session{client.session(), client.checked};
+    const auto lost = losses.check(session, client.keyspace->name);
+    client.checked = session.checked;
+    if (!lost) {
+        return false;
+    }
+    client.seen = session.seen;
+    client.written = {};
+    if (command.name == "exec") {
+        client.transaction.reset();
+        client.watched.clear();
+    }
+    turn.out.error("LOST " + *lost);
+    return true;
+}
+
 }  // namespace
 
 RespSession::RespSession(Service& service, world::Stream& stream, std::uint64_t id,
@@ -130,6 +157,9 @@ RespSession::Begun RespSession::begin(Turn& turn, const Command& command) {
     stopwatch_.count(command.measured());
     if (const auto* now = std::get_if<AnswerNow>(&command.how)) {
         (*now)(turn);
+        return Begun::kAnswered;
+    }
+    if (tells_loss(turn, command)) {
         return Begun::kAnswered;
     }
     const auto* make = std::get_if<MakePlan>(&command.how);

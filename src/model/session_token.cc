@@ -67,6 +67,7 @@ std::uint32_t short_name(base::ClusterId cluster) {
 struct Token {
     std::uint32_t cluster = 0;
     Hlc seen;
+    std::uint64_t checked = 0;
 };
 
 // Behind the version, without the checksum.
@@ -77,7 +78,8 @@ Result<Token> decode(ByteView bytes) {
     const std::uint64_t sources = TRY(in.count("sources", kTokenSourcesMax));
     for (std::uint64_t i = 0; i < sources; ++i) {
         static_cast<void>(TRY(in.varint("region")));
-        static_cast<void>(TRY(in.varint("epoch")));
+        const std::uint64_t epoch = TRY(in.varint("epoch"));
+        token.checked = i == 0 ? epoch : std::min(token.checked, epoch);
         token.seen = std::max(token.seen, TRY(in.stamp("seen")));
     }
     TRY(decoder.finish());
@@ -86,19 +88,19 @@ Result<Token> decode(ByteView bytes) {
 
 }  // namespace
 
-std::string to_token(base::ClusterId cluster, Hlc seen) {
+std::string to_token(base::ClusterId cluster, Hlc seen, std::uint64_t checked) {
     base::Encoder out;
     out.fixed(kVersion);
     out.fixed(short_name(cluster));
-    out.varint(1);  // Source,
-    out.varint(0);  // region
-    out.varint(0);  // and epoch.
+    out.varint(1);        // Source,
+    out.varint(0);        // region
+    out.varint(checked);  // and epoch.
     seen.encode(out);
     out.fixed(base::crc32c(out.view()));
     return to_base64url(out.view());
 }
 
-Result<Hlc> parse_token(base::ClusterId cluster, std::string_view text) {
+Result<SessionToken> parse_token(base::ClusterId cluster, std::string_view text) {
     const auto bytes = from_base64url(text.substr(0, kTextMax));
     if (!bytes || bytes->empty() || static_cast<std::uint8_t>(bytes->front()) != kVersion) {
         return base::fail(Errc::kInvalid,
@@ -121,7 +123,7 @@ Result<Hlc> parse_token(base::ClusterId cluster, std::string_view text) {
         return base::fail(Errc::kInvalid,
                           "the session token is of another cluster: begin without one here");
     }
-    return token->seen;
+    return SessionToken{token->seen, token->checked};
 }
 
 }  // namespace distkv::model

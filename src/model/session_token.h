@@ -9,13 +9,14 @@
 //             stamp
 //     4 bytes CRC32C of all that stands before
 //
-// Today there is one source: 0, in epoch 0, for whatever was home. Whoever knows no more than that
-// takes the greatest stamp for all, which asks for more than is needed, never for less.
+// Today there is one source: 0, for whatever was home. Its epoch is SessionToken::checked. Of
+// several sources the greatest stamp and the least epoch count, which never asks for too little.
 //
 // It proves nothing: who makes one up can only make reads slower, by asking for what is not there.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -27,9 +28,16 @@ namespace distkv::model {
 
 inline constexpr std::size_t kTokenSourcesMax = 64;
 
-std::string to_token(base::ClusterId cluster, time::Hlc seen);
+struct SessionToken {
+    time::Hlc seen;
+    std::uint64_t checked = 0;  // The last lossy failover that `seen` was checked against.
+
+    bool operator==(const SessionToken&) const = default;
+};
+
+std::string to_token(base::ClusterId cluster, time::Hlc seen, std::uint64_t checked = 0);
 
 // kInvalid, and the text says which: it is no token, it is damaged, it is of another cluster.
-base::Result<time::Hlc> parse_token(base::ClusterId cluster, std::string_view text);
+base::Result<SessionToken> parse_token(base::ClusterId cluster, std::string_view text);
 
 }  // namespace distkv::model

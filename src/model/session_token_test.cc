@@ -20,13 +20,15 @@ std::string refusal(std::string_view text, ClusterId cluster = kCluster) {
 TEST(SessionToken, GoldenText) {
     const Hlc seen{0x1122334455667788};
     EXPECT_EQ(to_token(kCluster, seen), "AY63cXYBAACId2ZVRDMiEeVIplw");
-    EXPECT_EQ(parse_token(kCluster, to_token(kCluster, seen)).value(), seen);
-    EXPECT_EQ(parse_token(kCluster, to_token(kCluster, {})).value(), Hlc{});
+    EXPECT_EQ(parse_token(kCluster, to_token(kCluster, seen, 300)).value(),
+              (SessionToken{seen, 300}));
+    EXPECT_EQ(parse_token(kCluster, to_token(kCluster, {})).value(), SessionToken{});
 }
 
 // Of a later program, which tells sources apart: two of them, regions 3 and 300, epochs 1 and 2.
 TEST(SessionToken, TheGreatestOfSeveralSourcesCounts) {
-    EXPECT_EQ(parse_token(kCluster, "AY63cXYCAwEJAAAAAAAAAKwCAgUAAAAAAAAA-kxyhg").value(), Hlc{9});
+    EXPECT_EQ(parse_token(kCluster, "AY63cXYCAwEJAAAAAAAAAKwCAgUAAAAAAAAA-kxyhg").value(),
+              (SessionToken{{9}, 1}));
 }
 
 TEST(SessionToken, SaysWhatIsWrong) {

@@ -50,6 +50,7 @@ public:
     gateway::NodeFacts facts() override;
     base::ClusterId id() override { return copy_.state().cluster().id; }
     time::Hlc now() override;
+    const gateway::Losses& losses() override;
     std::string region_of(base::NodeId node) override;
     // Of a place without a region, the nearest one.
     base::Result<gateway::Region> find_region(base::ByteView name) override;
@@ -67,6 +68,8 @@ private:
     const control::Hails& hails_;
     Databases databases_;
     ClientNetworks networks_;
+    gateway::Losses losses_;
+    std::uint64_t losses_revision_ = 0;  // Of the directory.
 };
 
 }  // namespace distkv::node
