@@ -1,5 +1,7 @@
 #include "distkv/json_members.h"
 
+#include "distkv/number_text.h"
+
 namespace distkv::distkv {
 
 using wire::Json;
@@ -34,6 +36,17 @@ std::string list_of(const Json& object, std::string_view name) {
         list += (list.empty() ? "" : ", ") + (item.text() == nullptr ? item.line() : *item.text());
     }
     return list;
+}
+
+std::string rpo_text(const Json& object) {
+    if (text_of(object, "rpo_ms").empty()) {
+        return object.find("rpo_ms") == nullptr ? "" : "unknown";
+    }
+    const std::uint64_t ms = number_of(object, "rpo_ms");
+    const std::string writes = text_of(object, "rpo_writes").empty()
+                                   ? "writes unknown"
+                                   : counted(number_of(object, "rpo_writes"), "write");
+    return ms == 0 ? "0" : grouped(ms) + " ms, " + writes;
 }
 
 }  // namespace distkv::distkv

@@ -17,4 +17,7 @@ wire::Json::Array items_of(const wire::Json& object, std::string_view name);
 // "us-east, eu-west"
 std::string list_of(const wire::Json& object, std::string_view name);
 
+// Words for rpo_ms and rpo_writes: "0", "130 ms, 4 writes", "unknown".
+std::string rpo_text(const wire::Json& object);
+
 }  // namespace distkv::distkv

@@ -105,6 +105,26 @@ void tell(const KeyspaceQuestion& question, const Output& output, const Json& js
     output.out << (question.json ? json.line() : text) << "\n";
 }
 
+Cell protection_cell(const Json& keyspace) {
+    const std::string state = printable(text_of(keyspace, "protection"));
+    return {state, state == "protected" ? Tone::kGood
+                   : state == "async"   ? Tone::kPlain
+                                        : Tone::kWarn};
+}
+
+std::string described(const Json& keyspace, const std::string& name) {
+    const Json& value = *keyspace.find(name);
+    if (name == "quorums" && value.members() != nullptr) {
+        return "N=" + text_of(value, "n") + " R=" + text_of(value, "r") +
+               " W=" + text_of(value, "w") +
+               (items_of(keyspace, "standbys").empty() ? "" : ", and a majority in each standby");
+    }
+    if (name.starts_with("rpo_") && !value.number()) {
+        return "unknown";
+    }
+    return value.items() == nullptr ? text_of(keyspace, name) : list_of(keyspace, name);
+}
+
 }  // namespace
 
 Exit run_keyspace_list(const KeyspaceQuestion& question, const Output& output) {
@@ -121,14 +141,17 @@ Exit run_keyspace_list(const KeyspaceQuestion& question, const Output& output) {
                      {"partitions", Align::kRight},
                      {"replication", Align::kRight},
                      {"history", Align::kRight},
-                     {"level"}});
+                     {"level"},
+                     {"protection"},
+                     {"RPO"}});
         for (const Json& each : items_of(all, "keyspaces")) {
             const bool drops = text_of(each, "state") == "dropping";
             table.row({printable(text_of(each, "name")) + (drops ? " (being dropped)" : ""),
                        printable(text_of(each, "home")), printable(list_of(each, "regions")),
                        Cell(printable(list_of(each, "paused")), Tone::kWarn),
                        text_of(each, "partitions"), text_of(each, "replication"),
-                       text_of(each, "history"), text_of(each, "level")});
+                       text_of(each, "history"), text_of(each, "level"), protection_cell(each),
+                       rpo_text(each)});
         }
         table.print(output.out, output.out_colours);
         co_return Result<void>();
@@ -148,8 +171,7 @@ Exit run_keyspace_describe(const KeyspaceQuestion& question, const Output& outpu
         }
         constexpr std::size_t kWidth = 13;
         for (const auto& [name, value] : *found.members()) {
-            const std::string text =
-                value.items() == nullptr ? text_of(found, name) : list_of(found, name);
+            const std::string text = described(found, name);
             output.out << name << std::string(kWidth - std::min(kWidth - 1, name.size()), ' ')
                        << printable(text.empty() ? "-" : text) << "\n";
         }

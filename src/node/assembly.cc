@@ -102,7 +102,8 @@ struct Ground {
     }
 
     RegionWatch::Parts watch_parts(Host& host, const partition::Partitions& partitions,
-                                   const stream::Streams& streams) {
+                                   const stream::Streams& streams,
+                                   const control::Failovers& failovers) {
         return {.world = world,
                 .calls = calls,
                 .host = host,
@@ -110,7 +111,8 @@ struct Ground {
                 .partitions = partitions,
                 .streams = streams,
                 .copy = copy,
-                .hails = *hails};
+                .hails = *hails,
+                .failovers = failovers};
     }
 
     // What nodes tell each other decides who is believed, and who has room.
@@ -198,13 +200,14 @@ public:
           regions_(running.world, running.coordinator, running.directory.copy(), running.hails),
           resp_(running.service, options.resp),
           cluster_(running.service, options.cluster, gateway::Clients::kWhoChooseNodes),
-          http_(
-              running.service, options.http,
-              {.waits_for = [this] { return waits_for(); },
-               .warning = [&running] { return warning(running); },
-               .add_metrics =
-                   [&running](metrics::MetricsText& text) { return write_metrics(running, text); }},
-              routes(running, regions_, watch, options)) {
+          http_(running.service, options.http,
+                {.waits_for = [this] { return waits_for(); },
+                 .warning = [&running] { return warning(running); },
+                 .add_metrics =
+                     [&running, &watch](metrics::MetricsText& text) {
+                         return write_metrics(running, watch, text);
+                     }},
+                routes(running, regions_, watch, options)) {
         running.served.set_networks(options.client_networks);
     }
 
@@ -250,7 +253,8 @@ private:
         std::ranges::move(keyspace_routes(change, {.clock = running.clock,
                                                    .directory = running.directory,
                                                    .hails = running.hails,
-                                                   .coordinator = running.coordinator}),
+                                                   .coordinator = running.coordinator,
+                                                   .watch = watch}),
                           std::back_inserter(all));
         std::ranges::move(region_routes(change, watch, running.hails), std::back_inserter(all));
         all.push_back(meet_route(options.meeting, running.directory));
@@ -365,7 +369,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
          .clock = clock,
          .directory = [&ground]() -> const directory::State& { return ground.copy.state(); }});
 
-    RegionWatch watch(ground.watch_parts(*host, partitions, streams));
+    RegionWatch watch(ground.watch_parts(*host, partitions, streams, failovers));
     ServedCluster served(world, clock, coordinator, ground.copy, hails,
                          Databases(world, clock, directory, hails));
     gateway::Service service(world, served);

@@ -54,15 +54,35 @@ std::uint64_t moving_of(const State& state, KeyspaceId id) {
         }));
 }
 
-Json::Object keyspace_json(const State& state, KeyspaceId id) {
+// In the home region. A strong read asks only the leader, which holds a lease.
+Json quorums_of(const State& state, const std::vector<directory::GroupId>& homes) {
+    if (homes.empty()) {
+        return {};
+    }
+    const std::uint64_t replicas = state.replicas_wanted(*state.find(homes.front()));
+    return Json::Object{{"n", replicas}, {"r", std::uint64_t{1}}, {"w", replicas / 2 + 1}};
+}
+
+// Other nodes are asked only if a keyspace in several regions lacks a standby.
+Task<RegionReports> reports_for_rpo(RegionWatch& watch, time::Budget budget) {
+    const Safety safety = watch.safety();
+    for (const auto& [id, keyspace] : safety.state.contents().keyspaces) {
+        if (keyspace.regions.size() > 1 && safety.state_of(id) != SafetyState::kProtected) {
+            co_return co_await watch.ask_for_rpo(budget);
+        }
+    }
+    co_return RegionReports();
+}
+
+Json::Object keyspace_json(const Safety& safety, KeyspaceId id, const RegionReports& reports) {
+    const State& state = safety.state;
     const directory::Keyspace& keyspace = *state.find(id);
     const bool has_home = !keyspace.regions.empty();
     Json::Object told{
         {"name", keyspace.name},
         {"state", directory::name_of(keyspace.state)},
         {"mode", has_home ? Json("primary") : Json()},
-        {"home",
-         has_home ? Json(state.cluster().regions.at(keyspace.regions.front()).name) : Json()},
+        {"home", has_home ? Json(state.cluster().regions.at(actual_home(state, id)).name) : Json()},
         {"moving", moving_of(state, id)},
         {"regions", names_of(state, keyspace.regions)},
         {"paused", names_of(state, keyspace.paused)},
@@ -71,6 +91,13 @@ Json::Object keyspace_json(const State& state, KeyspaceId id) {
         {"history", history_text(keyspace.history_ms)},
         {"level", model::name_of(keyspace.level)}};
     std::ranges::move(protection_json(state, keyspace.protection), std::back_inserter(told));
+    const std::vector<directory::GroupId> homes = state.partitions_in(id);
+    told.emplace_back("quorums", quorums_of(state, homes));
+    if (has_safety(keyspace)) {
+        told.emplace_back("protection", kSafetyNames.at(std::to_underlying(safety.state_of(id))));
+        told.emplace_back("standbys", names_of(state, safety.standbys_of(id)));
+        safety.rpo_of(homes, reports).add_to(told);
+    }
     return told;
 }
 
@@ -84,10 +111,14 @@ Task<HttpReply> describe(const KeyspaceRouteParts& parts, const HttpTurn& turn) 
     if (!id) {
         co_return gateway::http_problem(id.error(), false);
     }
-    Json::Object told = keyspace_json(state, *id);
     const time::MonoTime now = parts.clock.read_clocks().mono;
     const auto keys = co_await parts.coordinator.count_keys(
         *id, time::Budget::starting(now, std::min(kCountFor, turn.budget.left(now))));
+    const RegionReports reports = co_await reports_for_rpo(parts.watch, turn.budget);
+    if (state.find(*id) == nullptr) {
+        co_return gateway::http_problem(gateway::Problem::kNoSuchKeyspace, "it has been dropped");
+    }
+    Json::Object told = keyspace_json(parts.watch.safety(), *id, reports);
     told.emplace_back("keys", keys ? Json(keys->keys) : Json());
     co_return say(std::move(told));
 }
@@ -273,11 +304,12 @@ HttpRoute protection_setting(const ClusterChange& change, const ProtectionSettin
 
 std::vector<HttpRoute> keyspace_routes(const ClusterChange& change,
                                        const KeyspaceRouteParts& parts) {
-    const auto list = [parts](const HttpTurn&) -> Task<HttpReply> {
+    const auto list = [parts](const HttpTurn& turn) -> Task<HttpReply> {
+        const RegionReports reports = co_await reports_for_rpo(parts.watch, turn.budget);
         const State& state = parts.directory.state();
         Json::Array all;
         for (const auto& [id, keyspace] : state.contents().keyspaces) {
-            all.emplace_back(keyspace_json(state, id));
+            all.emplace_back(keyspace_json(parts.watch.safety(), id, reports));
         }
         co_return say(Json::Object{{"keyspaces", std::move(all)}});
     };

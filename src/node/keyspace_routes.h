@@ -8,6 +8,7 @@
 #include "coordinator/coordinator.h"
 #include "gateway/http_route.h"
 #include "node/cluster_change.h"
+#include "node/region_watch.h"
 
 namespace distkv::node {
 
@@ -17,6 +18,7 @@ struct KeyspaceRouteParts {
     control::DirectoryClient& directory;
     const control::Hails& hails;
     coordinator::Coordinator& coordinator;
+    RegionWatch& watch;
 };
 std::vector<gateway::HttpRoute> keyspace_routes(const ClusterChange& change,
                                                 const KeyspaceRouteParts& parts);

@@ -1,5 +1,6 @@
 #include "node/node_metrics.h"
 
+#include <limits>
 #include <map>
 #include <set>
 
@@ -159,9 +160,45 @@ void write_clocks(const Running& node, MetricsText& text) {
         node.hails.light().misplaced().size());
 }
 
+// A scrape asks no other node, so the RPO covers only the homes that are led here.
+void write_safety(const Running& node, const Safety& safety, RegionReport own, MetricsText& text) {
+    const RegionReports reports{{node.world.node(), std::move(own)}};
+    std::map<std::string, Rpo> rpos;
+    text.family("distkv_keyspace_protection", Kind::kGauge,
+                "1 for the state that a keyspace is in, as this node sees it.");
+    for (const auto& [id, keyspace] : safety.state.contents().keyspaces) {
+        if (!has_safety(keyspace)) {
+            continue;
+        }
+        const std::string_view now = kSafetyNames.at(std::to_underlying(safety.state_of(id)));
+        for (const std::string_view name : kSafetyNames) {
+            text.sample({{"keyspace", keyspace.name}, {"state", name}}, name == now ? 1 : 0);
+        }
+        std::vector<base::GroupId> homes = safety.state.partitions_in(id);
+        std::erase_if(homes, [&](base::GroupId home) {
+            return node.hails.leader_of(home) != node.world.node();
+        });
+        if (!homes.empty()) {
+            rpos[keyspace.name] = safety.rpo_of(homes, reports);
+        }
+    }
+    const auto bound = [](std::optional<std::uint64_t> known) {
+        return known ? static_cast<double>(*known) : std::numeric_limits<double>::infinity();
+    };
+    text.family("distkv_rpo_seconds", Kind::kGauge,
+                "How far back a failover of the homes led here may lose writes; +Inf: unknown.");
+    for (const auto& [name, rpo] : rpos) {
+        text.sample({{"keyspace", name}}, bound(rpo.us) / 1e6);
+    }
+    text.family("distkv_rpo_writes", Kind::kGauge, "How many it may lose; +Inf: unknown.");
+    for (const auto& [name, rpo] : rpos) {
+        text.sample({{"keyspace", name}}, bound(rpo.writes));
+    }
+}
+
 }  // namespace
 
-world::Task<void> write_metrics(const Running& node, MetricsText& text) {
+world::Task<void> write_metrics(const Running& node, RegionWatch& watch, MetricsText& text) {
     const coordinator::CoordinatorCounts& asked = node.coordinator.counts();
     one(text, "distkv_routed_total", Kind::kCounter, "Requests that this node took to partitions.",
         asked.requests);
@@ -176,6 +213,7 @@ world::Task<void> write_metrics(const Running& node, MetricsText& text) {
     write_keyspaces(node, text);
     co_await write_disk_use(node, text);
     write_clocks(node, text);
+    write_safety(node, watch.safety(), co_await watch.own_for_rpo(), text);
 }
 
 }  // namespace distkv::node

@@ -3,9 +3,11 @@
 
 #include "metrics/metrics_text.h"
 #include "node/assembly.h"
+#include "node/region_watch.h"
 
 namespace distkv::node {
 
-world::Task<void> write_metrics(const Running& node, metrics::MetricsText& text);
+world::Task<void> write_metrics(const Running& node, RegionWatch& watch,
+                                metrics::MetricsText& text);
 
 }  // namespace distkv::node

@@ -33,7 +33,7 @@ Json region_json(const directory::State& directory, RegionId id,
     }
     Json::Array home_of;
     for (const auto& [keyspace, its] : directory.contents().keyspaces) {
-        if (!its.regions.empty() && its.regions.front() == id &&
+        if (actual_home(directory, keyspace) == id &&
             its.state == directory::KeyspaceState::kActive) {
             home_of.emplace_back(its.name);
         }
@@ -156,16 +156,16 @@ Json lag_json(const directory::State& directory, const RegionReports& reports) {
         if (keyspace.regions.empty() || keyspace.state != directory::KeyspaceState::kActive) {
             continue;  // Nothing is sent.
         }
+        const RegionId home = actual_home(directory, id);
         Json::Array regions;
         for (const RegionId region : keyspace.regions) {
-            if (region != keyspace.regions.front()) {
+            if (region != home) {
                 regions.push_back(lag_json(directory, id, region, reports));
             }
         }
-        keyspaces.emplace_back(
-            Json::Object{{"keyspace", keyspace.name},
-                         {"home", directory.cluster().regions.at(keyspace.regions.front()).name},
-                         {"regions", std::move(regions)}});
+        keyspaces.emplace_back(Json::Object{{"keyspace", keyspace.name},
+                                            {"home", directory.cluster().regions.at(home).name},
+                                            {"regions", std::move(regions)}});
     }
     return Json::Object{{"keyspaces", std::move(keyspaces)}};
 }

@@ -3,53 +3,17 @@
 
 #include <gtest/gtest.h>
 
+#include "node/small_planet_test.h"
+
 namespace distkv::node {
 namespace {
 
 using base::GroupId;
 using base::NodeId;
-using directory::KeyspaceId;
-using directory::RegionId;
 using directory::State;
-
-constexpr KeyspaceId kDefault{1};
-
-directory::MemberInfo info_of(std::uint64_t node) {
-    return {.endpoints = {.peer = "n" + std::to_string(node) + ":1", .resp = {}, .http = {}},
-            .software = "1",
-            .feature_level = 2};
-}
-
-void apply(State& state, const directory::Command& command) {
-    const auto done = state.apply(command);
-    ASSERT_TRUE(done.has_value()) << done.error().detail;
-}
-
-// The default keyspace has two partitions, at home in us-east, and follows in eu-west and on Mars.
-State planet() {
-    State state;
-    apply(state, directory::Bootstrap{.cluster = {7},
-                                      .name = "small",
-                                      .created = {1},
-                                      .feature_level = 2,
-                                      .region = "us-east",
-                                      .incarnation = {.bytes = {1}},
-                                      .info = info_of(1),
-                                      .partitions = 2,
-                                      .replication_factor = 1});
-    const std::vector<std::string> regions{"eu-west", "mars"};
-    for (std::uint64_t node = 2; node <= 3; ++node) {
-        apply(state, directory::Join{.incarnation = {.bytes = {static_cast<std::uint8_t>(node)}},
-                                     .region = regions[node - 2],
-                                     .info = info_of(node),
-                                     .said = {1}});
-        apply(state, directory::Activate{{node}});
-    }
-    apply(state, directory::SetRegions{kDefault, 1, {{1}, {2}, {3}}});
-    apply(state, directory::OpenBranches{kDefault, {2}, {{{2}}, {{2}}}});
-    apply(state, directory::OpenBranches{kDefault, {3}, {{{3}}, {{3}}}});
-    return state;
-}
+using test::apply;
+using test::kDefault;
+using test::planet;
 
 RegionReports reports_of(const State& state) {
     RegionReports reports;

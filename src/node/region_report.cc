@@ -12,7 +12,7 @@ using base::Result;
 
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
+constexpr std::uint8_t kVersion = 2;
 
 template <class Id, class T, class Write>
 void write_map(base::Encoder& out, const std::map<Id, T>& values, Write write) {
@@ -46,19 +46,25 @@ Result<void> read_map(base::Decoder& in, std::map<Id, T>& values, Read read) {
 base::Bytes encode(const RegionReport& report) {
     base::Encoder out;
     const auto number = [&out](std::uint64_t value) { out.varint(value); };
-    out.fixed(kVersion);
+    out.fixed<std::uint8_t>(report.exposed.empty() ? 1 : kVersion);
     write_map(out, report.round_trips_us, number);
     write_map(out, report.branches, [&out](const RegionReport::Branch& branch) {
         out.fixed<std::uint8_t>(branch.is_whole ? 1 : 0);
         out.varint(branch.age_us ? *branch.age_us + 1 : 0);
     });
     write_map(out, report.behind, number);
+    if (!report.exposed.empty()) {
+        write_map(out, report.exposed, [&out](const RegionReport::Exposed& home) {
+            out.varint(home.lag_us);
+            out.varint(home.writes ? *home.writes + 1 : 0);
+        });
+    }
     return std::move(out).take();
 }
 
 Result<RegionReport> decode_region_report(base::ByteView bytes) {
     base::Decoder in(bytes);
-    static_cast<void>(TRY(in.version(kVersion)));
+    const auto version = TRY(in.version(kVersion));
     RegionReport report;
     const auto number = [&in] { return in.varint(); };
     const auto branch = [&in]() -> Result<RegionReport::Branch> {
@@ -73,6 +79,17 @@ Result<RegionReport> decode_region_report(base::ByteView bytes) {
     TRY(read_map(in, report.round_trips_us, number));
     TRY(read_map(in, report.branches, branch));
     TRY(read_map(in, report.behind, number));
+    const auto exposed = [&in]() -> Result<RegionReport::Exposed> {
+        const std::uint64_t lag_us = TRY(in.varint());
+        const std::uint64_t writes = TRY(in.varint());
+        return RegionReport::Exposed{lag_us, writes > 0 ? std::optional(writes - 1) : std::nullopt};
+    };
+    if (version == kVersion) {
+        TRY(read_map(in, report.exposed, exposed));
+        if (report.exposed.empty()) {
+            return base::fail(Errc::kCorrupt, "a report of version 2 names no exposed home");
+        }
+    }
     TRY(in.finish());
     return report;
 }

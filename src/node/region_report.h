@@ -1,7 +1,7 @@
 // What a node knows of regions and others cannot see, told to whoever asks over peer::Calls
-// (Service::kRegions). The question is byte 1. The answer:
+// (Service::kRegions). The question is byte 1, or byte 2 to hear of exposed homes too. The answer:
 //
-//     byte    version, 1
+//     byte    version: 2 if it names exposed homes, else 1
 //     varint  count, then of each node that it hears, ascending: varint node, varint microseconds
 //             to there and back
 //     varint  count, then of each branch that it leads and that follows another region's,
@@ -9,6 +9,9 @@
 //             microseconds old it is at most, or 0: that is not known
 //     varint  count, then of each branch that it sends to, ascending: varint group, varint entries
 //             that it lacks
+//     varint  in version 2: count, then of each exposed home, ascending: varint group, varint lag
+//     in
+//             microseconds, varint 1 + writes, or 0: they were not counted
 #pragma once
 
 #include <cstdint>
@@ -28,12 +31,21 @@ struct RegionReport {
 
         bool operator==(const Branch&) const = default;
     };
+    // A home without a standby: what its foremost living branch may lack.
+    struct Exposed {
+        std::uint64_t lag_us = 0;
+        std::optional<std::uint64_t> writes;
+
+        bool operator==(const Exposed&) const = default;
+    };
     std::map<base::NodeId, std::uint64_t> round_trips_us;
     std::map<base::GroupId, Branch> branches;
     std::map<base::GroupId, std::uint64_t> behind;
+    std::map<base::GroupId, Exposed> exposed;
 
     bool operator==(const RegionReport&) const = default;
 };
+using RegionReports = std::map<base::NodeId, RegionReport>;
 
 base::Bytes encode(const RegionReport& report);
 base::Result<RegionReport> decode_region_report(base::ByteView bytes);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "partition/entry.h"
 #include "world/scope.h"
 
 namespace distkv::node {
@@ -17,9 +18,40 @@ namespace {
 constexpr time::Duration kPatience = 1s;
 
 constexpr const char* kQuestion = "\x01";
+constexpr const char* kRpoQuestion = "\x02";
+
+// One report reads so much of the log to count writes. Clients wait while it is decoded.
+constexpr std::size_t kCountedBytesMax = std::size_t{2} << 20;
 
 std::uint64_t micros(time::Duration span) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(0, span / 1us));
+}
+
+// An entry holds many requests, and a request many operations. Each counts as a write unless it
+// only looked at a key. Returns nullopt if the entry does not tell their number.
+std::optional<std::uint64_t> writes_in(const raft::Entry& raw, model::SpaceId space) {
+    if (raw.kind != raft::EntryKind::kNormal || raw.body.view().empty()) {
+        return 0;
+    }
+    const auto entry = partition::decode_entry(raw.body.view(), space);
+    if (!entry) {
+        return std::nullopt;
+    }
+    const auto* const changes = std::get_if<partition::Changes>(&entry->what);
+    if (changes == nullptr) {
+        return std::holds_alternative<partition::Clear>(entry->what) ? 1 : 0;
+    }
+    std::uint64_t writes = 0;
+    for (const partition::Outcome& outcome : changes->outcomes) {
+        if (outcome.answer.empty()) {
+            return std::nullopt;
+        }
+        const auto reply = partition::decode_answer(outcome.answer).value_or(model::Reply());
+        for (const model::OpReply& each : reply.answers) {
+            writes += std::holds_alternative<model::KeyInfo>(each.answer) ? 0 : 1;
+        }
+    }
+    return writes;
 }
 
 }  // namespace
@@ -27,7 +59,10 @@ std::uint64_t micros(time::Duration span) {
 RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
     parts_.calls.serve(
         peer::Service::kRegions,
-        [this](world::Address, base::Bytes, time::Budget) -> Task<Result<base::Bytes>> {
+        [this](world::Address, base::Bytes question, time::Budget) -> Task<Result<base::Bytes>> {
+            if (question == kRpoQuestion) {
+                co_return encode(co_await own_for_rpo());
+            }
             co_return encode(own());
         });
 }
@@ -64,12 +99,93 @@ RegionReport RegionWatch::own() const {
     return report;
 }
 
+Safety RegionWatch::safety() const {
+    return {parts_.copy.state(), [this](base::GroupId group) {
+                return parts_.failovers.silence_of(*parts_.copy.state().find(group)) >=
+                       control::kFailoverSilence;
+            }};
+}
+
+// Returns the progress of the living branch that lacks least; nullopt if the home is not led here.
+std::optional<partition::Progress> RegionWatch::foremost(base::GroupId home) const {
+    std::optional<partition::Progress> best;
+    for (const base::GroupId follower : parts_.copy.state().followers_of(home)) {
+        const auto one = parts_.streams.progress_of(follower);
+        if (one && one->taken && one->caught_up && !safety().is_silent(follower) &&
+            (!best || one->lag < best->lag)) {
+            best = one;
+        }
+    }
+    return best;
+}
+
+Task<std::optional<std::uint64_t>> RegionWatch::writes_behind(base::GroupId home,
+                                                              partition::Progress progress,
+                                                              std::size_t& bytes_left) {
+    std::uint64_t writes = 0;
+    for (std::uint64_t after = *progress.taken; after < progress.committed;) {
+        if (bytes_left == 0) {
+            co_return std::nullopt;
+        }
+        const auto entries = co_await parts_.host.committed(home, after, bytes_left);
+        const partition::StoreMachine* const machine = parts_.store.find(home);
+        if (!entries || entries->empty() || machine == nullptr) {
+            co_return std::nullopt;
+        }
+        for (const raft::Entry& entry : *entries) {
+            bytes_left -= std::min(bytes_left, entry.body.size());
+            const auto more = writes_in(entry, machine->now().state.space());
+            if (!more) {
+                co_return std::nullopt;
+            }
+            writes += *more;
+        }
+        after = entries->back().index;
+    }
+    co_return writes;
+}
+
+Task<RegionReport> RegionWatch::own_for_rpo() {
+    RegionReport report = own();
+    std::size_t bytes_left = kCountedBytesMax;
+    for (const base::GroupId home : parts_.host.groups()) {
+        if (const auto best = foremost(home); best && safety().standbys_of(home).empty()) {
+            const auto writes = co_await writes_behind(home, *best, bytes_left);
+            report.exposed[home] = {.lag_us = micros(best->lag), .writes = writes};
+        }
+    }
+    co_return report;
+}
+
 Task<RegionReports> RegionWatch::ask_all(time::Budget budget) {
+    RegionReports reports = co_await ask_others(kQuestion, budget);
+    reports[parts_.world.node()] = own();
+    co_return reports;
+}
+
+Task<RegionReports> RegionWatch::ask_for_rpo(time::Budget budget) {
+    const time::MonoTime began = parts_.world.mono_now();
+    RegionReports reports = co_await ask_others(kRpoQuestion, budget);
+    RegionReport here = co_await own_for_rpo();
+    const std::uint64_t took = micros(parts_.world.mono_now() - began);
+    for (auto& [node, report] : reports) {
+        for (auto& [group, home] : report.exposed) {
+            home.lag_us += took;
+        }
+        for (auto& [group, branch] : report.branches) {
+            branch.age_us = branch.age_us ? std::optional(*branch.age_us + took) : std::nullopt;
+        }
+    }
+    reports[parts_.world.node()] = std::move(here);
+    co_return reports;
+}
+
+Task<RegionReports> RegionWatch::ask_others(const char* question, time::Budget budget) {
     const time::Duration patience = std::min(kPatience, budget.left(parts_.world.mono_now()));
-    RegionReports reports{{parts_.world.node(), own()}};
+    RegionReports reports;
     const auto ask = [&](NodeId node) -> Task<void> {
         const auto answer =
-            co_await parts_.calls.ask({node, {0}}, peer::Service::kRegions, kQuestion, patience);
+            co_await parts_.calls.ask({node, {0}}, peer::Service::kRegions, question, patience);
         if (auto report =
                 answer ? decode_region_report(*answer) : std::unexpected(answer.error())) {
             reports[node] = *std::move(report);

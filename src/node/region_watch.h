@@ -1,13 +1,13 @@
 // Asks all nodes what they know of regions (region_report.h), and tells others what this one does.
 #pragma once
 
+#include "control/failovers.h"
 #include "control/hails.h"
 #include "node/region_report.h"
+#include "node/safety.h"
 #include "stream/streams.h"
 
 namespace distkv::node {
-
-using RegionReports = std::map<base::NodeId, RegionReport>;
 
 class RegionWatch {
 public:
@@ -20,13 +20,27 @@ public:
         const stream::Streams& streams;
         const control::DirectoryCopy& copy;
         const control::Hails& hails;
+        const control::Failovers& failovers;
     };
     explicit RegionWatch(const Parts& parts);
 
     // Returns the reports of all nodes that answer within a second.
     world::Task<RegionReports> ask_all(time::Budget budget);
 
+    // The same with exposed homes. Lags and ages include the time that the asking took.
+    world::Task<RegionReports> ask_for_rpo(time::Budget budget);
+    // Returns this node's report, with the exposed homes that it leads.
+    world::Task<RegionReport> own_for_rpo();
+
+    // Judges silence as this node hears it.
+    [[nodiscard]] Safety safety() const;
+
 private:
+    world::Task<RegionReports> ask_others(const char* question, time::Budget budget);
+    [[nodiscard]] std::optional<partition::Progress> foremost(base::GroupId home) const;
+    world::Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,
+                                                            partition::Progress progress,
+                                                            std::size_t& bytes_left);
     [[nodiscard]] RegionReport own() const;
 
     Parts parts_;

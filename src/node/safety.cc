@@ -1,0 +1,128 @@
+#include "node/safety.h"
+
+#include <algorithm>
+#include <set>
+
+namespace distkv::node {
+
+using base::GroupId;
+using directory::KeyspaceId;
+using directory::RegionId;
+using directory::State;
+using wire::Json;
+
+namespace {
+
+SafetyState state_of_home(const Safety& safety, GroupId home) {
+    const State& state = safety.state;
+    const directory::Partition& partition = *state.find(home);
+    const directory::Keyspace& keyspace = *state.find(partition.keyspace);
+    if (safety.is_silent(home)) {
+        return SafetyState::kHomeSilent;
+    }
+    if (keyspace.protection.acknowledge == directory::Acknowledge::kAsync) {
+        return SafetyState::kAsync;
+    }
+    if (!safety.standbys_of(home).empty()) {
+        return SafetyState::kProtected;
+    }
+    const auto follows = [&](GroupId branch) {
+        return !safety.is_silent(branch) && !state.is_paused(*state.find(branch));
+    };
+    return std::ranges::any_of(state.followers_of(home), follows) ? SafetyState::kCatchingUp
+                                                                  : SafetyState::kDegraded;
+}
+
+// The foremost branch takes over, so the age of any whole branch is a bound. Only the home can
+// count the writes.
+Rpo rpo_of_home(const State& state, GroupId home, const RegionReports& reports) {
+    Rpo rpo{.us = std::nullopt, .writes = std::nullopt};
+    const auto bound = [&rpo](std::uint64_t us) { rpo.us = std::min(us, rpo.us.value_or(us)); };
+    for (const auto& [node, report] : reports) {
+        if (const auto own = report.exposed.find(home); own != report.exposed.end()) {
+            bound(own->second.lag_us);
+            rpo.writes = std::max(rpo.writes, own->second.writes);
+        }
+        for (const GroupId follower : state.followers_of(home)) {
+            const auto led = report.branches.find(follower);
+            if (led != report.branches.end() && led->second.is_whole && led->second.age_us) {
+                bound(*led->second.age_us);
+            }
+        }
+    }
+    return rpo;
+}
+
+}  // namespace
+
+void Rpo::add_to(Json::Object& json) const {
+    json.emplace_back("rpo_ms", us ? Json((*us + 999) / 1000) : Json());
+    json.emplace_back("rpo_writes", writes ? Json(*writes) : Json());
+}
+
+RegionId actual_home(const State& state, KeyspaceId id) {
+    std::map<RegionId, std::size_t> homes;
+    for (const GroupId home : state.partitions_in(id)) {
+        ++homes[state.find(home)->region];
+    }
+    const std::vector<RegionId>& regions = state.find(id)->regions;
+    return regions.empty()
+               ? RegionId{}
+               : std::ranges::max(regions, {}, [&](RegionId each) { return homes[each]; });
+}
+
+bool is_under_way(const State& state, KeyspaceId id, const directory::Failover& failover) {
+    const auto overtakes = [&](const directory::Failover& other) {
+        return other.from == failover.from && other.id > failover.id;
+    };
+    const auto leaves = [&](GroupId home) {
+        const directory::Partition& partition = *state.find(home);
+        return partition.region == failover.from &&
+               (partition.deposed != directory::Deposed::kNo || state.home_wanted(home));
+    };
+    return !failover.is_finished() && std::ranges::none_of(state.find(id)->failovers, overtakes) &&
+           std::ranges::any_of(state.partitions_in(id), leaves);
+}
+
+std::vector<GroupId> Safety::standbys_of(GroupId home) const {
+    std::vector<GroupId> standbys = state.find(home)->standbys.confirmed;
+    std::erase_if(standbys, [&](GroupId branch) {
+        return !state.followers_of(home).contains(branch) || is_silent(branch);
+    });
+    return standbys;
+}
+
+std::vector<RegionId> Safety::standbys_of(KeyspaceId id) const {
+    std::set<RegionId> regions;
+    for (const GroupId home : state.partitions_in(id)) {
+        for (const GroupId standby : standbys_of(home)) {
+            regions.insert(state.find(standby)->region);
+        }
+    }
+    return {regions.begin(), regions.end()};
+}
+
+SafetyState Safety::state_of(KeyspaceId id) const {
+    if (std::ranges::any_of(state.find(id)->failovers,
+                            [&](const auto& each) { return is_under_way(state, id, each); })) {
+        return SafetyState::kFailingOver;
+    }
+    SafetyState worst = SafetyState::kProtected;
+    for (const GroupId home : state.partitions_in(id)) {
+        worst = std::max(worst, state_of_home(*this, home));
+    }
+    return worst;
+}
+
+Rpo Safety::rpo_of(std::span<const GroupId> homes, const RegionReports& reports) const {
+    Rpo all;
+    for (const GroupId home : homes) {
+        const Rpo one = standbys_of(home).empty() ? rpo_of_home(state, home, reports) : Rpo{};
+        all.us = all.us && one.us ? std::max(all.us, one.us) : std::nullopt;
+        all.writes =
+            all.writes && one.writes ? std::optional(*all.writes + *one.writes) : std::nullopt;
+    }
+    return all;
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,67 @@
+// States and RPOs, out of the directory and what nodes report.
+#include "node/safety.h"
+
+#include <set>
+
+#include "node/small_planet_test.h"
+
+namespace distkv::node {
+namespace {
+
+class SafetyTest : public testing::Test {
+protected:
+    directory::State state = test::planet();
+    std::vector<base::GroupId> homes = state.partitions_in(test::kDefault);
+    std::set<std::uint64_t> silent;  // Regions.
+    Safety safety{state, [this](base::GroupId group) {
+                      return silent.contains(state.find(group)->region.value);
+                  }};
+};
+
+TEST_F(SafetyTest, TheWorstPartitionGivesTheState) {
+    const auto now = [this] { return safety.state_of(test::kDefault); };
+    EXPECT_EQ(now(), SafetyState::kAsync);
+    test::apply(state,
+                directory::SetProtection{test::kDefault,
+                                         state.find(test::kDefault)->policy_version,
+                                         {.acknowledge = directory::Acknowledge::kSemiSync}});
+    test::protect(state, homes[0]);
+    EXPECT_EQ(now(), SafetyState::kCatchingUp);
+    test::protect(state, homes[1]);
+    EXPECT_EQ(now(), SafetyState::kProtected);
+    silent = {2};
+    EXPECT_EQ(now(), SafetyState::kCatchingUp);
+    silent = {2, 3};
+    EXPECT_EQ(now(), SafetyState::kDegraded);
+    silent = {1};
+    EXPECT_EQ(now(), SafetyState::kHomeSilent);
+    test::apply(state, directory::FailOver{.homes = {{homes[0], 1}}});
+    EXPECT_EQ(now(), SafetyState::kFailingOver);
+}
+
+TEST_F(SafetyTest, TheRpoIsABoundOrUnknown) {
+    constexpr Rpo kUnknown{std::nullopt, std::nullopt};
+    RegionReports reports;
+    reports[{1}].exposed[homes[0]] = {90, 3};
+    EXPECT_EQ(safety.rpo_of(homes, reports), kUnknown);
+    reports[{2}].branches[*state.followers_of(homes[1]).begin()] = {true, 500};
+    reports[{3}].branches[*state.followers_of(homes[1]).rbegin()] = {false, 1};
+    EXPECT_EQ(safety.rpo_of(homes, reports), (Rpo{500, std::nullopt}));
+    reports[{1}].exposed[homes[1]] = {80, 4};
+    EXPECT_EQ(safety.rpo_of(homes, reports), (Rpo{90, 7}));
+    test::protect(state, homes[0]);
+    test::protect(state, homes[1]);
+    EXPECT_EQ(safety.rpo_of(homes, {}), Rpo{});
+    silent = {2};
+    EXPECT_EQ(safety.rpo_of(homes, {}), kUnknown);
+}
+
+TEST_F(SafetyTest, AHomeThatIsOnlyWantedIsNotShown) {
+    test::apply(state,
+                directory::SetRegions{
+                    test::kDefault, state.find(test::kDefault)->policy_version, {{2}, {1}, {3}}});
+    EXPECT_EQ(actual_home(state, test::kDefault).value, 1U);
+}
+
+}  // namespace
+}  // namespace distkv::node
