@@ -67,8 +67,17 @@ inline constexpr std::string_view kKeyspaceExamples =
     R"(Try:
   distkv keyspace list
   distkv keyspace create shop regions=eu-west,us-east history=24h
-  distkv keyspace set shop history=forever
+  distkv keyspace set shop history=forever acknowledge=semi-sync
   distkv keyspace drop shop)";
+
+inline constexpr std::string_view kFailover =
+    "A living region hands its homes over, and loses nothing. A silent one is replaced; keyspaces "
+    "without a standby may lose their last writes then. Read the plan before you run it.";
+inline constexpr std::string_view kFailoverExamples =
+    R"(Try:
+  distkv failover plan us-east
+  distkv failover run us-east
+  distkv failover report)";
 
 inline constexpr std::string_view kRegion =
     "Ask any node, and it speaks for all. A region that is paused is sent nothing: what it has "

@@ -90,6 +90,13 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("keyspace describe shop", "regions      eu-west, us-east");
     planet.says("keyspace list", "shop");
     planet.says("keyspace set shop history=24h", "has history 24h now");
+    planet.says("keyspace set shop orphans=oldest", "say review, newest, first-write, sum,");
+    planet.says("keyspace set shop standby=tokyo", "must be one of the keyspace's regions");
+    planet.says("keyspace set shop acknowledge=sync", "acknowledge sync");
+    planet.says("keyspace set shop regions=ireland", "needs at least two regions");
+    planet.says("keyspace describe shop", "standbys     us-east");
+    planet.says("failover plan ireland", "hands over to us-east");
+    planet.says("failover run eu-wets", "did you mean 'eu-west'?");
     planet.says("keyspace create shop", "is there already");
     planet.says("keyspace create town mode=global", "comes later");
     planet.says("keyspace drop shop", "add --yes if that is meant");

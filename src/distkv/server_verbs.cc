@@ -7,6 +7,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "distkv/failover.h"
 #include "distkv/help_text.h"
 #include "distkv/options.h"
 
@@ -46,6 +47,7 @@ void ServerVerbs::add_to(CLI::App& program, Actions& actions) {
     add_keyspace(program, actions);
     add_cert(program, actions);
     add_region(program, actions);
+    add_failover(program, actions);
 }
 
 void ServerVerbs::add_server(CLI::App& program, Actions& actions) {
@@ -234,6 +236,28 @@ void ServerVerbs::add_region(CLI::App& program, Actions& actions) {
         ->type_name("PLACE");
     of_keyspace(named(add("pause", "Send it nothing for a while", run_region_pause)));
     of_keyspace(named(add("resume", "Send it everything again", run_region_resume)));
+}
+
+void ServerVerbs::add_failover(CLI::App& program, Actions& actions) {
+    CLI::App& failover = add_verb(program, "failover", "Move all homes out of a region",
+                                  help::kFailover, help::kFailoverExamples);
+    const auto add = [&](const std::string& name, std::string_view one_line, auto run) {
+        CLI::App& app =
+            add_verb(failover, name, one_line, help::kFailover, help::kFailoverExamples);
+        if (name != "report") {
+            app.add_option("region", region_.region, "The region to leave")
+                ->type_name("REGION")
+                ->required();
+            app.add_option("--keyspace", region_.keyspace, "Only this one (default: all)")
+                ->type_name("NAME");
+        }
+        add_at(app, region_.at);
+        add_flag(app, "--json", region_.json, "One line of JSON");
+        actions[&app] = [this, run](const Output& output) { return run(region_, output); };
+    };
+    add("plan", "What it would lose, and how long it would take", run_failover_plan);
+    add("run", "Do it, and wait for the end", run_failover_run);
+    add("report", "What past failovers took and lost", run_failover_report);
 }
 
 void ServerVerbs::add_cert(CLI::App& program, Actions& actions) {

@@ -24,6 +24,7 @@ private:
     void add_keyspace(CLI::App& program, Actions& actions);
     void add_cert(CLI::App& program, Actions& actions);
     void add_region(CLI::App& program, Actions& actions);
+    void add_failover(CLI::App& program, Actions& actions);
 
     Server server_;
     Dev dev_;

@@ -12,6 +12,7 @@
 #include "gateway/http_planet.h"
 #include "node/announcement.h"
 #include "node/cluster_routes.h"
+#include "node/failover_routes.h"
 #include "node/joining.h"
 #include "node/keyspace_routes.h"
 #include "node/node_metrics.h"
@@ -257,6 +258,8 @@ private:
                                                    .watch = watch}),
                           std::back_inserter(all));
         std::ranges::move(region_routes(change, watch, running.hails), std::back_inserter(all));
+        std::ranges::move(failover_routes({change, running.clock, running.failovers, watch}),
+                          std::back_inserter(all));
         all.push_back(meet_route(options.meeting, running.directory));
         all.push_back(traffic_route(running));
         all.insert(all.end(), options.more_routes.begin(), options.more_routes.end());

@@ -1,0 +1,205 @@
+#include "node/failover_plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "control/directory_copy.h"
+#include "control/standbys.h"
+
+namespace distkv::node {
+
+using base::GroupId;
+using directory::FailoverCause;
+using directory::KeyspaceId;
+using directory::RegionId;
+using directory::State;
+using wire::Json;
+
+namespace {
+
+constexpr const char* kWayNames[] = {"planned", "lossless", "forced", "undecided", "impossible"};
+constexpr const char* kCauseNames[] = {"silence", "forced", "planned"};
+
+// Two commands of the directory, and about two round trips between the branches.
+constexpr std::uint64_t kFailoverRoundTrips = 4;
+
+std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
+                                           const control::Survivors& survivors) {
+    const State& state = safety.state;
+    const directory::Partition& partition = *state.find(home);
+    std::vector<GroupId> others;
+    std::ranges::copy_if(state.followers_of(home), std::back_inserter(others),
+                         [&](GroupId branch) { return survivors.contains(branch); });
+    control::sort_as_standbys(state, home, others);
+    const auto to = [&](FailoverWay way, auto branch) {
+        return branch == others.end() ? std::pair(FailoverWay::kImpossible, RegionId{})
+                                      : std::pair(way, state.find(*branch)->region);
+    };
+    if (partition.deposed == directory::Deposed::kNo) {
+        const bool is_heard = std::ranges::any_of(others, [&](GroupId branch) {
+            return survivors.at(branch).silence < control::kFailoverSilence;
+        });
+        if (survivors.contains(home)) {
+            return to(FailoverWay::kPlanned, std::ranges::find_if(others, [&](GroupId branch) {
+                          return !state.is_paused(*state.find(branch));
+                      }));
+        }
+        if (is_heard || !safety.is_silent(home)) {
+            return to(FailoverWay::kUndecided, others.begin());
+        }
+    }
+    const auto standby = std::ranges::find_first_of(others, partition.standbys.confirmed);
+    return standby != others.end() ? to(FailoverWay::kLossless, standby)
+                                   : to(FailoverWay::kForced, others.begin());
+}
+
+Json region_named(const State& state, RegionId region) {
+    return region == RegionId{} ? Json() : Json(state.cluster().regions.at(region).name);
+}
+
+// Estimates the time from the decision to the new home.
+std::uint64_t takes_ms(bool is_forced, const RegionReports& reports) {
+    std::uint64_t longest_us = 0;
+    for (const auto& [node, report] : reports) {
+        for (const auto& [other, us] : report.round_trips_us) {
+            longest_us = std::max(longest_us, us);
+        }
+    }
+    constexpr std::uint64_t kPermissionMs =
+        control::kDirectoryPermission / std::chrono::milliseconds(1);
+    return (is_forced ? kPermissionMs : 0) + kFailoverRoundTrips * longest_us / 1000;
+}
+
+Json keyspace_plan_json(const Safety& safety, const KeyspacePlan& plan,
+                        const RegionReports& reports) {
+    const directory::Keyspace& keyspace = *safety.state.find(plan.keyspace);
+    std::vector<GroupId> homes;
+    bool is_exposed = false;
+    for (const auto& [home, way] : plan.homes) {
+        homes.push_back(home);
+        is_exposed = is_exposed || safety.standbys_of(home).empty();
+    }
+    const directory::FailoverRule rule = keyspace.protection.failover;
+    const bool is_automatic = rule == directory::FailoverRule::kAlways ||
+                              (rule == directory::FailoverRule::kLossless && !is_exposed);
+    const bool can = plan.way != FailoverWay::kImpossible;
+    constexpr std::uint64_t kSilenceMs = control::kFailoverSilence / std::chrono::milliseconds(1);
+    Json::Object json{{"keyspace", keyspace.name},
+                      {"partitions", homes.size()},
+                      {"way", kWayNames[std::to_underlying(plan.way)]},
+                      {"to", region_named(safety.state, plan.to)},
+                      {"takes_ms", plan.way < FailoverWay::kUndecided
+                                       ? Json(takes_ms(plan.way == FailoverWay::kForced, reports))
+                                       : Json()},
+                      {"automatic", can && is_automatic},
+                      {"rto_ms", can ? Json(kSilenceMs + takes_ms(is_exposed, reports)) : Json()}};
+    safety.rpo_of(homes, reports).add_to(json);
+    return json;
+}
+
+// Only voters that have just answered count as left.
+Json majority_json(const State& state, RegionId region, const RegionReports& reports) {
+    std::uint64_t voters = 0;
+    std::uint64_t left = 0;
+    for (const auto& [node, member] : state.contents().members) {
+        if (member.directory_voter) {
+            ++voters;
+            left += member.region != region && reports.contains(node) ? 1 : 0;
+        }
+    }
+    return Json::Object{{"voters", voters}, {"left", left}, {"keeps_majority", left > voters / 2}};
+}
+
+Json failover_json(const State& state, KeyspaceId id, const directory::Failover& one) {
+    const std::uint64_t took_us =
+        std::max(one.finished, one.decided).micros() - one.decided.micros();
+    return Json::Object{
+        {"id", one.id},
+        {"keyspace", state.find(id)->name},
+        {"cause", kCauseNames[std::to_underlying(one.cause)]},
+        {"from", region_named(state, one.from)},
+        {"to", one.settled == 0 ? Json() : region_named(state, one.to)},
+        {"state", one.is_finished()              ? "finished"
+                  : is_under_way(state, id, one) ? "under way"
+                                                 : "overtaken"},
+        {"decided", time::to_string(one.decided.physical())},
+        {"silent_ms", one.silent_ms},
+        {"took_ms", one.is_finished() ? Json(took_us / 1000) : Json()},
+        {"partitions", one.partitions},
+        {"settled", one.settled},
+        {"lossy", one.lossy},
+        {"kept_until", one.lossy == 0 ? Json() : Json(time::to_string(one.kept_until.physical()))}};
+}
+
+}  // namespace
+
+std::vector<KeyspacePlan> plan_failover(const Safety& safety, RegionId region,
+                                        const control::Survivors& survivors) {
+    std::vector<KeyspacePlan> plans;
+    for (const auto& [id, keyspace] : safety.state.contents().keyspaces) {
+        KeyspacePlan plan{.keyspace = id};
+        for (const GroupId home : safety.state.partitions_in(id)) {
+            if (has_safety(keyspace) && safety.state.find(home)->region == region) {
+                const auto [way, to] = plan_home(safety, home, survivors);
+                plan.homes[home] = way;
+                plan.to = way >= plan.way ? to : plan.to;
+                plan.way = std::max(plan.way, way);
+            }
+        }
+        if (!plan.homes.empty()) {
+            plans.push_back(std::move(plan));
+        }
+    }
+    return plans;
+}
+
+std::vector<directory::FailOver> commands_for(const State& state,
+                                              const std::vector<KeyspacePlan>& plans) {
+    // The first command for a keyspace gives its failover the cause, so the worse one goes first.
+    directory::FailOver forced{.cause = FailoverCause::kForced};
+    directory::FailOver lossless{.cause = FailoverCause::kSilence};
+    std::vector<directory::FailOver> commands;
+    for (const KeyspacePlan& plan : plans) {
+        if (plan.way >= FailoverWay::kUndecided) {
+            continue;
+        }
+        directory::FailOver planned{.cause = FailoverCause::kPlanned, .to = plan.to};
+        for (const auto& [home, way] : plan.homes) {
+            directory::FailOver& command = way == FailoverWay::kForced     ? forced
+                                           : way == FailoverWay::kLossless ? lossless
+                                                                           : planned;
+            command.homes[home] = state.find(home)->epoch;
+        }
+        commands.push_back(std::move(planned));
+    }
+    commands.insert(commands.begin(), {std::move(forced), std::move(lossless)});
+    std::erase_if(commands, [](const auto& command) { return command.homes.empty(); });
+    return commands;
+}
+
+Json plan_json(const Safety& safety, RegionId region, const std::vector<KeyspacePlan>& plans,
+               const RegionReports& reports) {
+    Json::Array keyspaces;
+    for (const KeyspacePlan& plan : plans) {
+        keyspaces.push_back(keyspace_plan_json(safety, plan, reports));
+    }
+    return Json::Object{{"region", region_named(safety.state, region)},
+                        {"directory", majority_json(safety.state, region, reports)},
+                        {"keyspaces", std::move(keyspaces)}};
+}
+
+Json failovers_json(const State& state) {
+    std::multimap<std::uint64_t, Json> by_id;
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        for (const directory::Failover& one : keyspace.failovers) {
+            by_id.emplace(one.id, failover_json(state, id, one));
+        }
+    }
+    Json::Array all;
+    for (auto& [id, json] : by_id) {
+        all.push_back(std::move(json));
+    }
+    return Json::Object{{"failovers", std::move(all)}};
+}
+
+}  // namespace distkv::node

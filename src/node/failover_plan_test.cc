@@ -1,0 +1,66 @@
+// Which way the homes of a region would leave it.
+#include "node/failover_plan.h"
+
+#include "node/small_planet_test.h"
+
+namespace distkv::node {
+namespace {
+
+class FailoverPlanTest : public testing::Test {
+protected:
+    // The branches of these regions answer, and last heard the home so long ago.
+    std::vector<KeyspacePlan> plan(const std::vector<std::uint64_t>& regions,
+                                   time::Duration silence = control::kFailoverSilence) {
+        control::Survivors survivors;
+        for (const auto& [group, partition] : state.contents().partitions) {
+            if (std::ranges::count(regions, partition.region.value) > 0) {
+                survivors[group].silence = silence;
+            }
+        }
+        const auto is_silent = [&](base::GroupId group) { return !survivors.contains(group); };
+        return plan_failover({state, is_silent}, {1}, survivors);
+    }
+
+    directory::State state = test::planet();
+    std::vector<base::GroupId> homes = state.partitions_in(test::kDefault);
+};
+
+TEST_F(FailoverPlanTest, ALivingHomeHandsOverToARegionThatFollows) {
+    EXPECT_EQ(plan({1, 2, 3}).at(0).to.value, 2U);
+    test::apply(state, directory::PauseRegion{test::kDefault, {2}, true});
+    const directory::FailOver planned{.cause = directory::FailoverCause::kPlanned,
+                                      .homes = {{homes[0], 1}, {homes[1], 1}},
+                                      .to = {3}};
+    EXPECT_EQ(commands_for(state, plan({1, 2, 3})), std::vector{planned});
+    EXPECT_EQ(plan({1, 2}).at(0).way, FailoverWay::kImpossible);
+}
+
+TEST_F(FailoverPlanTest, AHomeThatABranchHearsIsNotDeposed) {
+    EXPECT_EQ(plan({2, 3}, {}).at(0).way, FailoverWay::kUndecided);
+    EXPECT_TRUE(commands_for(state, plan({2, 3}, {})).empty());
+}
+
+TEST_F(FailoverPlanTest, OnlyHomesWithoutAnAnsweringStandbyAreForced) {
+    test::protect(state, homes[0]);
+    EXPECT_EQ(plan({3}).at(0).homes.at(homes[0]), FailoverWay::kForced);
+    for (const directory::FailOver& command : commands_for(state, plan({2, 3}))) {
+        test::apply(state, command);
+    }
+    EXPECT_EQ(state.find(homes[0])->deposed, directory::Deposed::kLossless);
+    EXPECT_EQ(state.find(homes[1])->deposed, directory::Deposed::kAtAnyCost);
+    const std::string report = failovers_json(state).line();
+    EXPECT_TRUE(report.contains(R"("forced","from":"us-east","to":null,"state":"under way")"))
+        << report;
+}
+
+TEST_F(FailoverPlanTest, ASilentVoterDoesNotCountForTheMajority) {
+    test::apply(state, directory::SetDirectoryVoter{{2}, true});
+    test::apply(state, directory::SetDirectoryVoter{{3}, true});
+    RegionReports reports{{{1}, {}}, {{2}, {}}};
+    EXPECT_TRUE(plan_json({state, {}}, {1}, {}, reports).line().contains(R"(majority":false)"));
+    reports[{3}] = {};
+    EXPECT_TRUE(plan_json({state, {}}, {1}, {}, reports).line().contains(R"(majority":true)"));
+}
+
+}  // namespace
+}  // namespace distkv::node

@@ -1,0 +1,117 @@
+#include "node/failover_routes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "directory/region_names.h"
+#include "gateway/http_problem.h"
+#include "node/failover_plan.h"
+
+namespace distkv::node {
+
+using base::Errc;
+using base::Result;
+using gateway::HttpReply;
+using gateway::HttpTurn;
+using world::Task;
+
+namespace {
+
+constexpr const char* kFailoverPath = "/v1/regions/{region}/failover";
+
+struct RegionPlan {
+    directory::RegionId region;
+    std::vector<KeyspacePlan> keyspaces;
+};
+
+Result<RegionPlan> plan_for(const Safety& safety, const HttpTurn& turn,
+                            const control::Survivors& survivors) {
+    const auto region = TRY(directory::find_region(safety.state, turn.target.segments.at(2)));
+    RegionPlan plan{region, plan_failover(safety, region, survivors)};
+    if (const auto name = turn.target.find("keyspace")) {
+        const directory::KeyspaceId only = TRY(find_keyspace(safety.state, *name));
+        std::erase_if(plan.keyspaces, [only](const auto& each) { return each.keyspace != only; });
+    }
+    return plan;
+}
+
+Task<HttpReply> tell_plan(const FailoverRouteParts& parts, const HttpTurn& turn) {
+    const control::Survivors survivors = co_await parts.failovers.ask_survivors();
+    const RegionReports reports = co_await parts.watch.ask_for_rpo(turn.budget);
+    const Safety safety = parts.watch.safety();
+    const auto plan = plan_for(safety, turn, survivors);
+    co_return plan ? gateway::http_json(
+                         plan_json(safety, plan->region, plan->keyspaces, reports).line() + "\n")
+                   : gateway::http_problem(plan.error(), false);
+}
+
+// Loss needs consent: the region may have died since the operator saw a plan that lost nothing.
+Result<void> check_may_run(const directory::State& state, const KeyspacePlan& plan, bool forced) {
+    const std::string name = "'" + state.find(plan.keyspace)->name + "'";
+    if (plan.way == FailoverWay::kUndecided) {
+        return base::fail(Errc::kRetry, "the home of " + name +
+                                            " does not answer this node, but it was heard lately; "
+                                            "try again, or ask a node in another region");
+    }
+    if (plan.way == FailoverWay::kForced && !forced) {
+        return base::fail(Errc::kInvalid, name +
+                                              " may lose acknowledged writes; read the plan again, "
+                                              "and accept that with ?forced=true");
+    }
+    return {};
+}
+
+Result<ClusterChange::Commands> decide_failover(const FailoverRouteParts& parts,
+                                                const HttpTurn& turn,
+                                                const control::Survivors& survivors) {
+    const directory::State& state = parts.change.state();
+    const RegionPlan plan = TRY(plan_for(parts.watch.safety(), turn, survivors));
+    for (const KeyspacePlan& each : plan.keyspaces) {
+        TRY(check_may_run(state, each, turn.target.find("forced") == "true"));
+    }
+    ClusterChange::Commands commands;
+    for (directory::FailOver& command : commands_for(state, plan.keyspaces)) {
+        command.at = time::Hlc::at(parts.clock.stamping_wall());
+        if (command.cause != directory::FailoverCause::kPlanned) {
+            const auto silence =
+                parts.failovers.silence_of(*state.find(command.homes.begin()->first));
+            command.silent_ms = static_cast<std::uint64_t>(silence / std::chrono::milliseconds(1));
+        }
+        commands.emplace_back(std::move(command));
+    }
+    if (commands.empty() && !plan.keyspaces.empty()) {
+        return base::fail(
+            Errc::kInvalid,
+            "no other region can take over; one must answer, have a whole copy, and not be paused");
+    }
+    return commands;
+}
+
+Task<HttpReply> begin_failover(const FailoverRouteParts& parts, const HttpTurn& turn) {
+    const control::Survivors survivors = co_await parts.failovers.ask_survivors();
+    co_return co_await parts.change.make(
+        turn, [&](const HttpTurn&) { return decide_failover(parts, turn, survivors); });
+}
+
+}  // namespace
+
+std::vector<gateway::HttpRoute> failover_routes(const FailoverRouteParts& parts) {
+    return {{.method = "GET",
+             .path = kFailoverPath,
+             .what = "Tells what a failover of the region would lose, and how long it would take.",
+             .answer = [parts](const HttpTurn& turn) { return tell_plan(parts, turn); },
+             .query = {{"keyspace", "default"}}},
+            {.method = "POST",
+             .path = kFailoverPath,
+             .what = "Begins to move all homes out of the region; ?forced=true accepts loss.",
+             .answer = [parts](const HttpTurn& turn) { return begin_failover(parts, turn); },
+             .query = {{"keyspace", "default"}, {"forced", "true"}}},
+            {.method = "GET",
+             .path = "/v1/failovers",
+             .what = "Lists the latest failovers, oldest first.",
+             .answer = [parts](const HttpTurn&) -> Task<HttpReply> {
+                 co_return gateway::http_json(failovers_json(parts.change.state()).line() + "\n");
+             }}};
+}
+
+}  // namespace distkv::node
