@@ -193,9 +193,14 @@ def use(browser):
     browser.wait("the second does not", f"{seen(2)} === 'not yet'")
     browser.click("#heal")
     browser.wait("after the healing it does", is_span(seen(2)))
+    browser.wait("the second is the standby",
+                 "document.querySelector('#protection .good')?.textContent"
+                 ".includes('standby eu-west.')")
     browser.click(f"{regions} .kill")
     browser.wait("the first is killed, and goes dark",
                  f"{count('li.dead')} === 1 && {count('#map .link.dead')} === 2")
+    browser.wait("the home has moved, and the time line says so",
+                 f"{count('li.home')} === 1 && {count('#failovers .good')} === 1")
     browser.click("li.dead .kill")
     browser.wait("it is revived", f"{count('.dead')} === 0 && {count('.nodes .up')} === 3")
     browser.wait("no fault is left", "document.querySelector('#heal').hidden")

@@ -1,4 +1,5 @@
 // The page at "/": asks the node that served it once a second, and shows what it says.
+import {showFailovers} from './failovers.js';
 import {drawMap} from './map.js';
 import {copiesIn, hasFault, look, makeFault, span} from './planet.js';
 import {offerRegions, startTrying} from './try.js';
@@ -133,6 +134,7 @@ function show() {
   const links = items(find('#links > ul'), '#link', planet.links, ({from, to}) => `${from} ${to}`);
   regions.forEach(([region, item]) => showRegion(item, region));
   links.forEach(([link, item]) => showLink(item, link));
+  showFailovers(planet);
   offerRegions(planet.regions.map((region) => region.name));
   drawMap(find('#map'), planet);
 }

@@ -19,14 +19,17 @@ const askOrNothing = (path) => ask(path).catch(() => null);
 
 // All that the page shows; nothing if nobody answers. Only planets of `distkv dev` have `faults`.
 export async function look() {
-  const [planet, lag, cluster, traffic, faults] = await Promise.all(
-      ['/v1/regions', '/v1/lag', '/v1/cluster', '/v1/traffic', '/v1/dev/faults'].map(askOrNothing));
+  const [planet, lag, cluster, traffic, faults, promised, past] = await Promise.all(
+      ['/v1/regions', '/v1/lag', '/v1/cluster', '/v1/traffic', '/v1/dev/faults', '/v1/keyspaces',
+       '/v1/failovers'].map(askOrNothing));
   return planet && {
     at: performance.now(),
     regions: planet.regions.map((region) =>
         ({...region, dead: hasFault(faults?.faults, 'kill', [region.name])})),
     links: planet.round_trips,
     keyspaces: lag?.keyspaces ?? [],
+    protections: promised?.keyspaces.filter((keyspace) => keyspace.protection) ?? [],
+    failovers: past?.failovers ?? [],
     nodes: cluster?.nodes ?? [],
     traffic: traffic?.nodes ?? [],
     verdict: cluster?.verdict ?? '',

@@ -1,0 +1,52 @@
+// Shows how each keyspace is protected, and the time line of failovers.
+import {span} from './planet.js';
+
+const eventsMax = 8;
+
+function lossOf({rpo_ms: ms, rpo_writes: writes}) {
+  const count = writes === null ? '' : ` (${writes} ${writes === 1 ? 'write' : 'writes'})`;
+  return ms === null ? 'It is unknown what a failover would lose.'
+    : ms === 0 ? 'A failover loses nothing.'
+    : `A failover loses at most the last ${span(ms)}${count}.`;
+}
+
+function keyspaceRow(keyspace) {
+  const {name, protection, home, standbys} = keyspace;
+  const standby = standbys.length > 0 ? `, standby ${standbys.join(' and ')}` : '';
+  return {tone: {protected: 'good', async: ''}[protection] ?? 'bad',
+          title: `${name}: ${protection}`,
+          text: `Home ${home}${standby}. ${lossOf(keyspace)}`};
+}
+
+function failoverRow(failover) {
+  const {keyspace, cause, from, to, state, settled, partitions, lossy} = failover;
+  const clock = (moment) => new Date(moment).toLocaleTimeString('en-GB');
+  const why = cause === 'planned' ? 'An operator asked for it.'
+    : `${from} was silent for ${span(failover.silent_ms)}.`;
+  const loss = lossy > 0 ? `Writes after ${clock(failover.kept_until)} may be lost.`
+    : 'Nothing was lost.';
+  const outcome = state === 'finished' ? `The failover took ${span(failover.took_ms)}. ${loss}`
+    : `It is ${state}: ${settled} of ${partitions} partitions have moved.`;
+  return {tone: state !== 'finished' ? '' : lossy > 0 ? 'bad' : 'good',
+          title: `${clock(failover.decided)} ${keyspace}: ${from} → ${to ?? '…'}`,
+          text: `${why} ${outcome}`};
+}
+
+function showRows(section, rows) {
+  section.hidden = rows.length === 0;
+  if (section.dataset.shown === JSON.stringify(rows)) {
+    return;
+  }
+  section.dataset.shown = JSON.stringify(rows);
+  section.querySelector('ul').replaceChildren(...rows.map(({tone, title, text}) => {
+    const item = Object.assign(document.createElement('li'), {className: tone});
+    item.append(Object.assign(document.createElement('strong'), {textContent: title}), text);
+    return item;
+  }));
+}
+
+export function showFailovers({protections, failovers}) {
+  showRows(document.querySelector('#protection'), protections.map(keyspaceRow));
+  showRows(document.querySelector('#failovers'),
+           failovers.slice(-eventsMax).reverse().map(failoverRow));
+}
