@@ -45,14 +45,14 @@ std::string text_in(const Json& object, std::string_view name) {
     return found == nullptr || found->text() == nullptr ? "" : *found->text();
 }
 
-std::size_t number_of(std::string_view region) {
+std::size_t index_of(std::string_view region) {
     return static_cast<std::size_t>(std::ranges::find(kDevRegions, region) - kDevRegions.begin());
 }
 
 // Finds a region by any of its names.
 Result<std::size_t> region_named(const std::string& name) {
     const auto place = time::find_place(name);
-    const std::size_t region = place ? number_of(place->name) : kDevRegions.size();
+    const std::size_t region = place ? index_of(place->name) : kDevRegions.size();
     if (region == kDevRegions.size()) {
         return base::fail(Errc::kInvalid, "there is no region " + in_quotes(name) +
                                               " here; us-east, eu-west or asia-pac would be right");
@@ -200,7 +200,7 @@ std::function<std::optional<time::Duration>(const os::Endpoint&)> DevFaults::way
     for (const node::Settings& other : plan.nodes) {
         const auto at = os::parse_endpoint(other.listen_peer);
         if (at && other.region != node.region) {
-            ways[at->port] = {.link = &link(number_of(node.region), number_of(other.region)),
+            ways[at->port] = {.link = &link(index_of(node.region), index_of(other.region)),
                               .one_way = round_trip(plan, node.region, other.region) / 2};
         }
     }
@@ -218,7 +218,7 @@ std::function<std::optional<time::Duration>(const os::Endpoint&)> DevFaults::way
 }
 
 std::function<time::Duration()> DevFaults::clock_of(const node::Settings& node) const {
-    const Region region = number_of(node.region);
+    const Region region = index_of(node.region);
     if (region == kDevRegions.size()) {
         return nullptr;
     }

@@ -62,7 +62,8 @@ void print_plan(const Json& plan, const Output& output) {
     for (const Json& each : items_of(plan, "keyspaces")) {
         output.out << painted(printable(text_of(each, "keyspace")), Tone::kBold, output.out_colours)
                    << "\n  With `failover run` it " << what_run_does(each) << ".\n";
-        if (text_of(each, "way") == "planned") {
+        if (const auto way = text_of(each, "way");
+            way != "forced" && way != "lossless" && number_of(each, "rto_ms") > 0) {
             output.out << "  If " << region << " dies now, it " << loss_of(each) << ".\n  It then "
                        << (is_yes(each, "automatic") ? "fails over by itself"
                                                      : "waits for `failover run`")

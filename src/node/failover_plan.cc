@@ -82,7 +82,9 @@ Json keyspace_plan_json(const Safety& safety, const KeyspacePlan& plan,
     const directory::FailoverRule rule = keyspace.protection.failover;
     const bool is_automatic = rule == directory::FailoverRule::kAlways ||
                               (rule == directory::FailoverRule::kLossless && !is_exposed);
-    const bool can = plan.way != FailoverWay::kImpossible;
+    // A paused region takes no hand-over, but it can succeed a home that has died.
+    const Rpo rpo = safety.rpo_of(homes, reports);
+    const bool can = plan.way != FailoverWay::kImpossible || rpo.us.has_value();
     constexpr std::uint64_t kSilenceMs = control::kFailoverSilence / std::chrono::milliseconds(1);
     Json::Object json{{"keyspace", keyspace.name},
                       {"partitions", homes.size()},
@@ -93,7 +95,7 @@ Json keyspace_plan_json(const Safety& safety, const KeyspacePlan& plan,
                                        : Json()},
                       {"automatic", can && is_automatic},
                       {"rto_ms", can ? Json(kSilenceMs + takes_ms(is_exposed, reports)) : Json()}};
-    safety.rpo_of(homes, reports).add_to(json);
+    rpo.add_to(json);
     return json;
 }
 
