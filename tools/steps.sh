@@ -24,6 +24,7 @@ STEPS=(
     "cluster_swarm|simulator swarm of whole nodes with clients|release"
     "processes|real processes agree, and one is killed|release"
     "regions|docs/regions.md, to the letter|release"
+    "failover|docs/failover.md, to the letter|release"
     "torture|real nodes are killed, clients are judged|release"
     "upgrade|real nodes of a former program get this one|release"
     "tls|real nodes speak TLS, strangers are refused|release"
@@ -145,6 +146,11 @@ step_torture() {
 # The page ends when a region that was paused has what was written meanwhile.
 step_regions() {
     timeout 300 tools/try_page.sh docs/regions.md
+    echo "1 0 0" >"$COUNTS"
+}
+
+step_failover() {
+    timeout 300 tools/try_page.sh docs/failover.md
     echo "1 0 0" >"$COUNTS"
 }
 
