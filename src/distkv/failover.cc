@@ -141,12 +141,16 @@ Task<Result<Json>> decided_plan(const Asker& asker, std::string path) {
     }
 }
 
-// Returns the latest failover out of the plan's region for each keyspace that can move.
+// Returns, for each keyspace that can move, its failover out of the plan's region: the one under
+// way, or else the latest.
 Json::Array failovers_for(const Json& plan, const Json& report) {
     std::map<std::string, Json> latest;
     for (const Json& each : items_of(report, "failovers")) {
         if (text_of(each, "from") == text_of(plan, "region")) {
-            latest[text_of(each, "keyspace")] = each;
+            Json& known = latest[text_of(each, "keyspace")];
+            if (text_of(known, "state") != "under way") {
+                known = each;
+            }
         }
     }
     Json::Array failovers;

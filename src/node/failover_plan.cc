@@ -113,6 +113,8 @@ Json majority_json(const State& state, RegionId region, const RegionReports& rep
 }
 
 Json failover_json(const State& state, KeyspaceId id, const directory::Failover& one) {
+    // A planned failover gives up the homes that are deposed meanwhile, perhaps all of them.
+    const bool is_finished = one.is_finished() && one.settled > 0;
     const std::uint64_t took_us =
         std::max(one.finished, one.decided).micros() - one.decided.micros();
     return Json::Object{
@@ -121,12 +123,12 @@ Json failover_json(const State& state, KeyspaceId id, const directory::Failover&
         {"cause", kCauseNames[std::to_underlying(one.cause)]},
         {"from", region_named(state, one.from)},
         {"to", one.settled == 0 ? Json() : region_named(state, one.to)},
-        {"state", one.is_finished()              ? "finished"
+        {"state", is_finished                    ? "finished"
                   : is_under_way(state, id, one) ? "under way"
                                                  : "overtaken"},
         {"decided", time::to_string(one.decided.physical())},
         {"silent_ms", one.silent_ms},
-        {"took_ms", one.is_finished() ? Json(took_us / 1000) : Json()},
+        {"took_ms", is_finished ? Json(took_us / 1000) : Json()},
         {"partitions", one.partitions},
         {"settled", one.settled},
         {"lossy", one.lossy},

@@ -72,13 +72,16 @@ RegionId actual_home(const State& state, KeyspaceId id) {
 }
 
 bool is_under_way(const State& state, KeyspaceId id, const directory::Failover& failover) {
+    const bool is_planned = failover.cause == directory::FailoverCause::kPlanned;
     const auto overtakes = [&](const directory::Failover& other) {
-        return other.from == failover.from && other.id > failover.id;
+        return other.from == failover.from && other.id > failover.id && is_planned &&
+               other.cause == failover.cause;
     };
     const auto leaves = [&](GroupId home) {
         const directory::Partition& partition = *state.find(home);
         return partition.region == failover.from &&
-               (partition.deposed != directory::Deposed::kNo || state.home_wanted(home));
+               (is_planned ? state.home_wanted(home).has_value()
+                           : partition.deposed != directory::Deposed::kNo);
     };
     return !failover.is_finished() && std::ranges::none_of(state.find(id)->failovers, overtakes) &&
            std::ranges::any_of(state.partitions_in(id), leaves);
