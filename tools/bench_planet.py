@@ -57,6 +57,9 @@ class Dev(Servers):
         self.all = [f"127.0.0.1:{resp + i}" for i in range(1 if "--nodes" in words else 3)]
         self.endpoints = self.all
         if len(self.all) > 1:
+            # Redis, the yardstick, does not wait for its replicas either.
+            subprocess.run([PROGRAM, "keyspace", "set", "default", "acknowledge=async", "--at",
+                            f"127.0.0.1:{http}"], capture_output=True, check=True)
             self.wait_for(self.is_everywhere)
 
     @staticmethod

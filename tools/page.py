@@ -176,6 +176,10 @@ def use(browser):
         cell = f"#try tbody tr:nth-child({row}) td:nth-child(3)"
         return f"document.querySelector('{cell}').textContent"
 
+    def is_standby(region):
+        return ("document.querySelector('#protection .good')?.textContent"
+                f".includes('standby {region}.')")
+
     def is_span(text):
         return f"/^[0-9.]+ m?s$/.test({text})"
 
@@ -184,18 +188,18 @@ def use(browser):
                  "[...document.querySelectorAll('#links strong')]"
                  f".filter((each) => {is_span('each.textContent')}).length === 3")
     browser.wait("the map has them, too", f"{count('#map .name')} === 3")
+    browser.wait("the second is the standby", is_standby("eu-west"))
     browser.click(f"{second} .cut")
     browser.wait("two links are cut", f"{count('#links li.cut')} === 2")
     browser.wait("nobody hears from the second, or what it has grows old",
                  f"['down', 'late'].includes(document.querySelector('{second}').className)")
+    browser.wait("the third replaces it", is_standby("asia-pac"))
     browser.click("#try button.main")
     browser.wait("the first and the third see a write", f"{is_span(seen(1))} && {is_span(seen(3))}")
     browser.wait("the second does not", f"{seen(2)} === 'not yet'")
     browser.click("#heal")
     browser.wait("after the healing it does", is_span(seen(2)))
-    browser.wait("the second is the standby",
-                 "document.querySelector('#protection .good')?.textContent"
-                 ".includes('standby eu-west.')")
+    browser.wait("the second is the standby again", is_standby("eu-west"))
     browser.click(f"{regions} .kill")
     browser.wait("the first is killed, and goes dark",
                  f"{count('li.dead')} === 1 && {count('#map .link.dead')} === 2")

@@ -299,13 +299,14 @@ TEST(Dev, LeavesItsKeyspaceAloneWhenItStartsAgain) {
     const auto keyspace = [](const Planet& planet) {
         const std::string told =
             ask({.endpoint = planet.door(), .target = "/v1/keyspaces/default"}).body;
-        return told.substr(0, told.find(",\"keys\""));
+        return told.substr(0, told.find(",\"quorums\""));
     };
     Planet first(folder);
     EXPECT_TRUE(keyspace(first).contains("\"level\":\"session\"")) << keyspace(first);
+    EXPECT_TRUE(keyspace(first).contains("semi-sync"));
     EXPECT_EQ(ask({.endpoint = first.door(), .method = "PUT", .target = "/v1/kv/default/a"}).status,
               201);
-    for (const char* words : {"level=strong", "regions=us-east,asia-pac"}) {
+    for (const char* words : {"level=strong", "acknowledge=async", "regions=us-east,asia-pac"}) {
         const Ran ran =
             run_line("keyspace set default " + std::string(words) + " --at " + first.door());
         EXPECT_EQ(ran.err, "");
