@@ -35,6 +35,8 @@ constexpr Command kCommands[] = {
      "Answers the connection's number.", answer::client_id},
     {"client|info", 2, 0, kNoKeys, "connection", "6.2.0",
      "Tells about the connection.", answer::client_info},
+    {"client|maint_notifications", -3, 0, kNoKeys, "connection", "-",
+     "Asks for a push before this node goes.", answer::client_maint_notifications},
     {"client|no-evict", 3, kAdmin, kNoKeys, "connection", "7.0.0",
      "Accepted: connections are not evicted.", answer::client_on_or_off},
     {"client|no-touch", 3, 0, kNoKeys, "connection", "7.2.0",

@@ -36,6 +36,9 @@ struct Transaction {
     bool refused = false;  // A command could not be queued: EXEC does nothing.
 };
 
+// Whether a client wants to hear that this node goes (departure.h), and where to go then.
+enum class Notices : std::uint8_t { kOff, kWithEndpoint, kWithoutEndpoint };
+
 struct Connection {
     std::uint64_t id = 0;
     bool chooses_nodes = false;  // By key, and wants to hear when it has chosen wrong.
@@ -43,6 +46,7 @@ struct Connection {
     time::MonoTime since;
 
     wire::RespVersion version = wire::RespVersion::k2;
+    Notices notices = Notices::kOff;
     std::string name;
     std::string library;
     std::string library_version;
@@ -64,9 +68,14 @@ struct Connection {
     // What it has written and read: a session goes on from there.
     [[nodiscard]] time::Hlc session() const { return std::max(seen, written.latest()); }
 
+    [[nodiscard]] bool wants_notices() const {
+        return notices != Notices::kOff && version == wire::RespVersion::k3;
+    }
+
     // RESET. What the client has seen stays seen: pools reset connections between two uses.
     void forget() {
         version = wire::RespVersion::k2;
+        notices = Notices::kOff;
         name.clear();
         keyspace.reset();
         consistency = {};

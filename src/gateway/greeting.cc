@@ -81,6 +81,27 @@ base::Result<Hello> hello_in(wire::RespArguments words, RespVersion now) {
     return hello;
 }
 
+// A node advertises one endpoint, which stands for all four types.
+base::Result<Notices> notices_in(wire::RespArguments words) {
+    constexpr ByteView kTypes[] = {"INTERNAL-IP", "INTERNAL-FQDN", "EXTERNAL-IP", "EXTERNAL-FQDN",
+                                   "NONE"};
+    const bool has_type =
+        words.size() == 5 && says(words[3], "MOVING-ENDPOINT-TYPE") &&
+        std::ranges::any_of(kTypes, [&](ByteView type) { return says(words[4], type); });
+    if (words.size() == 3 || has_type) {
+        if (says(words[2], "OFF")) {
+            return Notices::kOff;
+        }
+        if (says(words[2], "ON")) {
+            return has_type && says(words[4], "NONE") ? Notices::kWithoutEndpoint
+                                                      : Notices::kWithEndpoint;
+        }
+    }
+    return refuse(
+        "ERR syntax error; ON|OFF [moving-endpoint-type "
+        "internal-ip|internal-fqdn|external-ip|external-fqdn|none] would be right");
+}
+
 }  // namespace
 
 void ping(Turn& turn) {
@@ -232,6 +253,20 @@ void client_info(Turn& turn) {
                    " watch=" + std::to_string(client.watched.size()) +
                    " resp=" + std::to_string(static_cast<int>(client.version)) +
                    " lib-name=" + client.library + " lib-ver=" + client.library_version + "\n");
+}
+
+void client_maint_notifications(Turn& turn) {
+    const auto notices = notices_in(turn.words);
+    if (!notices) {
+        turn.out.error(notices.error().detail);
+    } else if (*notices != Notices::kOff && turn.client.version != RespVersion::k3) {
+        turn.out.error("ERR notifications are pushes of RESP3: send HELLO 3 first");
+    } else if (*notices != Notices::kOff && turn.client.chooses_nodes) {
+        turn.out.error("ERR the port for Redis Cluster has no notifications: it answers MOVED");
+    } else {
+        turn.client.notices = *notices;
+        turn.out.simple("OK");
+    }
 }
 
 void client_on_or_off(Turn& turn) {

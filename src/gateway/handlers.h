@@ -84,6 +84,7 @@ void client_getname(Turn& turn);
 void client_setname(Turn& turn);
 void client_setinfo(Turn& turn);
 void client_info(Turn& turn);
+void client_maint_notifications(Turn& turn);
 void client_on_or_off(Turn& turn);
 
 // server_facts.cc

@@ -20,6 +20,8 @@ using world::Task;
 
 namespace {
 
+constexpr time::Duration kHandshakeTakes = std::chrono::seconds(1);
+
 // What a browser sends first. A page that somebody visits must not be able to make the browser
 // write commands into a database that only the browser can reach, so nothing after it is read.
 bool is_http(RespArguments words) {
@@ -57,7 +59,10 @@ bool tells_loss(Turn& turn, const Command& command) {
 
 RespSession::RespSession(Service& service, world::Stream& stream, std::uint64_t id,
                          bool chooses_nodes)
-    : service_(service), stream_(stream), decoder_(wire::RespLimits{}) {
+    : service_(service),
+      stream_(stream),
+      decoder_(wire::RespLimits{}),
+      written_(service.world().scheduler()) {
     client_.id = id;
     client_.chooses_nodes = chooses_nodes;
     client_.peer = stream.peer();
@@ -73,6 +78,9 @@ Task<void> RespSession::run() {
         if (!goes_on || leaving_) {
             break;
         }
+        if (client_.wants_notices() && !pushing_) {
+            pushing_.emplace(service_.world().scheduler()).spawn("push_notices", push_notices());
+        }
         idle_ = true;
         begin_waiting();
         const auto received = co_await stream_.read(kReadBytes);
@@ -85,6 +93,7 @@ Task<void> RespSession::run() {
         decoder_.feed(*received);
     }
     idle_ = true;
+    pushing_.reset();
     co_await send_away(service_.world(), stream_);
 }
 
@@ -253,9 +262,36 @@ Task<bool> RespSession::send() {
     }
     stopwatch_.sent(service_.world(), service_.counters());
     begin_waiting();
+    while (writing_) {
+        co_await written_.wait();
+    }
+    if (!client_.wants_notices()) {
+        pushing_.reset();
+    }
+    writing_ = true;
     const auto sent = co_await stream_.write(std::exchange(replies_, {}));
+    writing_ = false;
+    written_.wake_all();
     end_waiting();
     co_return sent.has_value();
+}
+
+// Each write of send() ends with a whole reply, so a push may stand between any two.
+Task<void> RespSession::push_notices() {
+    Departure::Listener listener(service_.departure(), client_);
+    // ioredis gives up a move that begins before its handshake has ended with INFO.
+    co_await service_.world().sleep_for(kHandshakeTakes);
+    for (;;) {
+        base::Bytes push = co_await listener.next();
+        while (writing_) {
+            co_await written_.wait();
+        }
+        writing_ = true;
+        // run() notices a broken connection by itself.
+        static_cast<void>(co_await stream_.write(std::move(push)));
+        writing_ = false;
+        written_.wake_all();
+    }
 }
 
 }  // namespace distkv::gateway

@@ -10,11 +10,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "gateway/command.h"
 #include "gateway/command_run.h"
 #include "gateway/session.h"
 #include "wire/resp_request.h"
+#include "world/scope.h"
 #include "world/stream.h"
 
 namespace distkv::gateway {
@@ -44,6 +46,7 @@ private:
     world::Task<bool> answer_all();
     void answer_protocol_error();
     world::Task<bool> send();
+    world::Task<void> push_notices();
 
     Service& service_;
     world::Stream& stream_;
@@ -56,6 +59,11 @@ private:
     const Command* command_ = nullptr;  // The one that is waited for.
     bool idle_ = false;
     bool leaving_ = false;
+
+    // Replies and pushes take turns: a stream has one write under way.
+    bool writing_ = false;
+    world::Signal written_;
+    std::optional<world::Scope> pushing_;  // While the client wants notices. Ends first.
 };
 
 }  // namespace distkv::gateway
