@@ -13,10 +13,12 @@
 #include "node/announcement.h"
 #include "node/cluster_routes.h"
 #include "node/failover_routes.h"
+#include "node/health_checks.h"
 #include "node/joining.h"
 #include "node/keyspace_routes.h"
 #include "node/node_metrics.h"
 #include "node/region_routes.h"
+#include "node/see_off.h"
 #include "node/served_cluster.h"
 #include "node/served_regions.h"
 #include "node/traffic.h"
@@ -199,6 +201,7 @@ public:
     Front(Running& running, RegionWatch& watch, const AssemblyOptions& options)
         : running_(running),
           regions_(running.world, running.coordinator, running.directory.copy(), running.hails),
+          checks_(running.world, running.directory.copy(), running.hails, watch),
           resp_(running.service, options.resp),
           cluster_(running.service, options.cluster, gateway::Clients::kWhoChooseNodes),
           http_(running.service, options.http,
@@ -243,9 +246,8 @@ public:
     }
 
 private:
-    static std::vector<gateway::HttpRoute> routes(Running& running, gateway::Regions& regions,
-                                                  RegionWatch& watch,
-                                                  const AssemblyOptions& options) {
+    std::vector<gateway::HttpRoute> routes(Running& running, gateway::Regions& regions,
+                                           RegionWatch& watch, const AssemblyOptions& options) {
         auto all = gateway::planet_routes(running.service, regions);
         const ClusterChange change(running.world, running.directory);
         std::ranges::move(cluster_routes(change, running.directory, running.hails),
@@ -262,27 +264,30 @@ private:
                           std::back_inserter(all));
         all.push_back(meet_route(options.meeting, running.directory));
         all.push_back(traffic_route(running));
+        std::ranges::move(checks_.routes(), std::back_inserter(all));
         all.insert(all.end(), options.more_routes.begin(), options.more_routes.end());
         return all;
     }
 
     Running& running_;
     ServedRegions regions_;
+    HealthChecks checks_;
     bool has_served_ = false;
     gateway::RespServer resp_;
     gateway::RespServer cluster_;
     gateway::HttpServer http_;
 };
 
-// Leaderships first, so that clients of other nodes need not wait; this node's own are served by
-// whoever leads then. Then clients, and other nodes, are answered what they are owed. The groups
-// are needed for all of that.
+// Clients that can move do so first. Leaderships are next, so that clients of other nodes need not
+// wait; this node's own are served by whoever leads then. Then clients, and other nodes, are
+// answered what they are owed. The groups are needed for all of that.
 Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Duration farewell) {
     World& world = running.world;
+    world::Scope meanwhile(world.scheduler());
+    meanwhile.spawn("see_off", see_off_when_drained(running));
     while (!world.stopping()) {
         co_await world.stop_signal().wait();
     }
-    const time::MonoTime due = world.mono_now() + farewell;
     const auto how_far = [&running](GroupId group, raft::ReplicaId replica) {
         const auto at = running.directory.addresses().address_of(group, replica);
         return at && !running.hails.excuses_of(at->node).has(control::Excuse::kLeaves)
@@ -291,6 +296,8 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Durat
     };
     world.log().info("leaving", {{"node", world.node()}});
     running.hails.excuse(control::Excuse::kLeaves, true);
+    co_await see_off_before_stop(running);
+    const time::MonoTime due = world.mono_now() + farewell;
     co_await control::hand_over(world, running.host, how_far, std::min(due, world.mono_now() + 1s));
     co_await front.stop();
     const auto flushed =

@@ -15,7 +15,7 @@ std::string filled(std::string path, bool is_there) {
     const std::vector<std::pair<std::string, std::string>> values{
         {"{keyspace}", "default"}, {"{name}", "default"}, {"{key}", "a"},
         {"{region}", "here"},      {"{node}", "1"},       {"{kind}", "no-such-key"},
-        {"{file}", "page.css"}};
+        {"{file}", "page.css"},    {"{uid}", "1"}};
     for (const auto& [name, value] : values) {
         if (const std::size_t at = path.find(name); at != std::string::npos) {
             path.replace(at, name.size(), is_there ? value : "none");

@@ -1,0 +1,29 @@
+// Whether clients should use a region for a keyspace, as a node of that region sees it. Pure.
+//
+// Clients shun a region for a minute when it says no. So the death of the home must not make all
+// other regions say no: they hold requests until there is a new home.
+#pragma once
+
+#include <functional>
+
+#include "directory/state.h"
+#include "node/region_watch.h"
+
+namespace distkv::node {
+
+struct KeyspaceInRegion {
+    directory::KeyspaceId keyspace;
+    directory::RegionId region;
+};
+
+// kRetry: a majority is silent, of the directory's voters or of a partition's replicas. The
+// region's own replicas count; the home's count if it has none.
+base::Result<void> check_majorities(const directory::State& directory, KeyspaceInRegion asked,
+                                    const std::function<bool(base::NodeId)>& is_up);
+
+// kRedirect: the region's copy is older than tolerated. If a majority has reported and the home
+// has not, the copy is measured against the freshest one that is left.
+base::Result<void> check_lag(const directory::State& directory, KeyspaceInRegion asked,
+                             const RegionReports& reports, std::chrono::milliseconds tolerated);
+
+}  // namespace distkv::node

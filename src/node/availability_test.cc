@@ -1,0 +1,66 @@
+#include "node/availability.h"
+
+#include <set>
+
+#include "node/small_planet_test.h"
+
+namespace distkv::node {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Node n is in region n, and the home in the first.
+class Availability : public testing::Test {
+protected:
+    Availability() {
+        test::apply(state_, directory::SetDirectoryVoter{{2}, true});
+        test::apply(state_, directory::SetDirectoryVoter{{3}, true});
+    }
+
+    // What the third region says when these regions report copies of these ages in ms.
+    [[nodiscard]] std::string lag(
+        const std::map<std::uint64_t, std::optional<std::uint64_t>>& ages) const {
+        RegionReports reports;
+        for (const auto& [region, age] : ages) {
+            for (const base::GroupId group : state_.partitions_in(test::kDefault, {region})) {
+                reports[{region}].branches[group] = {
+                    .is_whole = true, .age_us = age.transform([](auto ms) { return ms * 1000; })};
+            }
+        }
+        return text(check_lag(state_, {test::kDefault, {3}}, reports, 100ms));
+    }
+    [[nodiscard]] std::string majorities(directory::RegionId region,
+                                         const std::set<std::uint64_t>& up) const {
+        return text(check_majorities(state_, {test::kDefault, region},
+                                     [&](base::NodeId node) { return up.contains(node.value); }));
+    }
+
+private:
+    static std::string text(const base::Result<void>& said) {
+        return said ? "yes" : said.error().detail;
+    }
+
+    directory::State state_ = test::planet();
+};
+
+TEST_F(Availability, ToleratesLagUpToTheLimit) {
+    EXPECT_EQ(lag({{1, {}}, {2, 900}, {3, 100}}), "yes");
+    EXPECT_EQ(lag({{1, {}}, {2, 900}, {3, 101}}),
+              "this region is up to 101 ms behind, and 100 ms are tolerated");
+    EXPECT_TRUE(lag({{1, {}}, {3, {}}}).contains("not known"));
+}
+
+TEST_F(Availability, OutlastsTheHome) {
+    EXPECT_EQ(majorities({3}, {2, 3}), "yes");
+    EXPECT_EQ(lag({{2, 6000}, {3, 6050}}), "yes");
+    EXPECT_TRUE(lag({{2, 6000}, {3, 9000}}).contains("3000 ms behind"));
+    EXPECT_TRUE(majorities({4}, {2, 3}).contains("of partition")) << "a region without a copy";
+}
+
+TEST_F(Availability, EndsInARegionThatIsCutOff) {
+    EXPECT_TRUE(majorities({3}, {3}).contains("of the directory"));
+    EXPECT_TRUE(lag({{3, 6050}}).contains("6050 ms behind"));
+}
+
+}  // namespace
+}  // namespace distkv::node

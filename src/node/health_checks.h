@@ -1,0 +1,38 @@
+// GET /v1/bdbs and /v1/bdbs/{uid}/availability: the part of Redis Enterprise's REST API by which
+// Redis clients choose a region. A "bdb" is a keyspace, and its uid is the keyspace's id.
+#pragma once
+
+#include <vector>
+
+#include "gateway/http_route.h"
+#include "node/region_watch.h"
+#include "world/scope.h"
+
+namespace distkv::node {
+
+class HealthChecks {
+public:
+    // The arguments must outlive it, and it must outlive its routes.
+    HealthChecks(world::World& world, const control::DirectoryCopy& copy,
+                 const control::Hails& hails, RegionWatch& watch)
+        : world_(world), copy_(copy), hails_(hails), watch_(watch), asking_(world.scheduler()) {}
+
+    std::vector<gateway::HttpRoute> routes();
+
+private:
+    [[nodiscard]] gateway::HttpReply list() const;
+    world::Task<base::Result<void>> check(const wire::HttpTarget& target);
+    world::Task<void> ask_nodes();
+
+    world::World& world_;
+    const control::DirectoryCopy& copy_;
+    const control::Hails& hails_;
+    RegionWatch& watch_;
+
+    // Every client probes every region, so probes share one round of questions to the nodes.
+    RegionReports reports_;
+    time::MonoTime reported_;
+    world::Scope asking_;
+};
+
+}  // namespace distkv::node
