@@ -11,13 +11,12 @@ import contextlib
 import json
 import os
 import pathlib
-import socket
 import subprocess
 import sys
 import tempfile
 import time
 
-from real_nodes import PROGRAM
+from real_nodes import Planet
 
 SIZES = {"phone": (360, 740), "desk": (1400, 900)}
 PATIENCE = 30  # Seconds, for whatever the page is to show.
@@ -127,42 +126,6 @@ class Browser:
     def open(self, at):
         self.tell("Page.navigate", url=f"http://{at}/")
         self.wait("the page shows regions", "document.querySelector('#regions > ul > li') !== null")
-
-
-def is_free(port):
-    with socket.socket() as asked:
-        return asked.connect_ex(("127.0.0.1", port)) != 0
-
-
-def ports_for_planet():
-    """The first ports for Redis clients and for HTTP, as `distkv dev` counts on from them."""
-    for resp in range(24000, 50000, 200):
-        if all(map(is_free, [*range(resp, resp + 60), *range(resp + 100, resp + 103),
-                             *range(resp + 10000, resp + 10003)])):
-            return resp, resp + 50
-    sys.exit("no ports are free")
-
-
-class Planet:
-    """A `distkv dev` of its own, until the end of a with."""
-
-    def __enter__(self):
-        self.folder = tempfile.TemporaryDirectory()
-        ready = pathlib.Path(self.folder.name) / "ready"
-        resp, http = ports_for_planet()
-        self.process = subprocess.Popen(
-            [PROGRAM, "dev", "--resp", str(resp), "--http", str(http), "--ready-file", str(ready)],
-            stdout=subprocess.DEVNULL)
-        while not ready.exists():
-            if self.process.poll() is not None:
-                sys.exit("distkv dev has ended")
-            time.sleep(0.05)
-        return json.loads(ready.read_text())["http"]
-
-    def __exit__(self, *_):
-        self.process.terminate()
-        self.process.wait()
-        self.folder.cleanup()
 
 
 def use(browser):

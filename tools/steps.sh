@@ -33,6 +33,7 @@ STEPS=(
     "operations|docs/operations.md, to the letter|release"
     "page|the page in a browser, a region cut off and healed|release"
     "consistency|docs/consistency.md, to the letter|release"
+    "clients|ioredis and node-redis leave a node, and a region|release"
     "dev|build dev (ASan, UBSan), fuzzers|packages"
     "dev_tests|tests (ASan, UBSan)|dev"
     "hashes|the swarms' first seeds again, same hashes (ASan)|swarm raft_swarm cluster_swarm dev"
@@ -174,6 +175,11 @@ step_operations() {
 }
 
 step_page() { timeout 180 tools/page.py; }
+
+step_clients() {
+    npm ci --prefix tools/clients --prefer-offline --ignore-scripts --no-audit --no-fund
+    timeout 240 tools/clients.py
+}
 
 step_consistency() {
     local said
