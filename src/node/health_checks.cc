@@ -24,6 +24,9 @@ namespace {
 
 constexpr std::size_t kUidSegment = 2;  // /v1/bdbs/{uid}/availability
 constexpr auto kReportsKeptFor = 250ms;
+// A healthy region seems to lag until it has heard from a new home, and one 503 drives its clients
+// away. node-redis waits 3 s for an answer.
+constexpr auto kCatchesUpWithin = 2s;
 constexpr auto kToleratedDefault = 5000ms;  // As in node-redis.
 constexpr const char* kNoClusterYet = "this node does not know its cluster yet";
 
@@ -77,7 +80,7 @@ Task<void> HealthChecks::ask_nodes() {
 
 Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
     const auto tolerated = CO_TRY(tolerated_in(target));
-    if (tolerated && (reports_.empty() || world_.mono_now() - reported_ > kReportsKeptFor)) {
+    if (tolerated && (reports_.empty() || world_.mono_now() - reported_ >= kReportsKeptFor)) {
         if (asking_.size() == 0) {
             asking_.spawn("ask_nodes", ask_nodes());
         }
@@ -102,7 +105,12 @@ Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
 
 std::vector<gateway::HttpRoute> HealthChecks::routes() {
     const auto tell_availability = [this](const HttpTurn& turn) -> Task<HttpReply> {
-        const auto available = co_await check(turn.target);
+        const time::MonoTime due = world_.mono_now() + kCatchesUpWithin;
+        auto available = co_await check(turn.target);
+        while (!available && available.error().code == Errc::kRedirect && world_.mono_now() < due) {
+            co_await world_.sleep_for(kReportsKeptFor);
+            available = co_await check(turn.target);
+        }
         co_return available ? gateway::http_json("{\"available\":true}\n")
                             : gateway::http_problem(available.error(), false);
     };
