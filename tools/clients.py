@@ -132,7 +132,7 @@ def regions_die(stack):
     expect("wrong questions are refused",
            (status(asia, uid=9), status(asia, "availability_lag_tolerance_ms=-1")) == (404, 400))
 
-    for dying, *others in [(asia, america, europe)]:
+    for dying, *others in [(asia, america, europe), (america, europe, asia)]:
         wait_for_all()
         application = Application(stack, "multi-db", [dying, *others])
         distkv(door, f"planet kill {dying['region']}")
