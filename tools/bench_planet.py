@@ -43,9 +43,9 @@ def free_row():
 
 
 class Dev(Servers):
-    """`distkv dev`: a planet, or one node."""
+    """`distkv dev`: a planet, or one node. Redis does not wait for its replicas either."""
 
-    def __init__(self, *words):
+    def __init__(self, *words, acknowledge="async"):
         super().__init__()
         resp = free_row()
         http = resp + 10
@@ -57,10 +57,13 @@ class Dev(Servers):
         self.all = [f"127.0.0.1:{resp + i}" for i in range(1 if "--nodes" in words else 3)]
         self.endpoints = self.all
         if len(self.all) > 1:
-            # Redis, the yardstick, does not wait for its replicas either.
-            subprocess.run([PROGRAM, "keyspace", "set", "default", "acknowledge=async", "--at",
-                            f"127.0.0.1:{http}"], capture_output=True, check=True)
+            self.ask("keyspace", "set", "default", f"acknowledge={acknowledge}")
             self.wait_for(self.is_everywhere)
+
+    def ask(self, *words):
+        """Runs `distkv WORDS` against it, and returns the JSON."""
+        return json.loads(subprocess.run([PROGRAM, *words, "--json", "--at", f"127.0.0.1:{self.http}"],
+                                         capture_output=True, check=True).stdout)
 
     @staticmethod
     def wait_for(condition):

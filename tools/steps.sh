@@ -7,6 +7,7 @@ SIM_FOR=60s       # simulated time per seed
 RAFT_SEEDS=${DISTKV_SIM_RAFT_SEEDS:-200}  # seeds of the swarm of groups, for each number of voters
 CLUSTER_SEEDS=${DISTKV_SIM_CLUSTER_SEEDS:-80}  # seeds of the swarm of whole nodes
 PLANET_SEEDS=${DISTKV_SIM_PLANET_SEEDS:-6}  # and of those in three regions: half a minute
+DISASTER_SEEDS=${DISTKV_SIM_DISASTER_SEEDS:-24}  # and of those that lose whole regions
 
 # name | what it is, for people | steps it cannot do without
 # What fails most often comes first, and what takes long to build comes last.
@@ -100,7 +101,9 @@ step_cluster_swarm() {
     swarm cluster "$CLUSTER_SEEDS" cluster
     timeout 120 build/distkv sim cluster --regions 3 --seeds "$PLANET_SEEDS" --json >build/sim/planet.json ||
         die "sim cluster --regions 3: exit code $? (124: over its time; 1: see the last lines of build/sim/planet.json)"
-    echo "$((CLUSTER_SEEDS + PLANET_SEEDS)) 0 0" >"$COUNTS"
+    timeout 120 build/distkv sim cluster --regions 3 --disasters --seeds "$DISASTER_SEEDS" --json \
+        >build/sim/disasters.json || die "sim cluster --disasters: exit code $?; see build/sim/disasters.json"
+    echo "$((CLUSTER_SEEDS + PLANET_SEEDS + DISASTER_SEEDS)) 0 0" >"$COUNTS"
 }
 
 # Another build, another process, other addresses: what depends on those shows. With sanitizers, these
@@ -163,6 +166,7 @@ step_wan() {
         return 0
     }
     timeout 240 tools/wan/planet.py --for 45s --seed 1
+    timeout 240 tools/wan/failover.py --kills 1 --power 0 --cuts 1 --seed 1
 }
 step_golden() { tests/golden/golden.py open; }
 
