@@ -23,6 +23,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kEvery = 500ms;
+constexpr time::Duration kWhileChanging =
+    50ms;  // A cluster forms in many steps, one after the other.
 constexpr time::Duration kPatience = 3s;
 
 // Replicas that come to a node, or go from it, at one time. Each is a snapshot on its way, of which
@@ -35,8 +37,12 @@ constexpr std::size_t kTransfersMax = 4;
 }  // namespace
 
 Task<void> Planner::run() {
-    for (;;) {
-        co_await world_.sleep_for(kEvery);
+    std::uint64_t revision = 0;
+    for (time::MonoTime changed = world_.mono_now();;) {
+        if (std::exchange(revision, client_.state().revision()) != client_.state().revision()) {
+            changed = world_.mono_now();
+        }
+        co_await world_.sleep_for(world_.mono_now() < changed + kEvery ? kWhileChanging : kEvery);
         const std::uint64_t term = client_.leads_in_term();
         if (term == 0) {
             continue;
@@ -63,6 +69,10 @@ Task<Result<void>> Planner::step() {
     CO_TRY(co_await activate_members());
     CO_TRY(co_await choose_voters());
     CO_TRY(co_await open_branches());
+    if (world_.mono_now() < place_again_) {
+        co_return Result<void>();
+    }
+    place_again_ = world_.mono_now() + kEvery;
     std::vector<directory::RegionId> regions = {directory::RegionId{}};
     for (const auto& [id, region] : client_.state().cluster().regions) {
         regions.push_back(id);

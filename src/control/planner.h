@@ -39,6 +39,7 @@ private:
     DirectoryClient& client_;
     const Hails& hails_;
     std::uint64_t read_in_term_ = 0;
+    time::MonoTime place_again_{};
 };
 
 }  // namespace distkv::control
