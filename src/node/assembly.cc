@@ -118,6 +118,12 @@ struct Ground {
                 .failovers = failovers};
     }
 
+    void connect(Host& host) {
+        calls.set_detour([&host](world::Address silent) { return host.detour_to(silent); });
+        switchboard.connect(world::FrameFormat::kGroups,
+                            [&host](const world::Frame& frame) { host.receive(frame); });
+    }
+
     // What nodes tell each other decides who is believed, and who has room.
     void heed(const control::Hails& said, partition::Partitions& partitions) {
         hails = &said;
@@ -354,9 +360,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     ground.addresses.learn(options.contacts);
     options.host.ends_with_world = false;
     const auto host = CO_TRY(co_await Host::open(world, options.host, ground.services(clock)));
-    ground.calls.set_detour([&host](world::Address silent) { return host->detour_to(silent); });
-    ground.switchboard.connect(world::FrameFormat::kGroups,
-                               [&host](const world::Frame& frame) { host->receive(frame); });
+    ground.connect(*host);
 
     partition::Partitions partitions(world, *host, ground.store, clock, ground.partition_options());
     control::Hails hails(world, *host, partitions, clock, ground.calls, ground.addresses);

@@ -10,8 +10,7 @@
 //     varint  count, then of each branch that it sends to, ascending: varint group, varint entries
 //             that it lacks
 //     varint  in version 2: count, then of each exposed home, ascending: varint group, varint lag
-//     in
-//             microseconds, varint 1 + writes, or 0: they were not counted
+//             in microseconds, varint 1 + writes, or 0: they were not counted
 #pragma once
 
 #include <cstdint>

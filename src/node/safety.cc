@@ -23,11 +23,14 @@ SafetyState state_of_home(const Safety& safety, GroupId home) {
     if (keyspace.protection.acknowledge == directory::Acknowledge::kAsync) {
         return SafetyState::kAsync;
     }
-    if (!safety.standbys_of(home).empty()) {
+    const std::vector<GroupId> standbys = safety.standbys_of(home);
+    const bool wants_all = keyspace.protection.acknowledge == directory::Acknowledge::kSync;
+    if (!standbys.empty() && (!wants_all || standbys.size() == state.followers_of(home).size())) {
         return SafetyState::kProtected;
     }
     const auto follows = [&](GroupId branch) {
-        return !safety.is_silent(branch) && !state.is_paused(*state.find(branch));
+        return !std::ranges::binary_search(standbys, branch) && !safety.is_silent(branch) &&
+               !state.is_paused(*state.find(branch));
     };
     return std::ranges::any_of(state.followers_of(home), follows) ? SafetyState::kCatchingUp
                                                                   : SafetyState::kDegraded;

@@ -18,8 +18,8 @@ namespace distkv::node {
 enum class SafetyState : std::uint8_t {
     kProtected,   // A living standby has every acknowledged write.
     kAsync,       // The keyspace wants no standby.
-    kCatchingUp,  // It has none, but a living region may become one.
-    kDegraded,    // It has none, and all other regions are silent or paused.
+    kCatchingUp,  // It lacks one, but a living region may become one.
+    kDegraded,    // It lacks one, and the regions that could become one are silent or paused.
     kHomeSilent,  // No failover has been decided yet.
     kFailingOver,
 };
