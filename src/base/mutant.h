@@ -84,6 +84,10 @@
     X(partition_shows_unacknowledged, "a read shows what the standby does not have yet")          \
     X(partition_needs_no_permission, "a home that is cut off goes on answering strongly")         \
     X(partition_follows_old_epochs, "a branch still takes parcels from a deposed home")           \
+    X(partition_copies_before_listing, "a copy replaces lost writes that are not listed")         \
+    X(partition_forgets_retries, "a request that the new home has run is listed as an orphan")    \
+    X(partition_takes_listed_requests, "a late retry takes effect although it is an orphan")      \
+    X(orphans_repair_under_a_new_id, "an interrupted resolution writes a second time")            \
     X(partition_joins_past_the_cutoff, "a branch with lost writes goes on without a copy")        \
     X(partition_forgets_former_promises, "a new home stamps below what the former one closed")    \
     X(partition_follows_over_gaps, "what comes after a gap is taken for the continuation")        \

@@ -126,6 +126,7 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     staged.seen = std::move(record.seen);
     staged.reigns = std::move(record.reigns);
     staged.remembered = std::move(record.remembered);
+    staged.retries = std::move(record.retries);
     staged.done.clear();
     staged.past_from = copied.past_from;
     if (copied.past_from != time::Hlc{}) {

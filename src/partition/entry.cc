@@ -1,5 +1,6 @@
 #include "partition/entry.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -65,11 +66,43 @@ Result<Outcome> decode_outcome(base::Decoder& in, model::SpaceId space) {
     return outcome;
 }
 
+bool has_hints(const Changes& changes) {
+    return std::ranges::any_of(changes.outcomes,
+                               [](const Outcome& outcome) { return outcome.hints != Hints(); });
+}
+
+void encode_hints(const Changes& changes, base::Encoder& out) {
+    for (const Outcome& outcome : changes.outcomes) {
+        out.varint(2 * outcome.hints.increments.size() + (outcome.hints.skips_standbys ? 1 : 0));
+        for (const Hints::Increment& increment : outcome.hints.increments) {
+            out.varint(increment.place);
+            out.signed_varint(increment.by);
+            out.signed_varint(increment.sum);
+        }
+    }
+}
+
+Result<void> decode_hints(base::Decoder& in, Changes& changes) {
+    for (Outcome& outcome : changes.outcomes) {
+        const std::uint64_t head = TRY(in.varint());
+        outcome.hints.skips_standbys = head % 2 == 1;
+        for (std::uint64_t left = head / 2; left > 0; --left) {
+            outcome.hints.increments.push_back(
+                {TRY(in.varint()), TRY(in.signed_varint()), TRY(in.signed_varint())});
+        }
+    }
+    return has_hints(changes) ? Result<void>()
+                              : base::fail(Errc::kCorrupt, "an entry ends with empty hints");
+}
+
 void encode(const Changes& changes, base::Encoder& out) {
     put_kind(out, Kind::kChanges);
     out.varint(changes.outcomes.size());
     for (const Outcome& outcome : changes.outcomes) {
         encode(outcome, out);
+    }
+    if (has_hints(changes)) {
+        encode_hints(changes, out);
     }
 }
 
@@ -81,6 +114,9 @@ Result<Changes> decode_changes(base::Decoder& in, model::SpaceId space) {
     Changes changes;
     for (std::uint64_t i = 0; i < count; ++i) {
         changes.outcomes.push_back(TRY(decode_outcome(in, space)));
+    }
+    if (!in.rest().empty()) {
+        TRY(decode_hints(in, changes));
     }
     TRY(in.finish());
     return changes;
@@ -320,6 +356,10 @@ Result<model::Reply> decode_answer(base::ByteView bytes) {
         return base::fail(Errc::kCorrupt, "no failure has code " + std::to_string(code));
     }
     return base::fail(static_cast<Errc>(code), std::string(text));
+}
+
+bool is_failure(base::ByteView answer) {
+    return answer.starts_with(static_cast<char>(kFailure));
 }
 
 }  // namespace distkv::partition

@@ -19,6 +19,8 @@
 //             none: too long to be remembered
 //         what it adds to the counts of keys (key_counts.h), bytes change set
 //         (storage/change_set.h)
+//       then, if any request has hints, of each: varint twice the number of increments, + 1 if it
+//         skips the standbys; of each increment: varint place, signed varint amount, sum
 //
 // Entries of feature level 1 have, instead of kind 5:
 //
@@ -50,6 +52,22 @@ namespace distkv::partition {
 inline constexpr std::size_t kRequestEntryBytesMax =
     base::limits::kValueBytesMax + (std::size_t{512} << 10);
 
+// What a list of orphans needs beside the change set. Only homes with branches write hints.
+struct Hints {
+    // A cell holds only the total of all increments.
+    struct Increment {
+        std::uint64_t place = 0;  // Among the keys of the change set.
+        std::int64_t by = 0;
+        std::int64_t sum = 0;
+
+        bool operator==(const Increment&) const = default;
+    };
+    std::vector<Increment> increments;
+    bool skips_standbys = false;  // The request is acknowledged without them.
+
+    bool operator==(const Hints&) const = default;
+};
+
 // What evaluating a request came to.
 struct Outcome {
     model::ProposalId request;
@@ -58,6 +76,7 @@ struct Outcome {
     base::Bytes answer;
     KeyCounts adds;
     storage::ChangeSet set;
+    Hints hints = {};
 
     bool operator==(const Outcome&) const = default;
 };
@@ -156,5 +175,6 @@ base::Result<std::optional<Followed>> followed_in(const raft::Entry& entry, base
 // What stands as `answer`: the reply, or the failure.
 base::Bytes encode_answer(const base::Result<model::Reply>& answer);
 base::Result<model::Reply> decode_answer(base::ByteView bytes);
+bool is_failure(base::ByteView answer);
 
 }  // namespace distkv::partition

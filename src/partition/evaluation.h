@@ -6,6 +6,7 @@
 
 #include "crdt/key_state.h"
 #include "model/request.h"
+#include "partition/entry.h"
 #include "partition/gone_keys.h"
 #include "partition/key_counts.h"
 #include "partition/overlay.h"
@@ -45,6 +46,7 @@ public:
                                                                model::VersionVector& seen);
 
     [[nodiscard]] storage::ChangeSet& changes() { return changes_; }
+    [[nodiscard]] std::vector<Hints::Increment>& increments() { return increments_; }
     // What the changes add to the counts of the partition.
     [[nodiscard]] KeyCounts adds() const;
     [[nodiscard]] std::map<base::ByteView, Key>& keys() { return keys_; }
@@ -52,6 +54,7 @@ public:
 private:
     std::map<base::ByteView, Key> keys_;
     storage::ChangeSet changes_;
+    std::vector<Hints::Increment> increments_;
     std::size_t bytes_ = 0;  // About what they take in an entry.
 };
 

@@ -103,7 +103,7 @@ Task<Result<void>> Partitions::join(GroupId id, std::uint64_t epoch, Joined home
     Leading* const leading = CO_TRY(lead_follower(id, home.source, epoch));
     const Record& record = store_.find(id)->now();
     if (!record.reigns.may_join(record.seen.newest(), home.reigns)) {
-        co_return Result<void>();
+        co_return check_listed(*leading, record, home.reigns);
     }
     const Entry entry{.header = {.feature_level = options_.feature_level()},
                       .what = std::move(home)};
@@ -166,6 +166,10 @@ Task<Result<void>> Partitions::take_copy(GroupId id, std::uint64_t epoch, Copied
     const Record::Cursor as_of{piece.source, piece.index};
     const Record::Copying after{as_of, piece.attempt, piece.number + 1};
     const bool is_last = !piece.record.empty();
+    if (is_last) {
+        const Record home = CO_TRY(decode_record(piece.record));
+        CO_TRY(check_listed(*leading, store_.find(id)->now(), home.reigns));
+    }
     const Entry entry{.header = {.feature_level = options_.feature_level()},
                       .what = std::move(piece)};
     const raft::Position at = CO_TRY(host_.append(id, raft::Body(encode(entry))));

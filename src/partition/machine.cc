@@ -170,7 +170,14 @@ void StoreMachine::put_past_from(time::Hlc stamp, const GroupState& state,
 // Adds to the record what a batch changes beside rows.
 void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
     record.remembered = std::move(staged.remembered).value_or(std::move(record.remembered));
+    if (staged.retries) {
+        record.retries = *staged.retries;
+    }
+    const Reigns& reigns = staged.reigns ? *staged.reigns : record.reigns;
     for (Staged::Done& done : staged.done) {
+        if (!is_failure(done.answer)) {
+            record.retries.add(done.id, reigns.at(done.at));
+        }
         record.remembered.add(done.id, done.needs_from, done.at, std::move(done.answer));
     }
     record.seen = staged.seen;

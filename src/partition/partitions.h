@@ -30,6 +30,7 @@
 #include "model/scan.h"
 #include "partition/evaluation.h"
 #include "partition/following.h"
+#include "partition/loss.h"
 #include "partition/machine.h"
 #include "partition/overlay.h"
 #include "partition/sum.h"
@@ -128,6 +129,13 @@ public:
     world::Task<base::Result<StoreMachine::Copy>> copy(base::GroupId group,
                                                        const StoreMachine::TakeRow& take);
 
+    // A branch that is led here takes no copy until its loss is listed.
+    [[nodiscard]] std::optional<Loss> unlisted(base::GroupId group);
+    void note_listed(base::GroupId group, const Loss& loss);
+    // Says which writes a home that is led here has. It refuses retries of the others from now on.
+    world::Task<base::Result<std::vector<Fate>>> judge(base::GroupId group,
+                                                       std::vector<LostWrite> writes);
+
     // How old what is here can be, at most, as the leader of a branch that follows knows it; and
     // up to when nothing more will be stamped.
     struct Freshness {
@@ -198,6 +206,9 @@ private:
         std::map<base::GroupId, Receipt> receipts;  // Of a home: the best of each branch.
         time::MonoTime permitted_at{};              // Of a branch: it gave no permission later.
 
+        std::optional<Loss> loss;
+        std::optional<Loss> listed;
+
         // No key is to go before that, as far as reap() knows. 0: it has not looked yet.
         std::uint64_t next_expiry_ms = 0;
         time::MonoTime reap_again{};
@@ -213,6 +224,10 @@ private:
     base::Result<Leading*> lead_follower(base::GroupId group, base::GroupId source,
                                          std::uint64_t epoch);
     void believe(base::GroupId group, Leading& leading, const Told& told);
+
+    // loss.cc
+    static base::Result<void> check_listed(Leading& leading, const Record& record,
+                                           const Reigns& home);
 
     // acknowledge.cc
     class Waiting;
@@ -307,7 +322,8 @@ private:
                                    const model::Request& request);
     base::Result<std::optional<Attempt>> load(const Leading& leading, model::SpaceId space,
                                               const Wants& wants, Evaluation& evaluation);
-    [[nodiscard]] model::EntryHeader header_of(const GroupState& state, time::Hlc at) const;
+    [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
+                                               time::Hlc at) const;
     base::Result<std::uint64_t> append(base::GroupId group, Leading& leading, const Entry& entry,
                                        const model::Request& request);
     base::Result<std::optional<Attempt>> take_stamps(Leading& leading, const Here& here,

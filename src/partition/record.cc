@@ -4,7 +4,7 @@ namespace distkv::partition {
 
 namespace {
 
-constexpr std::uint8_t kVersion = 4;
+constexpr std::uint8_t kVersion = 5;
 constexpr std::size_t kMarkBytesMax = std::size_t{1} << 20;
 
 }  // namespace
@@ -14,7 +14,8 @@ base::Bytes encode(const Record& record) {
     const bool moved = record.reigns != Reigns{};
     const bool copies = moved || record.copying != Record::Copying{};
     const bool follows = copies || record.followed != Record::Cursor{};
-    out.fixed(static_cast<std::uint8_t>(moved ? kVersion : copies ? 3 : follows ? 2 : 1));
+    const std::uint8_t version = moved ? 4 : copies ? 3 : follows ? 2 : 1;
+    out.fixed(record.retries.empty() ? version : kVersion);
     out.bytes(shard::encode_mark(record.mark));
     record.seen.encode(out);
     record.state.encode(out);
@@ -32,6 +33,9 @@ base::Bytes encode(const Record& record) {
     }
     if (moved) {
         record.reigns.encode(out);
+    }
+    if (!record.retries.empty()) {
+        record.retries.encode(out);
     }
     return std::move(out).take();
 }
@@ -69,6 +73,9 @@ base::Result<Record> decode_record(base::ByteView bytes) {
         if (record.reigns == Reigns{}) {
             return base::fail(base::Errc::kCorrupt, "a record of version 4 names no second home");
         }
+    }
+    if (version >= 5) {
+        record.retries = TRY(Retries::decode(in));
     }
     TRY(in.finish());
     return record;

@@ -1,8 +1,8 @@
 // Everything that a partition's entries have come to beside the rows of its keys: one row of the
 // engine, and the beginning of a saved state.
 //
-//     byte    version: 4 once the home has moved, 3 while a branch is copied, 2 of one that has
-//             followed another, else 1
+//     byte    version: 5 with retries, 4 once the home has moved, 3 while a branch is copied,
+//             2 of one that has followed another, else 1
 //     bytes   mark (shard/machine.h)
 //     ...     what was applied: version vector
 //     ...     state of the group (group_state.h), counts of keys (key_counts.h), remembered
@@ -10,6 +10,7 @@
 //     varint  group that is followed, position in its log: from version 2 on
 //     varint  of the copy: group, position, attempt, next piece: from version 3 on
 //     ...     reigns (reigns.h): from version 4 on
+//     ...     retries (retries.h): from version 5 on
 #pragma once
 
 #include "model/version_vector.h"
@@ -17,6 +18,7 @@
 #include "partition/key_counts.h"
 #include "partition/reigns.h"
 #include "partition/remembered.h"
+#include "partition/retries.h"
 #include "shard/machine.h"
 
 namespace distkv::partition {
@@ -45,6 +47,7 @@ struct Record {
     };
     Copying copying;
     Reigns reigns;
+    Retries retries;
 
     [[nodiscard]] Tip tip() const { return {reigns.last().epoch, seen.newest()}; }
     // Whether there is a state that can be read.

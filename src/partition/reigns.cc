@@ -13,6 +13,11 @@ void Reigns::add(const Reign& next) {
     reigns_.push_back(next);
 }
 
+const Reign& Reigns::at(time::Hlc stamp) const {
+    return *std::find_if(reigns_.rbegin(), reigns_.rend() - 1,
+                         [stamp](const Reign& reign) { return reign.inherited < stamp; });
+}
+
 time::Hlc Reigns::cutoff(time::Hlc newest, const Reigns& home) const {
     time::Hlc ends_here = newest;
     for (std::size_t i = reigns_.size(); i-- > 0; ends_here = reigns_[i].inherited) {

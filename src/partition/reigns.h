@@ -40,6 +40,9 @@ public:
 
     void add(const Reign& next);
     [[nodiscard]] const Reign& last() const { return reigns_.back(); }
+    [[nodiscard]] const std::vector<Reign>& all() const { return reigns_; }
+    // Returns the reign that has written what the branch holds with that stamp.
+    [[nodiscard]] const Reign& at(time::Hlc stamp) const;
 
     // A branch has these reigns, and writes up to `newest`. Returns the stamp up to which a home
     // with the reigns `home` has the same writes; the branch's later ones are orphans. Returns

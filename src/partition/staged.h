@@ -31,6 +31,7 @@ struct StoreMachine::Staged {
     std::optional<Record::Copying> copying;
     bool needs_record = false;  // In the same batch, so that a crash leaves no rows of nobody.
     std::optional<Remembered> remembered;  // Of a copy, in the place of what was there.
+    std::optional<Retries> retries;        // The same.
     KeyCounts counts;                      // Afterwards.
     bool clears = false;  // What the memory tier has is outdated, and so are names of the past.
     std::optional<time::Hlc> past_from;

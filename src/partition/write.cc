@@ -181,23 +181,25 @@ Result<Partitions::Attempt> Partitions::clear(GroupId id, Leading& leading, cons
         return *std::move(first);
     }
     Reply reply{.answers = {}, .at = stamps.front()};
-    Entry entry{
-        .header = header_of(leading.state_proposed.value_or(here.machine.now().state), reply.at),
-        .what = Clear{.needs_from = request.needs_from, .answer = encode_answer(reply)}};
+    Entry entry{.header = header_of(
+                    leading, leading.state_proposed.value_or(here.machine.now().state), reply.at),
+                .what = Clear{.needs_from = request.needs_from, .answer = encode_answer(reply)}};
     entry.header.proposal = request.id;
     leading.clear_index = TRY(append(id, leading, entry, request));
     leading.gone.add_all(reply.at);
     return Attempt{Appended{{leading.clear_index, leading.term}, std::move(reply)}};
 }
 
-model::EntryHeader Partitions::header_of(const GroupState& state, time::Hlc at) const {
+// Each write names the one before it, so a branch can tell whether its log has all its orphans.
+model::EntryHeader Partitions::header_of(const Leading& leading, const GroupState& state,
+                                         time::Hlc at) const {
     return {.feature_level = options_.feature_level(),
             .proposal = {},
             .hlc = at,
             .origin = state.origin,
             .epoch = state.epoch,
             .policy_version = state.policy_version,
-            .dependencies = {},
+            .dependencies = state.has_branches ? leading.seen : model::VersionVector(),
             .trace = {},
             .transaction = {}};
 }
@@ -307,7 +309,7 @@ Result<Partitions::Attempt> Partitions::evaluate(GroupId id, Leading& leading, c
             whole = TRY(run(request, {stamps, now, state.origin}, leading.seen, evaluation, reply));
         }
         if (!whole) {
-            model::EntryHeader header = header_of(state, reply.at);
+            model::EntryHeader header = header_of(leading, state, reply.at);
             return finish(id, leading, std::move(header), request, std::move(evaluation),
                           std::move(reply));
         }
@@ -339,10 +341,13 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
                                                Evaluation evaluation, Reply reply) {
     const bool depends = std::ranges::any_of(evaluation.keys(),
                                              [](const auto& key) { return key.second.index > 0; });
-    if (evaluation.changes().keys.empty() && !depends &&
+    const Record& record = store_.find(id)->now();
+    // The same request may have changed something at a former home, and is no orphan there.
+    const bool may_be_retry = Retries::began_before(request.id, record.reigns.last());
+    if (evaluation.changes().keys.empty() && !depends && !may_be_retry &&
         evaluation.gone_since(leading.looked) <= host_.find(id)->core.ceiling() &&
         host_.read_now(id)) {
-        reply.at = store_.find(id)->now().seen.newest();  // It leaves no stamp of its own.
+        reply.at = record.seen.newest();  // It leaves no stamp of its own.
         return Attempt{Answered{std::move(reply)}};
     }
     base::Bytes answer = encode_answer(reply);
@@ -356,6 +361,11 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
                                                       .answer = std::move(answer),
                                                       .adds = evaluation.adds(),
                                                       .set = std::move(evaluation.changes())});
+    if (record.state.has_branches) {
+        std::get<Changes>(entry.what).outcomes.back().hints = {
+            .increments = std::move(evaluation.increments()),
+            .skips_standbys = request.context.write_level == model::WriteLevel::kQuorum};
+    }
     const std::uint64_t index = TRY(append(id, leading, entry, request));
     for (auto& [key, its] : evaluation.keys()) {
         if (its.changed) {

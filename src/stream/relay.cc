@@ -274,26 +274,27 @@ Task<void> Relay::run() {
 
 // Keeps the last part of each branch's log, because a branch that asks lacks only what was sent
 // since the home fell silent. A home's next leader needs it, too.
+//
+// The part is measured by stamps, so it stays while a region is cut off: it may hold orphans.
 void Relay::keep_logs() {
-    const time::MonoTime now = parts_.world.mono_now();
-    if (now < keep_again_) {
-        return;
-    }
-    keep_again_ = now + kKeep / 2;
-    std::map<GroupId, Kept> kept;
+    std::map<GroupId, Kept> all;
     for (const GroupId group : parts_.host.groups()) {
         const partition::StoreMachine* const machine = parts_.store.find(group);
-        const bool leads = parts_.host.find(group)->core.role() == raft::Role::kLeader;
-        if (machine != nullptr && machine->now().state.has_branches &&
-            !(leads && machine->now().state.is_home())) {
-            const std::uint64_t applied = machine->now().mark.at.index;
-            const auto before = kept_.find(group);
-            kept[group] = {.from = before == kept_.end() ? applied : before->second.next,
-                           .next = applied};
-            parts_.host.keep_log(group, kept[group].from);
+        if (machine == nullptr || !machine->now().state.has_branches) {
+            continue;
+        }
+        const partition::Record& record = machine->now();
+        const raft::Core& core = parts_.host.find(group)->core;
+        Kept& kept = all[group] = kept_[group];
+        if (record.seen.newest() >= kept.newest.ahead_by(kKeep / 2)) {
+            kept = {
+                .from = kept.next, .next = record.mark.at.index, .newest = record.seen.newest()};
+        }
+        if (core.role() != raft::Role::kLeader || !record.state.is_home()) {
+            parts_.host.keep_log(group, std::max(kept.from, core.log().cut().index));
         }
     }
-    kept_ = std::move(kept);
+    kept_ = std::move(all);
 }
 
 void Relay::ask_all() {

@@ -70,6 +70,7 @@ private:
     struct Kept {
         std::uint64_t from = 0;
         std::uint64_t next = 0;
+        time::Hlc newest;  // The last write up to `next`.
     };
 
     world::Task<base::Result<base::Bytes>> serve(base::Bytes question);
@@ -91,7 +92,6 @@ private:
     std::map<base::GroupId, time::MonoTime> relayed_;  // Who goes on asking, until when.
     std::set<base::NodeId> asked_;                     // Who has not answered yet.
     std::map<base::GroupId, Kept> kept_;
-    time::MonoTime keep_again_{};
     std::size_t turn_ = 0;    // Whom to ask next, where there are several.
     world::Scope under_way_;  // End first.
 };

@@ -1,0 +1,113 @@
+#include "partition/loss.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/mutant.h"
+#include "partition/attempt.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using world::Task;
+
+Fate fate_of(const LostWrite& write, const Record& home) {
+    if (home.reigns.at(write.at).epoch == write.reign || home.retries.has(write.request)) {
+        return Fate::kPresent;
+    }
+    const std::vector<Reign>& reigns = home.reigns.all();
+    const auto next = std::ranges::upper_bound(reigns, write.reign, {}, &Reign::epoch);
+    if (write.request.sequence == 0 || next == reigns.end()) {
+        return Fate::kUnsure;
+    }
+    // A second failover may bring back writes that the first one lost. The write in question may be
+    // a repair of one of those, or a retry.
+    const bool revived = next->inherited > write.cutoff;
+    if (revived && write.request.incarnation == kRepairIncarnation) {
+        return Fate::kUnsure;
+    }
+    if (const auto answer = home.remembered.find(write.request)) {
+        return *answer && !is_failure(**answer) ? Fate::kPresent : Fate::kLost;
+    }
+    const time::Hlc revived_until = next->inherited.ahead_by(time::SkewLimits{}.refusal);
+    if (revived && time::Hlc{write.request.sequence} <= revived_until) {
+        return Fate::kUnsure;
+    }
+    const auto covers = [&](const Reign& in) { return home.retries.covers(write.request, in); };
+    return std::all_of(next, reigns.end(), covers) ? Fate::kLost : Fate::kUnsure;
+}
+
+// ---- At the branch. A new leader lists everything again, which changes nothing.
+
+Result<void> Partitions::check_listed(Leading& leading, const Record& record, const Reigns& home) {
+    const Loss loss{record.tip(), record.reigns.cutoff(record.seen.newest(), home)};
+    if (loss.cutoff >= loss.tip.newest || leading.listed == loss ||
+        MUTANT(partition_copies_before_listing)) {
+        return {};
+    }
+    leading.loss = loss;
+    return base::fail(Errc::kRetry, "the branch has not listed its orphans yet");
+}
+
+std::optional<Loss> Partitions::unlisted(GroupId id) {
+    const auto known = leading_.find(id);
+    if (known == leading_.end() || known->second.loss == known->second.listed) {
+        return std::nullopt;
+    }
+    const Result<Leading*> leading = lead_now(id);
+    return leading ? (*leading)->loss : std::nullopt;
+}
+
+void Partitions::note_listed(GroupId id, const Loss& loss) {
+    if (unlisted(id) == loss) {
+        leading_.at(id).listed = loss;
+    }
+}
+
+// ---- At the home
+
+// It does not wait for standbys: the only one may be the branch that asks.
+Task<Result<std::vector<Fate>>> Partitions::judge(GroupId id, std::vector<LostWrite> writes) {
+    const Here replica = CO_TRY(here(id));
+    Leading& leading = *CO_TRY(lead(id, replica));
+    const Record& record = replica.machine.now();
+    CO_TRY(check_takes_writes(record.state));
+    if (leading.state_proposed || !options_.directory_permits(id, record.state.epoch)) {
+        co_return base::fail(Errc::kRetry, "the home of the partition may be changing");
+    }
+    std::vector<Fate> fates;
+    std::set<model::ProposalId> may_come;
+    for (const LostWrite& write : writes) {
+        if (leading.overlay.find(write.request) || write.reign > record.state.epoch) {
+            co_return base::fail(Errc::kRetry, "the home has not applied everything yet");
+        }
+        fates.push_back(fate_of(write, record));
+        const auto answer = record.remembered.find(write.request);
+        if (write.request.sequence > 0 && answer && !*answer) {
+            may_come.insert(write.request);
+        }
+    }
+    if (may_come.empty() || MUTANT(partition_takes_listed_requests)) {
+        co_return fates;
+    }
+    std::vector<time::Hlc> stamps;
+    if (CO_TRY(take_stamps(leading, replica, 1, stamps))) {
+        co_return base::fail(Errc::kRetry, "the clock of the home's leader stands still");
+    }
+    Entry entry{.header = header_of(leading, record.state, stamps.front()), .what = Changes()};
+    const base::Bytes refusal = encode_answer(base::fail(Errc::kInvalid, kListedAsOrphan));
+    for (const model::ProposalId& request : may_come) {
+        std::get<Changes>(entry.what).outcomes.push_back({.request = request, .answer = refusal});
+    }
+    const raft::Position at{CO_TRY(append(id, leading, entry, {})), leading.term};
+    for (const model::ProposalId& request : may_come) {
+        leading.overlay.put(at.index, request);
+    }
+    CO_TRY(co_await host_.outcome(id, at));
+    co_return fates;
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,41 @@
+// Writes that a branch holds beyond its cutoff (reigns.h), and what the home knows about them.
+#pragma once
+
+#include <cstdint>
+
+#include "partition/record.h"
+
+namespace distkv::partition {
+
+// A branch at `tip` must list its writes above `cutoff` before a copy may replace them.
+struct Loss {
+    Tip tip;
+    time::Hlc cutoff;
+
+    bool operator==(const Loss&) const = default;
+};
+
+// The incarnation in the id of a request that writes orphans again.
+inline constexpr std::uint64_t kRepairIncarnation = UINT64_MAX;
+
+// What the home answers to a retry of a request that it has judged lost.
+inline constexpr const char* kListedAsOrphan = "the write is listed as an orphan";
+
+struct LostWrite {
+    model::ProposalId request;  // Sequence 0: not known.
+    std::uint64_t reign = 0;    // The epoch in which its reign began.
+    time::Hlc at;
+    time::Hlc cutoff;
+
+    bool operator==(const LostWrite&) const = default;
+};
+
+enum class Fate : std::uint8_t {
+    kLost = 0,
+    kPresent = 1,  // The home has the write, or has run the same request.
+    kUnsure = 2,   // The home lacks the write, but may have its effect.
+};
+
+Fate fate_of(const LostWrite& write, const Record& home);
+
+}  // namespace distkv::partition
