@@ -58,6 +58,9 @@ public:
     std::optional<base::Result<model::Reply>> execute_now(const model::Context& context,
                                                           std::span<const model::Op> ops);
 
+    // As execute(), for a write that has its id already. Any node may repeat it.
+    world::Task<base::Result<model::Reply>> execute_once(model::Request request);
+
     // Each for itself: those of one partition together, in their order, the partitions at once.
     // The level is that of parts which only read. `ops` stand where they are until then.
     world::Task<std::vector<base::Result<model::Done>>> execute_each(

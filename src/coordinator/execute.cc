@@ -79,6 +79,14 @@ Task<Result<Reply>> Coordinator::execute(model::Context context, std::vector<Op>
     co_return co_await execute_there(slot, std::move(request));
 }
 
+Task<Result<Reply>> Coordinator::execute_once(Request request) {
+    CO_TRY(model::check(request));
+    const model::SlotId slot =
+        CO_TRY(common_slot(request.context.keyspace, request.ops, request.watched));
+    const time::Budget budget = request.context.budget;
+    co_return std::get<Reply>(CO_TRY(co_await keep_trying(slot, std::move(request), budget)));
+}
+
 Result<void> Coordinator::check_knows_the_past() const {
     return knows_the_past()
                ? Result<void>()

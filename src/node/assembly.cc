@@ -17,11 +17,14 @@
 #include "node/joining.h"
 #include "node/keyspace_routes.h"
 #include "node/node_metrics.h"
+#include "node/orphan_parts.h"
+#include "node/orphan_routes.h"
 #include "node/region_routes.h"
 #include "node/see_off.h"
 #include "node/served_cluster.h"
 #include "node/served_regions.h"
 #include "node/traffic.h"
+#include "orphans/tend.h"
 #include "stream/streams.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
@@ -268,6 +271,7 @@ private:
         std::ranges::move(region_routes(change, watch, running.hails), std::back_inserter(all));
         std::ranges::move(failover_routes({change, running.clock, running.failovers, watch}),
                           std::back_inserter(all));
+        std::ranges::move(orphan_routes(orphan_parts(running)), std::back_inserter(all));
         all.push_back(meet_route(options.meeting, running.directory));
         all.push_back(traffic_route(running));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
@@ -325,6 +329,7 @@ void tend(world::Scope& actors, Running& running) {
     actors.spawn("room", running.room.run());
     actors.spawn("streams", running.streams.run());
     actors.spawn("auditor", running.auditor.run());
+    actors.spawn("orphans", orphans::tend(orphan_parts(running)));
     actors.spawn("reap", running.partitions.reap());
     actors.spawn("trim", running.partitions.trim());
     actors.spawn("sum_up", running.partitions.sum_up());
@@ -389,9 +394,9 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     gateway::Service service(world, served);
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
-    Running running{world,       clock,   ground.store, *host,     partitions,
-                    directory,   hails,   auditor,      failovers, streams,
-                    coordinator, service, served,       room,      {}};
+    Running running{world,  clock,   ground.store, *host,   partitions,  directory,
+                    hails,  auditor, failovers,    streams, coordinator, service,
+                    served, room,    ground.calls, {}};
     tell = [&running](Room now) { tell_room(running, now); };
     Front front(running, watch, options);
     CO_TRY(co_await front.start());

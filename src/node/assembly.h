@@ -86,6 +86,7 @@ struct Running {
     gateway::Service& service;
     ServedCluster& served;
     RoomWatch& room;
+    peer::Calls& calls;
     std::function<void(std::size_t)> set_connections_max;  // Of each listener for clients.
 };
 using Companion = std::function<world::Task<void>(Running&)>;

@@ -191,6 +191,9 @@ Result<Command> create(const KeyspaceRouteParts& parts, const Json& body) {
     if (!wanted.name.empty() && std::ranges::all_of(wanted.name, is_digit)) {
         return fail(Errc::kInvalid, "name: a bare number is what Redis clients call a database");
     }
+    if (wanted.name.starts_with("_orphans.")) {
+        return fail(Errc::kInvalid, "name: '_orphans.' begins only the names of lists of orphans");
+    }
     const bool is_database = gateway::database_named(wanted.name).value_or(0) != 0;
     wanted.partitions = TRY(number_in(body, "partitions", is_database ? 1 : wanted.partitions));
     if (is_database && wanted.partitions != 1) {

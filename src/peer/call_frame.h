@@ -36,8 +36,9 @@ enum class Service : std::uint8_t {
     kRelays = 9,
     kRegions = 10,
     kSurvivors = 11,
+    kFates = 12,
 };
-inline constexpr std::size_t kServices = 12;
+inline constexpr std::size_t kServices = 13;
 
 struct Question {
     std::uint64_t number = 0;

@@ -1,0 +1,26 @@
+#include "node/orphan_parts.h"
+
+#include "node/new_keyspace.h"
+
+namespace distkv::node {
+
+orphans::Parts orphan_parts(Running& running) {
+    return {.world = running.world,
+            .calls = running.calls,
+            .host = running.host,
+            .store = running.store,
+            .partitions = running.partitions,
+            .clock = running.clock,
+            .directory = running.directory,
+            .hails = running.hails,
+            .coordinator = running.coordinator,
+            .plan = [&running](const directory::Keyspace& like) {
+                return planned({.name = like.name,
+                                .partitions = 1,
+                                .replication = like.replication_factor,
+                                .regions = like.regions},
+                               running.clock, running.directory.state(), running.hails);
+            }};
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,110 @@
+#include "orphans/fates.h"
+
+#include <map>
+#include <utility>
+
+namespace distkv::orphans {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using partition::Fate;
+using partition::LostWrite;
+using world::Task;
+
+namespace {
+
+constexpr std::uint8_t kQuestionVersion = 1;
+constexpr std::size_t kWritesMax = 1024;  // Of one question.
+
+auto fields_of(auto& write) {
+    return std::array{&write.request.coordinator,
+                      &write.request.incarnation,
+                      &write.request.sequence,
+                      &write.reign,
+                      &write.at.word,
+                      &write.cutoff.word};
+}
+
+Task<Result<base::Bytes>> answer_fates(partition::Partitions& partitions, base::Bytes question) {
+    base::Decoder in(question);
+    static_cast<void>(CO_TRY(in.version(kQuestionVersion)));
+    const GroupId home{CO_TRY(in.varint())};
+    std::vector<LostWrite> writes;
+    while (!in.rest().empty() && writes.size() < kWritesMax) {
+        for (std::uint64_t* field : fields_of(writes.emplace_back())) {
+            *field = CO_TRY(in.varint());
+        }
+    }
+    CO_TRY(in.finish());
+    const std::vector<Fate> fates = CO_TRY(co_await partitions.judge(home, std::move(writes)));
+    base::Bytes answer;
+    for (const Fate fate : fates) {
+        answer += static_cast<char>(fate);
+    }
+    co_return answer;
+}
+
+Task<Result<base::Bytes>> ask_home(const Parts& parts, GroupId home, base::Bytes question) {
+    const base::NodeId leader = parts.hails.leader_of(home);
+    if (leader == base::NodeId{}) {
+        co_return base::fail(Errc::kRetry, "partition " + to_string(home) + " has no leader");
+    }
+    if (leader == parts.world.node()) {
+        co_return co_await answer_fates(parts.partitions, std::move(question));
+    }
+    co_return co_await parts.calls.ask({leader, {0}}, peer::Service::kFates, std::move(question),
+                                       Parts::kPatience);
+}
+
+}  // namespace
+
+void serve_fates(const Parts& parts) {
+    parts.calls.serve(peer::Service::kFates, [&partitions = parts.partitions](
+                                                 world::Address, base::Bytes asked, time::Budget) {
+        return answer_fates(partitions, std::move(asked));
+    });
+}
+
+Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId keyspace,
+                                          std::span<const Orphan> orphans) {
+    std::map<GroupId, std::vector<std::size_t>> places;
+    for (std::size_t i = 0; i < orphans.size(); ++i) {
+        const auto home = parts.directory.state().partition_of(keyspace, orphans[i].slot);
+        if (!home) {
+            co_return base::fail(Errc::kNotFound, "the keyspace of the orphans was dropped");
+        }
+        places[*home].push_back(i);
+    }
+    Result<std::vector<Fate>> fates = std::vector<Fate>(orphans.size());
+    const auto ask = [&](GroupId home, std::span<const std::size_t> rest) -> Task<void> {
+        while (fates && !rest.empty()) {
+            const auto some = rest.first(std::min(rest.size(), kWritesMax));
+            rest = rest.subspan(some.size());
+            base::Encoder out;
+            out.fixed(kQuestionVersion);
+            out.varint(home.value);
+            for (const std::size_t place : some) {
+                for (const std::uint64_t* field : fields_of(orphans[place].write)) {
+                    out.varint(*field);
+                }
+            }
+            const auto answer = co_await ask_home(parts, home, std::move(out).take());
+            if (!answer || answer->size() != some.size()) {
+                fates = base::fail(Errc::kRetry, answer ? "a home answered another question"
+                                                        : answer.error().detail);
+            }
+            for (std::size_t i = 0; fates && i < some.size(); ++i) {
+                (*fates)[some[i]] = std::min(static_cast<Fate>((*answer)[i]), Fate::kUnsure);
+            }
+        }
+    };
+    world::Scope all(parts.world.scheduler());
+    for (const auto& [home, its] : places) {
+        all.spawn("fates", ask(home, its));
+    }
+    co_await all.join();
+    co_return fates;
+}
+
+}  // namespace distkv::orphans

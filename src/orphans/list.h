@@ -1,0 +1,66 @@
+// The orphans of one keyspace. They are ordinary keys of a second keyspace, "_orphans.<id>", which
+// has the same regions. Each change waits until two regions have it.
+//
+//     <id>          the orphan (orphan.h)
+//     value:<id>    its whole value, if that is long
+//
+// Resolved orphans stay, because another branch may list the same write much later.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "orphans/orphan.h"
+#include "orphans/parts.h"
+
+namespace distkv::orphans {
+
+struct Listed : Orphan {
+    model::KeyspaceId keyspace;
+    model::Version version;  // Of its entry in the list.
+};
+
+// Returns the keyspace whose orphans this one lists, if it is a list.
+std::optional<model::KeyspaceId> listed_by(const directory::Keyspace& list);
+
+class List {
+public:
+    static constexpr std::size_t kShortValueBytes = 1024;
+
+    // As this node's copy of the directory has them. The parts must outlive the lists.
+    static std::vector<List> all(const Parts& parts);
+    // A new list gets its home where that branch has its home.
+    static world::Task<base::Result<List>> find_or_make(const Parts& parts, base::GroupId branch);
+
+    [[nodiscard]] model::KeyspaceId keyspace() const { return keyspace_; }
+    [[nodiscard]] model::KeyspaceId own_keyspace() const { return own_; }
+
+    // Leaves entries that exist as they are.
+    world::Task<base::Result<void>> add(std::span<const Orphan> orphans) const;
+    // Oldest first.
+    world::Task<base::Result<std::vector<Listed>>> read() const;
+    world::Task<base::Result<base::Bytes>> whole_value(const Orphan& orphan) const;
+    // Changes all entries or none. kRetry: one has changed since it was read.
+    world::Task<base::Result<void>> save(std::span<Listed> orphans) const;
+    world::Task<base::Result<void>> remove(std::span<const Listed> orphans) const;
+
+private:
+    List(const Parts& parts, model::KeyspaceId keyspace, model::KeyspaceId own)
+        : parts_(&parts), keyspace_(keyspace), own_(own) {}
+
+    world::Task<base::Result<model::Reply>> execute(std::vector<model::Op> ops,
+                                                    std::vector<model::Watched> watched) const;
+    world::Task<base::Result<void>> write_in_batches(std::vector<model::Op> ops) const;
+    world::Task<base::Result<void>> read_into(std::span<const model::Op> gets,
+                                              std::vector<Listed>& all) const;
+
+    const Parts* parts_;
+    model::KeyspaceId keyspace_;
+    model::KeyspaceId own_;
+};
+
+// Returns the orphans of all keyspaces, resolved ones too.
+world::Task<base::Result<std::vector<Listed>>> list_all(Parts parts);
+
+}  // namespace distkv::orphans

@@ -1,0 +1,77 @@
+// An orphan: what one lost write did to one key, and what has become of it.
+//
+//     byte    version, 1
+//     varint  each number that numbers_of() in orphan.cc names, in that order
+//     bytes   key, value, name of the client, note
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "model/context.h"
+#include "model/op.h"
+#include "partition/loss.h"
+
+namespace distkv::orphans {
+
+enum class Kind : std::uint8_t {
+    kSet = 0,
+    kDelete = 1,
+    kIncrement = 2,
+    kExpire = 3,  // Changes only the lifetime.
+    kClear = 4,   // Removes all keys of a partition.
+    kGap = 5,     // Stands for writes that the log no longer has.
+};
+
+enum class State : std::uint8_t {
+    kOpen = 0,
+    kResolving = 1,  // Its repair is decided, and may have been written.
+    kApplied = 2,
+    kDiscarded = 3,
+};
+
+// The one request that writes orphans of a key again. Each of them holds it before it is sent.
+struct Repair {
+    model::ProposalId id;
+    Kind kind = Kind::kSet;
+    std::int64_t by = 0;
+    model::Lifetime lifetime;
+    model::Version watched;  // The key must still have this version, except for kIncrement.
+    time::Hlc source;        // The stamp of the orphan whose value is restored.
+
+    bool operator==(const Repair&) const = default;
+};
+
+struct Orphan {
+    Kind kind = Kind::kSet;
+    model::SlotId slot;
+    base::Bytes key;
+    base::Bytes value;  // Afterwards. An entry of the list has only the beginning of a long one.
+    std::uint64_t value_bytes = 0;
+    std::int64_t by = 0;  // Of kIncrement, if the request is known.
+    model::Lifetime lifetime{.kind = model::Lifetime::Kind::kKeeps};
+    bool key_existed = false;
+    partition::LostWrite write;
+    std::uint64_t number = 0;  // Among the request's writes to this key.
+    model::Client client;
+    bool never_acknowledged = false;  // Else it may have been.
+    bool unsure = false;              // See partition::Fate.
+
+    State state = State::kOpen;
+    std::string note;  // Why it is in that state.
+    Repair repair;
+    time::Hlc repaired_at;  // The stamp of the repair's write.
+
+    // Equal in all branches that list the write, and for all attempts of its request.
+    [[nodiscard]] std::string id() const;
+    [[nodiscard]] bool has_key() const { return kind < Kind::kClear; }
+    [[nodiscard]] bool has_request() const { return write.request.sequence > 0; }
+    [[nodiscard]] bool is_resolved() const { return state >= State::kApplied; }
+
+    bool operator==(const Orphan&) const = default;
+};
+
+base::Bytes encode(const Orphan& orphan);
+base::Result<Orphan> decode_orphan(base::ByteView bytes);
+
+}  // namespace distkv::orphans

@@ -1,0 +1,35 @@
+// The parts of a node that list and resolve orphans.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "control/directory_client.h"
+#include "control/hails.h"
+#include "coordinator/coordinator.h"
+
+namespace distkv::orphans {
+
+struct Parts {
+    world::World& world;
+    peer::Calls& calls;
+    shard::Host& host;
+    partition::Store& store;
+    partition::Partitions& partitions;
+    clock::DurableClock& clock;
+    control::DirectoryClient& directory;
+    const control::Hails& hails;
+    coordinator::Coordinator& coordinator;
+    // Plans a keyspace of one partition with that name, regions and replication.
+    std::function<base::Result<directory::CreateKeyspace>(const directory::Keyspace&)> plan;
+
+    // For one request. It is shorter than the wait before a failover with loss, which could bring
+    // back an orphan while its repair is under way.
+    static constexpr time::Duration kPatience = std::chrono::seconds(5);
+    [[nodiscard]] time::Budget budget() const {
+        return time::Budget::starting(world.mono_now(), kPatience);
+    }
+};
+
+}  // namespace distkv::orphans

@@ -1,0 +1,41 @@
+// Resolves the orphans of one keyspace, key by key.
+//
+//     open ── decide() ──► resolving ── the repair is written ──► applied
+//      │ ▲                     │
+//      │ └── the key changed ──┘
+//      └───► discarded
+//
+// The list holds a repair with its request id before it is sent. After a crash any node sends it
+// again under that id, and the partition runs it once.
+#pragma once
+
+#include <string>
+
+#include "orphans/list.h"
+
+namespace distkv::orphans {
+
+struct Order {
+    std::optional<directory::OrphanRule> rule = {};  // None: the keyspace's.
+    bool discards = false;
+    std::string id = {};                           // Empty: all orphans.
+    std::uint64_t from = 0;                        // Skips so many keys.
+    time::MonoTime until = time::MonoTime::max();  // Then it only finishes the keys that it began.
+};
+
+// Counts the chosen orphans that were unresolved before.
+struct Resolved {
+    std::uint64_t applied = 0;
+    std::uint64_t discarded = 0;
+    std::uint64_t open = 0;
+    std::optional<std::uint64_t> next;  // The time ran out: Order::from of the next call.
+};
+
+// Under any rule it finishes interrupted repairs, and removes orphans that a second failover has
+// brought back. After an error some keys may be resolved; it is safe to call it again.
+world::Task<base::Result<Resolved>> resolve(const Parts& parts, List list, Order order);
+
+// Returns a number that grows when a home of the keyspace or its policy changes.
+std::uint64_t changes_of(const directory::State& state, model::KeyspaceId keyspace);
+
+}  // namespace distkv::orphans

@@ -1,0 +1,145 @@
+#include "orphans/rule.h"
+
+#include <algorithm>
+
+#include "crdt/counted.h"
+
+namespace distkv::orphans {
+
+using directory::OrphanRule;
+
+namespace {
+
+using Orphans = std::vector<Orphan*>;
+
+constexpr std::size_t kNotedBytesMax = 256;
+
+void mark(const Orphans& orphans, State state, const std::string& note) {
+    for (Orphan* orphan : orphans) {
+        orphan->state = state;
+        orphan->note = note;
+    }
+}
+
+void leave_open(const Orphans& orphans, const std::string& why) {
+    mark(orphans, State::kOpen, why);
+}
+
+// Returns the last orphan that changed more than the lifetime, if there is one.
+Orphan& last_of(const Orphans& orphans) {
+    return **std::find_if(orphans.rbegin(), orphans.rend() - 1,
+                          [](const Orphan* one) { return one->kind != Kind::kExpire; });
+}
+
+// Makes the key what it was at the old home. If the key changes first, all are decided anew.
+void restore(const Present& present, const Orphans& orphans) {
+    const Orphan& last = last_of(orphans);
+    if (last.kind == Kind::kIncrement && last.value.empty()) {
+        return leave_open(orphans, "the result of the increment is not known");
+    }
+    Repair repair{.kind = last.kind == Kind::kIncrement ? Kind::kSet : last.kind,
+                  .lifetime = {.kind = model::Lifetime::Kind::kKeeps},
+                  .watched = present.version,
+                  .source = last.write.at};
+    for (const Orphan* one : orphans) {
+        if (one->kind == Kind::kDelete) {
+            repair.lifetime = {};
+        } else if (one->lifetime.kind != model::Lifetime::Kind::kKeeps) {
+            repair.lifetime = one->lifetime;
+        }
+    }
+    const std::string before =
+        present.value ? "was '" + present.value->substr(0, kNotedBytesMax) + "'" : "was missing";
+    mark(orphans, State::kResolving, "the key is restored; it " + before);
+    for (Orphan* one : orphans) {
+        one->repair = repair;
+    }
+}
+
+void add_up(const Present& present, const Orphans& orphans) {
+    auto sum = crdt::parse_integer(present.value.value_or("0"));
+    std::int64_t by = 0;
+    for (const Orphan* one : orphans) {
+        if (!sum || __builtin_add_overflow(by, one->by, &by) ||
+            __builtin_add_overflow(*sum, one->by, &*sum)) {
+            return leave_open(orphans, "the key holds no integer, or the sum would overflow");
+        }
+    }
+    mark(orphans, State::kResolving, "the increment is added");
+    for (Orphan* one : orphans) {
+        one->repair = {.kind = Kind::kIncrement, .by = by};
+    }
+}
+
+// Both homes have written the key.
+void settle_conflict(OrphanRule rule, const Present& present, const Orphans& orphans) {
+    const Orphan& last = last_of(orphans);
+    const auto lost = crdt::parse_integer(last.value);
+    const auto now = crdt::parse_integer(present.value.value_or(""));
+    switch (rule) {
+        case OrphanRule::kNewest:
+            return present.version.hlc < last.write.at
+                       ? restore(present, orphans)
+                       : mark(orphans, State::kDiscarded, "the key has a newer write");
+        case OrphanRule::kFirstWrite:
+            return last.kind == Kind::kSet
+                       ? restore(present, orphans)
+                       : leave_open(orphans,
+                                    "first-write decides only between values that were set");
+        case OrphanRule::kMinimum:
+            if (!lost || !now) {
+                return leave_open(orphans, "minimum needs two integers");
+            }
+            return *lost < *now ? restore(present, orphans)
+                                : mark(orphans, State::kDiscarded,
+                                       "the new home wrote the key too, and its value " +
+                                           *present.value + " is not greater");
+        case OrphanRule::kSum:
+            return leave_open(orphans, "both homes wrote the key, and sum adds only increments");
+        case OrphanRule::kUnion:
+            return leave_open(orphans, "both homes wrote the key, and strings have no union");
+        case OrphanRule::kReview:
+            break;
+    }
+}
+
+}  // namespace
+
+void decide(OrphanRule rule, bool insists, const Present& present, Orphans orphans) {
+    if (rule == OrphanRule::kReview) {
+        return;
+    }
+    for (Orphan* one : orphans) {
+        if (!one->has_key()) {
+            leave_open({one}, "rules apply only to single keys; discard this entry after review");
+        } else if (one->never_acknowledged && !insists) {
+            mark({one}, State::kDiscarded, "it was never acknowledged");
+        }
+    }
+    std::erase_if(orphans, [](const Orphan* one) { return !one->has_key() || one->is_resolved(); });
+    if (orphans.empty()) {
+        return;
+    }
+    if (!insists && std::ranges::any_of(orphans, &Orphan::unsure)) {
+        return leave_open(orphans,
+                          "a lost write to this key may have been retried at the new home");
+    }
+    const Orphan& first = *orphans.front();
+    if (!present.value && first.key_existed && !insists && last_of(orphans).kind != Kind::kDelete) {
+        return leave_open(orphans, "the key has been deleted or has expired since");
+    }
+    const auto adds = [](const Orphan* one) {
+        return one->kind == Kind::kIncrement && one->has_request() && !one->value.empty();
+    };
+    if (rule == OrphanRule::kSum && std::ranges::all_of(orphans, adds)) {
+        return add_up(present, orphans);
+    }
+    if (present.restored > orphans.back()->write.at) {
+        return mark(orphans, State::kDiscarded, "a later lost write to the key is restored");
+    }
+    const bool is_untouched = present.version.hlc <= first.write.cutoff ||
+                              (present.restored && rule != OrphanRule::kMinimum);
+    return is_untouched ? restore(present, orphans) : settle_conflict(rule, present, orphans);
+}
+
+}  // namespace distkv::orphans

@@ -1,0 +1,26 @@
+// What a rule makes of the orphans of one key. Pure. docs/orphans.md has the table.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "directory/protection.h"
+#include "orphans/orphan.h"
+
+namespace distkv::orphans {
+
+// The key as its home has it now.
+struct Present {
+    model::MaybeBytes value;
+    model::Version version;
+    // If a repair has written this version: the stamp of the orphan that it restored.
+    std::optional<time::Hlc> restored = {};
+};
+
+// Sets state, note and repair (without its id) of open orphans, which come oldest first. All that
+// become kResolving share one repair. `insists`: an operator has chosen the rule for this very
+// orphan, so it is applied even if the write was not acknowledged or may have been retried.
+void decide(directory::OrphanRule rule, bool insists, const Present& present,
+            std::vector<Orphan*> orphans);
+
+}  // namespace distkv::orphans

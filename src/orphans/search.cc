@@ -1,0 +1,197 @@
+#include "orphans/search.h"
+
+#include <algorithm>
+
+#include "crdt/counted.h"
+#include "crdt/header.h"
+#include "storage/version_walk.h"
+#include "time/skew_guard.h"
+
+namespace distkv::orphans {
+
+using base::Result;
+using crdt::Tag;
+using Lasts = model::Lifetime::Kind;
+
+namespace {
+
+// Tells from the cells of one write what it did.
+Orphan describe(const model::KeyName& name, const crdt::Effects& effects) {
+    Orphan orphan{.kind = Kind::kDelete, .slot = name.slot, .key = name.key};
+    bool sets = false;
+    bool adds = false;
+    for (const auto& [field, cell] : effects) {
+        orphan.write.at = cell.dot.hlc;
+        if (field.tag == Tag::kRegister && cell.kind == crdt::Kind::kValue) {
+            sets = true;
+            orphan.value = cell.value;
+        } else if (field.tag == Tag::kCount) {
+            const auto taken = cell.absorbed.find(cell.dot.origin);
+            adds = taken == cell.absorbed.end() || taken->second.at < cell.dot.hlc;
+        } else if (field.tag == Tag::kHeader) {
+            const auto setting = crdt::decode_setting(cell.value);
+            if (setting && setting->set == cell.dot.hlc) {
+                const bool expires = setting->kind == crdt::ExpirySetting::Kind::kExpires;
+                orphan.kind = Kind::kExpire;
+                orphan.lifetime = {.kind = expires ? Lasts::kUntil : Lasts::kStays,
+                                   .ms = static_cast<std::int64_t>(setting->at_ms)};
+            }
+        }
+    }
+    orphan.kind = sets ? Kind::kSet : adds ? Kind::kIncrement : orphan.kind;
+    orphan.key_existed = !sets && !adds;
+    return orphan;
+}
+
+}  // namespace
+
+bool may_have_lost(const std::vector<directory::Failover>& failovers, time::Hlc at) {
+    std::size_t later = 0;
+    for (const directory::Failover& each : failovers) {
+        if (each.finished.ahead_by(time::SkewLimits{}.refusal) >= at) {
+            if (each.lossy > 0) {
+                return true;
+            }
+            ++later;
+        }
+    }
+    return later == 0 || later == directory::kFailoversMax;  // Then the failover is not known.
+}
+
+Search::Search(const partition::Record& branch, time::Hlc cutoff,
+               std::vector<directory::Failover> failovers)
+    : state_(branch.state),
+      reigns_(branch.reigns),
+      cutoff_(cutoff),
+      newest_(branch.seen.newest()),
+      failovers_(std::move(failovers)),
+      reached_(cutoff) {}
+
+void Search::add(Orphan orphan) {
+    orphan.write.reign = reigns_.at(orphan.write.at).epoch;
+    orphan.write.cutoff = cutoff_;
+    bytes_ += sizeof orphan + orphan.key.size() + orphan.value.size();
+    found_.push_back(std::move(orphan));
+}
+
+std::vector<Orphan> Search::take() {
+    bytes_ = 0;
+    return std::exchange(found_, {});
+}
+
+// ---- The log
+
+Result<void> Search::add_entry(base::ByteView bytes) {
+    const partition::Entry entry = TRY(partition::decode_entry(bytes, state_.space()));
+    if (const auto* followed = std::get_if<partition::Followed>(&entry.what)) {
+        for (const base::Bytes& inner : followed->entries) {
+            TRY(inner.empty() ? Result<void>() : add_entry(inner));
+        }
+        return {};
+    }
+    // The log also has repetitions, and writes that an earlier copy has replaced.
+    const model::EntryHeader& header = entry.header;
+    if (header.hlc <= reached_ || header.hlc > newest_ ||
+        header.epoch < reigns_.at(header.hlc).epoch) {
+        return {};
+    }
+    add_gap(header.dependencies.newest());
+    reached_ = header.hlc;
+    if (const auto* changes = std::get_if<partition::Changes>(&entry.what)) {
+        for (const partition::Outcome& outcome : changes->outcomes) {
+            add_outcome(outcome);
+        }
+    } else if (std::holds_alternative<partition::Clear>(entry.what)) {
+        add({.kind = Kind::kClear,
+             .slot = state_.slots.from,
+             .write = {.request = header.proposal, .at = header.hlc}});
+    }
+    return {};
+}
+
+void Search::add_outcome(const partition::Outcome& outcome) {
+    if (outcome.request.sequence == 0) {
+        return;  // The home has removed expired keys.
+    }
+    std::map<base::ByteView, std::uint64_t> numbers;
+    auto increment = outcome.hints.increments.begin();
+    for (std::size_t place = 0; place < outcome.set.keys.size(); ++place) {
+        const storage::KeyChange& change = outcome.set.keys[place];
+        Orphan orphan = describe(change.name, change.effects);
+        if (increment != outcome.hints.increments.end() && increment->place == place) {
+            orphan.kind = Kind::kIncrement;
+            orphan.by = increment->by;
+            orphan.value = std::to_string(increment->sum);
+            orphan.key_existed = increment->sum != increment->by;
+            ++increment;
+        } else {
+            orphan.unsure = orphan.kind == Kind::kIncrement;
+            orphan.key_existed = orphan.key_existed || !change.superseded.empty();
+        }
+        orphan.write.request = outcome.request;
+        orphan.number = numbers[change.name.key]++;
+        orphan.client = outcome.client;
+        // A repair stands for the writes that it repeats.
+        orphan.never_acknowledged = outcome.request.incarnation != partition::kRepairIncarnation &&
+                                    !outcome.hints.skips_standbys &&
+                                    !may_have_lost(failovers_, orphan.write.at);
+        add(std::move(orphan));
+    }
+}
+
+void Search::add_gap(time::Hlc until) {
+    if (until > reached_) {
+        gaps_[until] = reached_;
+        add({.kind = Kind::kGap, .slot = state_.slots.from, .write = {.at = until}});
+    }
+}
+
+bool Search::end_log() {
+    add_gap(newest_);
+    return !gaps_.empty();
+}
+
+// ---- The store
+
+Result<void> Search::add_row(const partition::Copied::Row& row) {
+    if (row.is_past) {
+        return {};
+    }
+    storage::VersionKey name =
+        TRY(storage::decode_version_key(storage::space_prefix(state_.space()) + row.name));
+    if (name.is_summary() || name.section != storage::Section::kVersion) {
+        return {};
+    }
+    if (name.name != key_) {
+        end_key();
+        key_ = name.name;
+    }
+    crdt::Effect effect = TRY(storage::decode_effect(std::move(name), row.value));
+    if (effect.cell.dot.hlc > cutoff_) {
+        cells_[effect.cell.dot.hlc].push_back(effect);
+    }
+    if (present_.find(effect.field) == nullptr) {  // The newest version comes first.
+        present_.put(std::move(effect));
+    }
+    return {};
+}
+
+void Search::end_key() {
+    for (const auto& [at, effects] : cells_) {
+        const auto gap = gaps_.lower_bound(at);
+        if (gap == gaps_.end() || at <= gap->second) {
+            continue;
+        }
+        Orphan orphan = describe(key_, effects);
+        if (orphan.kind == Kind::kIncrement && at == cells_.rbegin()->first) {
+            orphan.value =
+                crdt::counted_text(present_, Tag::kRegister, {}, crdt::header_of(present_))
+                    .value_or("");
+        }
+        add(std::move(orphan));
+    }
+    cells_.clear();
+    present_ = {};
+}
+
+}  // namespace distkv::orphans

@@ -1,0 +1,62 @@
+// Finds the writes that a branch holds beyond its cutoff. Pure.
+//
+// It reads the branch's log first. Each write there names the stamp of the one before it, so gaps
+// are known exactly. For those it reads the store, which knows neither requests nor clients, and
+// may have dropped overwritten values and deleted keys.
+#pragma once
+
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "crdt/key_state.h"
+#include "directory/contents.h"
+#include "orphans/orphan.h"
+#include "partition/entry.h"
+
+namespace distkv::orphans {
+
+// Whether a failover may have lost an acknowledged write with that stamp.
+bool may_have_lost(const std::vector<directory::Failover>& failovers, time::Hlc at);
+
+class Search {
+public:
+    Search(const partition::Record& branch, time::Hlc cutoff,
+           std::vector<directory::Failover> failovers);
+
+    // Takes the entries of the log in their order.
+    base::Result<void> add_entry(base::ByteView bytes);
+    // Returns whether the log has gaps.
+    bool end_log();
+
+    // Takes the rows of the store in their order.
+    base::Result<void> add_row(const partition::Copied::Row& row);
+    void end_key();
+
+    // Returns what was found since the last call.
+    std::vector<Orphan> take();
+    [[nodiscard]] std::size_t bytes_found() const { return bytes_; }
+
+private:
+    void add_outcome(const partition::Outcome& outcome);
+    void add_gap(time::Hlc until);
+    void add(Orphan orphan);
+
+    partition::GroupState state_;
+    partition::Reigns reigns_;
+    time::Hlc cutoff_;
+    time::Hlc newest_;
+    std::vector<directory::Failover> failovers_;
+
+    time::Hlc reached_;
+    std::map<time::Hlc, time::Hlc> gaps_;  // The last stamp of each, and the one before its first.
+
+    model::KeyName key_;                        // Whose rows are being read,
+    crdt::KeyState present_;                    // its newest cells,
+    std::map<time::Hlc, crdt::Effects> cells_;  // and those above the cutoff.
+
+    std::vector<Orphan> found_;
+    std::size_t bytes_ = 0;
+};
+
+}  // namespace distkv::orphans

@@ -1,0 +1,215 @@
+#include "orphans/tend.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "orphans/fates.h"
+#include "orphans/resolve.h"
+#include "orphans/search.h"
+
+namespace distkv::orphans {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using partition::Loss;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kLookEvery = 500ms;
+// Requests that wait in the returning region get so long to reach the new home. They would be
+// refused after they are listed.
+constexpr time::Duration kRetriesArriveIn = 3s;
+constexpr int kWarnEvery = 20;  // Failures. The first ones are normal while a list is being made.
+constexpr std::size_t kStepBytes = std::size_t{1} << 20;
+
+// One attempt to list the orphans of a branch.
+class Listing {
+public:
+    Listing(const Parts& parts, GroupId branch, const Loss& loss, model::KeyspaceId keyspace)
+        : parts_(parts),
+          branch_(branch),
+          loss_(loss),
+          keyspace_(keyspace),
+          is_list_(listed_by(*parts.directory.state().find(keyspace)).has_value()),
+          search_(parts.store.find(branch)->now(), loss.cutoff,
+                  parts.directory.state().find(keyspace)->failovers) {}
+
+    Task<Result<std::uint64_t>> run() {
+        CO_TRY(co_await read_log());
+        if (parts_.partitions.unlisted(branch_) != loss_) {
+            co_return base::fail(Errc::kRetry, "the branch has another leader or home");
+        }
+        if (search_.end_log()) {
+            const partition::StoreMachine::TakeRow take =
+                [this](partition::Copied::Row row) -> Task<Result<void>> {
+                CO_TRY(search_.add_row(row));
+                co_return co_await write_down(kStepBytes);
+            };
+            static_cast<void>(CO_TRY(co_await parts_.store.find(branch_)->copy(take)));
+            search_.end_key();
+        }
+        CO_TRY(co_await write_down(0));
+        co_return count_;
+    }
+
+private:
+    Task<Result<void>> read_log() {
+        for (std::uint64_t after = parts_.host.find(branch_)->core.log().cut().index;;) {
+            const auto entries = CO_TRY(co_await parts_.host.committed(branch_, after, kStepBytes));
+            if (entries.empty()) {
+                co_return Result<void>();
+            }
+            for (const raft::Entry& entry : entries) {
+                if (entry.kind == raft::EntryKind::kNormal) {
+                    CO_TRY(search_.add_entry(entry.body.view()));
+                }
+            }
+            after = entries.back().index;
+            CO_TRY(co_await write_down(kStepBytes));
+            co_await parts_.world.yield();
+        }
+    }
+
+    Task<Result<void>> write_down(std::size_t bytes_min) {
+        if (search_.bytes_found() < bytes_min) {
+            co_return Result<void>();
+        }
+        std::vector<Orphan> found = search_.take();
+        // Unacknowledged writes to a list are repeated by their writers.
+        std::erase_if(found, [&](const Orphan& one) { return is_list_ && one.never_acknowledged; });
+        const auto fates = CO_TRY(co_await ask_fates(parts_, keyspace_, found));
+        std::vector<Orphan> lost;
+        for (std::size_t i = 0; i < found.size(); ++i) {
+            found[i].unsure = found[i].unsure || fates[i] == partition::Fate::kUnsure;
+            if (fates[i] != partition::Fate::kPresent) {
+                lost.push_back(std::move(found[i]));
+            }
+        }
+        if (lost.empty()) {
+            co_return Result<void>();
+        }
+        count_ += lost.size();
+        const List list = CO_TRY(co_await List::find_or_make(parts_, branch_));
+        co_return co_await list.add(lost);
+    }
+
+    const Parts& parts_;
+    GroupId branch_;
+    Loss loss_;
+    model::KeyspaceId keyspace_;
+    bool is_list_;
+    Search search_;
+    std::uint64_t count_ = 0;
+};
+
+class Tender {
+public:
+    explicit Tender(const Parts& parts) : parts_(parts), tasks_(parts.world.scheduler()) {}
+
+    void look() {
+        for (const GroupId group : parts_.host.groups()) {
+            if (parts_.partitions.unlisted(group) && busy_.insert(group).second) {
+                tasks_.spawn("list_orphans", list_branch(group));
+            }
+        }
+        const directory::State& state = parts_.directory.state();
+        for (const List& list : List::all(parts_)) {
+            const auto home = state.partition_of(list.own_keyspace(), {});
+            if (!home || !parts_.host.is_current(*home) || parts_.store.find(*home) == nullptr) {
+                continue;
+            }
+            const Seen now{parts_.store.find(*home)->now().tip(),
+                           changes_of(state, list.keyspace())};
+            if (tended_[*home] != now && busy_.insert(*home).second) {
+                tasks_.spawn("resolve_orphans", tend_list(list, *home, now));
+            }
+        }
+    }
+
+private:
+    using Seen = std::pair<partition::Tip, std::uint64_t>;
+
+    Task<void> list_branch(GroupId branch) {
+        co_await parts_.world.sleep_for(kRetriesArriveIn);
+        while (const std::optional<Loss> loss = parts_.partitions.unlisted(branch)) {
+            const directory::Partition* const partition = parts_.directory.state().find(branch);
+            if (partition == nullptr) {
+                break;
+            }
+            Listing listing(parts_, branch, *loss, partition->keyspace);
+            if (const auto count = co_await listing.run()) {
+                parts_.partitions.note_listed(branch, *loss);
+                parts_.world.log().info("orphans_listed", {{"group", branch}, {"count", *count}});
+            } else {
+                note_failure("orphans_not_listed", branch, count.error());
+                co_await parts_.world.sleep_for(kLookEvery);
+            }
+        }
+        busy_.erase(branch);
+    }
+
+    Task<void> tend_list(List list, GroupId home, Seen seen) {
+        Result<void> followed = co_await follow_keyspace(list);
+        const auto resolved = co_await resolve(parts_, list, {});
+        if (followed && resolved) {
+            tended_[home] = seen;
+        } else {
+            note_failure("orphans_not_resolved", home,
+                         resolved ? followed.error() : resolved.error());
+        }
+        busy_.erase(home);
+    }
+
+    // A list holds data of its keyspace, so it has the same regions, and is dropped with it.
+    Task<Result<void>> follow_keyspace(List list) {
+        const directory::Keyspace* const keyspace = parts_.directory.state().find(list.keyspace());
+        const directory::Keyspace* const own = parts_.directory.state().find(list.own_keyspace());
+        if (own == nullptr ||
+            (keyspace != nullptr && std::ranges::is_permutation(own->regions, keyspace->regions))) {
+            co_return Result<void>();
+        }
+        directory::Command command = directory::DropKeyspace{list.own_keyspace()};
+        if (keyspace != nullptr) {
+            std::vector<model::RegionId> regions = keyspace->regions;
+            // The home must move before its region can go; that takes a second command.
+            const auto home = parts_.directory.state().partition_of(list.own_keyspace(), {});
+            const model::RegionId now = parts_.directory.state().find(home.value())->region;
+            if (std::ranges::count(regions, now) == 0) {
+                regions.push_back(now);
+            }
+            command = directory::SetRegions{list.own_keyspace(), own->policy_version, regions};
+        }
+        static_cast<void>(
+            CO_TRY(co_await parts_.directory.submit(std::move(command), parts_.budget())));
+        co_return base::fail(Errc::kRetry, "the list follows a change of its keyspace");
+    }
+
+    void note_failure(std::string_view event, GroupId group, const base::Error& error) {
+        if (++failures_[group] % kWarnEvery == 0) {
+            parts_.world.log().warn(event, {{"group", group}, {"why", to_string(error)}});
+        }
+    }
+
+    const Parts& parts_;
+    std::set<GroupId> busy_;
+    std::map<GroupId, Seen> tended_;
+    std::map<GroupId, int> failures_;
+    world::Scope tasks_;  // End first.
+};
+
+}  // namespace
+
+Task<void> tend(Parts parts) {
+    serve_fates(parts);
+    Tender tender(parts);
+    for (;;) {
+        co_await parts.world.sleep_for(kLookEvery);
+        tender.look();
+    }
+}
+
+}  // namespace distkv::orphans

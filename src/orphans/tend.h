@@ -1,0 +1,12 @@
+// What a node does about orphans without being asked. The leader of a branch lists the branch's
+// orphans, and only then takes a copy. The leader of a list applies the keyspace's rule to it.
+#pragma once
+
+#include "orphans/parts.h"
+
+namespace distkv::orphans {
+
+// Runs until it is ended.
+world::Task<void> tend(Parts parts);
+
+}  // namespace distkv::orphans
