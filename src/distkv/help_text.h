@@ -79,6 +79,16 @@ inline constexpr std::string_view kFailoverExamples =
   distkv failover run us-east
   distkv failover report)";
 
+inline constexpr std::string_view kOrphans =
+    "A region that returns after a failover lists the writes that its successor never received. "
+    "The keyspace's rule writes them again or discards them; the rest waits for review.";
+inline constexpr std::string_view kOrphansExamples =
+    R"(Try:
+  distkv orphans list --open
+  distkv orphans show 3f9a1c0b7d2e4a65c810
+  distkv orphans resolve --keyspace shop --rule sum
+  distkv orphans resolve 3f9a1c0b7d2e4a65c810 --rule discard)";
+
 inline constexpr std::string_view kRegion =
     "Ask any node, and it speaks for all. A region that is paused is sent nothing: what it has "
     "grows old, and whoever asks there for something newer is answered from the home.";

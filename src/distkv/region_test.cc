@@ -88,6 +88,10 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("keyspace create shop regions=ireland,us-east partitions=2", "shop is there");
     planet.says("keyspace describe shop", "home         eu-west");
     planet.says("keyspace describe shop", "regions      eu-west, us-east");
+    planet.says("orphans list --keyspace shop", "No orphans are listed");
+    planet.says("orphans show 12", "no orphan has that id");
+    planet.says("orphans resolve --keyspace shop --rule most", "union or discard is needed");
+    planet.says("orphans resolve --keyspace shop --json", R"({"applied":0,"discarded":0,)");
     planet.says("keyspace list", "shop");
     planet.says("keyspace set shop history=24h", "has history 24h now");
     planet.says("keyspace set shop orphans=oldest", "say review, newest, first-write, sum,");

@@ -48,6 +48,7 @@ void ServerVerbs::add_to(CLI::App& program, Actions& actions) {
     add_cert(program, actions);
     add_region(program, actions);
     add_failover(program, actions);
+    add_orphans(program, actions);
 }
 
 void ServerVerbs::add_server(CLI::App& program, Actions& actions) {
@@ -206,6 +207,34 @@ void ServerVerbs::add_keyspace(CLI::App& program, Actions& actions) {
     settings(named(add("set", "Change what one promises", run_keyspace_set)))->required();
     add_flag(named(add("drop", "Erase one, with all its keys", run_keyspace_drop)), "--yes",
              keyspace_.yes, "It is meant");
+}
+
+void ServerVerbs::add_orphans(CLI::App& program, Actions& actions) {
+    CLI::App& orphans = add_verb(program, "orphans", "Writes that a failover has lost",
+                                 help::kOrphans, help::kOrphansExamples);
+    const auto add = [&](const char* name, const char* one_line, auto run) -> CLI::App& {
+        CLI::App& app = add_verb(orphans, name, one_line, help::kOrphans, help::kOrphansExamples);
+        add_at(app, orphans_.at);
+        add_flag(app, "--json", orphans_.json, "One line of JSON");
+        actions[&app] = [this, run](const Output& output) { return run(orphans_, output); };
+        return app;
+    };
+    CLI::App& list = add("list", "Key, value, time and client of each", run_orphans_list);
+    list.add_option("--keyspace", orphans_.keyspace, "Only of this keyspace")->type_name("NAME");
+    list.add_option("--limit", orphans_.limit, "At most so many (default: 1000)")->type_name("N");
+    add_flag(list, "--open", orphans_.only_open, "Only those that are not resolved");
+    add("show", "All about one, with its whole value", run_orphans_show)
+        .add_option("id", orphans_.id, "As the list shows it")
+        ->type_name("ID")
+        ->required();
+    CLI::App& resolve = add("resolve", "Write them again, or discard them", run_orphans_resolve);
+    resolve.add_option("id", orphans_.id, "One orphan")->type_name("ID");
+    resolve.add_option("--keyspace", orphans_.keyspace, "All open ones of this keyspace")
+        ->type_name("NAME");
+    resolve
+        .add_option("--rule", orphans_.rule,
+                    "newest, first-write, sum, minimum, union or discard (default: the keyspace's)")
+        ->type_name("RULE");
 }
 
 void ServerVerbs::add_region(CLI::App& program, Actions& actions) {

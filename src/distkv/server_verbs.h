@@ -6,6 +6,7 @@
 #include "distkv/dev.h"
 #include "distkv/keyspace.h"
 #include "distkv/options.h"
+#include "distkv/orphans.h"
 #include "distkv/planet.h"
 #include "distkv/region.h"
 #include "distkv/server.h"
@@ -22,6 +23,7 @@ private:
     void add_planet(CLI::App& program, Actions& actions);
     void add_cluster(CLI::App& program, Actions& actions);
     void add_keyspace(CLI::App& program, Actions& actions);
+    void add_orphans(CLI::App& program, Actions& actions);
     void add_cert(CLI::App& program, Actions& actions);
     void add_region(CLI::App& program, Actions& actions);
     void add_failover(CLI::App& program, Actions& actions);
@@ -30,6 +32,7 @@ private:
     Dev dev_;
     PlanetFault planet_;
     ClusterQuestion cluster_;
+    OrphansQuestion orphans_;
     Cert cert_;
     KeyspaceQuestion keyspace_;
     RegionQuestion region_;
