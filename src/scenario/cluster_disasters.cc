@@ -46,6 +46,9 @@ void ClusterPlanet::plan_disasters() {
     const bool may_lose = protection_.acknowledge == Acknowledge::kAsync || rng_.below(6) == 0;
     protection_.failover = may_lose ? FailoverRule::kAlways : FailoverRule::kLossless;
     protection_.fails_back = rng_.below(2) == 0;
+    if (run_.seed / 8 % 2 == 1) {
+        protection_.orphans = directory::OrphanRule::kSum;
+    }
     for (time::Duration at = run_.length / 8; at < run_.length * 2 / 3;
          at += up_to(rng_, kDisasterMax)) {
         planet_->stage().events.schedule_in(at, [this] { strike(); });
@@ -171,7 +174,9 @@ Task<void> ClusterPlanet::keep_ledger(node::Running& running) {
     }
     co_await running.world.sleep_for(
         std::max<time::Duration>(0ns, run_.length - kReadBackBefore - time::Duration(now())));
+    writes.spawn("orphans", ledger_.read_orphans(running));
     co_await ledger_.read_back(running);
+    co_await writes.join();
 }
 
 // ---- What must hold
@@ -213,6 +218,10 @@ void ClusterPlanet::judge_ledger() {
         }
     }
     std::ranges::move(ledger_.judge(kept_until), std::back_inserter(violations_));
+    const bool all_are_back =
+        run_.disasters && dead_.empty() && planet_->nemesis().broken_for_ever().empty();
+    std::ranges::move(ledger_.judge_orphans(all_are_back), std::back_inserter(violations_));
+    counts_.orphans = ledger_.orphans();
     for (const Ledger::Write& write : ledger_.writes()) {
         counts_.writes_read_back += write.at_the_end ? 1 : 0;
         counts_.writes_lost += write.acknowledged && write.at_the_end == "" ? 1 : 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "node/orphan_parts.h"
 #include "placement/slot.h"
 
 namespace distkv::scenario {
@@ -56,6 +57,7 @@ void Ledger::note_lags(node::Running& running) {
         const std::int64_t before = now_() - (*lag + time::kServerDrift.over(*lag)).count();
         for (Write& write : writes_) {
             write.is_outside_rpo |= write.acknowledged && *write.acknowledged < before &&
+                                    home.state.keyspace == keyspace_ &&
                                     home.state.holds(write.slot) &&
                                     write.stamp > home.reigns.last().above;
         }
@@ -90,15 +92,56 @@ std::vector<std::string> Ledger::judge(time::Hlc kept_until) const {
             continue;
         }
         const bool is_there = !write.at_the_end->empty();
+        const auto orphan = orphans_.find(write.key);
+        const bool is_repaired =
+            orphan != orphans_.end() && orphan->second.state == orphans::State::kApplied;
         if (is_there && *write.at_the_end != "1") {
             violations.push_back(write.key + " was incremented once, and is " + *write.at_the_end);
         } else if (is_there && write.refused) {
             violations.push_back(write.key + " was refused, and is there");
-        } else if (!is_there && write.acknowledged &&
+        } else if ((!is_there || is_repaired) && write.acknowledged &&
                    (write.stamp <= kept_until || write.is_outside_rpo)) {
             violations.push_back(write.key + " was acknowledged at " +
                                  std::to_string(*write.acknowledged / 1'000'000) +
                                  " ms, and is lost");
+        }
+    }
+    return violations;
+}
+
+Task<void> Ledger::read_orphans(node::Running& running) {
+    const auto all = co_await orphans::list_all(node::orphan_parts(running));
+    if (all && !std::exchange(has_read_orphans_, true)) {
+        for (const orphans::Listed& one : *all) {
+            orphans_.emplace(one.key, one);
+        }
+    }
+}
+
+std::vector<std::string> Ledger::judge_orphans(bool all_are_back) const {
+    std::vector<std::string> violations;
+    if (all_are_back && !has_read_orphans_) {
+        return {"the orphans cannot be read"};
+    }
+    for (const Write& write : writes_) {
+        std::size_t waiting = 0;  // Entries that were not written again,
+        std::size_t certain = 0;  // and those of them that say that the write is missing.
+        for (auto [at, end] = orphans_.equal_range(write.key); at != end; ++at) {
+            const orphans::Listed& one = at->second;
+            if (one.state != orphans::State::kApplied) {
+                ++waiting;
+                certain += one.unsure || one.state == orphans::State::kResolving ? 0 : 1;
+            }
+            if (one.never_acknowledged && !one.unsure && write.acknowledged) {
+                violations.push_back(write.key + " was acknowledged, and its orphan denies that");
+            }
+        }
+        if (certain > 1) {
+            violations.push_back(write.key + " is listed twice as an orphan");
+        } else if (certain > 0 && write.at_the_end == "1") {
+            violations.push_back(write.key + " is listed as an orphan, and is there");
+        } else if (all_are_back && write.acknowledged && write.at_the_end == "" && waiting == 0) {
+            violations.push_back(write.key + " is lost, and is not listed as an orphan");
         }
     }
     return violations;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "node/assembly.h"
+#include "orphans/list.h"
 
 namespace distkv::scenario {
 
@@ -37,12 +38,19 @@ public:
     // `kept_until`: failovers have admitted that writes above this stamp may be lost.
     [[nodiscard]] std::vector<std::string> judge(time::Hlc kept_until) const;
 
+    // No listed write is there. If all regions are back, every missing acknowledged one is listed.
+    world::Task<void> read_orphans(node::Running& running);
+    [[nodiscard]] std::vector<std::string> judge_orphans(bool all_are_back) const;
+    [[nodiscard]] std::size_t orphans() const { return orphans_.size(); }
+
     [[nodiscard]] const std::vector<Write>& writes() const { return writes_; }
 
 private:
     model::KeyspaceId keyspace_;
     std::function<std::int64_t()> now_;
     std::vector<Write> writes_;
+    bool has_read_orphans_ = false;
+    std::multimap<std::string, orphans::Listed> orphans_;  // By key.
 };
 
 }  // namespace distkv::scenario
