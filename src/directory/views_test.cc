@@ -104,6 +104,27 @@ TEST(DirectoryVoters, StandInAllRegions) {
     });
 }
 
+TEST(DirectoryVoters, NeverGiveOneOfThreeRegionsAMajority) {
+    const Wish down{.rack = "a", .votes = true, .up = false, .region = 3};
+    const Wish drains{.rack = "a", .votes = true, .state = MemberState::kDraining, .region = 3};
+    expect_voters({
+        {"three instead of five",
+         {in(1, true), in(1, true), in(1, true), in(2, true), in(3, true)},
+         {1, 4, 5}},
+        {"a region that is down keeps its vote of three",
+         {in(1, true), in(1, false), in(2, true), down},
+         {1, 3, 4}},
+        {"and one of five",
+         {in(1, true), in(1, true), in(1, false), in(2, true), in(2, false), down, down},
+         {1, 2, 4, 5, 6}},
+        {"so does a region that drains",
+         {in(1, true), in(1, false), in(2, true), drains},
+         {1, 3, 4}},
+        {"a neighbour takes over", {in(1, true), in(2, true), down, in(3, false)}, {1, 2, 4}},
+        {"a fourth region takes over", {in(1, true), in(2, true), down, in(4, false)}, {1, 2, 4}},
+    });
+}
+
 TEST(DirectoryOverview, CountsWhatPeopleAskFor) {
     State state = cluster_of(4, 2, 1);
     const auto apply = [&state](const Command& command) {

@@ -14,32 +14,49 @@ std::size_t count_for(std::size_t candidates) {
     return candidates >= 3 ? 3 : std::min<std::size_t>(candidates, 1);
 }
 
+using Candidates = std::map<NodeId, const Member*>;
+
+// How many voters there can be if no region has more than `each`.
+std::size_t room_with(const Candidates& candidates, std::size_t each) {
+    std::map<RegionId, std::size_t> regions;
+    std::size_t room = 0;
+    for (const auto& [node, member] : candidates) {
+        room += ++regions[member->region] <= each ? 1 : 0;
+    }
+    return room;
+}
+
 }  // namespace
 
 std::vector<NodeId> choose_directory_voters(const State& state,
                                             const std::function<bool(NodeId)>& is_up) {
     const auto drains = [](const Member& member) { return member.state == MemberState::kDraining; };
-    std::map<NodeId, const Member*> candidates;
-    std::size_t active = 0;
+    Candidates candidates;
     for (const auto& [node, member] : state.contents().members) {
-        const bool may_vote =
-            member.state == MemberState::kActive || (drains(member) && member.directory_voter);
-        if (may_vote && is_up(node)) {
+        if (member.directory_voter || (member.state == MemberState::kActive && is_up(node))) {
             candidates[node] = &member;
-            active += drains(member) ? 0 : 1;
         }
     }
+    const bool spreads = room_with(candidates, 1) >= 3;
+    if (!spreads) {
+        std::erase_if(candidates, [&](const auto& at) { return !is_up(at.first); });
+    }
+    const auto active = static_cast<std::size_t>(
+        std::ranges::count_if(candidates, [&](const auto& at) { return !drains(*at.second); }));
     std::map<RegionId, std::size_t> regions;  // How many are chosen in each.
     std::map<std::pair<RegionId, std::string>, std::size_t> racks;
     std::vector<NodeId> chosen;
     const std::size_t count =
-        std::max(count_for(active), std::min<std::size_t>(count_for(candidates.size()), 3));
+        spreads && room_with(candidates, 2) < 5
+            ? 3
+            : std::max(count_for(active), std::min<std::size_t>(count_for(candidates.size()), 3));
     while (chosen.size() < count) {
-        // Nodes that stay come before draining ones; then the region and the rack with the fewest
-        // voters, then nodes that vote already, then the lowest number.
+        // Regions with room come first, then nodes that are up, then those that stay; then the
+        // region and the rack with the fewest voters, nodes that vote already, the lowest number.
         const auto best = std::ranges::min_element(candidates, {}, [&](const auto& at) {
             const auto& [node, member] = at;
-            return std::tuple(drains(*member), regions[member->region],
+            return std::tuple(spreads && regions[member->region] >= count / 2, !is_up(node),
+                              drains(*member), regions[member->region],
                               racks[{member->region, member->info.rack}], !member->directory_voter,
                               node);
         });
