@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "directory/partition.h"
+#include "directory/weight.h"
 
 namespace distkv::control {
 
@@ -23,7 +24,8 @@ void ClusterView::add_members() {
     for (const auto& [node, member] : state_.contents().members) {
         const bool drains = member.state == directory::MemberState::kDraining;
         const bool is_here = region_ == directory::RegionId{} || member.region == region_;
-        if (!is_here || (!drains && member.state != directory::MemberState::kActive)) {
+        if (!is_here || directory::holds_no_data(member) ||
+            (!drains && member.state != directory::MemberState::kActive)) {
             continue;
         }
         cluster_.members.push_back({.id = node,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "directory/state.h"
+#include "directory/weight.h"
 #include "directory/words.h"
 #include "time/geography.h"
 
@@ -12,13 +13,31 @@ namespace distkv::directory {
 using base::Errc;
 using base::fail;
 
+namespace {
+
+// Whether the region has nodes, and all of them have weight 0.
+bool only_votes(const Contents& contents, RegionId region) {
+    bool has_nodes = false;
+    for (const auto& [node, member] : contents.members) {
+        if (member.region == region && !member.is_removed()) {
+            if (!holds_no_data(member)) {
+                return false;
+            }
+            has_nodes = true;
+        }
+    }
+    return has_nodes;
+}
+
+}  // namespace
+
 std::uint64_t State::replicas_wanted(const Partition& partition) const {
     const std::uint64_t factor = contents_.keyspaces.at(partition.keyspace).replication_factor;
     if (partition.region == RegionId{}) {
         return factor;
     }
     const auto there = std::ranges::count_if(contents_.members, [&partition](const auto& at) {
-        return at.second.region == partition.region && at.second.state == MemberState::kActive;
+        return at.second.region == partition.region && takes_replicas(at.second);
     });
     return std::clamp<std::uint64_t>(static_cast<std::uint64_t>(there), 1, factor);
 }
@@ -96,10 +115,15 @@ base::Result<void> State::check_regions(const std::vector<RegionId>& regions) co
         if (!cluster().regions.contains(region)) {
             return fail(Errc::kInvalid, "there is no region " + to_string(region));
         }
+        if (only_votes(contents_, region)) {
+            return fail(Errc::kInvalid, cluster().regions.at(region).name +
+                                            " holds no data, because its nodes have weight 0: "
+                                            "leave it out, or add a node with a weight there");
+        }
     }
     const RegionId home = regions.front();
     if (std::ranges::none_of(contents_.members, [home](const auto& at) {
-            return at.second.region == home && at.second.state == MemberState::kActive;
+            return at.second.region == home && takes_replicas(at.second);
         })) {
         return fail(Errc::kInvalid,
                     "no active node is in " + cluster().regions.at(home).name + ", the home");

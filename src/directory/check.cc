@@ -291,8 +291,8 @@ std::string check_info(const MemberInfo& info) {
     if (!is_label(info.rack) || !is_label(info.software)) {
         return "rack and software are at most 64 visible characters";
     }
-    if (info.weight < 1 || info.weight > kWeightMax) {
-        return "its weight must be 1 to " + std::to_string(kWeightMax) + ", not " +
+    if (info.weight > kWeightMax) {
+        return "its weight must be 0 to " + std::to_string(kWeightMax) + ", not " +
                std::to_string(info.weight);
     }
     return {};

@@ -51,6 +51,27 @@ std::string refusal(State& state, const Command& command) {
     return answer ? "" : answer.error().detail;
 }
 
+TEST(DirectoryWeights, ANodeOfWeightZeroIsGivenNothing) {
+    State state = three_branches().state;
+    Join join{
+        .incarnation = incarnation_of(4), .region = "vote", .info = info_of(4), .said = at(4)};
+    join.info.weight = 0;
+    const NodeId node = state.apply(join).value().node;
+    ASSERT_TRUE(state.apply(Activate{node}));
+    EXPECT_TRUE(state.apply(SetDirectoryVoter{node, true}));
+    EXPECT_TRUE(refusal(state, SetRegions{kDefault, 2, {kHome, state.find(node)->region}})
+                    .starts_with("vote holds no data"));
+    CreateKeyspace anywhere{.name = "any", .replication_factor = 2, .placement = {{node}}};
+    EXPECT_TRUE(refusal(state, anywhere).contains("weight 0"));
+    anywhere.placement = {{NodeId{1}}};
+    const GroupId group = state.partitions_in(state.apply(anywhere).value().keyspace).front();
+    EXPECT_TRUE(refusal(state, Place{group, 1, node, {}}).contains("weight 0"));
+    EXPECT_TRUE(refusal(state, UpdateMember{NodeId{2}, incarnation_of(2), join.info, at(9)})
+                    .contains("drain it first"));
+    State old = cluster_of(1);
+    EXPECT_TRUE(refusal(old, join).starts_with("weight 0 needs feature level 2"));
+}
+
 TEST(DirectoryHomes, MoveToTheFirstOfTheRegions) {
     auto [state, home, away, far] = three_branches();
     EXPECT_EQ(state.home_wanted(home), std::nullopt);

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "directory/state.h"
+#include "directory/weight.h"
 #include "directory/words.h"
 
 namespace distkv::directory {
@@ -69,10 +70,10 @@ base::Result<void> State::check_placement(const std::vector<std::vector<NodeId>>
         }
         for (const NodeId node : nodes) {
             const Member* member = find(node);
-            if (member == nullptr || member->state != MemberState::kActive) {
+            if (member == nullptr || !takes_replicas(*member)) {
                 return fail(Errc::kInvalid, "node " + to_string(node) +
-                                                " is not active (any more): plan the keyspace "
-                                                "again");
+                                                " is not active (any more), or has weight 0: "
+                                                "plan the keyspace again");
             }
             if (region != RegionId{} && member->region != region) {
                 return fail(Errc::kInvalid,

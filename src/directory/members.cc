@@ -23,6 +23,10 @@ base::Result<void> check_bootstrap(const Bootstrap& command) {
     if (const std::string wrong = check_info(command.info); !wrong.empty()) {
         return fail(Errc::kInvalid, "the first node cannot be as it says: " + wrong);
     }
+    if (command.info.weight == 0) {
+        return fail(Errc::kInvalid,
+                    "the first node holds the first keyspace: its weight cannot be 0");
+    }
     if (command.feature_level > command.info.feature_level) {
         return fail(Errc::kInvalid, "feature level " + std::to_string(command.feature_level) +
                                         " is more than the first node's software knows (" +
@@ -33,6 +37,14 @@ base::Result<void> check_bootstrap(const Bootstrap& command) {
     }
     if (command.replication_factor < 1 || command.replication_factor > kReplicationFactorMax) {
         return fail(Errc::kInvalid, "a replication factor must be 1 to 7");
+    }
+    return {};
+}
+
+// Programs of level 1 refuse weight 0, and all copies of the directory must decide alike.
+base::Result<void> check_weight(const MemberInfo& info, const Cluster& cluster) {
+    if (info.weight == 0 && cluster.feature_level < 2) {
+        return fail(Errc::kInvalid, "weight 0 needs feature level 2: upgrade all nodes first");
     }
     return {};
 }
@@ -104,6 +116,7 @@ base::Result<void> State::check_joiner(const Join& command) const {
                         ", the node's software knows only " +
                         std::to_string(command.info.feature_level) + ": upgrade it");
     }
+    TRY(check_weight(command.info, cluster()));
     const auto nodes = std::ranges::count_if(
         contents_.members, [](const auto& at) { return !at.second.is_removed(); });
     if (static_cast<std::size_t>(nodes) >= kNodesMax) {
@@ -170,6 +183,12 @@ base::Result<Answer> State::run(const UpdateMember& command) {
         return fail(Errc::kInvalid, "the cluster is at feature level " +
                                         std::to_string(cluster().feature_level) + ": start node " +
                                         to_string(command.node) + " with software that knows it");
+    }
+    TRY(check_weight(command.info, cluster()));
+    if (command.info.weight == 0 && !partitions_on(command.node).empty()) {
+        return fail(Errc::kInvalid, "node " + to_string(command.node) +
+                                        " holds data, so its weight cannot be 0: start it with its "
+                                        "former weight, and drain it first");
     }
     member.info = command.info;
     member.said = command.said;

@@ -2,6 +2,7 @@
 #include "base/mutant.h"
 #include "directory/partition.h"
 #include "directory/state.h"
+#include "directory/weight.h"
 
 namespace distkv::directory {
 
@@ -108,6 +109,10 @@ base::Result<void> State::check_place(const Place& command, const Partition& par
         if (member == nullptr || member->state != MemberState::kActive) {
             return fail(Errc::kInvalid,
                         "node " + to_string(command.add) + " is not active: choose another one");
+        }
+        if (holds_no_data(*member)) {
+            return fail(Errc::kInvalid, "node " + to_string(command.add) +
+                                            " has weight 0 and holds no data: choose another one");
         }
         if (partition.region != RegionId{} && member->region != partition.region) {
             return fail(Errc::kInvalid, "node " + to_string(command.add) + " is not in " +

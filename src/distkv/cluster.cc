@@ -69,12 +69,15 @@ void print_nodes(const Json& status, const Output& output) {
                  {"Redis clients"},
                  {"HTTP"},
                  {"rack"},
+                 {"directory"},
                  {"clock"}});
     for (const Json& node : items_of(status, "nodes")) {
-        table.row({text_of(node, "node"), state_cell(node), text_of(node, "replicas"),
+        table.row({text_of(node, "node"), state_cell(node),
+                   text_of(node, "weight") == "0" ? "no data" : text_of(node, "replicas"),
                    text_of(node, "coming"), text_of(node, "leaving"), text_of(node, "leads"),
                    last_heard(node), disk_cell(node), printable(text_of(node, "resp")),
                    printable(text_of(node, "http")), printable(text_of(node, "rack")),
+                   is_yes(node, "directory_voter") ? "votes" : "",
                    is_yes(node, "clock_is_off") ? Cell("off", Tone::kBad) : Cell("")});
     }
     table.print(output.out, output.out_colours);

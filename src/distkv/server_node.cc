@@ -81,6 +81,11 @@ Task<Result<Identity>> become_somebody(World& world, const Settings& settings, s
     if (identity.member) {
         co_return identity;
     }
+    if (settings.join.empty() && settings.weight == 0) {
+        co_return base::fail(
+            Errc::kInvalid,
+            "a node of weight 0 cannot found a cluster; name another node in cluster.join");
+    }
     if (settings.join.empty()) {
         const std::string name(settings.cluster_name.empty() ? node::kClusterNameDefault
                                                              : settings.cluster_name);

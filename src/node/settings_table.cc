@@ -76,7 +76,7 @@ constexpr auto kSettings = std::to_array<Setting>({
      Text{&S::place, is_nothing_or<is_place>, R"(latitude and longitude like "50.11,8.68")"}},
     {"node.rack", When::kAfterRestart,
      Text{&S::rack, directory::is_label, "up to 64 visible characters of ASCII"}},
-    {"node.weight", When::kAfterRestart, Whole{&S::weight, 1, directory::kWeightMax}},
+    {"node.weight", When::kAfterRestart, Whole{&S::weight, 0, directory::kWeightMax}},
 
     {"cluster.join", When::kAfterRestart, Addresses{&S::join}},
     {"cluster.secret_file", When::kNever, Text{&S::secret_file, is_nothing_or<is_path>, kFile}},

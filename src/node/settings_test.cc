@@ -137,7 +137,8 @@ TEST(Settings, AWrongValueIsToldWhatWouldBeRight) {
         {"region = 'US/EAST'", "f:3: node.region cannot be \"US/EAST\"; a name like"},
         {"region = ''", "f:3: node.region cannot be \"\"; a name like"},
         {"rack = '\u00fc'", "; up to 64 visible characters of ASCII would be right"},
-        {"weight = 0", "f:3: node.weight cannot be 0; a whole number from 1 to 10000 would be"},
+        {"weight = 10001",
+         "f:3: node.weight cannot be 10001; a whole number from 0 to 10000 would be"},
         {"weight = -1", "node.weight cannot be -1; a whole"},
         {"weight = '100'", "node.weight cannot be \"100\"; a whole"},
         {"weight = 1.5", "node.weight cannot be that kind of value; a whole"},
@@ -233,7 +234,7 @@ TEST(Settings, WhoListensEverywhereMustSayWhereToCall) {
 
 TEST(Settings, SeveralMistakesAreToldAtOnceInTheOrderOfTheFile) {
     const std::string error =
-        error_of("[node]\nweight = 0\n[cluster]\nreplication = 9\n[limits]\nconnections = 0");
+        error_of("[node]\nweight = -1\n[cluster]\nreplication = 9\n[limits]\nconnections = 0");
     std::istringstream lines(error);
     std::vector<std::string> begins;
     for (std::string line; std::getline(lines, line);) {
@@ -277,7 +278,7 @@ TEST(Settings, MistakesOfTheEnvironmentNameTheVariable) {
         return error_of(kData, {{variable, text}});
     };
     EXPECT_EQ(says("DISTKV_NODE_WEIGHT", "heavy"),
-              "DISTKV_NODE_WEIGHT: node.weight cannot be \"heavy\"; a whole number from 1 to 10000 "
+              "DISTKV_NODE_WEIGHT: node.weight cannot be \"heavy\"; a whole number from 0 to 10000 "
               "would be right");
     EXPECT_EQ(says("DISTKV_LISTEN_RSP", "x:1"),
               "DISTKV_LISTEN_RSP: nothing is called \"DISTKV_LISTEN_RSP\"; did you mean "

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "directory/weight.h"
+
 namespace distkv::node {
 
 using base::NodeId;
@@ -112,7 +114,9 @@ std::string troubled_nodes(const Sight& sight) {
 std::size_t takers(const Sight& sight) {
     return those(sight,
                  [&](NodeId node) {
-                     return sight.directory.find(node)->state != directory::MemberState::kDraining;
+                     const directory::Member& member = *sight.directory.find(node);
+                     return member.state != directory::MemberState::kDraining &&
+                            !directory::holds_no_data(member);
                  })
         .size();
 }

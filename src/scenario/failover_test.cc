@@ -71,6 +71,18 @@ TEST(Failover, WritesGoOnWithinSecondsWhenTheHomeDies) {
     }
 }
 
+TEST(Failover, TwoRegionsSurviveTheHomeWithAVoterThatHoldsNoData) {
+    Protected planet(1, Acknowledge::kSemiSync, 14s);
+    planet.keep_data_out_of("asia-pac");
+    planet.at(kStruckAt, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
+    planet.run();
+    EXPECT_LE(planet.pause_ms(), 10'000);
+    EXPECT_GT(planet.noticed(2, kStruckAt + 11s, 1h).writes, 20);
+    const directory::State& state = planet.running(3)->directory.state();
+    EXPECT_EQ(state.partitions_in({1}), state.partitions_in({1}, *state.region_named("eu-west")));
+    EXPECT_EQ(planet.running(3)->host.groups(), std::vector{directory::kDirectoryGroup});
+}
+
 TEST(Failover, AStandbyThatDiesIsReplaced) {
     Protected planet(1, Acknowledge::kSemiSync, 8s);
     planet.at(kStruckAt, [](ThreeNodes& its) { its.planet().node({2}).crash(); });

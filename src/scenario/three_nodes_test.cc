@@ -91,9 +91,12 @@ Task<void> ThreeNodes::serve(World& world) {
         }
     }
     const std::string region(branches_ ? regions_[world.node().value - 1] : "here");
-    const auto ended =
-        co_await node::run(world, options_of(world, region, servers_),
-                           [this](node::Running& running) { return accompany(running); });
+    node::AssemblyOptions options = options_of(world, region, servers_);
+    if (region == without_data_) {
+        options.enrolment.info.weight = 0;
+    }
+    const auto ended = co_await node::run(
+        world, std::move(options), [this](node::Running& running) { return accompany(running); });
     EXPECT_TRUE(ended.has_value());
     co_await world.sleep_for(24h);
 }
@@ -121,6 +124,7 @@ Task<void> ThreeNodes::open_branches(node::Running& running) {
     while (state.cluster().regions.size() < regions.size()) {
         co_await running.world.sleep_for(100ms);
     }
+    std::erase(regions, without_data_);
     co_await set_regions(running, std::move(regions));
 }
 

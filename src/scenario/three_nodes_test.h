@@ -33,6 +33,9 @@ public:
     ThreeNodes(std::uint64_t seed, time::Duration length, Regions regions = {},
                bool branches = false);
 
+    // Gives the nodes of that region weight 0. Call it before run().
+    void keep_data_out_of(std::string_view region) { without_data_ = region; }
+
     // Has something happen after so long.
     void at(time::Duration when, std::function<void(ThreeNodes&)> what) {
         planet_.stage().events.schedule_in(when, [this, what = std::move(what)] { what(*this); });
@@ -79,6 +82,7 @@ private:
     Regions regions_;
     std::uint64_t servers_;
     bool branches_;
+    std::string without_data_;
     std::map<base::NodeId, node::Running*> running_;
     std::vector<Write> writes_;
     std::vector<Health> healths_;
