@@ -31,6 +31,7 @@ STEPS=(
     "tls|real nodes speak TLS, strangers are refused|release"
     "wan|three continents of real nodes in trouble|release"
     "golden|data directories of all formats open|release"
+    "recovery|docs/recovery.md, to the letter|release"
     "operations|docs/operations.md, to the letter|release"
     "page|the page in a browser, a region cut off and healed|release"
     "consistency|docs/consistency.md, to the letter|release"
@@ -175,6 +176,11 @@ step_operations() {
     # The page asks for what it wrote after each mishap; redis-cli has no opinion on the answer.
     greetings=$(timeout 300 tools/try_page.sh docs/operations.md | tee /dev/stderr | grep -c '^hello$')
     [[ $greetings -eq $(grep -c 'get greeting' docs/operations.md) ]] || die "a value was lost"
+    echo "1 0 0" >"$COUNTS"
+}
+
+step_recovery() {
+    timeout 180 tools/try_page.sh docs/recovery.md
     echo "1 0 0" >"$COUNTS"
 }
 

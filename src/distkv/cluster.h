@@ -19,6 +19,7 @@ struct ClusterQuestion {
     std::uint64_t from = 0;
     std::uint64_t to = 0;
     bool dry_run = false;
+    std::string confirm;
 };
 
 Exit run_cluster_status(const ClusterQuestion& question, const Output& output);
@@ -28,5 +29,6 @@ Exit run_cluster_undrain(const ClusterQuestion& question, const Output& output);
 Exit run_cluster_remove(const ClusterQuestion& question, const Output& output);
 Exit run_cluster_move(const ClusterQuestion& question, const Output& output);
 Exit run_cluster_rebalance(const ClusterQuestion& question, const Output& output);
+Exit run_cluster_recover(const ClusterQuestion& question, const Output& output);
 
 }  // namespace distkv::distkv

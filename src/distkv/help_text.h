@@ -58,6 +58,7 @@ inline constexpr std::string_view kClusterExamples =
   distkv cluster status --at 10.0.0.1:8009  asks another node, at its port for HTTP
   distkv cluster rebalance --dry-run        what would move, and why
   distkv cluster drain 3                    then: distkv cluster remove 3, or undrain 3
+  distkv cluster recover                    the majority burned down: what can be saved?
   distkv cluster remove 2 --dead            node 2 burned down)";
 
 inline constexpr std::string_view kKeyspace =

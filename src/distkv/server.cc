@@ -39,7 +39,9 @@ std::map<std::string, std::string> environment_of_settings() {
     return found;
 }
 
-Exit run_server(const Server& options, const Output& output) {
+namespace {
+
+Exit serve_once(const Server& options, const Output& output, bool& again) {
     const auto settings = settings_of(options);
     if (!settings) {
         return complain(output, Exit::kBadUsage, settings.error().detail);
@@ -50,6 +52,7 @@ Exit run_server(const Server& options, const Output& output) {
          .log_dial = dial,
          .stop_on_signals = true,
          .read_again = [&options] { return settings_of(options); },
+         .start_again = [&again] { again = true; },
          .more_routes = [](world::World&) { return fault_routes(nullptr, nullptr); }});
     if (!node) {
         return complain(output, Exit::kRefused, node.error().detail);
@@ -59,6 +62,18 @@ Exit run_server(const Server& options, const Output& output) {
     }
     const Result<void> ended = (*node)->join();
     return ended ? Exit::kFine : complain(output, Exit::kRefused, ended.error().detail);
+}
+
+}  // namespace
+
+Exit run_server(const Server& options, const Output& output) {
+    for (;;) {
+        bool again = false;
+        const Exit exit = serve_once(options, output, again);
+        if (!again || exit != Exit::kFine) {
+            return exit;
+        }
+    }
 }
 
 }  // namespace distkv::distkv

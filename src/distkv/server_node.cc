@@ -11,6 +11,7 @@
 #include "node/assembly.h"
 #include "node/identity.h"
 #include "node/joining.h"
+#include "node/recovery_file.h"
 #include "os/endpoint.h"
 #include "storage_rocksdb/rocks_engine.h"
 #include "world/deadline.h"
@@ -79,7 +80,7 @@ directory::MemberInfo info_of(const Settings& settings) {
 Task<Result<Identity>> become_somebody(World& world, const Settings& settings, std::string secret) {
     Identity identity = CO_TRY(co_await node::open_identity(world, settings));
     if (identity.member) {
-        co_return identity;
+        co_return co_await node::finish_recovery(world, std::move(identity));
     }
     if (settings.join.empty() && settings.weight == 0) {
         co_return base::fail(
@@ -260,6 +261,7 @@ private:
                                      .partitions = settings.partitions,
                                      .replication_factor = settings.replication};
         }
+        assembly.start_again = options_.start_again;
         assembly.contacts = member.seats;
         assembly.peers_speak_tls = settings.peers_speak_tls();
         assembly.meeting = {

@@ -25,6 +25,7 @@ struct ServerOptions {
     // Then SIGHUP has the settings read again: what can change while the node runs does, and the
     // rest is logged. May wait.
     std::function<base::Result<node::Settings>()> read_again;
+    std::function<void()> start_again = nullptr;  // See node::AssemblyOptions.
     std::size_t memtable_bytes = std::size_t{64} << 20;
     time::Duration farewell = std::chrono::seconds(5);  // See node::AssemblyOptions.
     // See os::NetworkOptions and os::NodeOptions.

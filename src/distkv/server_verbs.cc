@@ -179,6 +179,11 @@ void ServerVerbs::add_cluster(CLI::App& program, Actions& actions) {
         ->type_name("NAME");
     add_flag(add("rebalance", "Wait until nothing needs to move any more", run_cluster_rebalance),
              "--dry-run", cluster_.dry_run, "Only say what would move, and why");
+    add("recover", "The last resort when most of the directory's voters are gone for good",
+        run_cluster_recover)
+        .add_option("--confirm", cluster_.confirm,
+                    "The code of the plan; without it, the plan is only shown")
+        ->type_name("CODE");
 }
 
 void ServerVerbs::add_keyspace(CLI::App& program, Actions& actions) {

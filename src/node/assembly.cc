@@ -19,6 +19,7 @@
 #include "node/node_metrics.h"
 #include "node/orphan_parts.h"
 #include "node/orphan_routes.h"
+#include "node/recovery_routes.h"
 #include "node/region_routes.h"
 #include "node/see_off.h"
 #include "node/served_cluster.h"
@@ -275,6 +276,7 @@ private:
         all.push_back(meet_route(options.meeting, running.directory));
         all.push_back(traffic_route(running));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
+        std::ranges::move(recovery_routes(running, options.start_again), std::back_inserter(all));
         all.insert(all.end(), options.more_routes.begin(), options.more_routes.end());
         return all;
     }

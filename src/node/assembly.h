@@ -59,6 +59,9 @@ struct AssemblyOptions {
     // How it finds the others when they have moved. Nothing in it: simulated nodes do not.
     Meeting meeting;
 
+    // Asks for finish_recovery() and another run() after this one. Null: recoveries are refused.
+    std::function<void()> start_again;
+
     // What may be used for leaving: handing over, finishing what clients are owed, flushing.
     time::Duration farewell = std::chrono::seconds(5);
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "directory/partition.h"
 #include "directory/weight.h"
 
 namespace distkv::node {
@@ -54,9 +55,16 @@ std::string silent_nodes(const Sight& sight) {
                                  : ", and " + many(sight.leaderless, "partition") +
                                        (sight.leaderless == 1 ? " has" : " have") +
                                        " no leader: keys there cannot be written";
+    const auto votes = [&](NodeId node) { return sight.directory.find(node)->directory_voter; };
+    const bool has_majority =
+        2 * std::ranges::count_if(silent, votes) < std::ssize(those(sight, votes));
+    const std::string otherwise =
+        has_majority
+            ? "if a disk is lost for ever: distkv cluster remove " + to_string(silent.front()) +
+                  " --dead."
+            : "the directory has no majority until then. The last resort: distkv cluster recover.";
     return capital(names_of(silent)) + (one ? " is" : " are") + " silent" + lost + ". Start " +
-           (one ? "it" : "them") + " again; if a disk is lost for ever: distkv cluster remove " +
-           to_string(silent.front()) + " --dead.";
+           (one ? "it" : "them") + " again; " + otherwise;
 }
 
 // After a start it takes two nodes a moment to hear each other, and others another one to know it.
@@ -72,6 +80,32 @@ std::string cut_links(const Sight& sight) {
                        " do not hear each other, though both are up: look at the network between "
                        "them.";
             }
+        }
+    }
+    return "";
+}
+
+// Names a region that has lost its copy of a keyspace, if another region has a whole one.
+std::string lost_branches(const directory::State& state) {
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        std::string lost;
+        std::string whole;
+        for (const directory::RegionId region : keyspace.regions) {
+            const std::vector<base::GroupId> groups = state.partitions_in(id, region);
+            const bool is_lost = std::ranges::any_of(groups, [&](base::GroupId group) {
+                return directory::has_lost_majority(*state.find(group));
+            });
+            if (!groups.empty()) {
+                std::string& names = is_lost ? lost : whole;
+                names += (names.empty() ? "" : ",") + state.cluster().regions.at(region).name;
+            }
+        }
+        if (!lost.empty() && !whole.empty() &&
+            keyspace.state == directory::KeyspaceState::kActive) {
+            return ("Keyspace '" + keyspace.name + "' has lost its copy in ")
+                .append(lost)
+                .append(". Once its home is elsewhere: distkv keyspace set " + keyspace.name)
+                .append(" regions=" + whole);
         }
     }
     return "";
@@ -192,8 +226,8 @@ std::string why_it_stays(const Sight& sight, NodeId node) {
 Verdict judge(const Sight& sight) {
     const directory::Overview overview = directory::describe(sight.directory, 0);
     for (const std::string& wrong :
-         {lost_partitions(overview), silent_nodes(sight), cut_links(sight), troubled_nodes(sight),
-          missing_replicas(sight, overview)}) {
+         {lost_branches(sight.directory), lost_partitions(overview), silent_nodes(sight),
+          cut_links(sight), troubled_nodes(sight), missing_replicas(sight, overview)}) {
         if (!wrong.empty()) {
             return {.healthy = false, .text = wrong};
         }

@@ -91,6 +91,14 @@ TEST(Sight, WhoIsSilentIsNamedWithWhatToDo) {
     EXPECT_FALSE(judge(sight).healthy);
 }
 
+TEST(Sight, WithoutTheDirectorysMajorityNoRemovalIsAdvised) {
+    State state = cluster_of(3, 3, 3);
+    ASSERT_TRUE(state.apply(directory::SetDirectoryVoter{{2}, true}));
+    Sight sight = sight_of(state);
+    silence(sight, {2});
+    EXPECT_TRUE(judge(sight).text.ends_with("distkv cluster recover.")) << judge(sight).text;
+}
+
 TEST(Sight, ACutLinkIsNoSilentNode) {
     const State state = cluster_of(3, 3, 3);
     for (const auto& [one, other] : {std::pair(1, 2), std::pair(2, 1), std::pair(3, 2)}) {

@@ -175,6 +175,8 @@ public:
     world::Task<base::Result<std::vector<raft::Entry>>> committed(GroupId group,
                                                                   std::uint64_t after,
                                                                   std::size_t bytes_max);
+    // The same of any durable entries, committed or not.
+    world::Task<base::Result<std::vector<raft::Entry>>> read_log(GroupId id, raft::Fetch what);
     // Somebody outside the group still wants what is behind that index: it counts as a member that
     // lags so far. UINT64_MAX: nobody does.
     void keep_log(GroupId group, std::uint64_t index);
@@ -274,7 +276,6 @@ private:
     void submit(Batch& batch);
     void apply(Group& group);
     world::Task<void> fetch(Group& group, raft::Fetch what);
-    world::Task<base::Result<std::vector<raft::Entry>>> read_log(GroupId id, raft::Fetch what);
 
     // requests.cc
     void take_proposed(Group& group, const raft::Proposed& proposed);

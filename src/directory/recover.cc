@@ -1,0 +1,59 @@
+#include "directory/recover.h"
+
+#include <algorithm>
+
+#include "directory/partition.h"
+
+namespace distkv::directory {
+namespace {
+
+void distrust(Contents& last) {
+    last.cluster.next_group.value += kRecoveryGap;
+    last.cluster.next_replica.value += kRecoveryGap;
+    last.cluster.next_keyspace.value += kRecoveryGap;
+    for (auto& [id, keyspace] : last.keyspaces) {
+        keyspace.policy_version += kRecoveryGap;
+    }
+    for (auto& [group, partition] : last.partitions) {
+        partition.epoch += kRecoveryGap;
+        // The home may have dropped its standby since, and acknowledged writes alone.
+        partition.standbys.confirmed.clear();
+    }
+}
+
+}  // namespace
+
+base::Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id,
+                                 time::Hlc now) {
+    last.cluster.id = id;
+    distrust(last);
+    bool has_voter = false;
+    for (auto& [node, member] : last.members) {
+        member.directory_voter = !has_voter && survivors.contains(node) && !member.is_removed() &&
+                                 member.state != MemberState::kJoining;
+        has_voter = has_voter || member.directory_voter;
+    }
+    if (!has_voter) {
+        return base::fail(base::Errc::kInvalid,
+                          "no survivor had finished joining, so none has data to recover");
+    }
+    State state = TRY(State::decode(last.encode()));
+    for (const auto& [node, member] : last.members) {
+        if (!survivors.contains(node)) {
+            static_cast<void>(TRY(state.apply(Remove{.node = node, .forced = true})));
+        }
+    }
+    const auto lives = [&state](GroupId group) { return !has_lost_majority(*state.find(group)); };
+    FailOver depose{.cause = FailoverCause::kForced, .at = now};
+    for (const auto& [group, partition] : state.contents().partitions) {
+        if (!lives(group) && std::ranges::any_of(state.followers_of(group), lives)) {
+            depose.homes[group] = partition.epoch;
+        }
+    }
+    if (!depose.homes.empty()) {
+        static_cast<void>(TRY(state.apply(depose)));
+    }
+    return state.contents();
+}
+
+}  // namespace distkv::directory

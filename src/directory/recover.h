@@ -1,0 +1,19 @@
+// The directory that survivors begin with when its majority is gone for good (decision 26).
+#pragma once
+
+#include <set>
+
+#include "directory/state.h"
+
+namespace distkv::directory {
+
+// The lost majority may have given out ids, epochs and versions that no surviving copy knows, and
+// that reached the logs of partitions. So many of each are skipped.
+inline constexpr std::uint64_t kRecoveryGap = 1'000'000;
+
+// Removes all other nodes, and makes one survivor the only voter; the planner adds more. Deposes
+// each home that has lost its majority, if it has a branch that has not.
+base::Result<Contents> recovered(Contents last, const std::set<NodeId>& survivors, ClusterId id,
+                                 time::Hlc now);
+
+}  // namespace distkv::directory

@@ -1,0 +1,63 @@
+// What `distkv cluster recover` hears from the survivors, and what it decides (decision 26). Pure.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "directory/contents.h"
+
+namespace distkv::node {
+
+inline constexpr const char* kRecoveryPath = "/v1/cluster/recovery";
+inline constexpr std::size_t kRecoveryBytesMax = std::size_t{16} << 20;
+
+// The end of a log of the directory. Ordered as Raft ranks logs.
+struct LogEnd {
+    std::uint64_t term = 0;
+    std::uint64_t index = 0;
+    auto operator<=>(const LogEnd&) const = default;
+};
+
+// Turns the survivors of a cluster into a cluster with another id.
+//
+//     byte version, varint from, varint term, varint index, bytes directory
+struct Recovery {
+    base::ClusterId from;
+    LogEnd end;  // Of the log that `directory` was made from.
+    directory::Contents directory;
+
+    [[nodiscard]] bool keeps(base::NodeId node) const;
+    bool operator==(const Recovery&) const = default;
+};
+base::Bytes encode(const Recovery& recovery);
+base::Result<Recovery> decode_recovery(base::ByteView bytes);
+
+// What one node has left of the directory.
+//
+//     byte version, varint node, varint term, varint index, bytes members, bytes directory,
+//     bytes recovery (empty: none), then `hears` and `whole`, each as a count and varints
+struct Remnant {
+    base::NodeId node;
+    LogEnd end;
+    raft::Membership members;
+    directory::Contents directory;  // After its whole log, committed or not.
+    std::optional<Recovery> taken;  // The last one.
+    std::set<base::NodeId> hears;
+    std::set<base::GroupId> whole;  // Its replicas that are not known to wait for a copy.
+
+    bool operator==(const Remnant&) const = default;
+};
+base::Bytes encode(const Remnant& remnant);
+base::Result<Remnant> decode_remnant(base::ByteView bytes);
+
+// `remnants` are of all nodes that answer; the first one names the cluster. Returns the recovery
+// that only some of them have finished, else a new one with that id. An error says why there must
+// be none.
+base::Result<Recovery> plan_recovery(std::vector<Remnant> remnants, base::ClusterId id,
+                                     time::Hlc now);
+
+// Refuses a recovery that is not meant for this node as it is now.
+base::Result<void> check_recovery(const Recovery& recovery, const Remnant& here);
+
+}  // namespace distkv::node
