@@ -102,9 +102,11 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
     bool has_run_out =
         since >= kDirectoryPermission + kDriftMargin || MUTANT(control_promotes_too_early);
     time::Hlc closed;
+    time::Duration unheard = kDirectoryPermission;
     for (const GroupId branch : fenced) {
         const Survivor& one = survivors.at(branch);
         closed = std::max(closed, one.closed);
+        unheard = std::min(unheard, one.permitted);
         if (is_confirmed(partition, branch)) {
             move.lossy = false;
             has_run_out =
@@ -115,8 +117,9 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
         return std::nullopt;
     }
     // Where stamps run ahead of all clocks, the old home went on from there while it was permitted.
-    move.after = std::max(move.after, closed.ahead_by(move.lossy ? kDirectoryPermission
-                                                                 : partition::kStandbyPermission));
+    move.after = std::max(
+        move.after,
+        closed.ahead_by(move.lossy ? unheard : std::min(unheard, partition::kStandbyPermission)));
     const auto tip_of = [&](GroupId branch) { return survivors.at(branch).tip; };
     move.to = *std::ranges::max_element(fenced, {}, tip_of);
     move.kept_until = survivors.at(move.to).closed;
