@@ -50,7 +50,7 @@ std::uint64_t number_in(const Json& object, std::string_view name) {
     return found == nullptr ? 0 : found->number().value_or(0);
 }
 
-std::string text_in(const Json& object, std::string_view name) {
+std::string text_or_empty(const Json& object, std::string_view name) {
     const Json* const found = object.find(name);
     return found == nullptr || found->text() == nullptr ? "" : *found->text();
 }
@@ -66,7 +66,7 @@ Result<std::vector<control::Seat>> seats_in(const Json& body) {
     for (const Json& each : *found->items()) {
         seats.push_back({.node = {number_in(each, "node")},
                          .replica = {number_in(each, "replica")},
-                         .endpoint = text_in(each, "endpoint"),
+                         .endpoint = text_or_empty(each, "endpoint"),
                          .said = {number_in(each, "said")}});
         if (seats.back().node == base::NodeId{} || !world::parse_endpoint(seats.back().endpoint)) {
             return fail(Errc::kInvalid, "seats: each has a node, and an endpoint like \"host:1\"");
@@ -80,7 +80,7 @@ HttpReply meet(const Meeting& meeting, control::DirectoryClient& directory, cons
         return gateway::http_problem(gateway::Problem::kMalformed,
                                      "this node belongs to another cluster");
     }
-    if (!wire::same_digest(wire::digest_of(text_in(body, "secret")),
+    if (!wire::same_digest(wire::digest_of(text_or_empty(body, "secret")),
                            wire::digest_of(meeting.secret))) {
         return gateway::http_problem(
             gateway::Problem::kMalformed,
