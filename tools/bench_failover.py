@@ -34,7 +34,8 @@ class Writer(threading.Thread):
         with contextlib.suppress(OSError):
             while self.goes_on:
                 key, began = f"{self.name}:{len(self.written)}", time.monotonic()
-                if self.link.ask(["SET", key, "v"]) != "+OK":
+                said = self.link.ask(["SET", key, "v"])
+                if said != "+OK" and not said.startswith("-LOST"):
                     return
                 self.written.append((key, began, time.monotonic()))
 

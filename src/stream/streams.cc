@@ -212,9 +212,9 @@ Task<bool> Streams::round() {
             continue;
         }
         const time::MonoTime now = parts_.world.mono_now();
-        if (now < way.sent_at + kGather &&
-            std::ranges::none_of(
-                followers, [this](GroupId each) { return feeds_.at(each).is_standby; })) {
+        const auto is_standby = [this](GroupId each) { return feeds_.at(each).is_standby; };
+        const bool hurries = way.under_way == 0 && std::ranges::any_of(followers, is_standby);
+        if (now < way.sent_at + kGather && !hurries) {
             is_busy = true;
             continue;
         }
