@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "directory/partition.h"
+#include "orphans/list.h"
 #include "placement/slot.h"
 #include "world/scope.h"
 
@@ -82,6 +83,10 @@ Task<PlanetFacts> ServedRegions::facts(time::Budget budget) {
     };
     world::Scope counting(world_.scheduler());
     for (const auto& [group, partition] : copy_.state().contents().partitions) {
+        const directory::Keyspace* keyspace = copy_.state().find(partition.keyspace);
+        if (keyspace != nullptr && orphans::listed_by(*keyspace)) {
+            continue;
+        }
         Part& part = parts[group];
         part.voters = voters_of(partition);
         counting.spawn("count", count(group, part));
