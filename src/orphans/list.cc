@@ -184,7 +184,7 @@ Task<Result<base::Bytes>> List::whole_value(const Orphan& orphan) const {
     co_return std::move(**bytes);
 }
 
-Task<Result<void>> List::save(std::span<Listed> orphans) const {
+Task<Result<bool>> List::save(std::span<Listed> orphans) const {
     std::vector<Op> ops;
     std::vector<model::Watched> watched;
     for (const Listed& orphan : orphans) {
@@ -193,12 +193,12 @@ Task<Result<void>> List::save(std::span<Listed> orphans) const {
     }
     const model::Reply reply = CO_TRY(co_await execute(std::move(ops), std::move(watched)));
     if (reply.watched_changed) {
-        co_return base::fail(Errc::kRetry, "another node is resolving the same orphans");
+        co_return false;
     }
     for (std::size_t i = 0; i < orphans.size(); ++i) {
         orphans[i].version = reply.answers[i].version;
     }
-    co_return Result<void>();
+    co_return true;
 }
 
 Task<Result<std::vector<Listed>>> list_all(Parts parts) {

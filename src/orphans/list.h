@@ -41,8 +41,8 @@ public:
     // Oldest first.
     world::Task<base::Result<std::vector<Listed>>> read() const;
     world::Task<base::Result<base::Bytes>> whole_value(const Orphan& orphan) const;
-    // Changes all entries or none. kRetry: one has changed since it was read.
-    world::Task<base::Result<void>> save(std::span<Listed> orphans) const;
+    // Changes all entries or none. Returns false if one has changed since it was read.
+    world::Task<base::Result<bool>> save(std::span<Listed> orphans) const;
     world::Task<base::Result<void>> remove(std::span<const Listed> orphans) const;
 
 private:

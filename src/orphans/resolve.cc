@@ -110,7 +110,11 @@ private:
             const std::vector<Listed> before(some.begin(), some.end());
             CO_TRY(co_await decide_on(some, key));
             if (!std::ranges::equal(before, some, std::equal_to<Orphan>())) {
-                CO_TRY(co_await list_.save(some));
+                const bool saved = CO_TRY(co_await list_.save(some));
+                if (!saved) {
+                    co_return base::fail(Errc::kRetry,
+                                         "another node is resolving the same orphans");
+                }
             }
             CO_TRY(co_await finish(some, key));
         }
@@ -209,7 +213,9 @@ private:
                     one.repaired_at = reply.at;
                 }
             }
-            CO_TRY(co_await list_.save(some));
+            // The list's leader finishes every repair that it finds, and may come first. It has
+            // sent the same request, so it has saved the same outcome.
+            static_cast<void>(CO_TRY(co_await list_.save(some)));
         }
         for (const Listed& one : some) {
             note_restored(one, key);

@@ -94,6 +94,28 @@ TEST(OrphansLong, InterruptedResolutionsWriteOnce) {
     EXPECT_EQ(resolved_with_interruptions(), "5 | 5 applied");
 }
 
+// The operator is far from the list, so its leader often finishes the repair first.
+TEST(Orphans, AnOperatorHearsTheOutcomeWhoeverFinishes) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
+    constexpr int kKeys = 8;
+    shop.act(Split::kSplit, Split::kOldHome, [](Shopper one) -> Task<void> {
+        for (int i = 0; i < kKeys; ++i) {
+            EXPECT_EQ(co_await one.add("n" + std::to_string(i), 5), "5");
+        }
+    });
+    shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
+        const auto all = (co_await orphans::list_all(node::orphan_parts(clerk.node))).value();
+        EXPECT_EQ(all.size(), kKeys);
+        for (const orphans::Listed& one : all) {
+            const std::string said =
+                co_await clerk.resolve(R"({"rule":"sum","id":")" + one.id() + "\"}");
+            EXPECT_TRUE(said.contains(R"("applied":1)")) << said;
+            co_await clerk.node.world.sleep_for(70ms);
+        }
+    });
+    shop.play();
+}
+
 TEST(OrphansLong, CrashesLoseNothingAndRepeatNothing) {
     for (time::Duration later = 4s; later < 9s; later += 1s) {
         SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
