@@ -4,8 +4,8 @@
 Touched files are read as the lint preset has them, alone and without precompiled headers, so that
 one which does not include what it uses is reported; a header without a source file has one there
 that includes it. All files are read as the dev preset compiles them, a dozen together, which
-takes a fifth of the time; without the tests, which would double it, and without the checks that
-take a third of what is left and have next to nothing to say.
+takes a fifth of the time; without the tests, which would double it, and without the checks of
+style and a few others, which take three quarters of what is left.
 What passed is not looked at again, in any clone on this machine, until something changes that the
 verdict depends on.
 """
@@ -93,8 +93,8 @@ def main():
         build, is_wanted = "build/dev", is_product
         # What costs most.
         left_out += ["performance-unnecessary-value-param", "bugprone-stringview-nullptr",
-                     "bugprone-standalone-empty", "readability-redundant-inline-specifier",
-                     "readability-redundant-control-flow", "bugprone-multiple-statement-macro"]
+                     "bugprone-standalone-empty", "bugprone-multiple-statement-macro",
+                     "readability-*", "modernize-*", "misc-unused-using-decls"]
     else:
         build, is_wanted = "build/lint", touched().__contains__
     entries = sorted((entry for entry in json.loads(pathlib.Path(build, "compile_commands.json").read_text())

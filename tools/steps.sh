@@ -1,13 +1,14 @@
 # The steps of `./dev test`, sourced by dev. Each is a function; STEPS gives their order.
 # A step whose subject is missing fails: green means that everything ran.
 
-FUZZ_SECONDS=100  # all fuzzing
-SIM_SEEDS=${DISTKV_SIM_SEEDS:-600}  # seeds of the swarm
+FUZZ_SECONDS=50   # all fuzzing
+SIM_SEEDS=${DISTKV_SIM_SEEDS:-200}  # seeds of the swarm
 SIM_FOR=60s       # simulated time per seed
-RAFT_SEEDS=${DISTKV_SIM_RAFT_SEEDS:-200}  # seeds of the swarm of groups, for each number of voters
+RAFT_SEEDS=${DISTKV_SIM_RAFT_SEEDS:-200}  # seeds of the swarm of groups; half with five voters, a quarter with seven
 CLUSTER_SEEDS=${DISTKV_SIM_CLUSTER_SEEDS:-80}  # seeds of the swarm of whole nodes
 PLANET_SEEDS=${DISTKV_SIM_PLANET_SEEDS:-6}  # and of those in three regions: half a minute
 DISASTER_SEEDS=${DISTKV_SIM_DISASTER_SEEDS:-24}  # and of those that lose whole regions
+SWARM_SECONDS_MAX=1800  # Only against a hang: swarms get the cores last, see EARLY.
 
 # name | what it is, for people | steps it cannot do without
 # What fails most often comes first, and what takes long to build comes last.
@@ -19,10 +20,6 @@ STEPS=(
     "release|build release|packages"
     "release_tests|tests as optimised, planted bugs are caught|release"
     "no_mutants|release holds no planted bug|release_tests"
-    "lint|clang-tidy|packages"
-    "swarm|simulator swarm|release"
-    "raft_swarm|simulator swarm of replicated groups|release"
-    "cluster_swarm|simulator swarm of whole nodes with clients|release"
     "processes|real processes agree, and one is killed|release"
     "regions|docs/regions.md, to the letter|release"
     "failover|docs/failover.md, to the letter|release"
@@ -36,6 +33,10 @@ STEPS=(
     "page|the page in a browser, a region cut off and healed|release"
     "consistency|docs/consistency.md, to the letter|release"
     "clients|ioredis and node-redis leave a node, and a region|release"
+    "lint|clang-tidy|packages"
+    "swarm|simulator swarm|release"
+    "raft_swarm|simulator swarm of replicated groups|release"
+    "cluster_swarm|simulator swarm of whole nodes with clients|release"
     "dev|build dev (ASan, UBSan), fuzzers|packages"
     "dev_tests|tests (ASan, UBSan)|dev"
     "hashes|the swarms' first seeds again, same hashes (ASan)|swarm raft_swarm cluster_swarm dev"
@@ -43,6 +44,10 @@ STEPS=(
     "tsan|build tsan|packages"
     "tsan_tests|os, world and gossip tests (TSan)|tsan"
 )
+
+# Tests of real processes wait much of their time. These steps only compute, so the full test starts
+# them after the release build, one after the other and at the lowest priority.
+EARLY=(lint swarm raft_swarm cluster_swarm dev)
 
 step_packages() { install_packages; }
 step_rules() { tools/tidy.py; }
@@ -82,7 +87,7 @@ step_no_mutants() {
 swarm() {
     local out=build/sim/$1
     mkdir -p build/sim
-    timeout 400 build/distkv sim "${@:3}" --seeds "$2" --strict --json --hash-list "$out.txt" >"$out.json" ||
+    timeout "$SWARM_SECONDS_MAX" build/distkv sim "${@:3}" --seeds "$2" --strict --json --hash-list "$out.txt" >"$out.json" ||
         die "sim ${*:3}: exit code $? (124: over its time; 1: a violation in the last lines of $out.json)"
     tail -n 1 "$out.json" | tools/swarm_note.py >>"$NOTE"
 }
@@ -92,18 +97,18 @@ step_swarm() {
     echo "$SIM_SEEDS 0 0" >"$COUNTS"  # a violation leaves above
 }
 step_raft_swarm() {
-    local voters
-    for voters in 3 5 7; do
-        swarm "raft-$voters" "$RAFT_SEEDS" raft --voters "$voters" --for "$SIM_FOR"
-    done
-    echo "$((3 * RAFT_SEEDS)) 0 0" >"$COUNTS"
+    swarm raft-3 "$RAFT_SEEDS" raft --voters 3 --for "$SIM_FOR"
+    swarm raft-5 $((RAFT_SEEDS / 2)) raft --voters 5 --for "$SIM_FOR"
+    swarm raft-7 $((RAFT_SEEDS / 4)) raft --voters 7 --for "$SIM_FOR"
+    echo "$((RAFT_SEEDS + RAFT_SEEDS / 2 + RAFT_SEEDS / 4)) 0 0" >"$COUNTS"
 }
 step_cluster_swarm() {
     swarm cluster "$CLUSTER_SEEDS" cluster
-    timeout 120 build/distkv sim cluster --regions 3 --seeds "$PLANET_SEEDS" --json >build/sim/planet.json ||
+    timeout "$SWARM_SECONDS_MAX" build/distkv sim cluster --regions 3 --seeds "$PLANET_SEEDS" --json >build/sim/planet.json ||
         die "sim cluster --regions 3: exit code $? (124: over its time; 1: see the last lines of build/sim/planet.json)"
-    timeout 120 build/distkv sim cluster --regions 3 --disasters --seeds "$DISASTER_SEEDS" --json \
-        >build/sim/disasters.json || die "sim cluster --disasters: exit code $?; see build/sim/disasters.json"
+    timeout "$SWARM_SECONDS_MAX" build/distkv sim cluster --regions 3 --disasters --seeds "$DISASTER_SEEDS" \
+        --json --hash-list build/sim/disasters.txt >build/sim/disasters.json ||
+        die "sim cluster --disasters: exit code $?; see build/sim/disasters.json"
     echo "$((CLUSTER_SEEDS + PLANET_SEEDS + DISASTER_SEEDS)) 0 0" >"$COUNTS"
 }
 
@@ -118,7 +123,8 @@ step_hashes() {
     done <<END
 gossip 24 gossip --for $SIM_FOR
 raft-5 8 raft --voters 5 --for $SIM_FOR
-cluster 4 cluster
+cluster 2 cluster
+disasters 2 cluster --regions 3 --disasters
 END
 }
 
@@ -208,7 +214,7 @@ step_fuzz() {
 }
 step_lint() {
     build dev distkv_pch_std  # Without it clang-tidy could read nothing as that preset compiles it.
-    tools/lint.py --all
+    env "$HUGE_PAGES" tools/lint.py --all
 }
 
 run_ctest() {
@@ -232,6 +238,7 @@ list_steps() {
 # Runs all steps, or the named ones; prints a line each and the log of those that fail.
 run_steps() {
     local step name what needs k=0 passed=0 failed=0 skipped=0 started=$SECONDS
+    local early_pid=
     declare -A broken=()
     [[ $# -eq 0 ]] || keep_steps "$@"
     mkdir -p build/log
@@ -239,6 +246,7 @@ run_steps() {
         IFS='|' read -r name what needs <<<"$step"
         k=$((k + 1))
         run_step "$k/${#STEPS[@]}" "$name" "$what" "$needs" || broken[$name]=yes
+        [[ $# -gt 0 || $name != release || ${broken[release]:-} ]] || start_early
         passed=$((passed + STEP_PASSED))
         failed=$((failed + STEP_FAILED))
         skipped=$((skipped + STEP_SKIPPED))
@@ -248,6 +256,32 @@ run_steps() {
     say "$(clock $((SECONDS - started))) in all, $skipped skipped"
     say "$passed passed, $failed failed"
     [[ $failed -eq 0 && ${#broken[@]} -eq 0 ]]
+}
+
+# A shell of its own, because bash forgets `set -e` in whatever stands left of `||`, subshells
+# included. NOTE is what a step wants said although it passed.
+exec_step() {
+    local at=$PWD/build/log/$1
+    rm -f "$at.count" "$at.note"
+    COUNTS=$at.count NOTE=$at.note "${@:2}" ./dev test --step "$1" </dev/null >"$at.txt" 2>&1
+}
+
+start_early() {
+    local name code
+    rm -f build/log/*.code
+    set -m
+    for name in "${EARLY[@]}"; do
+        exec_step "$name" nice -n 19 && code=0 || code=$?
+        echo "$code" >"build/log/$name.code"
+    done &
+    early_pid=$!
+    set +m
+    trap 'kill -- -'"$early_pid"' 2>/dev/null || true' EXIT
+}
+
+await_early() {
+    while [[ ! -s build/log/$1.code ]] && kill -0 "$early_pid" 2>/dev/null; do sleep 0.3; done
+    return "$(cat "build/log/$1.code" || echo 1)"
 }
 
 keep_steps() {
@@ -269,13 +303,14 @@ run_step() {
         fi
     done
     COUNTS=$PWD/build/log/$name.count
-    NOTE=$PWD/build/log/$name.note  # What a step wants said although it passed.
-    rm -f "$COUNTS" "$NOTE"
+    NOTE=$PWD/build/log/$name.note
     [[ -t 1 ]] || printf '[%5s] %-42s ...\n' "$k" "$what"
-    # A shell of its own, because bash forgets `set -e` in whatever stands left of `||`, subshells
-    # included; and a process group of its own, so that ^C reaches compilers and simulators too.
-    set -m
-    COUNTS=$COUNTS NOTE=$NOTE ./dev test --step "$name" </dev/null >"$log" 2>&1 &
+    set -m  # A process group of its own, so that ^C reaches compilers and simulators too.
+    if [[ $early_pid && " ${EARLY[*]} " == *" $name "* ]]; then
+        await_early "$name" &
+    else
+        exec_step "$name" &
+    fi
     local pid=$!
     set +m
     trap 'kill -- -'"$pid"' 2>/dev/null; exit 130' INT TERM

@@ -70,7 +70,7 @@ void come_back_one_by_one(Planet& planet, time::Duration by) {
     restart(planet, kOne, 16s, 0s);
 }
 
-TEST(ClusterClocks, TwoOfThreeComeBackWithTheSameWrongHour) {
+TEST(ClusterClocksLong, TwoOfThreeComeBackWithTheSameWrongHour) {
     EXPECT_EQ(violations_of([](Planet& planet) { come_back_one_by_one(planet, 1h); }), "");
     EXPECT_EQ(violations_of([](Planet& planet) { come_back_one_by_one(planet, -1h); }), "");
 }
@@ -85,7 +85,7 @@ TEST(ClusterClocks, AllComeBackTogetherAndOneIsWrong) {
 }
 
 // It has heard nobody, or only just, and is elected as soon as it can be.
-TEST(ClusterClocks, OneThatIsWrongLosesItsPeersRightAfterTheStart) {
+TEST(ClusterClocksLong, OneThatIsWrongLosesItsPeersRightAfterTheStart) {
     for (const time::Duration heard_for : {0ms, 2ms, 60ms}) {
         EXPECT_EQ(violations_of([heard_for](Planet& planet) {
                       restart(planet, kThree, 8s, 1h);
@@ -97,7 +97,7 @@ TEST(ClusterClocks, OneThatIsWrongLosesItsPeersRightAfterTheStart) {
     }
 }
 
-TEST(ClusterClocks, LeadersJumpAfterTheyWereFoundRight) {
+TEST(ClusterClocksLong, LeadersJumpAfterTheyWereFoundRight) {
     EXPECT_EQ(violations_of([](Planet& planet) {
                   at(planet, 8s, [&planet] { jump(planet, kOne, 1h); });
                   at(planet, 12s, [&planet] { jump(planet, kOne, -1h); });
@@ -108,7 +108,7 @@ TEST(ClusterClocks, LeadersJumpAfterTheyWereFoundRight) {
 }
 
 // Two are left, and only the one that is wrong has all that was committed.
-TEST(ClusterClocks, OneThatIsWrongMustLead) {
+TEST(ClusterClocksLong, OneThatIsWrongMustLead) {
     EXPECT_EQ(violations_of([](Planet& planet) {
                   restart(planet, kThree, 8s, 1h);
                   cut(planet, kTwo, 11s, 14s);
@@ -120,7 +120,7 @@ TEST(ClusterClocks, OneThatIsWrongMustLead) {
 
 // All go when the healing is over, and two of six come back. They are no majority of the clocks,
 // nor of the directory, but of some partitions: those must go on.
-TEST(ClusterClocks, AMajorityOfAPartitionNeedsNobodyElseToKnowTheTime) {
+TEST(ClusterClocksLong, AMajorityOfAPartitionNeedsNobodyElseToKnowTheTime) {
     std::uint64_t answered = 0;
     for (std::uint64_t seed = 1; seed <= 3; ++seed) {
         const auto plan = [](Planet& planet) {

@@ -65,7 +65,7 @@ TEST(ClusterRunLong, ASwarmKeepsItsPromises) {
 }
 
 // One region's cluster, stretched over Virginia, Ireland and Tokyo.
-TEST(ClusterRun, ThreeContinentsKeepTheirPromises) {
+TEST(ClusterRunLong, ThreeContinentsKeepTheirPromises) {
     const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
     const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(8));
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
@@ -91,7 +91,7 @@ ClusterRun planet_of(std::uint64_t seed, bool calm) {
     return run;
 }
 
-TEST(ClusterRun, BranchesFollowTheirHomes) {
+TEST(ClusterRunLong, BranchesFollowTheirHomes) {
     const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
     const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(8));
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
@@ -106,7 +106,7 @@ TEST(ClusterRun, BranchesFollowTheirHomes) {
     }
 }
 
-TEST(ClusterRun, FiveRegionsKeepTheirPromises) {
+TEST(ClusterRunLong, FiveRegionsKeepTheirPromises) {
     const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
     const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(4));
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
@@ -120,7 +120,7 @@ TEST(ClusterRun, FiveRegionsKeepTheirPromises) {
 }
 
 // Whichever of the three it is, the two others go on with the directory.
-TEST(ClusterRun, ARegionThatDiesDoesNotTakeTheDirectoryAlong) {
+TEST(ClusterRunLong, ARegionThatDiesDoesNotTakeTheDirectoryAlong) {
     for (std::uint64_t dead = 1; dead <= 3; ++dead) {
         ClusterRun run = planet_of(2 * dead, true);
         run.plan = [dead](sim::Planet& planet) {
@@ -152,7 +152,7 @@ TEST(ClusterRun, AClockThatIsAheadOutrunsTheLight) {
 }
 
 // The keyspace is made by whichever first writes come, on several nodes, while everything fails.
-TEST(ClusterRun, ADatabaseIsMadeInAnyWeather) {
+TEST(ClusterRunLong, ADatabaseIsMadeInAnyWeather) {
     const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
     const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(8));
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
@@ -167,7 +167,7 @@ TEST(ClusterRun, ADatabaseIsMadeInAnyWeather) {
 
 // No node is ever given what its program cannot read, and in the end all write what the last one
 // knows.
-TEST(ClusterRun, ACalmClusterIsUpgraded) {
+TEST(ClusterRunLong, ACalmClusterIsUpgraded) {
     for (std::uint64_t seed = 1; seed <= base::seeds_here(5); ++seed) {
         ClusterRun run = run_of(seed, true);
         run.upgrades = true;
@@ -178,7 +178,7 @@ TEST(ClusterRun, ACalmClusterIsUpgraded) {
     }
 }
 
-TEST(ClusterRun, AClusterIsUpgradedInAnyWeather) {
+TEST(ClusterRunLong, AClusterIsUpgradedInAnyWeather) {
     const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(10));
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
         ClusterRun run = run_of(seed, false);
