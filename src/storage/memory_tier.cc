@@ -147,6 +147,7 @@ public:
 
     // What is here of them takes its room until the hand comes by, or something else its place.
     void forget(model::SlotRange slots) {
+        last_forgotten_ = cores_;
         std::fill(forgotten_.begin() + static_cast<std::ptrdiff_t>(slots.from.value),
                   forgotten_.begin() + static_cast<std::ptrdiff_t>(slots.until.value), cores_);
     }
@@ -166,7 +167,7 @@ private:
     }
 
     [[nodiscard]] bool is_forgotten(const Part& part) const {
-        return part.core <= forgotten_[slot_of(part.name()).value];
+        return part.core <= last_forgotten_ && part.core <= forgotten_[slot_of(part.name()).value];
     }
 
     void make_room(std::size_t cost) {
@@ -197,6 +198,7 @@ private:
     std::size_t hand_ = 0;
     Core cores_ = kNone;
     std::vector<Core> forgotten_ = std::vector<Core>(model::kSlots, kNone);  // Up to this one.
+    Core last_forgotten_ = kNone;  // Their greatest. It spares most lookups a cache miss.
 };
 
 MemoryTier::MemoryTier(std::size_t bytes_max) : parts_(std::make_unique<Parts>(bytes_max)) {}
