@@ -85,6 +85,9 @@
     X(partition_needs_no_permission, "a home that is cut off goes on answering strongly")         \
     X(partition_follows_old_epochs, "a branch still takes parcels from a deposed home")           \
     X(partition_copies_before_listing, "a copy replaces lost writes that are not listed")         \
+    X(partition_skips_the_cut, "a successor keeps its writes above the cut of the keyspace")      \
+    X(partition_trims_before_it_is_firm, "a branch removes rows that a cut may need")             \
+    X(partition_trims_what_shows_again, "a write that was taken back still removes older rows")   \
     X(partition_forgets_retries, "a request that the new home has run is listed as an orphan")    \
     X(partition_takes_listed_requests, "a late retry takes effect although it is an orphan")      \
     X(orphans_repair_under_a_new_id, "an interrupted resolution writes a second time")            \

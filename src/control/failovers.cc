@@ -33,7 +33,14 @@ Failovers::Failovers(const Parts& parts) : parts_(parts) {
 Survivors Failovers::led_here() const {
     Survivors survivors;
     for (const GroupId group : parts_.host.groups()) {
-        if (const auto survivor = parts_.partitions.survivor(group)) {
+        const directory::State& state = parts_.directory.state();
+        const directory::Partition* const branch = state.find(group);
+        const directory::Keyspace* const keyspace =
+            branch == nullptr ? nullptr : state.find(branch->keyspace);
+        // After a change of its regions, a keyspace may have strong writes that no branch has yet.
+        const bool may_be_empty = keyspace != nullptr && keyspace->protection.strong_only &&
+                                  keyspace->policy_version == 1;
+        if (const auto survivor = parts_.partitions.survivor(group, may_be_empty)) {
             survivors[group] = *survivor;
         }
     }
@@ -118,19 +125,35 @@ Task<void> Failovers::decide(Survivors survivors) {
     const directory::State& state = parts_.directory.state();
     directory::FailOver depose{.at = time::Hlc::at(parts_.clock.stamping_wall())};
     world::Scope commands(parts_.world.scheduler());
+    std::map<model::KeyspaceId, std::vector<directory::MoveHome>> successors;
+    std::map<model::KeyspaceId, time::Duration> last_deposed;
     for (const GroupId home : homes_in_doubt()) {
         const directory::Partition& partition = *state.find(home);
         if (partition.deposed != Deposed::kNo) {
             const time::Duration since =
                 parts_.world.mono_now() - deposed_.at({home, partition.epoch});
+            time::Duration& last =
+                last_deposed.try_emplace(partition.keyspace, since).first->second;
+            last = std::min(last, since);
             if (auto move = successor_of(state, home, survivors, since, depose.at)) {
-                parts_.world.log().info(
-                    "home_succeeded", {{"group", home}, {"by", move->to}, {"lossy", move->lossy}});
-                commands.spawn("move_home", submit(*std::move(move)));
+                successors[partition.keyspace].push_back(*std::move(move));
             }
         } else if (may_depose(state, home, survivors)) {
             depose.homes[home] = partition.epoch;
             depose.silent_ms = static_cast<std::uint64_t>(silence_of(partition) / 1ms);
+        }
+    }
+    for (auto& [keyspace, moves] : successors) {
+        cut_together(state, survivors, last_deposed.at(keyspace), moves);
+        for (directory::MoveHome& move : moves) {
+            parts_.world.log().info("home_succeeded", {{"group", move.group},
+                                                       {"by", move.to},
+                                                       {"lossy", move.lossy},
+                                                       {"cuts", move.cuts},
+
+                                                       {"kept_until", to_string(move.kept_until)},
+                                                       {"after", to_string(move.after)}});
+            commands.spawn("move_home", submit(std::move(move)));
         }
     }
     if (!depose.homes.empty()) {

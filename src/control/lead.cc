@@ -139,6 +139,9 @@ Task<Result<void>> Steward::configure(GroupId group) {
         now.standbys_version >= partition->standbys.version) {
         co_return Result<void>();
     }
+    if (partition->cut != time::Hlc{} && !now.is_home()) {
+        CO_TRY(partitions_.check_cut(group, partition->cut));
+    }
     partition::GroupState next = now;  // Where its rows stand never changes.
     if (!now.is_decided() && client_.copy().feature_level() >= 2) {
         next.own_space = model::space_of(group);

@@ -23,6 +23,9 @@ constexpr time::Duration kDriftMargin = 20ms;
 // Survivors get so long to pass each other what they lack. One that is not level then is copied.
 constexpr time::Duration kLevelFor = 1500ms;
 
+// Successors that lose writes wait so long for those of the keyspace's other partitions.
+constexpr time::Duration kGatherFor = 4s;
+
 bool is_confirmed(const directory::Partition& home, GroupId branch) {
     return std::ranges::binary_search(home.standbys.confirmed, branch) ||
            MUTANT(control_promotes_any_branch);
@@ -38,6 +41,27 @@ std::vector<GroupId> answered(const directory::State& state, GroupId home,
     return branches;
 }
 
+// Whether so many of a home's branches have all that the keyspace must keep, without a standby.
+bool are_enough(const directory::State& state, GroupId home, std::size_t branches) {
+    return state.find(state.find(home)->keyspace)->protection.strong_only &&
+           branches == state.followers_of(home).size();
+}
+
+// Returns the latest closed time that the home has told any branch, and that holds for the
+// successor; 0 if none remembers one.
+time::Hlc closed_of(const directory::State& state, const directory::MoveHome& move,
+                    const Survivors& survivors) {
+    time::Hlc closed;
+    const partition::Tip tip = survivors.at(move.to).tip;
+    for (const GroupId branch : answered(state, move.group, survivors)) {
+        const Survivor& one = survivors.at(branch);
+        if (one.was_told && one.tip.reign == tip.reign && one.tip <= tip) {
+            closed = std::max({closed, one.closed, tip.newest});
+        }
+    }
+    return closed;
+}
+
 }  // namespace
 
 base::Bytes encode(const Survivors& survivors) {
@@ -45,12 +69,14 @@ base::Bytes encode(const Survivors& survivors) {
     out.fixed(kSurvivorsVersion);
     out.varint(survivors.size());
     for (const auto& [group, one] : survivors) {
-        for (const std::uint64_t number :
-             {group.value, one.epoch, one.tip.reign, one.tip.newest.word, one.closed.word}) {
+        for (const std::uint64_t number : {group.value, one.epoch, one.tip.reign,
+                                           one.tip.newest.word, one.closed.word, one.firm.word}) {
             out.varint(number);
         }
-        out.varint(static_cast<std::uint64_t>(one.silence.count()));
-        out.varint(static_cast<std::uint64_t>(one.permitted.count()));
+        for (const time::Duration span : {one.silence, one.permitted, one.unheard}) {
+            out.varint(static_cast<std::uint64_t>(span.count()));
+        }
+        out.varint(one.was_told ? 1 : 0);
     }
     return std::move(out).take();
 }
@@ -62,11 +88,13 @@ base::Result<Survivors> decode_survivors(base::ByteView bytes) {
     for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
         Survivor& one = survivors[GroupId{TRY(in.varint())}];
         for (std::uint64_t* number :
-             {&one.epoch, &one.tip.reign, &one.tip.newest.word, &one.closed.word}) {
+             {&one.epoch, &one.tip.reign, &one.tip.newest.word, &one.closed.word, &one.firm.word}) {
             *number = TRY(in.varint());
         }
-        one.silence = time::Duration(static_cast<std::int64_t>(TRY(in.varint())));
-        one.permitted = time::Duration(static_cast<std::int64_t>(TRY(in.varint())));
+        for (time::Duration* span : {&one.silence, &one.permitted, &one.unheard}) {
+            *span = time::Duration(static_cast<std::int64_t>(TRY(in.varint())));
+        }
+        one.was_told = TRY(in.varint()) != 0;
     }
     TRY(in.finish());
     return survivors;
@@ -75,8 +103,9 @@ base::Result<Survivors> decode_survivors(base::ByteView bytes) {
 bool may_depose(const directory::State& state, GroupId home, const Survivors& survivors) {
     const directory::Partition& partition = *state.find(home);
     const directory::FailoverRule rule = state.find(partition.keyspace)->protection.failover;
-    bool has_successor = false;
-    for (const GroupId branch : answered(state, home, survivors)) {
+    const std::vector<GroupId> branches = answered(state, home, survivors);
+    bool has_successor = are_enough(state, home, branches.size());
+    for (const GroupId branch : branches) {
         if (survivors.at(branch).silence < kFailoverSilence) {
             return false;
         }
@@ -103,23 +132,24 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
         since >= kDirectoryPermission + kDriftMargin || MUTANT(control_promotes_too_early);
     time::Hlc closed;
     time::Duration unheard = kDirectoryPermission;
+    time::Duration permitted = partition::kStandbyPermission;
     for (const GroupId branch : fenced) {
         const Survivor& one = survivors.at(branch);
         closed = std::max(closed, one.closed);
-        unheard = std::min(unheard, one.permitted);
+        unheard = std::min({unheard, one.permitted, one.unheard});
+        permitted = std::min(permitted, one.permitted);
         if (is_confirmed(partition, branch)) {
             move.lossy = false;
             has_run_out =
                 has_run_out || one.permitted >= partition::kStandbyPermission + kDriftMargin;
         }
     }
-    if (fenced.empty() || !has_run_out || (move.lossy && !state.may_lose(partition))) {
+    if (fenced.empty() || !has_run_out ||
+        (move.lossy && !state.may_lose(partition) && !are_enough(state, home, fenced.size()))) {
         return std::nullopt;
     }
     // Where stamps run ahead of all clocks, the old home went on from there while it was permitted.
-    move.after = std::max(
-        move.after,
-        closed.ahead_by(move.lossy ? unheard : std::min(unheard, partition::kStandbyPermission)));
+    move.after = std::max(move.after, closed.ahead_by(move.lossy ? unheard : permitted));
     const auto tip_of = [&](GroupId branch) { return survivors.at(branch).tip; };
     move.to = *std::ranges::max_element(fenced, {}, tip_of);
     move.kept_until = survivors.at(move.to).closed;
@@ -132,6 +162,46 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
     std::erase_if(move.level, [&](GroupId branch) { return state.is_paused(*state.find(branch)); });
     sort_as_standbys(state, move.to, move.level);
     return move;
+}
+
+// A cut of only some partitions would lose more writes, and still leave gaps. So it is all or none.
+void cut_together(const directory::State& state, const Survivors& survivors, time::Duration since,
+                  std::vector<directory::MoveHome>& moves) {
+    const directory::Partition& any = *state.find(moves.front().group);
+    const directory::Keyspace& keyspace = *state.find(any.keyspace);
+    const auto failover =
+        std::ranges::find_if(keyspace.failovers, [&](const directory::Failover& one) {
+            return one.from == any.region && one.cause != directory::FailoverCause::kPlanned &&
+                   !one.is_finished();
+        });
+    if (failover == keyspace.failovers.end() || failover->partitions != keyspace.partitions ||
+        (failover->settled > 0 && !failover->is_cut) ||
+        !std::ranges::all_of(moves, &directory::MoveHome::lossy)) {
+        return;
+    }
+    if (failover->settled + moves.size() < keyspace.partitions) {
+        if (since < kDirectoryPermission + kGatherFor) {
+            moves.clear();
+        }
+        return;
+    }
+    time::Hlc stable = time::kHlcMax;
+    time::Hlc firm;
+    for (const directory::MoveHome& move : moves) {
+        stable = std::min(stable, closed_of(state, move, survivors));
+        firm = std::max(firm, survivors.at(move.to).firm);
+    }
+    const time::Hlc cut = failover->is_cut ? failover->kept_until : stable;
+    if (cut == time::Hlc{} || cut < firm || cut > stable) {
+        return;
+    }
+    for (directory::MoveHome& move : moves) {
+        move.cuts = true;
+        move.kept_until = cut;
+        if (survivors.at(move.to).tip.newest > cut) {
+            move.level.clear();
+        }
+    }
 }
 
 }  // namespace distkv::control

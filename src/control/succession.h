@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "directory/state.h"
 #include "partition/following.h"
@@ -15,9 +16,9 @@ inline constexpr time::Duration kFailoverSilence = std::chrono::seconds(2);
 // What the leaders of branches have said.
 //
 //     byte    version, 1
-//     varint  number of branches, then of each, ascending: varint group, epoch, reign, newest
-//     stamp,
-//             closed stamp, silence and time since the last permission in nanoseconds
+//     varint  number of branches, then of each, ascending: varint group, epoch, reign; newest,
+//             closed and firm stamp; silence, permitted and unheard in nanoseconds;
+//             1 if it was told the closed stamp
 using Survivors = std::map<base::GroupId, partition::Survivor>;
 base::Bytes encode(const Survivors& survivors);
 base::Result<Survivors> decode_survivors(base::ByteView bytes);
@@ -30,5 +31,10 @@ bool may_depose(const directory::State& state, base::GroupId home, const Survivo
 std::optional<directory::MoveHome> successor_of(const directory::State& state, base::GroupId home,
                                                 const Survivors& survivors, time::Duration since,
                                                 time::Hlc now);
+
+// Takes the successors of one keyspace's homes, and makes them cut it at one stamp if they lose
+// writes (decision 27). Removes those that wait for the rest; no home was deposed after `since`.
+void cut_together(const directory::State& state, const Survivors& survivors, time::Duration since,
+                  std::vector<directory::MoveHome>& moves);
 
 }  // namespace distkv::control

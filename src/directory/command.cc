@@ -144,6 +144,7 @@ void fields(Fields& f, T& command) {
     f.list(command.level, kRegionsMax, kEachId);
     f.flag(command.lossy);
     f.stamp(command.kept_until);
+    f.flag(command.cuts);
 }
 
 template <class Fields, Like<SetStandbys> T>

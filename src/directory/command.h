@@ -179,6 +179,7 @@ struct MoveHome {
     std::vector<GroupId> level = {};
     bool lossy = false;    // `to` may lack acknowledged writes,
     time::Hlc kept_until;  // but none up to this stamp.
+    bool cuts = false;     // `to` takes back what it has above that stamp.
     bool operator==(const MoveHome&) const = default;
 };
 

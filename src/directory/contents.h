@@ -227,6 +227,7 @@ struct Partition {
     GroupId follows;                 // Whose log it takes over; 0: it takes writes itself.
     // Only a home has these.
     time::Hlc after;  // It stamps above this: former homes have stamped or promised so much.
+    time::Hlc cut;    // Before it becomes the home, it takes back the writes above this; 0: none.
     Standbys standbys;
     Deposed deposed = Deposed::kNo;
 

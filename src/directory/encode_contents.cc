@@ -58,6 +58,7 @@ void fields(Fields& f, T& failover) {
     f.number(failover.settled);
     f.number(failover.lossy);
     f.stamp(failover.kept_until);
+    f.flag(failover.is_cut);
 }
 
 template <class Fields, Like<Keyspace> T>
@@ -112,6 +113,7 @@ void fields(Fields& f, T& partition) {
     f.since(2, partition.region, {}, kEachId);
     f.since(2, partition.follows, {}, kEachId);
     f.since(2, partition.after.word, 0, kNumber);
+    f.since(2, partition.cut.word, 0, kNumber);
     f.since(2, partition.standbys, {}, [](auto& f, auto& standbys) { fields(f, standbys); });
     f.since(2, partition.deposed, Deposed::kNo,
             [](auto& f, auto& deposed) { f.choice(deposed, Deposed::kNo, Deposed::kAtAnyCost); });

@@ -218,6 +218,7 @@ inline constexpr auto kProtection = [](auto& f, auto& protection) {
     f.choice(protection.failover, FailoverRule::kLossless, FailoverRule::kManual);
     f.flag(protection.fails_back);
     f.choice(protection.orphans, OrphanRule::kReview, OrphanRule::kUnion);
+    f.flag(protection.strong_only);
 };
 
 // What several have in common.

@@ -44,6 +44,9 @@ Failover* under_way(Keyspace& keyspace, RegionId from, bool planned) {
 }
 
 void note_settled(const MoveHome& command, RegionId to, Failover& failover) {
+    failover.is_cut =
+        command.cuts &&
+        (failover.settled == 0 || (failover.is_cut && failover.kept_until == command.kept_until));
     ++failover.settled;
     failover.finished = std::max(failover.finished, command.at);
     failover.to = to == failover.from ? failover.to : to;
@@ -119,7 +122,8 @@ base::Result<Answer> State::run(const MoveHome& command) {
     Partition& home = *TRY(home_at(command.group, command.epoch));
     TRY(check_branches(command.group, {}, {command.to}));
     TRY(check_branches(command.group, command.to, command.level));
-    if (command.lossy && !may_lose(home)) {
+    if ((command.lossy || command.cuts) && !may_lose(home) &&
+        !find(home.keyspace)->protection.strong_only) {
         return fail(Errc::kInvalid,
                     "partition " + to_string(command.group) + " must not lose acknowledged writes");
     }
@@ -133,6 +137,8 @@ base::Result<Answer> State::run(const MoveHome& command) {
     if (moves) {
         next.after = std::max(command.after, std::exchange(home.after, {}));
         next.standbys = first_standbys(keyspace.protection.acknowledge, command);
+        next.cut = command.cuts ? command.kept_until : time::Hlc{};
+        home.cut = {};
         home.standbys = {};
         if (was_deposed && !keyspace.protection.fails_back &&
             keyspace.regions.front() == home.region) {

@@ -41,6 +41,9 @@ struct Protection {
     FailoverRule failover = FailoverRule::kLossless;
     bool fails_back = false;  // A region that returns becomes the home again.
     OrphanRule orphans = OrphanRule::kReview;
+    // Only strong writes must survive. Some branch has each of them, so the keyspace also fails
+    // over without a standby, if all its branches answer. Lists of orphans are such keyspaces.
+    bool strong_only = false;
 
     bool operator==(const Protection&) const = default;
 };
@@ -83,6 +86,7 @@ struct Failover {
     std::uint64_t settled = 0;  // Partitions that have a home again.
     std::uint64_t lossy = 0;    // Settled ones that may have lost acknowledged writes.
     time::Hlc kept_until;       // If any is lossy: no write up to this stamp was lost.
+    bool is_cut = false;        // All settled partitions keep exactly the writes up to that stamp.
 
     [[nodiscard]] bool is_finished() const { return settled >= partitions; }
     bool operator==(const Failover&) const = default;

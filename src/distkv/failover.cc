@@ -100,15 +100,17 @@ void print_report(const Json::Array& failovers, bool as_json, const Output& outp
     for (const Json& each : failovers) {
         const auto word = [&each](std::string_view name) { return printable(text_of(each, name)); };
         const bool is_finished = word("state") == "finished";
-        table.row({word("decided").substr(0, word("decided").find('.')), word("keyspace"),
-                   word("cause"), word("from"), word("to"),
-                   word("cause") == "planned" ? "-" : span_of(each, "silent_ms"),
-                   is_finished
-                       ? span_of(each, "took_ms")
-                       : word("state") + ", " + word("settled") + " of " + word("partitions"),
-                   number_of(each, "lossy") > 0
-                       ? Cell("at most writes after " + word("kept_until"), Tone::kWarn)
-                       : Cell(is_finished ? "nothing" : "-")});
+        table.row(
+            {word("decided").substr(0, word("decided").find('.')), word("keyspace"), word("cause"),
+             word("from"), word("to"),
+             word("cause") == "planned" ? "-" : span_of(each, "silent_ms"),
+             is_finished ? span_of(each, "took_ms")
+                         : word("state") + ", " + word("settled") + " of " + word("partitions"),
+             number_of(each, "lossy") > 0
+                 ? Cell((word("cut") == "true" ? "all writes after " : "at most writes after ") +
+                            word("kept_until"),
+                        Tone::kWarn)
+                 : Cell(is_finished ? "nothing" : "-")});
     }
     table.print(output.out, output.out_colours);
 }

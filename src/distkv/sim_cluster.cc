@@ -48,6 +48,10 @@ std::string options_of(const SimCluster& options) {
 }  // namespace
 
 Scenario cluster_scenario(const SimCluster& options) {
+    std::vector areas{world::MarkArea::kNetwork, world::MarkArea::kGroups};
+    if (options.disasters) {
+        areas.push_back(world::MarkArea::kRegions);
+    }
     return {
         .name = "cluster",
         .size = size_of(options),
@@ -69,7 +73,7 @@ Scenario cluster_scenario(const SimCluster& options) {
             return std::move(static_cast<sim::RunReport&>(report));
         },
         .options = options_of(options),
-        .areas = {world::MarkArea::kNetwork, world::MarkArea::kGroups},
+        .areas = std::move(areas),
         // Nodes have one reactor here, which talks to no other; disks go as a whole, with their
         // node, because damage in the middle of a cluster that shrinks may cost a majority.
         .never = {sim::Fault::kReactorDelay, sim::Fault::kDiskReadError, sim::Fault::kDiskBitFlip}};

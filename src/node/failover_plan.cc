@@ -132,6 +132,7 @@ Json failover_json(const State& state, KeyspaceId id, const directory::Failover&
         {"partitions", one.partitions},
         {"settled", one.settled},
         {"lossy", one.lossy},
+        {"cut", one.is_cut},
         {"kept_until", one.lossy == 0 ? Json() : Json(time::to_string(one.kept_until.physical()))}};
 }
 

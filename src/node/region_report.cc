@@ -46,18 +46,20 @@ Result<void> read_map(base::Decoder& in, std::map<Id, T>& values, Read read) {
 base::Bytes encode(const RegionReport& report) {
     base::Encoder out;
     const auto number = [&out](std::uint64_t value) { out.varint(value); };
-    out.fixed<std::uint8_t>(report.exposed.empty() ? 1 : kVersion);
+    const bool names_homes = !report.exposed.empty() || !report.closed.empty();
+    out.fixed<std::uint8_t>(names_homes ? kVersion : 1);
     write_map(out, report.round_trips_us, number);
     write_map(out, report.branches, [&out](const RegionReport::Branch& branch) {
         out.fixed<std::uint8_t>(branch.is_whole ? 1 : 0);
         out.varint(branch.age_us ? *branch.age_us + 1 : 0);
     });
     write_map(out, report.behind, number);
-    if (!report.exposed.empty()) {
+    if (names_homes) {
         write_map(out, report.exposed, [&out](const RegionReport::Exposed& home) {
             out.varint(home.lag_us);
             out.varint(home.writes ? *home.writes + 1 : 0);
         });
+        write_map(out, report.closed, number);
     }
     return std::move(out).take();
 }
@@ -86,8 +88,9 @@ Result<RegionReport> decode_region_report(base::ByteView bytes) {
     };
     if (version == kVersion) {
         TRY(read_map(in, report.exposed, exposed));
-        if (report.exposed.empty()) {
-            return base::fail(Errc::kCorrupt, "a report of version 2 names no exposed home");
+        TRY(read_map(in, report.closed, number));
+        if (report.exposed.empty() && report.closed.empty()) {
+            return base::fail(Errc::kCorrupt, "a report of version 2 names no home");
         }
     }
     TRY(in.finish());

@@ -1,7 +1,7 @@
 // What a node knows of regions and others cannot see, told to whoever asks over peer::Calls
 // (Service::kRegions). The question is byte 1, or byte 2 to hear of exposed homes too. The answer:
 //
-//     byte    version: 2 if it names exposed homes, else 1
+//     byte    version: 2 if it names homes, else 1
 //     varint  count, then of each node that it hears, ascending: varint node, varint microseconds
 //             to there and back
 //     varint  count, then of each branch that it leads and that follows another region's,
@@ -11,6 +11,7 @@
 //             that it lacks
 //     varint  in version 2: count, then of each exposed home, ascending: varint group, varint lag
 //             in microseconds, varint 1 + writes, or 0: they were not counted
+//     varint  in version 2: count, then of each home, ascending: varint group, closed stamp
 #pragma once
 
 #include <cstdint>
@@ -30,7 +31,7 @@ struct RegionReport {
 
         bool operator==(const Branch&) const = default;
     };
-    // A home without a standby: what its foremost living branch may lack.
+    // A home without a standby: what a failover to its foremost living branch may lose.
     struct Exposed {
         std::uint64_t lag_us = 0;
         std::optional<std::uint64_t> writes;
@@ -41,6 +42,7 @@ struct RegionReport {
     std::map<base::GroupId, Branch> branches;
     std::map<base::GroupId, std::uint64_t> behind;
     std::map<base::GroupId, Exposed> exposed;
+    std::map<base::GroupId, std::uint64_t> closed;  // Of the foremost branch of each such home.
 
     bool operator==(const RegionReport&) const = default;
 };

@@ -1,6 +1,7 @@
 #include "node/region_watch.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "partition/entry.h"
 #include "world/scope.h"
@@ -88,6 +89,9 @@ RegionReport RegionWatch::own() const {
             report.branches[group] = {.is_whole = machine->now().is_whole(),
                                       .age_us = age ? std::optional(micros(*age)) : std::nullopt};
         }
+        if (const auto best = foremost(group); best && safety().standbys_of(group).empty()) {
+            report.closed[group] = parts_.streams.progress_of(*best).value().closed.word;
+        }
         for (const base::GroupId follower : directory.followers_of(group)) {
             const auto progress = parts_.streams.progress_of(follower);
             if (progress && progress->taken && parts_.hails.leader_of(follower) != NodeId{}) {
@@ -106,14 +110,16 @@ Safety RegionWatch::safety() const {
             }};
 }
 
-// Returns the progress of the living branch that lacks least; nullopt if the home is not led here.
-std::optional<partition::Progress> RegionWatch::foremost(base::GroupId home) const {
-    std::optional<partition::Progress> best;
+// Returns the living branch that lacks least; nullopt if the home is not led here.
+std::optional<base::GroupId> RegionWatch::foremost(base::GroupId home) const {
+    std::optional<base::GroupId> best;
+    time::Duration least = time::Duration::max();
     for (const base::GroupId follower : parts_.copy.state().followers_of(home)) {
         const auto one = parts_.streams.progress_of(follower);
         if (one && one->taken && one->caught_up && !safety().is_silent(follower) &&
-            (!best || one->lag < best->lag)) {
-            best = one;
+            one->lag < least) {
+            best = follower;
+            least = one->lag;
         }
     }
     return best;
@@ -145,13 +151,29 @@ Task<std::optional<std::uint64_t>> RegionWatch::writes_behind(base::GroupId home
     co_return writes;
 }
 
+// A failover cuts a keyspace where its last partition stands, so their leaders are asked first.
 Task<RegionReport> RegionWatch::own_for_rpo() {
-    RegionReport report = own();
+    std::set<directory::KeyspaceId> keyspaces;
+    for (const auto& [home, closed] : own().closed) {
+        keyspaces.insert(parts_.copy.state().find(home)->keyspace);
+    }
+    std::set<NodeId> leaders;
+    for (const directory::KeyspaceId id : keyspaces) {
+        for (const base::GroupId home : parts_.copy.state().partitions_in(id)) {
+            leaders.insert(parts_.hails.leader_of(home));
+        }
+    }
+    RegionReports reports = co_await ask(std::move(leaders), kQuestion, kPatience / 2);
+    RegionReport& report = reports[parts_.world.node()] = own();
     std::size_t bytes_left = kCountedBytesMax;
-    for (const base::GroupId home : parts_.host.groups()) {
-        if (const auto best = foremost(home); best && safety().standbys_of(home).empty()) {
-            const auto writes = co_await writes_behind(home, *best, bytes_left);
-            report.exposed[home] = {.lag_us = micros(best->lag), .writes = writes};
+    for (const directory::KeyspaceId id : keyspaces) {
+        const time::Hlc cut = safety().cut_of(id, reports);
+        for (const base::GroupId home : parts_.copy.state().partitions_in(id)) {
+            const auto best = report.closed.contains(home) ? foremost(home) : std::nullopt;
+            if (const auto kept = best ? parts_.streams.progress_of(*best, cut) : std::nullopt) {
+                const auto writes = co_await writes_behind(home, *kept, bytes_left);
+                report.exposed[home] = {.lag_us = micros(kept->lag), .writes = writes};
+            }
         }
     }
     co_return report;
@@ -181,9 +203,15 @@ Task<RegionReports> RegionWatch::ask_for_rpo(time::Budget budget) {
 }
 
 Task<RegionReports> RegionWatch::ask_others(const char* question, time::Budget budget) {
-    const time::Duration patience = std::min(kPatience, budget.left(parts_.world.mono_now()));
+    const auto nodes = std::views::keys(parts_.copy.state().contents().members);
+    return ask({nodes.begin(), nodes.end()}, question,
+               std::min(kPatience, budget.left(parts_.world.mono_now())));
+}
+
+Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* question,
+                                     time::Duration patience) {
     RegionReports reports;
-    const auto ask = [&](NodeId node) -> Task<void> {
+    const auto ask_one = [&](NodeId node) -> Task<void> {
         const auto answer =
             co_await parts_.calls.ask({node, {0}}, peer::Service::kRegions, question, patience);
         if (auto report =
@@ -192,9 +220,9 @@ Task<RegionReports> RegionWatch::ask_others(const char* question, time::Budget b
         }
     };
     world::Scope asking(parts_.world.scheduler());
-    for (const auto& [node, member] : parts_.copy.state().contents().members) {
+    for (const NodeId node : nodes) {
         if (node != parts_.world.node() && parts_.hails.is_up(node)) {
-            asking.spawn("ask", ask(node));
+            asking.spawn("ask", ask_one(node));
         }
     }
     co_await asking.join();

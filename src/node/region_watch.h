@@ -1,6 +1,8 @@
 // Asks all nodes what they know of regions (region_report.h), and tells others what this one does.
 #pragma once
 
+#include <set>
+
 #include "control/failovers.h"
 #include "control/hails.h"
 #include "node/region_report.h"
@@ -37,7 +39,9 @@ public:
 
 private:
     world::Task<RegionReports> ask_others(const char* question, time::Budget budget);
-    [[nodiscard]] std::optional<partition::Progress> foremost(base::GroupId home) const;
+    world::Task<RegionReports> ask(std::set<base::NodeId> nodes, const char* question,
+                                   time::Duration patience);
+    [[nodiscard]] std::optional<base::GroupId> foremost(base::GroupId home) const;
     world::Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,
                                                             partition::Progress progress,
                                                             std::size_t& bytes_left);

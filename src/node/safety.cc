@@ -36,14 +36,15 @@ SafetyState state_of_home(const Safety& safety, GroupId home) {
                                                                   : SafetyState::kDegraded;
 }
 
-// The foremost branch takes over, so the age of any whole branch is a bound. Only the home can
-// count the writes.
+// The home's own figures come first. Without them, the age of any whole branch is a bound, because
+// the foremost one takes over.
 Rpo rpo_of_home(const State& state, GroupId home, const RegionReports& reports) {
     Rpo rpo{.us = std::nullopt, .writes = std::nullopt};
-    const auto bound = [&rpo](std::uint64_t us) { rpo.us = std::min(us, rpo.us.value_or(us)); };
+    std::optional<std::uint64_t> age;
+    const auto bound = [&age](std::uint64_t us) { age = std::min(us, age.value_or(us)); };
     for (const auto& [node, report] : reports) {
         if (const auto own = report.exposed.find(home); own != report.exposed.end()) {
-            bound(own->second.lag_us);
+            rpo.us = std::max(rpo.us.value_or(0), own->second.lag_us);
             rpo.writes = std::max(rpo.writes, own->second.writes);
         }
         for (const GroupId follower : state.followers_of(home)) {
@@ -53,7 +54,7 @@ Rpo rpo_of_home(const State& state, GroupId home, const RegionReports& reports) 
             }
         }
     }
-    return rpo;
+    return rpo.us ? rpo : Rpo{age, std::nullopt};
 }
 
 }  // namespace
@@ -118,6 +119,23 @@ SafetyState Safety::state_of(KeyspaceId id) const {
         worst = std::max(worst, state_of_home(*this, home));
     }
     return worst;
+}
+
+time::Hlc Safety::cut_of(KeyspaceId id, const RegionReports& reports) const {
+    time::Hlc cut = time::kHlcMax;
+    for (const GroupId home : state.partitions_in(id)) {
+        if (!standbys_of(home).empty()) {
+            return time::kHlcMax;  // This partition loses nothing, so none is cut.
+        }
+        time::Hlc closed;
+        for (const auto& [node, report] : reports) {
+            if (const auto known = report.closed.find(home); known != report.closed.end()) {
+                closed.word = std::max(closed.word, known->second);
+            }
+        }
+        cut = std::min(cut, closed);
+    }
+    return cut;
 }
 
 Rpo Safety::rpo_of(std::span<const GroupId> homes, const RegionReports& reports) const {

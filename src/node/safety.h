@@ -61,6 +61,9 @@ struct Safety {
 
     [[nodiscard]] SafetyState state_of(directory::KeyspaceId id) const;
 
+    // Returns the earliest stamp at which a failover may cut the keyspace; 0 if that is unknown.
+    [[nodiscard]] time::Hlc cut_of(directory::KeyspaceId id, const RegionReports& reports) const;
+
     // Homes with a standby need no reports.
     [[nodiscard]] Rpo rpo_of(std::span<const base::GroupId> homes,
                              const RegionReports& reports) const;

@@ -56,6 +56,16 @@ TEST_F(SafetyTest, TheRpoIsABoundOrUnknown) {
     EXPECT_EQ(safety.rpo_of(homes, {}), kUnknown);
 }
 
+TEST_F(SafetyTest, TheLastPartitionGivesTheCut) {
+    RegionReports reports;
+    reports[{1}].closed[homes[0]] = 90;
+    EXPECT_EQ(safety.cut_of(test::kDefault, reports), time::Hlc{});
+    reports[{2}].closed[homes[1]] = 80;
+    EXPECT_EQ(safety.cut_of(test::kDefault, reports), time::Hlc{80});
+    test::protect(state, homes[1]);
+    EXPECT_EQ(safety.cut_of(test::kDefault, reports), time::kHlcMax);
+}
+
 TEST_F(SafetyTest, AHomeThatIsOnlyWantedIsNotShown) {
     test::apply(state,
                 directory::SetRegions{

@@ -44,9 +44,9 @@ gateway::Losses losses_in(const directory::State& directory) {
     std::set<std::uint64_t> unfinished;
     for (const auto& [id, keyspace] : directory.contents().keyspaces) {
         for (const directory::Failover& failover : keyspace.failovers) {
-            if (!failover.is_finished()) {
+            if (!failover.is_finished() && !keyspace.protection.strong_only) {
                 unfinished.insert(failover.id);
-            } else if (failover.lossy > 0) {
+            } else if (failover.lossy > 0 && !keyspace.protection.strong_only) {
                 losses.all.push_back({failover.id, keyspace.name, failover.kept_until});
             }
         }

@@ -65,29 +65,30 @@ Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch) 
     const directory::State& state = parts.directory.state();
     const directory::Partition* const partition = state.find(branch);
     const directory::Partition* const home =
-        partition == nullptr ? nullptr : state.find(partition->follows);
+        partition == nullptr || partition->is_home() ? partition : state.find(partition->follows);
     if (home == nullptr) {
         co_return base::fail(Errc::kRetry, "the branch follows no home");
     }
     const KeyspaceId keyspace = home->keyspace;
+    const bool is_strong = home != partition;
     directory::Keyspace wanted = *state.find(keyspace);
     wanted.name = std::string(kListPrefix) + to_string(keyspace);
     if (const auto own = state.keyspace_named(wanted.name)) {
-        co_return List(parts, keyspace, *own);
+        co_return List(parts, keyspace, *own, is_strong);
     }
     std::erase(wanted.regions, home->region);
     wanted.regions.insert(wanted.regions.begin(), home->region);
     directory::CreateKeyspace create = CO_TRY(parts.plan(wanted));
-    create.protection = {.acknowledge = directory::Acknowledge::kSemiSync};
+    create.protection = {.acknowledge = directory::Acknowledge::kSemiSync, .strong_only = true};
     const auto made = CO_TRY(co_await parts.directory.submit(std::move(create), parts.budget()));
-    co_return List(parts, keyspace, made.keyspace);
+    co_return List(parts, keyspace, made.keyspace, is_strong);
 }
 
 Task<Result<model::Reply>> List::execute(std::vector<Op> ops,
                                          std::vector<model::Watched> watched) const {
     model::Context context{.keyspace = own_, .budget = parts_->budget()};
     const directory::Keyspace* const own = parts_->directory.state().find(own_);
-    if (own != nullptr && own->regions.size() > 1) {
+    if (is_strong_ && own != nullptr && own->regions.size() > 1) {
         context.write_level = model::WriteLevel::kStrong;
     }
     return parts_->coordinator.execute(std::move(context), std::move(ops), std::move(watched));

@@ -30,7 +30,8 @@ public:
 
     // As this node's copy of the directory has them. The parts must outlive the lists.
     static std::vector<List> all(const Parts& parts);
-    // A new list gets its home where that branch has its home.
+    // A new list gets its home where that branch has its home. If the branch is about to become the
+    // home, changes do not insist on a second region: none may be left.
     static world::Task<base::Result<List>> find_or_make(const Parts& parts, base::GroupId branch);
 
     [[nodiscard]] model::KeyspaceId keyspace() const { return keyspace_; }
@@ -46,8 +47,9 @@ public:
     world::Task<base::Result<void>> remove(std::span<const Listed> orphans) const;
 
 private:
-    List(const Parts& parts, model::KeyspaceId keyspace, model::KeyspaceId own)
-        : parts_(&parts), keyspace_(keyspace), own_(own) {}
+    List(const Parts& parts, model::KeyspaceId keyspace, model::KeyspaceId own,
+         bool is_strong = true)
+        : parts_(&parts), keyspace_(keyspace), own_(own), is_strong_(is_strong) {}
 
     world::Task<base::Result<model::Reply>> execute(std::vector<model::Op> ops,
                                                     std::vector<model::Watched> watched) const;
@@ -58,6 +60,7 @@ private:
     const Parts* parts_;
     model::KeyspaceId keyspace_;
     model::KeyspaceId own_;
+    bool is_strong_;
 };
 
 // Returns the orphans of all keyspaces, resolved ones too.

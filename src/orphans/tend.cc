@@ -23,8 +23,16 @@ constexpr time::Duration kLookEvery = 500ms;
 // Requests that wait in the returning region get so long to reach the new home. They would be
 // refused after they are listed.
 constexpr time::Duration kRetriesArriveIn = 3s;
+// A successor that cannot list the writes above its cut keeps them, so that clients can go on.
+constexpr time::Duration kCutWithin = 10s;
 constexpr int kWarnEvery = 20;  // Failures. The first ones are normal while a list is being made.
 constexpr std::size_t kStepBytes = std::size_t{1} << 20;
+
+// Whether the branch has its loss because it must make a cut before it becomes the home.
+bool makes_cut(const Parts& parts, GroupId branch, const Loss& loss) {
+    const directory::Partition* const partition = parts.directory.state().find(branch);
+    return partition != nullptr && partition->cut != time::Hlc{} && partition->cut == loss.cutoff;
+}
 
 // One attempt to list the orphans of a branch.
 class Listing {
@@ -44,6 +52,9 @@ public:
             co_return base::fail(Errc::kRetry, "the branch has another leader or home");
         }
         if (search_.end_log()) {
+            if (makes_cut(parts_, branch_, loss_)) {
+                co_return base::fail(Errc::kNotFound, "the log lacks writes above the cut");
+            }
             const partition::StoreMachine::TakeRow take =
                 [this](partition::Copied::Row row) -> Task<Result<void>> {
                 CO_TRY(search_.add_row(row));
@@ -81,7 +92,11 @@ private:
         std::vector<Orphan> found = search_.take();
         // Unacknowledged writes to a list are repeated by their writers.
         std::erase_if(found, [&](const Orphan& one) { return is_list_ && one.never_acknowledged; });
-        const auto fates = CO_TRY(co_await ask_fates(parts_, keyspace_, found));
+        // A successor has no home to ask. What clients retry later leaves the list in tend_list().
+        std::vector fates(found.size(), partition::Fate::kLost);
+        if (!makes_cut(parts_, branch_, loss_)) {
+            fates = CO_TRY(co_await ask_fates(parts_, keyspace_, found));
+        }
         std::vector<Orphan> lost;
         for (std::size_t i = 0; i < found.size(); ++i) {
             found[i].unsure = found[i].unsure || fates[i] == partition::Fate::kUnsure;
@@ -134,22 +149,42 @@ private:
     using Seen = std::pair<partition::Tip, std::uint64_t>;
 
     Task<void> list_branch(GroupId branch) {
-        co_await parts_.world.sleep_for(kRetriesArriveIn);
-        while (const std::optional<Loss> loss = parts_.partitions.unlisted(branch)) {
-            const directory::Partition* const partition = parts_.directory.state().find(branch);
-            if (partition == nullptr) {
-                break;
+        const time::MonoTime began = parts_.world.mono_now();
+        for (; std::optional<Loss> loss = parts_.partitions.unlisted(branch);
+             co_await parts_.world.sleep_for(kLookEvery)) {
+            const bool cuts = makes_cut(parts_, branch, *loss);
+            if (!cuts && parts_.world.mono_now() < began + kRetriesArriveIn) {
+                continue;
             }
-            Listing listing(parts_, branch, *loss, partition->keyspace);
-            if (const auto count = co_await listing.run()) {
+            const Result<void> done = co_await list_and_take_back(branch, *loss, cuts);
+            if (done) {
                 parts_.partitions.note_listed(branch, *loss);
-                parts_.world.log().info("orphans_listed", {{"group", branch}, {"count", *count}});
+            } else if (cuts && parts_.partitions.unlisted(branch) == loss &&
+                       (done.error().code == Errc::kNotFound ||
+                        parts_.world.mono_now() > began + kCutWithin)) {
+                parts_.world.mark(world::Mark::kCutGivenUp);
+                parts_.world.log().warn("cut_given_up", {{"group", branch}, {"why", done.error()}});
+                parts_.partitions.note_listed(branch, *loss);
             } else {
-                note_failure("orphans_not_listed", branch, count.error());
-                co_await parts_.world.sleep_for(kLookEvery);
+                note_failure("orphans_not_listed", branch, done.error());
             }
         }
         busy_.erase(branch);
+    }
+
+    Task<Result<void>> list_and_take_back(GroupId branch, Loss& loss, bool cuts) {
+        const directory::Partition* const partition = parts_.directory.state().find(branch);
+        if (partition == nullptr) {
+            co_return base::fail(Errc::kRetry, "the branch was dropped");
+        }
+        Listing listing(parts_, branch, loss, partition->keyspace);
+        const std::uint64_t count = CO_TRY(co_await listing.run());
+        parts_.world.log().info("orphans_listed", {{"group", branch}, {"count", count}});
+        const Result<void> undone = co_await parts_.partitions.take_back(branch, loss);
+        if (undone) {
+            parts_.world.mark(world::Mark::kWritesTakenBack);
+        }
+        co_return cuts ? undone : Result<void>();  // A follower can be copied instead.
     }
 
     Task<void> tend_list(List list, GroupId home, Seen seen) {

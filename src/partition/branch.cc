@@ -1,4 +1,5 @@
 // What a branch takes over of the one that it follows: entries of its log, or a copy of all it has.
+#include <algorithm>
 #include <utility>
 
 #include "base/mutant.h"
@@ -17,6 +18,8 @@ void StoreMachine::stage(const Configure& configure, std::uint64_t index, Staged
     }
     if (now.is_home() && now.is_decided() && !configure.state.is_home()) {
         staged.followed = Record::Cursor{group_, index};  // It shows what it has until it follows.
+        staged.cuts.firm = staged.seen.newest();
+        staged.cuts.last_closed = {};
     }
     staged.state = configure.state;
     staged.state->home_since = now.home_since;
@@ -37,6 +40,7 @@ void StoreMachine::stage(const Joined& joined, Staged& staged) const {
         staged.reigns.value_or(now_.reigns).may_join(staged.seen.newest(), joined.reigns)) {
         staged.followed = Record::Cursor{joined.source, joined.since};
         staged.reigns = joined.reigns;
+        staged.cuts.firm = std::max(staged.cuts.firm, staged.seen.newest());
         staged.state = staged.state.value_or(now_.state);
         staged.state->has_standbys = joined.has_standbys;
     }
@@ -60,6 +64,9 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
             staged.state = staged.state.value_or(now_.state);
             staged.state->has_standbys = home->state.has_standbys;
         }
+        const time::Hlc at = entry.header.hlc;
+        staged.cuts.firm =
+            entry.is_firm() ? std::max(staged.cuts.firm, at) : staged.cuts.firm_at(at);
         TRY(stage_effects(std::move(entry), staged));
     }
     staged.followed = Record::Cursor{followed.source, followed.until};
@@ -124,6 +131,7 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     staged.sets.clear();
     staged.counts = record.counts;
     staged.seen = std::move(record.seen);
+    staged.cuts = {.firm = staged.seen.newest(), .made = std::move(record.cuts.made)};
     staged.reigns = std::move(record.reigns);
     staged.remembered = std::move(record.remembered);
     staged.retries = std::move(record.retries);

@@ -23,9 +23,13 @@ enum class Kind : std::uint8_t {
     kFollowed = 6,
     kCopied = 7,
     kJoined = 8,
+    kClosed = 9,
+    kTakenBack = 10,
 };
 
 constexpr std::uint8_t kFailure = 0;  // Where a reply has its version.
+constexpr std::uint8_t kSkipsStandbys = 1;
+constexpr std::uint8_t kIsStrong = 2;
 constexpr std::size_t kTextBytesMax = 4096;
 
 void put_kind(base::Encoder& out, Kind kind) {
@@ -73,22 +77,36 @@ bool has_hints(const Changes& changes) {
 
 void encode_hints(const Changes& changes, base::Encoder& out) {
     for (const Outcome& outcome : changes.outcomes) {
-        out.varint(2 * outcome.hints.increments.size() + (outcome.hints.skips_standbys ? 1 : 0));
+        out.fixed(static_cast<std::uint8_t>((outcome.hints.skips_standbys ? kSkipsStandbys : 0) |
+                                            (outcome.hints.is_strong ? kIsStrong : 0)));
+        out.varint(outcome.hints.increments.size());
         for (const Hints::Increment& increment : outcome.hints.increments) {
             out.varint(increment.place);
             out.signed_varint(increment.by);
             out.signed_varint(increment.sum);
+        }
+        out.varint(outcome.hints.summaries.size());
+        for (const crdt::Summary& summary : outcome.hints.summaries) {
+            out.bytes(crdt::encode_summary(summary));
         }
     }
 }
 
 Result<void> decode_hints(base::Decoder& in, Changes& changes) {
     for (Outcome& outcome : changes.outcomes) {
-        const std::uint64_t head = TRY(in.varint());
-        outcome.hints.skips_standbys = head % 2 == 1;
-        for (std::uint64_t left = head / 2; left > 0; --left) {
+        const auto flags = TRY(in.fixed<std::uint8_t>());
+        if (flags > (kSkipsStandbys | kIsStrong)) {
+            return base::fail(Errc::kCorrupt, "a request has unknown hints");
+        }
+        outcome.hints.skips_standbys = (flags & kSkipsStandbys) != 0;
+        outcome.hints.is_strong = (flags & kIsStrong) != 0;
+        for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
             outcome.hints.increments.push_back(
                 {TRY(in.varint()), TRY(in.signed_varint()), TRY(in.signed_varint())});
+        }
+        for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
+            outcome.hints.summaries.push_back(
+                TRY(crdt::decode_summary(TRY(in.bytes(base::limits::kFrameBytesMax)))));
         }
     }
     return has_hints(changes) ? Result<void>()
@@ -206,6 +224,37 @@ Result<Copied> decode_copied(base::Decoder& in) {
     return copied;
 }
 
+void encode(const Closed& closed, base::Encoder& out) {
+    put_kind(out, Kind::kClosed);
+    out.varint(closed.until.word);
+    out.fixed(static_cast<std::uint8_t>(closed.is_last));
+}
+
+Result<Closed> decode_closed(base::Decoder& in) {
+    const time::Hlc until{TRY(in.varint())};
+    const auto is_last = TRY(in.fixed<std::uint8_t>());
+    TRY(in.finish());
+    if (is_last > 1) {
+        return base::fail(Errc::kCorrupt, "a flag of a closed time is neither 0 nor 1");
+    }
+    return Closed{until, is_last == 1};
+}
+
+void encode(const TakenBack& back, base::Encoder& out) {
+    put_kind(out, Kind::kTakenBack);
+    for (const base::Bytes& entry : back.entries) {
+        out.bytes(entry);
+    }
+}
+
+Result<TakenBack> decode_taken_back(base::Decoder& in) {
+    TakenBack back;
+    while (!in.rest().empty()) {
+        back.entries.emplace_back(TRY(in.bytes(base::limits::kFrameBytesMax)));
+    }
+    return back;
+}
+
 // Feature level 1: the id of the request stands in the header.
 base::Bytes encode_one_request(model::EntryHeader header, const Changes& changes) {
     CHECK(changes.outcomes.size() == 1, "feature level 1 has one request an entry");
@@ -254,6 +303,13 @@ Result<Joined> Joined::decode(base::Decoder& in) {
     }
     joined.has_standbys = flag == 1;
     return joined;
+}
+
+bool Entry::is_firm() const {
+    const auto* const changes = std::get_if<Changes>(&what);
+    return changes == nullptr || !keeps_the_past() ||
+           std::ranges::any_of(changes->outcomes,
+                               [](const Outcome& one) { return one.hints.is_strong; });
 }
 
 base::Bytes encode(const Entry& entry) {
@@ -311,6 +367,12 @@ Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
             return entry;
         case Kind::kFollowed:
             entry.what = TRY(decode_followed(in));
+            return entry;
+        case Kind::kClosed:
+            entry.what = TRY(decode_closed(in));
+            return entry;
+        case Kind::kTakenBack:
+            entry.what = TRY(decode_taken_back(in));
             return entry;
         case Kind::kCopied:
             entry.what = TRY(decode_copied(in));

@@ -11,6 +11,8 @@
 //                        bytes name, bytes value; then bytes record, varint stamp, both empty or 0
 //                        but in the last piece; varint attempt
 //     kind 8, joined:    varint group, position; reigns (reigns.h); byte 1 has standbys, else 0
+//     kind 9, closed:    varint stamp; byte 1 the home is silent, else 0
+//     kind 10, taken back: bytes of each entry
 //     kind 5, changes:   varint number of requests, at least 1, then of each:
 //         its id: varint coordinator, incarnation, sequence
 //         varint number below which the coordinator needs no answers
@@ -19,8 +21,9 @@
 //             none: too long to be remembered
 //         what it adds to the counts of keys (key_counts.h), bytes change set
 //         (storage/change_set.h)
-//       then, if any request has hints, of each: varint twice the number of increments, + 1 if it
-//         skips the standbys; of each increment: varint place, signed varint amount, sum
+//       then, if any request has hints, of each: byte 1 skips the standbys + 2 is strong; varint
+//         number of increments, of each: varint place, signed varint amount, sum; varint number
+//         of summaries, bytes of each
 //
 // Entries of feature level 1 have, instead of kind 5:
 //
@@ -52,7 +55,8 @@ namespace distkv::partition {
 inline constexpr std::size_t kRequestEntryBytesMax =
     base::limits::kValueBytesMax + (std::size_t{512} << 10);
 
-// What a list of orphans needs beside the change set. Only homes with branches write hints.
+// What it takes beside the change set to list a write as an orphan, and to take it back. Only
+// homes with branches write hints.
 struct Hints {
     // A cell holds only the total of all increments.
     struct Increment {
@@ -64,6 +68,8 @@ struct Hints {
     };
     std::vector<Increment> increments;
     bool skips_standbys = false;  // The request is acknowledged without them.
+    bool is_strong = false;       // It is acknowledged as one that survives the loss of a region.
+    std::vector<crdt::Summary> summaries = {};  // What each summary of the change set replaces.
 
     bool operator==(const Hints&) const = default;
 };
@@ -154,12 +160,31 @@ struct Copied {
     bool operator==(const Copied&) const = default;
 };
 
+// A branch has every write up to that stamp (cut.h).
+struct Closed {
+    time::Hlc until;
+    bool is_last = false;  // Its home is silent.
+
+    bool operator==(const Closed&) const = default;
+};
+
+// The latest writes of a branch as they stood in the home's log, newest first. Each is undone if it
+// is the newest by then, and not firm (cut.h).
+struct TakenBack {
+    std::vector<base::Bytes> entries;
+
+    bool operator==(const TakenBack&) const = default;
+};
+
 struct Entry {
     model::EntryHeader header;
-    std::variant<Changes, Configure, Clear, Audit, Followed, Copied, Joined> what;
+    std::variant<Changes, Configure, Clear, Audit, Followed, Copied, Joined, Closed, TakenBack>
+        what;
 
     // Whether what it supersedes stays for those who read the past.
     [[nodiscard]] bool keeps_the_past() const { return header.feature_level >= 2; }
+    // Whether it cannot be taken back, or must not be.
+    [[nodiscard]] bool is_firm() const;
 
     bool operator==(const Entry&) const = default;
 };

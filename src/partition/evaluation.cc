@@ -64,15 +64,19 @@ Result<std::variant<OpReply, Evaluation::NeedsWhole>> Evaluation::run(const mode
                           : dot.hlc;
         seen.raise(dot);
         if (const auto* increment = std::get_if<model::Increment>(&op.action)) {
-            increments_.push_back({.place = changes_.keys.size(),
-                                   .by = increment->by,
-                                   .sum = std::get<std::int64_t>(evaluated.reply.answer)});
+            hints_.increments.push_back({.place = changes_.keys.size(),
+                                         .by = increment->by,
+                                         .sum = std::get<std::int64_t>(evaluated.reply.answer)});
         }
         // All replicas apply the same entries in one order, so what was seen here is settled. What
         // is superseded stays in the store for those who read the past, until trim.cc removes it.
         std::vector<crdt::Dropped> dropped;  // Nothing is concurrent within one origin.
+        crdt::Summary before = key.state.summary;
         changes_.keys.push_back(storage::merge_and_trim(
             key.state, key.name, std::move(evaluated.effects), seen, dropped));
+        if (changes_.keys.back().summary) {
+            hints_.summaries.push_back(std::move(before));
+        }
     }
     return std::move(evaluated.reply);
 }

@@ -46,7 +46,7 @@ public:
                                                                model::VersionVector& seen);
 
     [[nodiscard]] storage::ChangeSet& changes() { return changes_; }
-    [[nodiscard]] std::vector<Hints::Increment>& increments() { return increments_; }
+    [[nodiscard]] Hints& hints() { return hints_; }
     // What the changes add to the counts of the partition.
     [[nodiscard]] KeyCounts adds() const;
     [[nodiscard]] std::map<base::ByteView, Key>& keys() { return keys_; }
@@ -54,7 +54,7 @@ public:
 private:
     std::map<base::ByteView, Key> keys_;
     storage::ChangeSet changes_;
-    std::vector<Hints::Increment> increments_;
+    Hints hints_;
     std::size_t bytes_ = 0;  // About what they take in an entry.
 };
 

@@ -77,6 +77,9 @@ Task<Result<Standing>> Partitions::follow(GroupId id, Followed next, Told told) 
     const bool continues =
         next.after == expects || (next.after > expects && MUTANT(partition_follows_over_gaps));
     const bool appends = continues && until > next.after;
+    if (appends || told.closed > leading->closed) {
+        leading->heard_at = world_.mono_now();
+    }
     if (appends) {
         CO_TRY(check_entries(next, record->state.space()));
         const Entry entry{.header = {.feature_level = options_.feature_level()},
@@ -112,17 +115,21 @@ Task<Result<void>> Partitions::join(GroupId id, std::uint64_t epoch, Joined home
     co_return co_await host_.outcome(id, at);
 }
 
-Result<Survivor> Partitions::survivor(GroupId id) {
+Result<Survivor> Partitions::survivor(GroupId id, bool may_be_empty) {
     const Leading& leading = *TRY(lead_now(id));
     const Record& record = store_.find(id)->now();
-    if (!record.state.is_decided() || !record.is_whole()) {
+    if (!record.state.is_decided() || (!record.is_whole() && !may_be_empty)) {
         return base::fail(Errc::kRetry, "the branch here has not received everything yet");
     }
+    const time::Hlc told = std::max(leading.closed, record.cuts.last_closed);
     return Survivor{.epoch = record.state.epoch,
                     .tip = record.tip(),
-                    .closed = std::max(leading.closed, record.seen.newest()),
+                    .closed = std::max(told, record.seen.newest()),
                     .silence = age_of(id).value_or(time::Duration::max()),
-                    .permitted = world_.mono_now() - leading.permitted_at};
+                    .permitted = world_.mono_now() - leading.permitted_at,
+                    .unheard = world_.mono_now() - leading.heard_at,
+                    .firm = std::min(record.cuts.firm_at(told), record.seen.newest()),
+                    .was_told = told != time::Hlc{}};
 }
 
 Result<time::Hlc> Partitions::promised(GroupId id) {
@@ -163,6 +170,7 @@ time::Hlc Partitions::close(GroupId id) {
 Task<Result<void>> Partitions::take_copy(GroupId id, std::uint64_t epoch, Copied piece) {
     Leading* const leading = CO_TRY(lead_follower(id, piece.source, epoch));
     CO_TRY(store_.find(id)->check(piece));
+    leading->heard_at = world_.mono_now();
     const Record::Cursor as_of{piece.source, piece.index};
     const Record::Copying after{as_of, piece.attempt, piece.number + 1};
     const bool is_last = !piece.record.empty();

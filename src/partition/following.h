@@ -43,6 +43,7 @@ struct Progress {
     // time since the leader began to send.
     time::Duration lag{};
     bool caught_up = false;
+    time::Hlc closed;  // The branch knows that it has every write up to this.
 };
 
 // What the leader of a branch says when its home seems to be lost.
@@ -52,6 +53,9 @@ struct Survivor {
     time::Hlc closed;            // It has every write up to this.
     time::Duration silence{};    // Since it last knew that it had everything.
     time::Duration permitted{};  // Since it last gave permission, at least.
+    time::Duration unheard{};    // Since it last got news, from its home or through another region.
+    time::Hlc firm;              // It can take back every write above this.
+    bool was_told = false;       // The home has told it `closed`. Else that is only its last write.
 
     bool operator==(const Survivor&) const = default;
 };

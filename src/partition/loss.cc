@@ -43,7 +43,10 @@ Fate fate_of(const LostWrite& write, const Record& home) {
 // ---- At the branch. A new leader lists everything again, which changes nothing.
 
 Result<void> Partitions::check_listed(Leading& leading, const Record& record, const Reigns& home) {
-    const Loss loss{record.tip(), record.reigns.cutoff(record.seen.newest(), home)};
+    return check_listed(leading, {record.tip(), record.reigns.cutoff(record.seen.newest(), home)});
+}
+
+Result<void> Partitions::check_listed(Leading& leading, const Loss& loss) {
     if (loss.cutoff >= loss.tip.newest || leading.listed == loss ||
         MUTANT(partition_copies_before_listing)) {
         return {};

@@ -7,7 +7,8 @@
 
 namespace distkv::partition {
 
-// A branch at `tip` must list its writes above `cutoff` before a copy may replace them.
+// A branch at `tip` must list its writes above `cutoff` before it takes them back, or a copy
+// replaces them.
 struct Loss {
     Tip tip;
     time::Hlc cutoff;

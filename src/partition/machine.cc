@@ -89,6 +89,13 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
     if (auto* copied = std::get_if<Copied>(&decoded.what)) {
         return stage(std::move(*copied), staged);
     }
+    if (const auto* back = std::get_if<TakenBack>(&decoded.what)) {
+        return stage(*back, entry.index, staged);
+    }
+    if (const auto* closed = std::get_if<Closed>(&decoded.what)) {
+        staged.cuts.firm = staged.cuts.firm_at(closed->until);
+        staged.cuts.last_closed = closed->is_last ? closed->until : time::Hlc{};
+    }
     staged.audits = staged.audits || std::holds_alternative<Audit>(decoded.what);
     return stage_effects(std::move(decoded), staged);
 }
@@ -114,12 +121,14 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
     if (keeps && !has_past) {
         begin_past_at(entry.header.hlc, staged);  // What was written before has left none.
     }
+    const bool is_home = (staged.state ? *staged.state : now_.state).is_home();
     for (Outcome& outcome : changes.outcomes) {
         for (const storage::KeyChange& change : outcome.set.keys) {
             keeps ? storage::add_to(staged.batch, change)
                   : storage::add_present_to(staged.batch, change);
         }
-        staged.sets.push_back({entry.header.hlc, keeps, std::move(outcome.set)});
+        staged.sets.push_back({entry.header.hlc, keeps, std::move(outcome.set),
+                               is_home ? std::nullopt : std::optional(entry.header.epoch)});
         staged.counts += outcome.adds;
         if (!staged.counts.is_possible()) {
             return base::fail(Errc::kCorrupt, "an entry takes away more keys than there are");
@@ -175,12 +184,18 @@ void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
     }
     const Reigns& reigns = staged.reigns ? *staged.reigns : record.reigns;
     for (Staged::Done& done : staged.done) {
+        if (done.is_taken_back) {
+            record.retries.remove(done.id);
+            record.remembered.remove(done.id);
+            continue;
+        }
         if (!is_failure(done.answer)) {
             record.retries.add(done.id, reigns.at(done.at));
         }
         record.remembered.add(done.id, done.needs_from, done.at, std::move(done.answer));
     }
     record.seen = staged.seen;
+    record.cuts = staged.cuts;
     if (staged.reigns) {
         record.reigns = *staged.reigns;
     }
@@ -208,7 +223,7 @@ Record StoreMachine::add_next_record(Staged& staged, const Mark& after) {
 void StoreMachine::note_past(const Staged& staged, Past& past) {
     for (const Staged::Set& set : staged.sets) {
         if (set.keeps_the_past) {
-            past.note(set.at, set.changes);
+            past.note(set.at, set.changes, set.epoch);
         }
     }
 }
@@ -231,12 +246,17 @@ void StoreMachine::note_keys(const Staged& staged) {
             }
         }
     }
+    if (staged.takes_back) {
+        store_.tier().forget(now_.state.slots);
+        written_ = LastWrites(staged.seen.newest());
+    }
 }
 
 Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mark& after) {
     Staged staged;
     staged.counts = now_.counts;
     staged.seen = now_.seen;
+    staged.cuts = now_.cuts;
     for (const raft::Entry& entry : entries) {
         TRY(stage(entry, staged));
     }

@@ -107,6 +107,7 @@ private:
     void stage(const Configure& configure, std::uint64_t index, Staged& staged) const;
     void stage(const Joined& joined, Staged& staged) const;
     base::Result<void> stage(const Followed& followed, Staged& staged) const;
+    base::Result<void> stage(const TakenBack& back, std::uint64_t index, Staged& staged) const;
     base::Result<void> stage(Copied copied, Staged& staged) const;
     base::Result<void> stage_last(const Copied& copied, Staged& staged) const;
     [[nodiscard]] GroupState beside_of(GroupState state) const;

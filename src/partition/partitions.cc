@@ -86,6 +86,7 @@ Result<Partitions::Leading*> Partitions::lead(GroupId id, const Here& here) {
             leading.acknowledged = before.acknowledged;
         }
         leading.permitted_at = leads_on ? before.permitted_at : world_.mono_now();
+        leading.heard_at = leads_on ? before.heard_at : world_.mono_now();
         leading.gone = LastWrites(leading.seen.newest());
         // Far ahead is only what comes from stamps that ran ahead, not from looking at keys.
         leading.lived_by =

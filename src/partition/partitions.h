@@ -132,6 +132,10 @@ public:
     // A branch that is led here takes no copy until its loss is listed.
     [[nodiscard]] std::optional<Loss> unlisted(base::GroupId group);
     void note_listed(base::GroupId group, const Loss& loss);
+    // kRetry while a branch that is led here has writes above the cut: they are its loss.
+    base::Result<void> check_cut(base::GroupId group, time::Hlc cut);
+    // Takes a listed loss back; `loss` says afterwards what is left. kNotFound: that is impossible.
+    world::Task<base::Result<void>> take_back(base::GroupId group, Loss& loss);
     // Says which writes a home that is led here has. It refuses retries of the others from now on.
     world::Task<base::Result<std::vector<Fate>>> judge(base::GroupId group,
                                                        std::vector<LostWrite> writes);
@@ -146,8 +150,9 @@ public:
     [[nodiscard]] std::optional<Freshness> freshness_of(base::GroupId group) const;
     [[nodiscard]] std::optional<time::Duration> age_of(base::GroupId group) const;
 
-    // Of a branch that is led here, and could take over.
-    [[nodiscard]] base::Result<Survivor> survivor(base::GroupId group);
+    // Of a branch that is led here, and could take over: it has had its first copy, or may be
+    // empty.
+    [[nodiscard]] base::Result<Survivor> survivor(base::GroupId group, bool may_be_empty);
 
     // Tells a home that is led here what a branch has answered to a parcel.
     struct Receipt {
@@ -192,8 +197,9 @@ private:
         std::uint64_t followed = 0;
         std::uint64_t followed_index = 0;
         std::optional<time::MonoTime> current_at;  // Nothing was missing here that was there then.
-        time::Hlc closed;              // Nothing will be stamped up to this that is not here.
-        std::uint64_t last_index = 0;  // Of the entries of requests.
+        time::Hlc closed;                // Nothing will be stamped up to this that is not here.
+        std::uint64_t closed_index = 0;  // Of the last entry that tells it.
+        std::uint64_t last_index = 0;    // Of the entries of requests.
         // The last that clears; nothing is evaluated before it is applied.
         std::uint64_t clear_index = 0;
         time::Hlc past_read;  // What was at that moment has been told: no stamp may fall below.
@@ -205,6 +211,7 @@ private:
         time::Hlc acknowledged;                     // The standbys have every write up to this.
         std::map<base::GroupId, Receipt> receipts;  // Of a home: the best of each branch.
         time::MonoTime permitted_at{};              // Of a branch: it gave no permission later.
+        time::MonoTime heard_at{};                  // Of a branch: it got no news later.
 
         std::optional<Loss> loss;
         std::optional<Loss> listed;
@@ -228,6 +235,12 @@ private:
     // loss.cc
     static base::Result<void> check_listed(Leading& leading, const Record& record,
                                            const Reigns& home);
+    static base::Result<void> check_listed(Leading& leading, const Loss& loss);
+
+    // cut.cc
+    base::Result<void> note_closed(base::GroupId group);
+    world::Task<base::Result<TakenBack>> latest_writes(base::GroupId group, Loss& loss,
+                                                       std::uint64_t& index);
 
     // acknowledge.cc
     class Waiting;

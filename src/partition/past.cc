@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/mutant.h"
+
 namespace distkv::partition {
 
 using base::Bytes;
@@ -14,19 +16,48 @@ constexpr time::Duration kChunkSpan = std::chrono::milliseconds(500);
 
 }  // namespace
 
-void Past::note(time::Hlc at, const storage::ChangeSet& changes) {
+void Past::note(time::Hlc at, const storage::ChangeSet& changes,
+                std::optional<std::uint64_t> epoch) {
     Bytes names = storage::encode_superseded(changes);
     if (names.empty()) {
         return;
     }
-    bytes_ += names.size();
-    if (!chunks_.empty() && chunks_.back().names.size() + names.size() <= kChunkBytes &&
-        at < chunks_.back().first.ahead_by(kChunkSpan)) {
-        chunks_.back().names += names;
-        chunks_.back().last = at;
-        return;
+    if (chunks_.empty() || chunks_.back().names.size() + names.size() > kChunkBytes ||
+        at >= chunks_.back().first.ahead_by(kChunkSpan) ||
+        chunks_.back().has_epochs != epoch.has_value()) {
+        chunks_.push_back({.first = at, .has_epochs = epoch.has_value()});
     }
-    chunks_.push_back({.first = at, .last = at, .names = std::move(names)});
+    Chunk& chunk = chunks_.back();
+    if (epoch) {
+        base::Encoder out;
+        if (chunk.names.empty()) {
+            out.varint(model::kSlots);
+        }
+        out.varint(*epoch);
+        out.fixed(at.word);
+        out.bytes(names);
+        names = std::move(out).take();
+    }
+    bytes_ += names.size();
+    chunk.names += names;
+    chunk.last = at;
+}
+
+base::Result<void> Past::remove(base::ByteView names, model::SpaceId space, const Cuts& cuts,
+                                storage::Batch& batch) {
+    base::Decoder in(names);
+    if (TRY(in.varint()) != model::kSlots) {
+        return storage::remove_superseded(names, space, batch);
+    }
+    while (!in.rest().empty()) {
+        const std::uint64_t epoch = TRY(in.varint());
+        const time::Hlc at{TRY(in.fixed<std::uint64_t>())};
+        const base::ByteView its = TRY(in.bytes(names.size()));
+        if (!cuts.took_back(epoch, at) || MUTANT(partition_trims_what_shows_again)) {
+            TRY(storage::remove_superseded(its, space, batch));
+        }
+    }
+    return {};
 }
 
 void Past::write_down(storage::GroupId group, storage::Batch& batch) const {

@@ -10,6 +10,8 @@
 //
 //     name of a chunk's row   storage::past_key()
 //     value                   storage::encode_superseded() of each entry
+//       or, at a branch       varint kSlots, then of each entry: varint epoch, 8 bytes stamp, bytes
+//                             of the same. If the entry is taken back, its names do not count.
 #pragma once
 
 #include <deque>
@@ -17,6 +19,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "partition/cut.h"
 #include "storage/change_set.h"
 #include "storage/version_key.h"
 #include "time/hlc.h"
@@ -29,10 +32,15 @@ public:
         time::Hlc first;  // The stamps of the entries that named them.
         time::Hlc last;
         base::Bytes names;
+        bool has_epochs = false;
     };
 
-    // What an entry of that stamp supersedes.
-    void note(time::Hlc at, const storage::ChangeSet& changes);
+    // What an entry of that stamp supersedes. One that may be taken back needs its epoch.
+    void note(time::Hlc at, const storage::ChangeSet& changes, std::optional<std::uint64_t> epoch);
+
+    // Adds the removal of the versions that a chunk names to the batch.
+    static base::Result<void> remove(base::ByteView names, model::SpaceId space, const Cuts& cuts,
+                                     storage::Batch& batch);
 
     // Adds all that waits here to the batch; forget() once that is applied.
     void write_down(storage::GroupId group, storage::Batch& batch) const;

@@ -37,6 +37,9 @@ base::Bytes encode(const Record& record) {
     if (!record.retries.empty()) {
         record.retries.encode(out);
     }
+    if (record.cuts != Cuts{}) {
+        record.cuts.encode(out);
+    }
     return std::move(out).take();
 }
 
@@ -76,6 +79,9 @@ base::Result<Record> decode_record(base::ByteView bytes) {
     }
     if (version >= 5) {
         record.retries = TRY(Retries::decode(in));
+    }
+    if (version >= 2 && !in.rest().empty()) {
+        record.cuts = TRY(Cuts::decode(in));
     }
     TRY(in.finish());
     return record;

@@ -11,9 +11,11 @@
 //     varint  of the copy: group, position, attempt, next piece: from version 3 on
 //     ...     reigns (reigns.h): from version 4 on
 //     ...     retries (retries.h): from version 5 on
+//     ...     cuts (cut.h), unless they are empty
 #pragma once
 
 #include "model/version_vector.h"
+#include "partition/cut.h"
 #include "partition/group_state.h"
 #include "partition/key_counts.h"
 #include "partition/reigns.h"
@@ -48,6 +50,7 @@ struct Record {
     Copying copying;
     Reigns reigns;
     Retries retries;
+    Cuts cuts;
 
     [[nodiscard]] Tip tip() const { return {reigns.last().epoch, seen.newest()}; }
     // Whether there is a state that can be read.

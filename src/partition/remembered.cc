@@ -71,6 +71,17 @@ void Remembered::add(const model::ProposalId& id, std::uint64_t needs_from, time
     }
 }
 
+void Remembered::remove(const model::ProposalId& id) {
+    const auto life = lives_.find({id.coordinator, id.incarnation});
+    if (life == lives_.end()) {
+        return;
+    }
+    if (const auto answer = life->second.answers.extract(id.sequence)) {
+        life->second.bytes -= answer.mapped().size();
+        bytes_ -= answer.mapped().size();
+    }
+}
+
 void Remembered::drop_first(Life& life) {
     const auto first = life.answers.begin();
     life.gone = std::max(life.gone, first->first);

@@ -46,6 +46,9 @@ public:
     void add(const model::ProposalId& id, std::uint64_t needs_from, time::Hlc at,
              base::Bytes answer);
 
+    // It was taken back, and may run again.
+    void remove(const model::ProposalId& id);
+
     [[nodiscard]] std::size_t answers() const;
 
     void encode(base::Encoder& out) const;

@@ -16,8 +16,16 @@ void Retries::add(const model::ProposalId& id, const Reign& reign) {
         names.erase(std::prev(names.end()));
     }
     if (reigns_.size() > kReignsMax) {
-        dropped_ = reigns_.begin()->first;
+        dropped_ = std::max(dropped_, reigns_.begin()->first);
         reigns_.erase(reigns_.begin());
+    }
+}
+
+void Retries::remove(const model::ProposalId& id) {
+    for (auto& [epoch, names] : reigns_) {
+        if (names.erase(name_of(id)) > 0 && names.size() + 1 == kRequestsMax) {
+            dropped_ = std::max(dropped_, epoch);  // The list was full, and would not show it.
+        }
     }
 }
 

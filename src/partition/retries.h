@@ -27,6 +27,7 @@ public:
 
     // Notes a request that has taken effect in that reign, if it began before.
     void add(const model::ProposalId& id, const Reign& reign);
+    void remove(const model::ProposalId& id);
 
     [[nodiscard]] bool has(const model::ProposalId& id) const;
     // Whether the request would be here if it had taken effect in that reign.

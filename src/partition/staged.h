@@ -1,4 +1,4 @@
-// What machine.cc and branch.cc share.
+// What machine.cc, branch.cc and cut.cc share.
 #pragma once
 
 #include <optional>
@@ -15,6 +15,7 @@ struct StoreMachine::Staged {
         time::Hlc at;
         bool keeps_the_past = false;
         storage::ChangeSet changes;
+        std::optional<std::uint64_t> epoch;  // At a branch, which may take it back.
     };
     std::vector<Set> sets;
     struct Done {
@@ -22,9 +23,12 @@ struct StoreMachine::Staged {
         std::uint64_t needs_from = 0;
         time::Hlc at;
         base::Bytes answer;
+        bool is_taken_back = false;
     };
     std::vector<Done> done;
     model::VersionVector seen;  // Afterwards.
+    Cuts cuts;                  // Afterwards.
+    bool takes_back = false;    // What the memory tier has is outdated.
     std::optional<Reigns> reigns;
     std::optional<GroupState> state;
     std::optional<Record::Cursor> followed;

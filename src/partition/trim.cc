@@ -54,6 +54,10 @@ Result<void> StoreMachine::check_past(time::Hlc as_of) const {
 // Chunks in the engine are older than those in memory. Where the past begins is written with the
 // batch that removes something, so that nobody reads where versions are gone.
 Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
+    if (!now_.state.is_home() && now_.cuts.firm < now_.seen.newest() &&
+        !MUTANT(partition_trims_before_it_is_firm)) {
+        until = std::min(until, now_.cuts.firm);
+    }
     storage::Batch batch;
     time::Hlc last;
     const storage::Range written{past_written_from_, storage::past_rows(rows_id(now_.state)).until};
@@ -67,7 +71,7 @@ Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
             if (last > until) {
                 return Trimmed{.all = true, .missing = {}};
             }
-            TRY(storage::remove_superseded(first.value, now_.state.space(), batch));
+            TRY(Past::remove(first.value, now_.state.space(), now_.cuts, batch));
             past_written_from_ = base::Bytes(first.key);
             batch.remove(past_written_from_);
         } else {
@@ -81,7 +85,7 @@ Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
             return Trimmed{.all = true, .missing = {}};
         }
         last = chunk->last;
-        TRY(storage::remove_superseded(chunk->names, now_.state.space(), batch));
+        TRY(Past::remove(chunk->names, now_.state.space(), now_.cuts, batch));
     }
     if (!MUTANT(partition_forgets_where_the_past_begins)) {
         put_past_from(std::max(last, past_kept_from_), now_.state, batch);
@@ -120,6 +124,7 @@ Task<void> Partitions::trim() {
         co_await world_.sleep_for(kEvery);
         for (const GroupId group : host_.groups()) {
             // Whatever hinders it, the next round goes on from there.
+            static_cast<void>(note_closed(group));
             static_cast<void>(co_await trim(group));
         }
     }

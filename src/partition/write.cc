@@ -344,7 +344,9 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
     const Record& record = store_.find(id)->now();
     // The same request may have changed something at a former home, and is no orphan there.
     const bool may_be_retry = Retries::began_before(request.id, record.reigns.last());
-    if (evaluation.changes().keys.empty() && !depends && !may_be_retry &&
+    // A strong write makes the state that it has found firm (cut.h), and that takes an entry.
+    const bool is_strong = request.context.write_level == model::WriteLevel::kStrong;
+    if (evaluation.changes().keys.empty() && !depends && !may_be_retry && !is_strong &&
         evaluation.gone_since(leading.looked) <= host_.find(id)->core.ceiling() &&
         host_.read_now(id)) {
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
@@ -362,9 +364,10 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
                                                       .adds = evaluation.adds(),
                                                       .set = std::move(evaluation.changes())});
     if (record.state.has_branches) {
-        std::get<Changes>(entry.what).outcomes.back().hints = {
-            .increments = std::move(evaluation.increments()),
-            .skips_standbys = request.context.write_level == model::WriteLevel::kQuorum};
+        Hints& hints = std::get<Changes>(entry.what).outcomes.back().hints;
+        hints = std::move(evaluation.hints());
+        hints.skips_standbys = request.context.write_level == model::WriteLevel::kQuorum;
+        hints.is_strong = is_strong;
     }
     const std::uint64_t index = TRY(append(id, leading, entry, request));
     for (auto& [key, its] : evaluation.keys()) {

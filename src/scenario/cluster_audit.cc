@@ -95,6 +95,7 @@ void ClusterPlanet::finish() {
     judge_ledger();
     judge_rest();
     if (counts_.lossy_failovers > 0) {
+        judge_cut();
         return;  // Clients have seen writes vanish, as the policy allowed.
     }
     // What two clocks that pass for right may stand apart, and how far a new leader may begin ahead

@@ -3,9 +3,11 @@
 //   - A home has no permission any more when its successor begins.
 //   - Until a failover admits a loss, clients see nothing of all this: every other checker holds.
 //   - After that, only writes within the admitted span and the published lag may be missing.
+//   - If it says that it has cut the keyspace, all of them are missing.
 //   - In the end every partition has a home and standbys again, if living regions allow it.
 #include <algorithm>
 
+#include "directory/partition.h"
 #include "scenario/cluster_planet.h"
 
 namespace distkv::scenario {
@@ -215,6 +217,7 @@ void ClusterPlanet::judge_ledger() {
         if (failover.lossy > 0) {
             ++counts_.lossy_failovers;
             kept_until = std::min(kept_until, failover.kept_until);
+            counts_.cuts += failover.is_cut ? 1 : 0;
         }
     }
     std::ranges::move(ledger_.judge(kept_until), std::back_inserter(violations_));
@@ -228,9 +231,24 @@ void ClusterPlanet::judge_ledger() {
     }
 }
 
+// Judges only the last failover with loss: it may bring back what an earlier one has cut off. This
+// ends all nodes.
+void ClusterPlanet::judge_cut() {
+    directory::Failover last;
+    for (const auto& [name, failover] : failovers_) {
+        last = failover.lossy > 0 ? failover : last;
+    }
+    const auto given_up = std::to_underlying(world::Mark::kCutGivenUp);
+    if (last.is_cut && last.is_finished() && planet_->marks_at_the_end()[given_up] == 0) {
+        std::ranges::move(ledger_.judge_cut(last), std::back_inserter(violations_));
+    }
+}
+
+// A region may die before all replicas have moved to where they belong.
 bool ClusterPlanet::is_lost(const directory::Partition& branch) const {
-    return run_.disasters && std::ranges::any_of(branch.replicas, [this](const auto& at) {
-               return dead_.contains(at.second.node);
+    return run_.disasters && std::ranges::any_of(dead_, [&](NodeId node) {
+               return directory::holds_any(branch, node) ||
+                      newest_directory()->find(node)->region == branch.region;
            });
 }
 
@@ -241,7 +259,10 @@ void ClusterPlanet::judge_protection(const directory::State& state) {
         const bool has_standby = std::ranges::any_of(home.standbys.confirmed, lives);
         const std::string name = "group " + to_string(group);
         if (is_lost(home)) {
-            if (has_standby) {
+            const auto leads = [group](const auto& at) {
+                return at.second->partitions.has_permission(group);
+            };
+            if (has_standby && std::ranges::none_of(up_, leads)) {
                 miss(name + " is lost, and its standby has not taken over");
             }
         } else if (!has_standby && protection_.acknowledge != Acknowledge::kAsync) {

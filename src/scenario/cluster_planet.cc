@@ -116,6 +116,7 @@ KvUsers::Options ClusterPlanet::users_options() {
                                      counts_.after_healing += healed ? 1 : 0;
                                  }};
     options.looks_nearby = run_.branches;
+    options.homes_fail = run_.disasters;
     return options;
 }
 

@@ -82,6 +82,7 @@ private:
                       const partition::GroupState& state);
     void look_at_failovers(const directory::State& state);
     void judge_ledger();
+    void judge_cut();
     [[nodiscard]] bool is_lost(const directory::Partition& branch) const;
     void judge_protection(const directory::State& state);
 

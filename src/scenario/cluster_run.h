@@ -67,6 +67,7 @@ struct ClusterCounts {
     std::uint64_t disasters = 0;
     std::uint64_t failovers = 0;
     std::uint64_t lossy_failovers = 0;
+    std::uint64_t cuts = 0;
     std::uint64_t writes_read_back = 0;  // Of the ledger.
     std::uint64_t writes_lost = 0;       // Acknowledged ones among those.
     std::uint64_t orphans = 0;

@@ -329,7 +329,8 @@ INSTANTIATE_TEST_SUITE_P(
     , FailoverBugsLong,
     ::testing::Values("control_promotes_too_early", "control_promotes_any_branch",
                       "control_narrows_at_home_first", "partition_acknowledges_alone",
-                      "partition_needs_no_permission", "partition_joins_past_the_cutoff"));
+                      "partition_needs_no_permission", "partition_joins_past_the_cutoff",
+                      "partition_skips_the_cut"));
 #endif
 
 }  // namespace

@@ -179,6 +179,9 @@ Task<void> KvUsers::swap_register(Client& client, Op op, std::string key) {
     if (!reply || reply->kind != RespValue::Kind::kArray) {
         // Somebody has written since it was watched, perhaps before it was read here.
         history_.never_happened(place);
+        if (reply && options_.homes_fail) {
+            history_.may_have_shown(place);  // The next home has evaluated it again.
+        }
         co_return;
     }
     op.returned = options_.now();

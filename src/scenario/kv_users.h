@@ -25,6 +25,7 @@ public:
         std::function<bool()> is_quiet;     // While it is, nobody asks for anything.
         std::function<void()> answered = [] {};
         bool looks_nearby = false;  // Some read what whoever is near has, however old.
+        bool homes_fail = false;
     };
     explicit KvUsers(Options options) : options_(std::move(options)) {}
 

@@ -1,6 +1,7 @@
 #include "scenario/ledger.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "node/orphan_parts.h"
 #include "placement/slot.h"
@@ -15,17 +16,20 @@ namespace {
 constexpr time::Duration kOutlastsAFailover = 9s;
 constexpr time::Duration kReadBackWithin = 4s;
 
-// Returns how far the last branch lags; nullopt if the node does not know that of all.
-std::optional<time::Duration> greatest_lag(const node::Running& running, base::GroupId home) {
-    std::optional<time::Duration> greatest;
+// Returns the worst progress of the branches; nullopt if the node does not know that of all.
+std::optional<partition::Progress> worst_of(const node::Running& running, base::GroupId home,
+                                            time::Hlc cut) {
+    std::optional<partition::Progress> worst;
     for (const base::GroupId branch : running.directory.state().followers_of(home)) {
-        const auto progress = running.streams.progress_of(branch);
+        const auto progress = running.streams.progress_of(branch, cut);
         if (!progress || !progress->caught_up) {
             return std::nullopt;
         }
-        greatest = std::max(greatest.value_or(0ns), progress->lag);
+        worst = worst.value_or(*progress);
+        worst->lag = std::max(worst->lag, progress->lag);
+        worst->closed = std::min(worst->closed, progress->closed);
     }
-    return greatest;
+    return worst;
 }
 
 }  // namespace
@@ -49,15 +53,22 @@ Task<void> Ledger::write(node::Running& running) {
 
 void Ledger::note_lags(node::Running& running) {
     for (const auto& [group, machine] : running.store.machines()) {
-        const auto lag = greatest_lag(running, group);
-        if (!lag || !running.host.is_current(group) || !running.partitions.has_permission(group)) {
+        const partition::Record& home = machine->now();
+        auto worst = worst_of(running, group, time::kHlcMax);
+        if (!worst || home.state.keyspace != keyspace_ || !running.host.is_current(group) ||
+            !running.partitions.has_permission(group)) {
             continue;
         }
-        const partition::Record& home = machine->now();
-        const std::int64_t before = now_() - (*lag + time::kServerDrift.over(*lag)).count();
+        closed_[home.state.slots.from] = worst->closed;
+        worst = worst_of(running, group, std::ranges::min(std::views::values(closed_)));
+        if (!worst || closed_.size() < running.directory.state().find(keyspace_)->partitions) {
+            continue;
+        }
+        const std::int64_t before =
+            now_() - (worst->lag + time::kServerDrift.over(worst->lag)).count();
         for (Write& write : writes_) {
             write.is_outside_rpo |= write.acknowledged && *write.acknowledged < before &&
-                                    home.state.keyspace == keyspace_ &&
+
                                     home.state.holds(write.slot) &&
                                     write.stamp > home.reigns.last().above;
         }
@@ -92,18 +103,31 @@ std::vector<std::string> Ledger::judge(time::Hlc kept_until) const {
             continue;
         }
         const bool is_there = !write.at_the_end->empty();
-        const auto orphan = orphans_.find(write.key);
-        const bool is_repaired =
-            orphan != orphans_.end() && orphan->second.state == orphans::State::kApplied;
         if (is_there && *write.at_the_end != "1") {
             violations.push_back(write.key + " was incremented once, and is " + *write.at_the_end);
         } else if (is_there && write.refused) {
             violations.push_back(write.key + " was refused, and is there");
-        } else if ((!is_there || is_repaired) && write.acknowledged &&
+        } else if ((!is_there || is_repaired(write)) && write.acknowledged &&
                    (write.stamp <= kept_until || write.is_outside_rpo)) {
             violations.push_back(write.key + " was acknowledged at " +
                                  std::to_string(*write.acknowledged / 1'000'000) +
                                  " ms, and is lost");
+        }
+    }
+    return violations;
+}
+
+bool Ledger::is_repaired(const Write& write) const {
+    const auto orphan = orphans_.find(write.key);
+    return orphan != orphans_.end() && orphan->second.state == orphans::State::kApplied;
+}
+
+std::vector<std::string> Ledger::judge_cut(const directory::Failover& failover) const {
+    std::vector<std::string> violations;
+    for (const Write& write : writes_) {
+        if (has_read_orphans_ && write.at_the_end == "1" && !orphans_.contains(write.key) &&
+            write.stamp > failover.kept_until && write.stamp <= failover.decided) {
+            violations.push_back(write.key + " was written after the cut, and is there");
         }
     }
     return violations;

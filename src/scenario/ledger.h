@@ -38,6 +38,9 @@ public:
     // `kept_until`: failovers have admitted that writes above this stamp may be lost.
     [[nodiscard]] std::vector<std::string> judge(time::Hlc kept_until) const;
 
+    // A failover has cut the keyspace: nothing is left that its former home wrote above the cut.
+    [[nodiscard]] std::vector<std::string> judge_cut(const directory::Failover& failover) const;
+
     // No listed write is there. If all regions are back, every missing acknowledged one is listed.
     world::Task<void> read_orphans(node::Running& running);
     [[nodiscard]] std::vector<std::string> judge_orphans(bool all_are_back) const;
@@ -46,9 +49,12 @@ public:
     [[nodiscard]] const std::vector<Write>& writes() const { return writes_; }
 
 private:
+    [[nodiscard]] bool is_repaired(const Write& write) const;
+
     model::KeyspaceId keyspace_;
     std::function<std::int64_t()> now_;
     std::vector<Write> writes_;
+    std::map<model::SlotId, time::Hlc> closed_;  // In all regions, by a partition's first slot.
     bool has_read_orphans_ = false;
     std::multimap<std::string, orphans::Listed> orphans_;  // By key.
 };

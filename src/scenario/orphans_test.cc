@@ -97,7 +97,7 @@ TEST(OrphansLong, InterruptedResolutionsWriteOnce) {
 // The operator is far from the list, so its leader often finishes the repair first.
 TEST(Orphans, AnOperatorHearsTheOutcomeWhoeverFinishes) {
     SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
-    constexpr int kKeys = 8;
+    static constexpr int kKeys = 8;
     shop.act(Split::kSplit, Split::kOldHome, [](Shopper one) -> Task<void> {
         for (int i = 0; i < kKeys; ++i) {
             EXPECT_EQ(co_await one.add("n" + std::to_string(i), 5), "5");
@@ -124,6 +124,20 @@ TEST(OrphansLong, CrashesLoseNothingAndRepeatNothing) {
         shop.crash(Split::kReturns + later + 700ms, Split::kNewHome);
         EXPECT_EQ(ending_of(shop, Split::kSettled + 10s), "5 | 5 applied") << later / 1s;
     }
+}
+
+// The new home dies for good just after it has become the home of the list.
+TEST(OrphansLong, AListThatHasNoStandbyYetFailsOver) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    lose_five(shop);
+    shop.act(Split::kReturns, Split::kThird, [&shop](Shopper clerk) -> Task<void> {
+        const orphans::Parts parts = node::orphan_parts(clerk.node);
+        while (orphans::List::all(parts).empty()) {
+            co_await clerk.node.world.sleep_for(10ms);
+        }
+        shop.at(0s, [](ThreeNodes& its) { its.planet().node({Split::kNewHome}).crash(); });
+    });
+    EXPECT_EQ(ending_of(shop, Split::kSettled + 25s), "5 | 5 applied");
 }
 
 // The new home takes no writes until the old one is its standby, and that must list first.

@@ -42,7 +42,7 @@ PartitionHistory::Verdict PartitionHistory::judge(std::optional<std::int64_t> sk
 
 void PartitionHistory::judge_registers(Verdict& verdict) const {
     std::map<std::uint64_t, std::vector<history::Op>> by_key;
-    for (const auto& [op, counts] : ops_) {
+    for (const auto& [op, counts, may_have_shown] : ops_) {
         if (counts) {
             by_key[op.key].push_back(op);
             ++verdict.judged;
@@ -89,8 +89,8 @@ void PartitionHistory::judge_glances(Verdict& verdict) const {
 void PartitionHistory::judge_looks(Verdict& verdict) const {
     std::map<std::pair<std::uint64_t, std::uint64_t>, std::int64_t>
         asked;  // Register, value: when.
-    for (const auto& [op, counts] : ops_) {
-        if (counts && op.to) {
+    for (const auto& [op, counts, may_have_shown] : ops_) {
+        if ((counts || may_have_shown) && op.to) {
             asked[{op.key, *op.to}] = op.called;
         }
     }

@@ -58,6 +58,8 @@ public:
     std::size_t begin(const history::Op& op);
     void finish(std::size_t place, const history::Op& op) { ops_[place].op = op; }
     void never_happened(std::size_t place) { ops_[place].counts = false; }
+    // A former home may have applied it unacknowledged, so eventual reads may show it.
+    void may_have_shown(std::size_t place) { ops_[place].may_have_shown = true; }
 
     std::map<std::uint64_t, std::vector<Increment>> increments;
     // Each such key is set once.
@@ -92,6 +94,7 @@ private:
     struct Placed {
         history::Op op;
         bool counts = true;
+        bool may_have_shown = false;
     };
     std::vector<Placed> ops_;
 };

@@ -72,14 +72,15 @@ Task<std::string> Shopper::resolve(std::string json) const {
                             .is_json = true});
 }
 
-SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t regions)
+SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t regions,
+                       std::uint64_t partitions)
     : ThreeNodes(1, 200s, three_continents(), true) {
     for (std::uint64_t node = kServers + 1; node <= 2 * kServers; ++node) {
         at(5s, [node](ThreeNodes& its) { its.planet().node({node}).kill(); });  // Other clients.
     }
     act(10s, kOldHome, [=](Shopper here) -> Task<void> {
         node::Running& its = here.node;
-        node::NewKeyspace shop{.name = "shop", .partitions = 1};
+        node::NewKeyspace shop{.name = "shop", .partitions = partitions};
         for (const std::string_view name : first_regions(regions)) {
             shop.regions.push_back(its.directory.state().region_named(name).value());
         }

@@ -41,7 +41,7 @@ public:
 
     // The shop is in the first `regions` of three. It fails over even with loss.
     SplitBrain(directory::Acknowledge acknowledge, directory::OrphanRule rule,
-               std::uint64_t regions = 3);
+               std::uint64_t regions = 3, std::uint64_t partitions = 1);
 
     using Act = std::function<world::Task<void>(Shopper)>;
     void act(time::Duration when, std::uint64_t node, Act what);

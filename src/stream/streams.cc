@@ -140,7 +140,8 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
             continue;
         }
         // No branch gets a copy before the home's log says that the home needs permission.
-        const partition::GroupState& state = parts_.store.find(source)->now().state;
+        const partition::Record& record = parts_.store.find(source)->now();
+        const partition::GroupState& state = record.state;
         if (!state.is_home() || !state.has_branches) {
             continue;
         }
@@ -157,6 +158,7 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
                         .epoch = state.epoch,
                         .current_at = parts_.world.mono_now()};
                 parts_.host.keep_log(source, 0);  // Until it is known what is needed.
+                trails_.erase(source);
             }
             feed.is_standby = std::ranges::binary_search(state.standbys, follower);
             if (directory.is_paused(*directory.find(follower))) {
@@ -168,12 +170,14 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
                 due[feed.leader].push_back(follower);
             }
         }
+        trails_[source].add({parts_.world.mono_now(), record.mark.at.index, record.seen.newest()});
     }
     for (const auto& [follower, feed] : feeds_) {
         if (!feeds.contains(follower)) {  // Its log is kept by whoever leads now.
             parts_.host.keep_log(feed.source, UINT64_MAX);
             parts_.host.pin_log(feed.source, UINT64_MAX);
             parts_.partitions.wake_answers(feed.source);
+            trails_.erase(feed.source);
         }
     }
     feeds_ = std::move(feeds);
@@ -268,7 +272,8 @@ Task<std::vector<Streams::Packed>> Streams::pack(NodeId node,
                                       .round = feed->second.round,
                                       .epoch = part->epoch,
                                       .at = now,
-                                      .is_last = is_last});
+                                      .is_last = is_last,
+                                      .closed = part->closed});
         packed.back().parcel.parts.push_back(*std::move(part));
     }
     co_return packed;
@@ -413,7 +418,9 @@ void Streams::note_progress(const Sent& sent, const Standing& standing, Feed& fe
     if (sent.is_last && standing.taken >= sent.until) {
         feed.current_at = std::max(feed.current_at, sent.at);
         feed.caught_up = true;
+        feed.closed = std::max(feed.closed, sent.closed);
     }
+    feed.closed = std::max(feed.closed, standing.newest);
     parts_.partitions.take_receipt(
         sent.source, {.epoch = sent.epoch,
                       .follower = sent.group,
@@ -470,7 +477,23 @@ std::optional<partition::Progress> Streams::progress_of(GroupId follower) const 
     return partition::Progress{.taken = feed.has,
                                .committed = source->applied.at.index,
                                .lag = parts_.world.mono_now() - feed.current_at,
-                               .caught_up = feed.caught_up};
+                               .caught_up = feed.caught_up,
+                               .closed = feed.closed};
+}
+
+std::optional<partition::Progress> Streams::progress_of(GroupId follower, time::Hlc cut) const {
+    std::optional<partition::Progress> progress = progress_of(follower);
+    if (!progress || progress->closed <= cut) {
+        return progress;
+    }
+    const auto trail = trails_.find(feeds_.at(follower).source);
+    const auto step = trail == trails_.end() ? std::nullopt : trail->second.before(cut);
+    if (!step) {
+        return std::nullopt;
+    }
+    progress->taken = std::min(progress->taken, std::optional(step->index));
+    progress->lag = std::max(progress->lag, parts_.world.mono_now() - step->at);
+    return progress;
 }
 
 }  // namespace distkv::stream

@@ -19,6 +19,7 @@
 
 #include "stream/parcel.h"
 #include "stream/relay.h"
+#include "stream/trail.h"
 #include "world/scope.h"
 
 namespace distkv::stream {
@@ -32,6 +33,9 @@ public:
 
     // Of a branch that follows a group led here; nullopt for any other.
     [[nodiscard]] std::optional<partition::Progress> progress_of(base::GroupId follower) const;
+    // The same, as if the branch had taken back its writes above `cut`; nullopt if that is unknown.
+    [[nodiscard]] std::optional<partition::Progress> progress_of(base::GroupId follower,
+                                                                 time::Hlc cut) const;
 
 private:
     // To one branch, since this node leads what it follows.
@@ -42,6 +46,7 @@ private:
         std::uint64_t epoch = 0;
         time::MonoTime current_at{};  // See partition::Progress.
         bool caught_up = false;
+        time::Hlc closed;
         bool is_standby = false;
         time::Hlc acknowledged;  // As it was told last.
         base::NodeId leader;     // Of the branch, as far as is known; 0: nobody is.
@@ -71,6 +76,7 @@ private:
         std::uint64_t epoch = 0;
         time::MonoTime at{};
         bool is_last = false;  // Nothing more was committed then.
+        time::Hlc closed;
     };
 
     world::Task<base::Result<base::Bytes>> serve(base::Bytes parcel);
@@ -104,7 +110,8 @@ private:
     world::Task<base::Result<void>> send(Piece piece);
 
     Parts parts_;
-    std::map<base::GroupId, Feed> feeds_;  // By the group that follows.
+    std::map<base::GroupId, Feed> feeds_;    // By the group that follows.
+    std::map<base::GroupId, Trail> trails_;  // By the home.
     std::map<base::NodeId, Way> ways_;
     int copying_ = 0;
     Packer packer_;

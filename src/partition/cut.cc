@@ -1,0 +1,197 @@
+#include "partition/cut.h"
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+
+#include "base/mutant.h"
+#include "partition/attempt.h"
+#include "partition/staged.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using world::Task;
+
+namespace {
+
+constexpr time::Duration kHomeSilentAfter = std::chrono::seconds(1);
+constexpr std::size_t kTakenBackBytes = std::size_t{1} << 20;  // At once, unless one is larger.
+
+// Removes what a request has written. What it replaced is still there, and shows again.
+Result<void> undo(const Outcome& outcome, storage::Batch& batch) {
+    auto summary = outcome.hints.summaries.rbegin();
+    for (const storage::KeyChange& change : std::views::reverse(outcome.set.keys)) {
+        for (const crdt::Effect& effect : change.effects) {
+            batch.remove(storage::version_key(change.name, effect.field, effect.cell.dot));
+        }
+        if (!change.summary) {
+            continue;
+        }
+        if (summary == outcome.hints.summaries.rend()) {
+            return base::fail(Errc::kCorrupt, "a write does not say which summary it replaced");
+        }
+        storage::add_to(batch, {.name = change.name, .summary = *summary++});
+    }
+    return {};
+}
+
+}  // namespace
+
+time::Hlc Cuts::firm_at(time::Hlc closed) const {
+    return std::max(firm, time::Hlc::at(closed.physical() - kCutReach));
+}
+
+bool Cuts::took_back(std::uint64_t epoch, time::Hlc at) const {
+    return std::any_of(made.lower_bound(epoch), made.end(),
+                       [at](const auto& cut) { return at > cut.second; });
+}
+
+void Cuts::encode(base::Encoder& out) const {
+    out.varint(firm.word);
+    out.varint(last_closed.word);
+    out.varint(made.size());
+    for (const auto& [epoch, at] : made) {
+        out.varint(epoch);
+        out.varint(at.word);
+    }
+}
+
+Result<Cuts> Cuts::decode(base::Decoder& in) {
+    Cuts cuts{.firm = {TRY(in.varint())}, .last_closed = {TRY(in.varint())}};
+    bool ascends = true;
+    for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
+        const std::uint64_t epoch = TRY(in.varint());
+        ascends = ascends && (cuts.made.empty() || cuts.made.rbegin()->first < epoch);
+        cuts.made[epoch].word = TRY(in.varint());
+    }
+    if (!ascends || cuts == Cuts{}) {
+        return base::fail(Errc::kCorrupt, "the cuts of a branch are empty, or not in order");
+    }
+    return cuts;
+}
+
+// ---- At every replica
+
+// Afterwards the branch is as if it had never received these writes. It follows no log any more.
+Result<void> StoreMachine::stage(const TakenBack& back, std::uint64_t index, Staged& staged) const {
+    for (const base::Bytes& bytes : back.entries) {
+        const Entry entry = TRY(read(bytes, staged));
+        const model::EntryHeader& header = entry.header;
+        if (staged.state.value_or(now_.state).is_home() || header.hlc != staged.seen.newest() ||
+            header.hlc <= staged.cuts.firm || entry.is_firm()) {
+            break;
+        }
+        for (const Outcome& outcome : std::views::reverse(std::get<Changes>(entry.what).outcomes)) {
+            TRY(undo(outcome, staged.batch));
+            staged.counts -= outcome.adds;
+            staged.done.push_back({.id = outcome.request, .is_taken_back = true});
+        }
+        staged.seen = header.dependencies;
+        staged.cuts.made[header.epoch] = staged.seen.newest();
+        staged.followed = Record::Cursor{group_, index};
+        staged.takes_back = true;
+        staged.needs_record = true;
+    }
+    return {};
+}
+
+// ---- At the leader of a branch
+
+// Closed time goes into the log only when the home falls silent, and when it makes the last write
+// firm. So a branch that gets no writes makes no entries.
+Result<void> Partitions::note_closed(GroupId id) {
+    const Record& record = TRY(here(id)).machine.now();
+    if (record.state.is_home()) {
+        return {};
+    }
+    Leading& leading = *TRY(lead_now(id));
+    const time::Hlc newest = record.seen.newest();
+    const Closed closed{.until = std::max(leading.closed, record.cuts.last_closed),
+                        .is_last = age_of(id).value_or(kHomeSilentAfter) >= kHomeSilentAfter};
+    const bool is_news = record.cuts.last_closed != (closed.is_last ? closed.until : time::Hlc{}) ||
+                         (record.cuts.firm < newest && record.cuts.firm_at(closed.until) >= newest);
+    if (is_news && !leading.state_proposed && leading.closed_index <= record.mark.at.index) {
+        const Entry entry{.header = {.feature_level = options_.feature_level()}, .what = closed};
+        leading.closed_index = TRY(host_.append(id, raft::Body(encode(entry)))).index;
+    }
+    return {};
+}
+
+Result<void> Partitions::check_cut(GroupId id, time::Hlc cut) {
+    Leading& leading = *TRY(lead_now(id));
+    const Record& record = store_.find(id)->now();
+    if (leading.last_index > record.mark.at.index) {
+        return base::fail(Errc::kRetry, "the branch has not applied everything yet");
+    }
+    return MUTANT(partition_skips_the_cut) ? Result<void>()
+                                           : check_listed(leading, {record.tip(), cut});
+}
+
+// Reads the log backwards from `index`, which it moves. Each write names the one before it.
+Task<Result<TakenBack>> Partitions::latest_writes(GroupId id, Loss& loss, std::uint64_t& index) {
+    TakenBack back;
+    for (std::size_t bytes = 0; index > 0; --index) {
+        const auto entries = CO_TRY(co_await host_.committed(id, index - 1, 1));
+        if (entries.empty() || entries.front().kind != raft::EntryKind::kNormal) {
+            continue;
+        }
+        const Record& record = CO_TRY(here(id)).machine.now();
+        Entry entry = CO_TRY(decode_entry(entries.front().body.view(), record.state.space()));
+        auto* const followed = std::get_if<Followed>(&entry.what);
+        for (; followed != nullptr && !followed->entries.empty(); followed->entries.pop_back()) {
+            base::Bytes& write = followed->entries.back();
+            base::Decoder in(write);
+            const auto header = model::EntryHeader::decode(in);
+            if (!header || header->hlc != loss.tip.newest) {
+                continue;
+            }
+            if (header->hlc <= record.cuts.firm) {
+                co_return base::fail(Errc::kNotFound, "a write above the cut is firm");
+            }
+            bytes += write.size();
+            if (bytes > kTakenBackBytes && !back.entries.empty()) {
+                co_return back;
+            }
+            loss.tip.newest = header->dependencies.newest();
+            back.entries.push_back(std::move(write));
+            if (loss.tip.newest <= loss.cutoff) {
+                co_return back;
+            }
+        }
+    }
+    co_return base::fail(Errc::kNotFound, "the log does not have the latest writes");
+}
+
+Task<Result<void>> Partitions::take_back(GroupId id, Loss& loss) {
+    const Record& began = CO_TRY(here(id)).machine.now();
+    if (began.cuts.firm >= loss.tip.newest) {
+        co_return base::fail(Errc::kNotFound, "the latest write is firm");
+    }
+    const std::uint64_t epoch = began.state.epoch;
+    for (std::uint64_t index = began.mark.at.index; loss.tip.newest > loss.cutoff;) {
+        Loss next = loss;
+        TakenBack back = CO_TRY(co_await latest_writes(id, next, index));
+        Leading& leading = *CO_TRY(lead_now(id));
+        if (leading.state_proposed || leading.epoch != epoch || !leading.loss ||
+            leading.loss->cutoff != loss.cutoff || store_.find(id)->now().tip() != loss.tip) {
+            co_return base::fail(Errc::kRetry, "the branch has changed meanwhile");
+        }
+        const Entry entry{.header = {.feature_level = options_.feature_level()},
+                          .what = std::move(back)};
+        const raft::Position at = CO_TRY(host_.append(id, raft::Body(encode(entry))));
+        leading.last_index = at.index;
+        leading.current_at.reset();
+        CO_TRY(co_await host_.outcome(id, at));
+        Leading& still = *CO_TRY(lead_now(id));
+        if (still.epoch != epoch || store_.find(id)->now().tip() != next.tip) {
+            co_return base::fail(Errc::kRetry, "the branch has changed meanwhile");
+        }
+        still.loss = loss = next;
+    }
+    co_return Result<void>();
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,38 @@
+// A failover with loss cuts all partitions of a keyspace at one stamp (decision 27). So a branch
+// must be able to take back its latest writes. This is what its replicas agree on about that.
+//
+//     varint  firm stamp, last closed stamp; number of cuts, then of each, ascending: epoch, stamp
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+
+#include "base/codec.h"
+#include "base/result.h"
+#include "time/hlc.h"
+
+namespace distkv::partition {
+
+// A branch can take back the writes of so long before its closed time.
+inline constexpr time::Duration kCutReach = std::chrono::seconds(10);
+
+struct Cuts {
+    // Writes up to this are never taken back. What later ones replace stays in every replica.
+    time::Hlc firm;
+    // The closed time of a branch whose home is silent, else 0. Its next leader needs it.
+    time::Hlc last_closed;
+    // Writes of that epoch or an earlier one were taken back above that stamp.
+    std::map<std::uint64_t, time::Hlc> made;
+
+    // Returns what `firm` becomes once the branch has every write up to `closed`.
+    [[nodiscard]] time::Hlc firm_at(time::Hlc closed) const;
+    [[nodiscard]] bool took_back(std::uint64_t epoch, time::Hlc at) const;
+
+    void encode(base::Encoder& out) const;
+    static base::Result<Cuts> decode(base::Decoder& in);
+
+    bool operator==(const Cuts&) const = default;
+};
+
+}  // namespace distkv::partition
