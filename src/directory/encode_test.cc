@@ -111,13 +111,13 @@ TEST(DirectoryBytes, OfEachCommand) {
         {PauseRegion{KeyspaceId{2}, RegionId{3}, true}, "0217020301"},
         {MoveHome{GroupId{2}, GroupId{3}, 4, {5}, {6}, {GroupId{7}}, true, {8}},
          "021802030405000000000000000600000000000000010701"
-         "0800000000000000"},
+         "080000000000000000"},
         {SetStandbys{GroupId{2}, 3, 4, {GroupId{5}}, {GroupId{6}}}, "021902030401050106"},
         {SetProtection{
              KeyspaceId{2},
              3,
              {Acknowledge::kSync, RegionId{4}, FailoverRule::kAlways, true, OrphanRule::kSum}},
-         "021a02030204010103"},
+         "021a0203020401010300"},
         {FailOver{FailoverCause::kPlanned, {{GroupId{3}, 4}}, RegionId{5}, {6}, 7},
          "021b0201030405060000000000000007"},
     };
@@ -135,9 +135,9 @@ constexpr std::string_view kFullContentsOfLevel2 =
     "0172c801017603010010000000000000010102aa0000000000000000000000000000020103613a310003623a3200"
     "0172c801017603010020000000000000030003aa0000000000000000000000000000030103613a310003623a3200"
     "0172c801017603030030000000000000000002010764656661756c74010202001000000000000000ac0200000000"
-    "00000000000201780201010090000000000000010000000000000000000003020100808001010202ac0202020101"
-    "01020000050201020100000102050000000000000003020080400102000001060202020200000106000000000000"
-    "00000402804080800101020000010701020202000001070000000000000000";
+    "000000000000020178020101009000000000000001000000000000000000000003020100808001010202ac020202"
+    "01010102000005020102010000010205000000000000000003020080400102000001060202020200000106000000"
+    "000000000000040280408080010102000001070102020200000107000000000000000000";
 
 TEST(DirectoryBytes, WhatCameWithAFeatureLevelIsWrittenFromThenOn) {
     State state = State::decode(full_contents().encode()).value();
@@ -157,7 +157,8 @@ TEST(DirectoryBytes, WhatCameWithAFeatureLevelIsWrittenFromThenOn) {
     const CreateKeyspace plain{"x", 3, at(2), {{NodeId{1}}}, 0, {}};
     CreateKeyspace with_history = plain;
     with_history.history_ms = 5;
-    EXPECT_EQ(hex(encode(with_history)), "02" + hex(encode(plain)).substr(2) + "0500000000000000");
+    EXPECT_EQ(hex(encode(with_history)),
+              "02" + hex(encode(plain)).substr(2) + "050000000000000000");
     EXPECT_EQ(decode_command(encode(with_history)).value(), Command(with_history));
     EXPECT_FALSE(decode_command(encode(with_history), 1).has_value());
 }

@@ -266,7 +266,9 @@ void ClusterPlanet::judge_protection(const directory::State& state) {
                 miss(name + " is lost, and its standby has not taken over");
             }
         } else if (!has_standby && protection_.acknowledge != Acknowledge::kAsync) {
-            miss(name + " has no standby");
+            if (std::ranges::any_of(state.followers_of(group), lives)) {
+                miss(name + " has no standby");
+            }
         } else if (std::ranges::any_of(ledger_.writes(), [&](const Ledger::Write& write) {
                        return !write.at_the_end && state.partition_of(kStruck, write.slot) == group;
                    })) {

@@ -9,8 +9,8 @@ namespace {
 
 using world::Task;
 
-// One of two partitions is written until the split. The other is quiet, so its closed time is
-// older, and the busy one must take writes back.
+// One of two partitions is written until the split. Its later writes are stamped ahead of the
+// other one's closed time, so it must take them back.
 class BusyShop : public SplitBrain {
 public:
     explicit BusyShop(std::uint64_t regions = 3, model::WriteLevel level = {})
@@ -22,11 +22,6 @@ public:
                 co_await one.node.world.sleep_for(3ms);
             }
             co_await sales.join();
-        });
-        // A quiet stream tells its closed time every 50 ms. This puts the split between two beats.
-        act(kSplit - 75ms, kOldHome, [](Shopper one) -> Task<void> {
-            EXPECT_EQ(co_await one.set("{b}", "v"), "ok");
-            EXPECT_EQ(co_await one.ask("{b}", model::Remove{}), "1");
         });
     }
 
@@ -81,6 +76,9 @@ private:
     Task<void> sell(Shopper one, int number, model::WriteLevel level) {
         model::Context context = one.context();
         context.write_level = level;
+        if (number >= kSales / 2) {
+            context.seen = time::Hlc::at(one.node.clock.stamping_wall() + 300ms);
+        }
         const model::Set hold{.value = "held",
                               .lifetime = {model::Lifetime::Kind::kFor, 3'600'000}};
         const std::vector<model::Op> ops{{"{a}sold", model::Increment{1}},
@@ -105,7 +103,7 @@ TEST(Cut, SurvivorsTakeBackWhatTheyHaveAboveIt) {
         EXPECT_EQ(co_await clerk.get("{a}sold"), std::to_string(BusyShop::kSales));
     });
     EXPECT_EQ(shop.ending(), "");
-    EXPECT_GE(shop.taken_back(), 1);
+    EXPECT_EQ(shop.taken_back(), 2);
 }
 
 TEST(CutLong, TheOnlySurvivorMakesItAfterARestart) {

@@ -310,6 +310,17 @@ TEST(FailoverLong, DisastersLoseNothingButWhatIsAdmitted) {
     EXPECT_GE(sum.writes_read_back, 2000);
 }
 
+// A branch got a copy just before it succeeded, and stamped seconds ahead of all clocks.
+TEST(FailoverLong, Seed222StampsInTime) {
+    const ClusterReport report = run_cluster({.seed = 222,
+                                              .nodes = 9,
+                                              .regions = first_regions(3),
+                                              .branches = true,
+                                              .disasters = true,
+                                              .length = 120s});
+    EXPECT_EQ(first_violation(report), "");
+}
+
 #if DISTKV_MUTANTS
 class FailoverBugsLong : public ::testing::TestWithParam<const char*> {};
 
