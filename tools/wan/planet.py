@@ -264,13 +264,15 @@ class Planet:
                                f"{self.nodes[0].host}:{HTTP}"], stdout=subprocess.PIPE, check=True)
         return done.stdout
 
-    def ask_http(self, method, path, body=None, node=None):
+    def ask_http(self, method, path, body=None, node=None, may_be_cut_off=False):
         node = node or self.nodes[0]
         done = subprocess.run([*node.visit, "curl", "-sS", "-m", "10", "-X", method,
                                *(["-d", json.dumps(body)] if body else []),
                                f"http://{node.host}:{HTTP}{path}"], stdout=subprocess.PIPE, check=True)
         answer = json.loads(done.stdout or b"{}")
-        if "type" in answer:
+        if may_be_cut_off and answer.get("status") in (503, 504):
+            self.say(f"  not confirmed: {answer['detail']}")
+        elif "type" in answer:
             sys.exit(f"{method} {path}: {answer}")
         return answer
 
@@ -330,7 +332,8 @@ class Planet:
         """Not a fault; but writes move to another region in the middle of everything."""
         region = self.chance.choice(list(REGIONS))
         self.say(f"move the home to {region}")
-        self.ask_http("PUT", "/v1/keyspaces/default/home", {"home": region})
+        # The last fault may have broken the node's connection to the directory's leader.
+        self.ask_http("PUT", "/v1/keyspaces/default/home", {"home": region}, may_be_cut_off=True)
         time.sleep(self.chance.uniform(0, 3))
 
     def say(self, what):
