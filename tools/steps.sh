@@ -47,7 +47,7 @@ STEPS=(
 
 # Tests of real processes wait much of their time. These steps only compute, so the full test starts
 # them after the release build, one after the other and at the lowest priority.
-EARLY=(lint swarm raft_swarm cluster_swarm dev)
+EARLY=(lint swarm raft_swarm cluster_swarm dev hashes tsan)
 
 step_packages() { install_packages; }
 step_rules() { tools/tidy.py; }
@@ -117,7 +117,7 @@ step_cluster_swarm() {
 step_hashes() {
     local name seeds words
     while read -r name seeds words; do
-        timeout 240 build/dev/bin/distkv sim $words --seeds "$seeds" --hash-list build/sim/again.txt \
+        timeout "$SWARM_SECONDS_MAX" build/dev/bin/distkv sim $words --seeds "$seeds" --hash-list build/sim/again.txt \
             </dev/null >/dev/null || die "sim $words: exit code $?"
         diff <(head -n "$seeds" "build/sim/$name.txt") build/sim/again.txt
     done <<END
