@@ -29,6 +29,15 @@ constexpr time::Duration kOthers = 500ms;  // The branches that stay need not be
 constexpr time::Duration kLook = 5ms;
 constexpr time::Duration kAgainAfter = 10s;
 
+// A branch whose voters have not all moved to its region yet may die together with the home.
+bool cannot_stand_by(const directory::State& state, const directory::Partition& branch) {
+    return state.is_paused(branch) || std::ranges::any_of(branch.replicas, [&](const auto& at) {
+               const directory::Member* const member = state.find(at.second.node);
+               return at.second.role == directory::Role::kVoter && member != nullptr &&
+                      !member->is_removed() && member->region != branch.region;
+           });
+}
+
 }  // namespace
 
 // Returns null unless the group is led here, and it and the directory agree that it is the home.
@@ -71,7 +80,7 @@ Task<Result<void>> Steward::tend_standbys(GroupId group, std::uint64_t term) {
                      .progress = place_of_(branch).value_or(partition::Progress{}),
                      .is_wanted = std::ranges::binary_search(home.standbys.wanted, branch),
                      .is_confirmed = std::ranges::binary_search(home.standbys.confirmed, branch),
-                     .is_paused = directory.is_paused(*directory.find(branch))});
+                     .is_paused = cannot_stand_by(directory, *directory.find(branch))});
         if (one.is_wanted && !one.is_confirmed &&
             (one.progress.taken >= leading.standbys_index || MUTANT(control_confirms_too_early))) {
             one.is_confirmed = true;

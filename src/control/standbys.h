@@ -18,7 +18,7 @@ struct Follower {
     partition::Progress progress;
     bool is_wanted = false;  // As in directory::Standbys.
     bool is_confirmed = false;
-    bool is_paused = false;
+    bool is_paused = false;  // Or not yet wholly in its region.
 };
 
 // `followers` are sorted as above. The result ascends.

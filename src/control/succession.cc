@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "control/directory_copy.h"
 #include "control/standbys.h"
+#include "directory/partition.h"
 #include "time/skew_guard.h"
 
 namespace distkv::control {
@@ -103,6 +104,11 @@ base::Result<Survivors> decode_survivors(base::ByteView bytes) {
 bool may_depose(const directory::State& state, GroupId home, const Survivors& survivors) {
     const directory::Partition& partition = *state.find(home);
     const directory::FailoverRule rule = state.find(partition.keyspace)->protection.failover;
+    // A group that is changing seems silent when any replica is. Its leader's answer disproves
+    // that.
+    if (directory::is_changing(partition) && survivors.contains(home)) {
+        return false;
+    }
     const std::vector<GroupId> branches = answered(state, home, survivors);
     bool has_successor = are_enough(state, home, branches.size());
     for (const GroupId branch : branches) {

@@ -65,7 +65,8 @@ private:
         std::vector<Listed> all = CO_TRY(co_await list_.read());
         for (Listed& one : all) {
             note_restored(one, keys[one.key]);
-            if (!one.is_resolved() && (order_.id.empty() || order_.id == one.id())) {
+            // A second failover may bring a write back, even one that was discarded.
+            if (one.state != State::kApplied && (order_.id.empty() || order_.id == one.id())) {
                 chosen.push_back(std::move(one));
             }
         }
@@ -76,6 +77,9 @@ private:
             Listed& one = chosen[i];
             if (fates[i] == partition::Fate::kPresent) {
                 present.push_back(std::move(one));
+                continue;
+            }
+            if (one.is_resolved()) {
                 continue;
             }
             one.unsure = one.unsure || fates[i] == partition::Fate::kUnsure;

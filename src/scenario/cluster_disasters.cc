@@ -24,6 +24,7 @@ namespace {
 constexpr model::KeyspaceId kStruck{1};
 constexpr time::Duration kDisasterMax = 16s;    // Longer than the slowest failover.
 constexpr time::Duration kReadBackBefore = 5s;  // The end.
+constexpr time::Duration kJoinedWithin = 10s;   // Or a branch is no standby any more.
 constexpr std::size_t kWritesAtOnce = 8;        // Through one node.
 
 time::Duration up_to(base::Rng& rng, time::Duration longest) {
@@ -231,12 +232,13 @@ void ClusterPlanet::judge_ledger() {
     }
 }
 
-// Judges only the last failover with loss: it may bring back what an earlier one has cut off. This
-// ends all nodes.
+// A later failover may bring back what was cut off, if it has loss, or if the successor fell silent
+// before other branches had joined it. This ends all nodes.
 void ClusterPlanet::judge_cut() {
     directory::Failover last;
     for (const auto& [name, failover] : failovers_) {
-        last = failover.lossy > 0 ? failover : last;
+        const time::Hlc joined = last.finished.ahead_by(kJoinedWithin + 1ms * failover.silent_ms);
+        last = failover.lossy > 0 || failover.decided < joined ? failover : last;
     }
     const auto given_up = std::to_underlying(world::Mark::kCutGivenUp);
     if (last.is_cut && last.is_finished() && planet_->marks_at_the_end()[given_up] == 0) {

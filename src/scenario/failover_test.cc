@@ -310,15 +310,22 @@ TEST(FailoverLong, DisastersLoseNothingButWhatIsAdmitted) {
     EXPECT_GE(sum.writes_read_back, 2000);
 }
 
-// A branch got a copy just before it succeeded, and stamped seconds ahead of all clocks.
-TEST(FailoverLong, Seed222StampsInTime) {
-    const ClusterReport report = run_cluster({.seed = 222,
-                                              .nodes = 9,
-                                              .regions = first_regions(3),
-                                              .branches = true,
-                                              .disasters = true,
-                                              .length = 120s});
-    EXPECT_EQ(first_violation(report), "");
+TEST(FailoverLong, SeedsThatOnceShowedABugShowNoneNow) {
+    const std::pair<std::uint64_t, const char*> seeds[] = {
+        {222, "a branch got a copy just before it succeeded, and stamped seconds ahead"},
+        {1021, "a discarded orphan stayed listed after a second failover had brought it back"},
+        {1413, "a standby stood on the node of its home"},
+        {1601, "a living home was deposed again and again, because a leaving replica was dead"}};
+    for (const auto& [seed, bug] : seeds) {
+        const ClusterReport report = run_cluster({.seed = seed,
+                                                  .nodes = cluster_nodes(seed, 3),
+                                                  .regions = first_regions(3),
+                                                  .branches = true,
+                                                  .disasters = true,
+                                                  .length = 120s});
+        EXPECT_EQ(first_violation(report), "") << bug;
+        EXPECT_TRUE(report.unfinished.empty() || !report.all_healed) << bug;
+    }
 }
 
 #if DISTKV_MUTANTS

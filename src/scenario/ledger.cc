@@ -163,7 +163,9 @@ std::vector<std::string> Ledger::judge_orphans(bool all_are_back) const {
         if (certain > 1) {
             violations.push_back(write.key + " is listed twice as an orphan");
         } else if (certain > 0 && write.at_the_end == "1") {
-            violations.push_back(write.key + " is listed as an orphan, and is there");
+            violations.push_back(
+                write.key + " is listed as an orphan, and is there" +
+                (orphans_.find(write.key)->second.is_resolved() ? "; it was discarded" : ""));
         } else if (all_are_back && write.acknowledged && write.at_the_end == "" && waiting == 0) {
             violations.push_back(write.key + " is lost, and is not listed as an orphan");
         }
