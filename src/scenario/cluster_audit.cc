@@ -102,7 +102,7 @@ void ClusterPlanet::finish() {
     // of its own. Alone with a wrong clock, nobody knows better.
     const bool erred = planet_->stage().walls_erred();
     const std::int64_t skew = time::Duration(erred ? 1500ms : 800ms).count();
-    const bool knew_the_time = !erred || keeps_time();
+    const bool knew_the_time = !erred || (keeps_time() && !misled_);
     const auto verdict = users_.history().judge(knew_the_time ? std::optional(skew) : std::nullopt);
     violations_.insert(violations_.end(), verdict.violations.begin(), verdict.violations.end());
     const auto broken = travellers_.judge();

@@ -139,6 +139,7 @@ void ClusterPlanet::look() {
     }
     node::Running& node = *ran->second;
     look_at_failovers(node.directory.state());
+    look_at_clock(node);
     for (const auto& [group, machine] : node.store.machines()) {
         look_at_age(node, *machine, group);
         const shard::Group* here = machine->now().state.is_home() ? node.host.find(group) : nullptr;
@@ -150,9 +151,22 @@ void ClusterPlanet::look() {
     }
 }
 
+// Two nodes of a region are a majority of its groups. If they start and hear only each other, and
+// both clocks are wrong, they cannot know the time (docs/limits.md).
+void ClusterPlanet::look_at_clock(node::Running& running) {
+    const NodeId node = running.world.node();
+    if (run_.branches && running.clock.asks()) {
+        asking_.insert(node);
+    } else if (asking_.erase(node) > 0 && !running.hails.clocks().off().empty()) {
+        misled_ = misled_ || std::ranges::none_of(good_clocks(), [&](NodeId good) {
+                      return good == node || running.hails.clocks().offset_of(good).has_value();
+                  });
+    }
+}
+
 void ClusterPlanet::look_at_stamps(NodeId node, GroupId group, time::Hlc last) {
     const time::Duration ahead = last.physical() - sim::true_wall(planet_->stage().now());
-    if (keeps_time() && ahead > kAheadMax) {
+    if (keeps_time() && !misled_ && ahead > kAheadMax) {
         violate("group " + to_string(group) + ": node " + to_string(node) + " stamped " +
                 time::to_text(ahead) + " ahead of the true time");
     }

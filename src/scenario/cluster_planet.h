@@ -39,6 +39,7 @@ private:
     [[nodiscard]] bool is_server(base::NodeId node) const { return node.value <= servers(); }
     [[nodiscard]] std::int64_t now() const;
     [[nodiscard]] bool keeps_time() const { return run_.nodes > 1; }
+    void look_at_clock(node::Running& running);
     void look_at_stamps(base::NodeId node, base::GroupId group, time::Hlc last);
     [[nodiscard]] bool is_quiet() const;
 
@@ -118,6 +119,8 @@ private:
     std::map<base::NodeId, node::Running*> up_;
     std::set<base::NodeId> enrolled_;
     std::set<base::NodeId> upgraded_;  // Have this program, if there is a former one.
+    std::set<base::NodeId> asking_;    // They have not compared their clocks yet.
+    bool misled_ = false;              // One has compared it only with wrong ones.
     std::set<base::NodeId> dead_;
     std::set<std::pair<base::GroupId, raft::ReplicaId>> gone_;  // Was destroyed, must not come.
     struct State {
