@@ -150,7 +150,6 @@ Task<void> Failovers::decide(Survivors survivors) {
                                                        {"by", move.to},
                                                        {"lossy", move.lossy},
                                                        {"cuts", move.cuts},
-
                                                        {"kept_until", to_string(move.kept_until)},
                                                        {"after", to_string(move.after)}});
             commands.spawn("move_home", submit(std::move(move)));

@@ -139,7 +139,7 @@ public:
             }
             const Seen now{parts_.store.find(*home)->now().tip(),
                            changes_of(state, list.keyspace())};
-            if (tended_[*home] != now && busy_.insert(*home).second) {
+            if (tended_[*home] != now && !awaits_retries(list) && busy_.insert(*home).second) {
                 tasks_.spawn("resolve_orphans", tend_list(list, *home, now));
             }
         }
@@ -147,6 +147,17 @@ public:
 
 private:
     using Seen = std::pair<partition::Tip, std::uint64_t>;
+
+    // A successor lists writes whose clients still wait for it. Asking for their fates would make
+    // it refuse their retries.
+    [[nodiscard]] bool awaits_retries(const List& list) const {
+        const directory::Keyspace* const keyspace = parts_.directory.state().find(list.keyspace());
+        return keyspace != nullptr &&
+               std::ranges::any_of(keyspace->failovers, [this](const directory::Failover& one) {
+                   return one.is_cut && time::Hlc::at(parts_.clock.stamping_wall()) <
+                                            one.finished.ahead_by(kCutWithin);
+               });
+    }
 
     Task<void> list_branch(GroupId branch) {
         const time::MonoTime began = parts_.world.mono_now();

@@ -106,6 +106,29 @@ TEST(Cut, SurvivorsTakeBackWhatTheyHaveAboveIt) {
     EXPECT_EQ(shop.taken_back(), 2);
 }
 
+TEST(CutLong, ARetryOfAWriteThatWasTakenBackHappensOnce) {
+    BusyShop shop(2);
+    model::Request request{.ops = {{"{a}retried", model::Increment{1}}}};
+    shop.act(BusyShop::kSplit - 100ms, BusyShop::kOldHome, [&](Shopper one) -> Task<void> {
+        request.id = {BusyShop::kOldHome, 77, one.node.clock.stamp_now().value().word};
+        request.context = one.context();
+        EXPECT_TRUE((co_await one.node.coordinator.execute_once(request)).has_value());
+    });
+    shop.act(BusyShop::kSplit + 5s, BusyShop::kNewHome, [&](Shopper one) -> Task<void> {
+        EXPECT_EQ(co_await one.ask("{a}retried", model::Get{}, 30s), "nil");
+        co_await one.node.world.sleep_for(2s);
+        request.context = one.context();
+        EXPECT_TRUE((co_await one.node.coordinator.execute_once(request)).has_value());
+    });
+    // The old home has not listed yet. It may name the write again, as an unsure one.
+    shop.act(BusyShop::kReturns + 2s, BusyShop::kNewHome, [](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.get("{a}retried"), "1");
+        const std::string listed = co_await clerk.orphans({"key"});
+        EXPECT_TRUE(listed.contains("sold") && !listed.contains("retried")) << listed;
+    });
+    shop.play();
+}
+
 TEST(CutLong, TheOnlySurvivorMakesItAfterARestart) {
     BusyShop shop(2);
     shop.crash(BusyShop::kSplit + 3s, BusyShop::kNewHome);
