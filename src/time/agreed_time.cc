@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "time/hlc_clock.h"
 
 namespace distkv::time {
 namespace {
@@ -44,6 +45,24 @@ Overlap most_go_by(const std::vector<ToldClock>& told, Standing standing, Durati
     return most_agree(times);
 }
 
+// Returns the walls that are not behind the time that most of these starting nodes had reached.
+std::vector<OffsetInterval> possible_walls(const std::vector<ToldClock>& told, Duration good) {
+    std::vector<Duration> ceilings;
+    for (const ToldClock& clock : told) {
+        ceilings.push_back(saturating_add(clock.wall.low, clock.goes_by));
+    }
+    std::ranges::sort(ceilings);
+    const Duration reached =
+        saturating_add(ceilings[(told.size() - 1) / 2], -HlcClockOptions{}.ceiling_window - good);
+    std::vector<OffsetInterval> walls;
+    for (const ToldClock& clock : told) {
+        if (clock.wall.widened(good).high >= reached) {
+            walls.push_back(clock.wall.widened(good));
+        }
+    }
+    return walls;
+}
+
 }  // namespace
 
 std::optional<AgreedTime> agree_on_time(const std::vector<ToldClock>& told,
@@ -72,8 +91,11 @@ std::optional<AgreedTime> agree_on_time(const std::vector<ToldClock>& told,
     if (served.clocks > 0) {
         return AgreedTime{served.where, Standing::kAlone};
     }
-    return hearing.decides ? std::optional(AgreedTime{walls.where, Standing::kAlone})
-                           : std::nullopt;
+    if (!hearing.decides) {
+        return std::nullopt;
+    }
+    const Overlap possible = most_agree(possible_walls(told, hearing.good));
+    return AgreedTime{possible.clocks > 0 ? possible.where : walls.where, Standing::kAlone};
 }
 
 }  // namespace distkv::time

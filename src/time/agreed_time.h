@@ -9,7 +9,8 @@
 //   3. A majority of the walls agrees.
 //   4. Somebody serves already, by a time that nobody else has confirmed: who starts yields.
 //   5. What most of those show that are there. Of equals the earliest: a key that stays too long
-//      can still be removed, and one that goes too early is lost.
+//      can still be removed, and one that goes too early is lost. A wall does not count here if it
+//      shows less than the nodes had stamped before they stopped: time does not go back.
 //
 // From the third on, whoever starts waits until all have been heard, or have had the time for it.
 //
@@ -34,7 +35,8 @@ enum class Standing : std::uint8_t {
 struct ToldClock {
     base::NodeId node;
     OffsetInterval wall;  // What it shows minus what ours shows.
-    Duration goes_by{};   // The time that it goes by, minus its own wall.
+    // The time that it goes by, minus its own wall. While it asks, that is its last ceiling.
+    Duration goes_by{};
     Standing standing = Standing::kAsks;
 };
 

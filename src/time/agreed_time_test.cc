@@ -77,6 +77,16 @@ TEST(AgreedTime, WhereNobodyServesTheEarliestCounts) {
         << "these may not decide";
 }
 
+// Found by `distkv sim cluster --seed 1222`.
+TEST(AgreedTime, AWallBehindWhatWasStampedDoesNotCount) {
+    const Hearing heard{.clocks = 3, .all_heard = true, .decides = true};
+    EXPECT_EQ(time_of_first({{0s, 2s}, {-1h, -5s}}, heard), 0s);
+    EXPECT_EQ(time_of_first({{-1h, -5s}, {0s, 2s}}, heard), 0s);
+    EXPECT_EQ(time_of_first({{0s, 2s}, {1h, 2s}}, heard), 0s) << "ceilings lie a little ahead";
+    EXPECT_EQ(time_of_first({{0s, -5s}, {1h, 1h}}, heard), 0s) << "only one had stamped ahead";
+    EXPECT_EQ(time_of_first({{0s, 2h}, {1h, 2h}}, heard), 0s) << "no wall is left";
+}
+
 // A cluster was founded with a wrong date; its clocks are repaired one by one.
 TEST(AgreedTime, WhenNearlyAllWallsAgreeTheyAreRight) {
     EXPECT_EQ(time_of_first({agreed({}, -1h), agreed(-1h, -1h), agreed(-1h, -1h)}), -1h);
