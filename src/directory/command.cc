@@ -172,6 +172,12 @@ void fields(Fields& f, T& command) {
     f.number(command.silent_ms);
 }
 
+template <class Fields, Like<GiveUpCut> T>
+void fields(Fields& f, T& command) {
+    f.id(command.keyspace);
+    f.stamp(command.cut);
+}
+
 template <class Fields, Like<Place> T>
 void fields(Fields& f, T& command) {
     f.id(command.group);
@@ -244,7 +250,8 @@ std::string_view name_of(const Command& command) {
         "move home",
         "set standbys",
         "set protection",
-        "fail over"};
+        "fail over",
+        "give up cut"};
     return kNames[command.index()];
 }
 

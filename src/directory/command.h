@@ -205,6 +205,13 @@ struct FailOver {
     bool operator==(const FailOver&) const = default;
 };
 
+// A successor keeps its writes above this cut, because it cannot take them back.
+struct GiveUpCut {
+    KeyspaceId keyspace;
+    time::Hlc cut;
+    bool operator==(const GiveUpCut&) const = default;
+};
+
 // ---- Replicas -----------------------------------------------------------------------------------
 
 // Adds a replica on a node (kNoNode: none), or takes one away (kNobody: none), or both. Answers the
@@ -256,7 +263,8 @@ using Command =
     std::variant<Bootstrap, SetFeatureLevel, Join, UpdateMember, Activate, Drain, Undrain, Remove,
                  SetDirectoryVoter, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
                  ReportMembers, ReplicaGone, ReplicaLost, SetHistory, SetRegions, OpenBranches,
-                 SetLevel, AddRegion, PauseRegion, MoveHome, SetStandbys, SetProtection, FailOver>;
+                 SetLevel, AddRegion, PauseRegion, MoveHome, SetStandbys, SetProtection, FailOver,
+                 GiveUpCut>;
 
 std::string_view name_of(const Command& command);  // "join": for people.
 

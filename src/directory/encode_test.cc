@@ -120,6 +120,7 @@ TEST(DirectoryBytes, OfEachCommand) {
          "021a0203020401010300"},
         {FailOver{FailoverCause::kPlanned, {{GroupId{3}, 4}}, RegionId{5}, {6}, 7},
          "021b0201030405060000000000000007"},
+        {GiveUpCut{KeyspaceId{2}, {3}}, "021c020300000000000000"},
     };
     static_assert(std::size(cases) == std::variant_size_v<Command>);
     for (const auto& [command, bytes] : cases) {

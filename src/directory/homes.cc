@@ -183,6 +183,17 @@ base::Result<Answer> State::run(const FailOver& command) {
     return answer;
 }
 
+base::Result<Answer> State::run(const GiveUpCut& command) {
+    Answer answer;
+    Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
+    for (Failover& failover : keyspace.failovers) {
+        if (failover.kept_until == command.cut && std::exchange(failover.is_cut, false)) {
+            answer.changed = true;
+        }
+    }
+    return answer;
+}
+
 // Returns whether anything has changed.
 bool State::fail_over(GroupId group, const FailOver& command) {
     Partition& home = contents_.partitions.at(group);

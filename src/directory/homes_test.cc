@@ -159,7 +159,8 @@ TEST(DirectoryHomes, AreDeposedAndSucceeded) {
                          .at = at(6),
                          .level = {far},
                          .lossy = true,
-                         .kept_until = at(3)};
+                         .kept_until = at(3),
+                         .cuts = true};
     EXPECT_TRUE(refusal(state, lossy).contains("must not lose"));
     EXPECT_TRUE(
         state.apply(FailOver{.cause = FailoverCause::kForced, .homes = {{home, 2}}})->changed);
@@ -171,6 +172,10 @@ TEST(DirectoryHomes, AreDeposedAndSucceeded) {
     EXPECT_TRUE(told.is_finished());
     EXPECT_EQ(std::tuple(told.from, told.to, told.finished, told.kept_until),
               std::tuple(kHome, kAway, at(6), at(3)));
+    EXPECT_FALSE(state.apply(GiveUpCut{kDefault, at(2)})->changed);
+    EXPECT_TRUE(told.is_cut);
+    EXPECT_TRUE(state.apply(GiveUpCut{kDefault, at(3)})->changed);
+    EXPECT_FALSE(told.is_cut);
     EXPECT_EQ(State::decode(state.encode()).value().contents(), state.contents());
 }
 

@@ -131,6 +131,7 @@ private:
     base::Result<Answer> run(const MoveHome& command);
     base::Result<Answer> run(const SetStandbys& command);
     base::Result<Answer> run(const FailOver& command);
+    base::Result<Answer> run(const GiveUpCut& command);
     base::Result<Partition*> home_at(GroupId group, std::uint64_t epoch);
     [[nodiscard]] base::Result<void> check_branches(GroupId home, GroupId but,
                                                     const std::vector<GroupId>& named) const;

@@ -22,6 +22,8 @@ constexpr const char* kCauseNames[] = {"silence", "forced", "planned"};
 
 // Two commands of the directory, and about two round trips between the branches.
 constexpr std::uint64_t kFailoverRoundTrips = 4;
+// Successors list and take back the writes above their cut; measured by `./dev bench failover`.
+constexpr std::uint64_t kCutTakesMs = 1000;
 
 std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
                                            const control::Survivors& survivors) {
@@ -67,7 +69,7 @@ std::uint64_t takes_ms(bool is_forced, const RegionReports& reports) {
     }
     constexpr std::uint64_t kPermissionMs =
         control::kDirectoryPermission / std::chrono::milliseconds(1);
-    return (is_forced ? kPermissionMs : 0) + kFailoverRoundTrips * longest_us / 1000;
+    return (is_forced ? kPermissionMs + kCutTakesMs : 0) + kFailoverRoundTrips * longest_us / 1000;
 }
 
 Json keyspace_plan_json(const Safety& safety, const KeyspacePlan& plan,

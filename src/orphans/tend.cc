@@ -154,8 +154,8 @@ private:
         const directory::Keyspace* const keyspace = parts_.directory.state().find(list.keyspace());
         return keyspace != nullptr &&
                std::ranges::any_of(keyspace->failovers, [this](const directory::Failover& one) {
-                   return one.is_cut && time::Hlc::at(parts_.clock.stamping_wall()) <
-                                            one.finished.ahead_by(kCutWithin);
+                   return one.lossy > 0 && time::Hlc::at(parts_.clock.stamping_wall()) <
+                                               one.finished.ahead_by(kCutWithin);
                });
     }
 
@@ -173,14 +173,26 @@ private:
             } else if (cuts && parts_.partitions.unlisted(branch) == loss &&
                        (done.error().code == Errc::kNotFound ||
                         parts_.world.mono_now() > began + kCutWithin)) {
-                parts_.world.mark(world::Mark::kCutGivenUp);
-                parts_.world.log().warn("cut_given_up", {{"group", branch}, {"why", done.error()}});
-                parts_.partitions.note_listed(branch, *loss);
+                co_await give_up_cut(branch, *loss, done.error());
             } else {
                 note_failure("orphans_not_listed", branch, done.error());
             }
         }
         busy_.erase(branch);
+    }
+
+    // The report must stop promising a cut before the branch shows what it keeps.
+    Task<void> give_up_cut(GroupId branch, Loss loss, base::Error why) {
+        const directory::Partition* const partition = parts_.directory.state().find(branch);
+        if (partition == nullptr) {
+            co_return;
+        }
+        const directory::GiveUpCut command{partition->keyspace, loss.cutoff};
+        if (co_await parts_.directory.submit(command, parts_.budget())) {
+            parts_.world.mark(world::Mark::kCutGivenUp);
+            parts_.world.log().warn("cut_given_up", {{"group", branch}, {"why", why}});
+            parts_.partitions.note_listed(branch, loss);
+        }
     }
 
     Task<Result<void>> list_and_take_back(GroupId branch, Loss& loss, bool cuts) {

@@ -233,15 +233,14 @@ void ClusterPlanet::judge_ledger() {
 }
 
 // A later failover may bring back what was cut off, if it has loss, or if the successor fell silent
-// before other branches had joined it. This ends all nodes.
+// before other branches had joined it.
 void ClusterPlanet::judge_cut() {
     directory::Failover last;
     for (const auto& [name, failover] : failovers_) {
         const time::Hlc joined = last.finished.ahead_by(kJoinedWithin + 1ms * failover.silent_ms);
         last = failover.lossy > 0 || failover.decided < joined ? failover : last;
     }
-    const auto given_up = std::to_underlying(world::Mark::kCutGivenUp);
-    if (last.is_cut && last.is_finished() && planet_->marks_at_the_end()[given_up] == 0) {
+    if (last.is_cut && last.is_finished()) {
         std::ranges::move(ledger_.judge_cut(last), std::back_inserter(violations_));
     }
 }

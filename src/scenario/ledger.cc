@@ -27,6 +27,7 @@ std::optional<partition::Progress> worst_of(const node::Running& running, base::
         }
         worst = worst.value_or(*progress);
         worst->lag = std::max(worst->lag, progress->lag);
+        worst->taken = std::min(worst->taken, progress->taken);
         worst->closed = std::min(worst->closed, progress->closed);
     }
     return worst;
@@ -66,11 +67,19 @@ void Ledger::note_lags(node::Running& running) {
         }
         const std::int64_t before =
             now_() - (worst->lag + time::kServerDrift.over(worst->lag)).count();
+        std::vector<Write*> exposed;
         for (Write& write : writes_) {
-            write.is_outside_rpo |= write.acknowledged && *write.acknowledged < before &&
-
-                                    home.state.holds(write.slot) &&
-                                    write.stamp > home.reigns.last().above;
+            if (write.acknowledged && !write.is_outside_rpo && home.state.holds(write.slot) &&
+                write.stamp > home.reigns.last().above) {
+                exposed.push_back(&write);
+            }
+        }
+        // The RPO has two bounds, a time and a number of writes. Each must hold.
+        std::ranges::sort(exposed, std::greater(), &Write::stamp);
+        const std::uint64_t behind = worst->committed - worst->taken.value_or(0);
+        for (std::size_t later = 0; later < exposed.size(); ++later) {
+            exposed[later]->is_outside_rpo =
+                later >= behind || *exposed[later]->acknowledged < before;
         }
     }
 }
