@@ -4,6 +4,10 @@
 // of the environment overrule this, as MIMALLOC_LARGE_OS_PAGES=0 does.
 #include <mimalloc.h>
 
+#include <array>
+#include <cstddef>
+#include <new>
+
 namespace {
 
 [[maybe_unused]] const bool kAsked = [] {
@@ -13,4 +17,44 @@ namespace {
     return true;
 }();
 
+// mimalloc reuses a freed block only after all other free blocks of its page, and by then it has
+// left the processor's cache. Those misses took a tenth of a busy node's time. So each thread keeps
+// the small blocks that it has freed last. A thread that ends leaks them, 256 KiB at most.
+constexpr std::size_t kSizeStep = 16;
+constexpr std::size_t kSmallBytesMax = 512;
+struct WarmBlocks {
+    std::size_t count = 0;
+    std::array<void*, 31> blocks{};
+};
+constinit thread_local std::array<WarmBlocks, kSmallBytesMax / kSizeStep + 1> warm_blocks;
+
+std::size_t steps_of(std::size_t bytes) {
+    return (bytes + kSizeStep - 1) / kSizeStep;
+}
+
 }  // namespace
+
+// Blocks are rounded up so that any of a size class can stand in for any other. The forms for
+// arrays and for larger alignments stay those of mimalloc, and so does the delete without a size.
+void* operator new(std::size_t bytes) {
+    if (bytes > kSmallBytesMax) {
+        return mi_new(bytes);
+    }
+    WarmBlocks& warm = warm_blocks[steps_of(bytes)];
+    return warm.count > 0 ? warm.blocks[--warm.count] : mi_new(steps_of(bytes) * kSizeStep);
+}
+
+void* operator new(std::size_t bytes, const std::nothrow_t&) noexcept {
+    return mi_new_nothrow(bytes > kSmallBytesMax ? bytes : steps_of(bytes) * kSizeStep);
+}
+
+void operator delete(void* block, std::size_t bytes) noexcept {
+    if (block != nullptr && bytes <= kSmallBytesMax) {
+        WarmBlocks& warm = warm_blocks[steps_of(bytes)];
+        if (warm.count < warm.blocks.size()) {
+            warm.blocks[warm.count++] = block;
+            return;
+        }
+    }
+    mi_free(block);
+}

@@ -94,21 +94,26 @@ void State::index() {
 }
 
 void State::index(GroupId group, const Partition& partition) {
+    const auto put = [entry = std::pair(partition.slots.from, group)](BySlot& groups) {
+        if (!std::ranges::binary_search(groups, entry)) {
+            groups.insert(std::ranges::lower_bound(groups, entry), entry);
+        }
+    };
     if (partition.is_home()) {
-        by_slot_[partition.keyspace][partition.slots.from] = group;
+        put(by_slot_[partition.keyspace]);
     } else {
         followers_[partition.follows].insert(group);
     }
     if (partition.region != RegionId{}) {
-        by_region_[{partition.keyspace, partition.region}][partition.slots.from] = group;
+        put(by_region_[{partition.keyspace, partition.region}]);
     }
 }
 
 void State::forget(GroupId group, const Partition& partition) {
-    const auto erase = [&partition](auto& index, const auto& key) {
+    const auto erase = [entry = std::pair(partition.slots.from, group)](auto& index,
+                                                                        const auto& key) {
         const auto found = index.find(key);
-        if (found != index.end() &&
-            (found->second.erase(partition.slots.from), found->second.empty())) {
+        if (found != index.end() && (std::erase(found->second, entry), found->second.empty())) {
             index.erase(found);
         }
     };

@@ -1,5 +1,7 @@
 #include "directory/state.h"
 
+#include <algorithm>
+
 #include "directory/feature_level.h"
 
 namespace distkv::directory {
@@ -83,7 +85,8 @@ std::optional<GroupId> State::partition_of(KeyspaceId keyspace, model::SlotId sl
         return std::nullopt;
     }
     const BySlot& groups = region == RegionId{} ? by_slot_.at(keyspace) : branches->second;
-    return std::prev(groups.upper_bound(slot))->second;  // They leave no gap.
+    const auto next = std::ranges::upper_bound(groups, slot, {}, &BySlot::value_type::first);
+    return std::prev(next)->second;  // They leave no gap.
 }
 
 const std::set<GroupId>& State::followers_of(GroupId group) const {

@@ -169,8 +169,8 @@ private:
 
     // Found again from the contents.
     std::map<NodeId, std::set<GroupId>> by_node_;
-    using BySlot = std::map<model::SlotId, GroupId>;
-    std::map<KeyspaceId, BySlot> by_slot_;  // Those that take writes.
+    using BySlot = std::vector<std::pair<model::SlotId, GroupId>>;  // Sorted by the first slot.
+    std::map<KeyspaceId, BySlot> by_slot_;                          // Those that take writes.
     std::map<std::pair<KeyspaceId, RegionId>, BySlot> by_region_;
     std::map<GroupId, std::set<GroupId>> followers_;
 };

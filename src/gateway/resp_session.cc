@@ -91,6 +91,7 @@ Task<void> RespSession::run() {
         }
         stopwatch_.received(service_.world());
         decoder_.feed(*received);
+        replies_.reserve(std::min(sent_last_, kReadBytes));
     }
     idle_ = true;
     pushing_.reset();
@@ -269,6 +270,7 @@ Task<bool> RespSession::send() {
         pushing_.reset();
     }
     writing_ = true;
+    sent_last_ = replies_.size();
     const auto sent = co_await stream_.write(std::exchange(replies_, {}));
     writing_ = false;
     written_.wake_all();

@@ -53,6 +53,7 @@ private:
     Connection client_;
     wire::RespRequestDecoder decoder_;
     base::Bytes replies_;
+    std::size_t sent_last_ = 0;  // Bytes. The next replies are likely to be as long.
     Plan plan_;
     CommandRun run_;
     Stopwatch stopwatch_;

@@ -200,8 +200,8 @@ Task<Result<Reply>> Partitions::write_acknowledged(GroupId id, const Request& re
     if (!options_.directory_permits(id, epoch) && !MUTANT(partition_needs_no_permission)) {
         co_return unknown("another region may have taken over");
     }
-    if (const auto leading = leading_.find(id); leading != leading_.end()) {
-        for (const auto& [follower, receipt] : leading->second.receipts) {
+    if (const Leading* const leading = leading_.find(id)) {
+        for (const auto& [follower, receipt] : leading->receipts) {
             reply.replicated_to |=
                 receipt.newest >= reply.at ? std::uint64_t{1} << receipt.region.value : 0;
         }

@@ -199,16 +199,14 @@ Task<Result<StoreMachine::Copy>> Partitions::copy(GroupId id, const StoreMachine
 }
 
 std::optional<Partitions::Freshness> Partitions::freshness_of(GroupId id) const {
-    const auto found = leading_.find(id);
+    const Leading* const found = leading_.find(id);
     const shard::Group* const group = host_.find(id);
-    if (found == leading_.end() || !found->second.current_at || group == nullptr ||
-        group->core.role() != raft::Role::kLeader || group->core.term() != found->second.term ||
-        group->life != found->second.life ||
-        found->second.epoch != store_.find(id)->now().state.epoch) {
+    if (found == nullptr || !found->current_at || group == nullptr ||
+        group->core.role() != raft::Role::kLeader || group->core.term() != found->term ||
+        group->life != found->life || found->epoch != store_.find(id)->now().state.epoch) {
         return std::nullopt;
     }
-    return Freshness{world_.mono_now() - *found->second.current_at, found->second.closed,
-                     found->second.acknowledged};
+    return Freshness{world_.mono_now() - *found->current_at, found->closed, found->acknowledged};
 }
 
 std::optional<time::Duration> Partitions::age_of(GroupId id) const {

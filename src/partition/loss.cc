@@ -56,8 +56,8 @@ Result<void> Partitions::check_listed(Leading& leading, const Loss& loss) {
 }
 
 std::optional<Loss> Partitions::unlisted(GroupId id) {
-    const auto known = leading_.find(id);
-    if (known == leading_.end() || known->second.loss == known->second.listed) {
+    const Leading* const known = leading_.find(id);
+    if (known == nullptr || known->loss == known->listed) {
         return std::nullopt;
     }
     const Result<Leading*> leading = lead_now(id);
@@ -66,7 +66,7 @@ std::optional<Loss> Partitions::unlisted(GroupId id) {
 
 void Partitions::note_listed(GroupId id, const Loss& loss) {
     if (unlisted(id) == loss) {
-        leading_.at(id).listed = loss;
+        leading_[id].listed = loss;
     }
 }
 

@@ -148,8 +148,8 @@ Result<void> Partitions::check_route(const GroupState& state, const Request& req
 }
 
 std::uint64_t Partitions::requests_of(GroupId id) const {
-    const auto found = leading_.find(id);
-    return found == leading_.end() ? 0 : found->second.requests;
+    const Leading* const found = leading_.find(id);
+    return found == nullptr ? 0 : found->requests;
 }
 
 // The entry is written even when the state is that already: then it is certain that it is decided.

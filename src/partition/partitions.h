@@ -23,6 +23,7 @@
 #include <map>
 #include <optional>
 
+#include "base/id_map.h"
 #include "clock/durable_clock.h"
 #include "model/feature_level.h"
 #include "model/past.h"
@@ -360,7 +361,7 @@ private:
     Store& store_;
     clock::DurableClock& clock_;
     PartitionOptions options_;
-    std::map<base::GroupId, Leading> leading_;
+    base::IdMap<base::GroupId, Leading> leading_;
     std::multimap<std::pair<base::GroupId, time::Hlc>, world::Signal*> waiting_;  // For standbys.
     world::Signal followed_;  // Some branch here has come further.
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };

@@ -108,8 +108,8 @@ bool Partitions::is_strong(GroupId id, const Here& here, const Request& request)
 
 // The stamps of a group ascend along its log: who has one has all before it.
 bool Partitions::has_seen(GroupId id, const Here& here, const Request& request) const {
-    const auto leading = leading_.find(id);
-    const time::Hlc closed = leading == leading_.end() ? time::Hlc{} : leading->second.closed;
+    const Leading* const leading = leading_.find(id);
+    const time::Hlc closed = leading == nullptr ? time::Hlc{} : leading->closed;
     return std::max(here.machine.now().seen.newest(), closed) >= request.context.seen;
 }
 

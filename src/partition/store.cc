@@ -132,16 +132,17 @@ Task<Result<void>> Store::flush_alone() {
 }
 
 void Store::enter(GroupId group, StoreMachine& machine) {
-    CHECK(machines_.emplace(group, &machine).second);
+    CHECK(!machines_.contains(group));
+    machines_[group] = &machine;
 }
 
 void Store::leave(GroupId group) {
-    CHECK(machines_.erase(group) == 1);
+    CHECK(machines_.erase(group));
 }
 
 StoreMachine* Store::find(GroupId group) {
-    const auto found = machines_.find(group);
-    return found == machines_.end() ? nullptr : found->second;
+    const auto* const found = machines_.find(group);
+    return found == nullptr ? nullptr : *found;
 }
 
 }  // namespace distkv::partition

@@ -15,6 +15,7 @@
 #include <set>
 #include <vector>
 
+#include "base/id_map.h"
 #include "base/result.h"
 #include "model/feature_level.h"
 #include "storage/key_load.h"
@@ -62,7 +63,7 @@ public:
     [[nodiscard]] StoreMachine* find(storage::GroupId group);
     // What was removed of these is not durable yet: a crash would bring it back.
     [[nodiscard]] std::set<storage::GroupId>& going() { return going_; }
-    [[nodiscard]] const std::map<storage::GroupId, StoreMachine*>& machines() const {
+    [[nodiscard]] const base::IdMap<storage::GroupId, StoreMachine*>& machines() const {
         return machines_;
     }
 
@@ -77,7 +78,7 @@ private:
     std::unique_ptr<storage::Engine> engine_;
     storage::MemoryTier tier_;
     std::uint64_t feature_level_known_;
-    std::map<storage::GroupId, StoreMachine*> machines_;
+    base::IdMap<storage::GroupId, StoreMachine*> machines_;
     std::set<storage::GroupId> going_;
     std::uint64_t lives_ = 0;
     bool flushing_ = false;

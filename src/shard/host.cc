@@ -101,8 +101,8 @@ Task<Result<void>> Host::wait_for_work() {
 }
 
 const Group* Host::find(GroupId group) const {
-    const auto found = groups_.find(group);
-    return found == groups_.end() ? nullptr : found->second.get();
+    const auto* const found = groups_.find(group);
+    return found == nullptr ? nullptr : found->get();
 }
 
 std::vector<GroupId> Host::groups() const {
@@ -124,8 +124,8 @@ std::vector<GroupId> Host::remains() const {
 }
 
 Group* Host::at(GroupId group) {
-    const auto found = groups_.find(group);
-    return found == groups_.end() ? nullptr : found->second.get();
+    const auto* const found = groups_.find(group);
+    return found == nullptr ? nullptr : found->get();
 }
 
 Group* Host::at(GroupId group, std::uint64_t life) {

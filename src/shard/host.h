@@ -27,6 +27,7 @@
 #include <string>
 #include <vector>
 
+#include "base/id_map.h"
 #include "shard/group.h"
 #include "shard/neighbour.h"
 #include "storage_log/log.h"
@@ -375,7 +376,7 @@ private:
     HostOptions options_;
     HostServices services_;
     std::unique_ptr<storage_log::Log> log_;
-    std::map<GroupId, std::unique_ptr<Group>> groups_;
+    base::IdMap<GroupId, std::unique_ptr<Group>> groups_;
     std::vector<LostReplica> lost_;
     std::map<world::Address, Neighbour> neighbours_;
     std::map<world::Address, base::Encoder> outboxes_;

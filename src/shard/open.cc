@@ -411,13 +411,13 @@ Task<Result<void>> Host::destroy(GroupId id) {
     const Coming going(coming_, id);
     CO_TRY(co_await log_->write({note(id, Note::kIntent, encode_intent({}))}));
     std::unique_ptr<Machine> machine;
-    if (const auto here = groups_.find(id); here != groups_.end()) {
-        Group& group = *here->second;
+    if (Group* const here = at(id)) {
+        Group& group = *here;
         damaged_ -= group.tells_damage ? 1 : 0;
         abandon(group, "the replica was destroyed");
         machine = std::move(group.machine);
         leave_dormitories(group);
-        groups_.erase(here);
+        groups_.erase(id);
         // Its tasks may have finished, or begun, an installation meanwhile, and have said so.
         CO_TRY(co_await log_->write({note(id, Note::kIntent, encode_intent({}))}));
     } else {

@@ -146,12 +146,10 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
             continue;
         }
         for (const GroupId follower : followers) {
-            const auto known = feeds_.find(follower);
+            feeds.insert(feeds_.extract(follower));
             Feed& feed = feeds[follower];
-            if (known != feeds_.end() && known->second.term == group->core.term() &&
-                known->second.life == group->life && known->second.epoch == state.epoch) {
-                feed = known->second;
-            } else {
+            if (feed.term != group->core.term() || feed.life != group->life ||
+                feed.epoch != state.epoch) {
                 feed = {.source = source,
                         .term = group->core.term(),
                         .life = group->life,
@@ -172,13 +170,11 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
         }
         trails_[source].add({parts_.world.mono_now(), record.mark.at.index, record.seen.newest()});
     }
-    for (const auto& [follower, feed] : feeds_) {
-        if (!feeds.contains(follower)) {  // Its log is kept by whoever leads now.
-            parts_.host.keep_log(feed.source, UINT64_MAX);
-            parts_.host.pin_log(feed.source, UINT64_MAX);
-            parts_.partitions.wake_answers(feed.source);
-            trails_.erase(feed.source);
-        }
+    for (const auto& [follower, feed] : feeds_) {  // These are fed by another leader now.
+        parts_.host.keep_log(feed.source, UINT64_MAX);
+        parts_.host.pin_log(feed.source, UINT64_MAX);
+        parts_.partitions.wake_answers(feed.source);
+        trails_.erase(feed.source);
     }
     feeds_ = std::move(feeds);
     return due;
