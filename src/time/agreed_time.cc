@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "time/hlc_clock.h"
+#include "time/skew_guard.h"
 
 namespace distkv::time {
 namespace {
@@ -45,8 +46,9 @@ Overlap most_go_by(const std::vector<ToldClock>& told, Standing standing, Durati
     return most_agree(times);
 }
 
-// Returns the walls that are not behind the time that most of these starting nodes had reached.
-std::vector<OffsetInterval> possible_walls(const std::vector<ToldClock>& told, Duration good) {
+// Returns the walls that go on from the time that most of these starting nodes had reached. One
+// that is far beyond it proves nothing: it may be right after a long pause, or wrong.
+std::vector<OffsetInterval> continuing_walls(const std::vector<ToldClock>& told, Duration good) {
     std::vector<Duration> ceilings;
     for (const ToldClock& clock : told) {
         ceilings.push_back(saturating_add(clock.wall.low, clock.goes_by));
@@ -56,7 +58,8 @@ std::vector<OffsetInterval> possible_walls(const std::vector<ToldClock>& told, D
         saturating_add(ceilings[(told.size() - 1) / 2], -HlcClockOptions{}.ceiling_window - good);
     std::vector<OffsetInterval> walls;
     for (const ToldClock& clock : told) {
-        if (clock.wall.widened(good).high >= reached) {
+        if (clock.wall.widened(good).high >= reached &&
+            clock.wall.low <= saturating_add(reached, SkewLimits{}.refusal)) {
             walls.push_back(clock.wall.widened(good));
         }
     }
@@ -94,8 +97,8 @@ std::optional<AgreedTime> agree_on_time(const std::vector<ToldClock>& told,
     if (!hearing.decides) {
         return std::nullopt;
     }
-    const Overlap possible = most_agree(possible_walls(told, hearing.good));
-    return AgreedTime{possible.clocks > 0 ? possible.where : walls.where, Standing::kAlone};
+    const Overlap continued = most_agree(continuing_walls(told, hearing.good));
+    return AgreedTime{continued.clocks > 0 ? continued.where : walls.where, Standing::kAlone};
 }
 
 }  // namespace distkv::time

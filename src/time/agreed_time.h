@@ -9,8 +9,8 @@
 //   3. A majority of the walls agrees.
 //   4. Somebody serves already, by a time that nobody else has confirmed: who starts yields.
 //   5. What most of those show that are there. Of equals the earliest: a key that stays too long
-//      can still be removed, and one that goes too early is lost. A wall does not count here if it
-//      shows less than the nodes had stamped before they stopped: time does not go back.
+//      can still be removed, and one that goes too early is lost. But walls come first that
+//      show up to a minute more than the nodes had stamped before they stopped.
 //
 // From the third on, whoever starts waits until all have been heard, or have had the time for it.
 //

@@ -85,6 +85,7 @@ TEST(AgreedTime, AWallBehindWhatWasStampedDoesNotCount) {
     EXPECT_EQ(time_of_first({{0s, 2s}, {1h, 2s}}, heard), 0s) << "ceilings lie a little ahead";
     EXPECT_EQ(time_of_first({{0s, -5s}, {1h, 1h}}, heard), 0s) << "only one had stamped ahead";
     EXPECT_EQ(time_of_first({{0s, 2h}, {1h, 2h}}, heard), 0s) << "no wall is left";
+    EXPECT_EQ(time_of_first({{0s, 52s}, {1h, 52s}}, heard), 0s) << "the other is far ahead";
 }
 
 // A cluster was founded with a wrong date; its clocks are repaired one by one.
