@@ -183,8 +183,8 @@ std::string heard_from(const std::string& address, const std::string& endpoint,
 // 127.0.0.2 is in Tokyo, 127.0.0.3 in Ireland.
 void expect_networks(const std::string& door, const std::string& resp) {
     const auto read = [&](const std::string& address, const std::string& field) {
-        const std::string heard =
-            heard_from(address, door, "GET /read/a HTTP/1.1\r\nHost: a\r\n" + field + "\r\n");
+        const std::string heard = heard_from(
+            address, door, "GET /read/a?level=eventual HTTP/1.1\r\nHost: a\r\n" + field + "\r\n");
         const std::size_t region = heard.find("\"region\":");
         return region == std::string::npos ? heard : heard.substr(region + 9, 9);
     };
@@ -251,12 +251,17 @@ TEST(Dev, IsThreeRegionsAndSaysWhere) {
     EXPECT_EQ(
         ask({.endpoint = near, .method = "PUT", .target = "/v1/kv/default/a", .body = "x"}).status,
         201);
-    EXPECT_EQ(ask({.endpoint = far, .target = "/v1/kv/default/a"}).body, "x");
+    EXPECT_EQ(ask({.endpoint = far, .target = "/v1/kv/default/a?level=strong"}).body, "x");
     const auto read = [&](const char* region) {
-        const auto json = wire::parse_json(
-            ask({.endpoint = door, .target = "/read/a", .fields = {{"X-Region", region}}}).body);
+        const auto json = wire::parse_json(ask({.endpoint = door,
+                                                .target = "/read/a?level=eventual",
+                                                .fields = {{"X-Region", region}}})
+                                               .body);
         return json && json->find("region") != nullptr ? json->find("region")->line() : "nothing";
     };
+    // The home answers until a region has its branch.
+    for (int n = 0; n < 600 && (read("tokyo") + read("eu-west")).contains("US-EAST"); ++n) {
+    }
     EXPECT_EQ(read("tokyo"), "\"ASIA-PAC\"");
     EXPECT_EQ(read("eu-west"), "\"EU-WEST\"");
     expect_networks(door, process.node(0, "resp"));

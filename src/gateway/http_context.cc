@@ -98,14 +98,10 @@ Result<HttpView> http_wishes(const HttpTurn& turn, time::WallTime now, model::Co
     TRY(check(view.consistency));
     view.certificate =
         view.certificate || wire::find_field(fields, "X-DistKV-Certificate").value_or("0") != "0";
-    const bool has_token = wire::find_field(fields, kSession).has_value();
-    if (has_token) {
+    if (wire::find_field(fields, kSession)) {
         context.level = model::Level::kSession;
     }
     view.consistency.apply(context);
-    if (context.level == model::Level::kSession && !has_token) {
-        context.level = model::Level::kStrong;  // Nobody knows what the client has seen.
-    }
     context.as_of = view.as_of;
     return view;
 }

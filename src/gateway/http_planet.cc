@@ -184,7 +184,7 @@ public:
             co_return http_problem(found.error(), false);
         }
         note_seen(*context, found->at);
-        Json::Object facts{{"region", shown(regions_.here())},
+        Json::Object facts{{"region", shown(service_.cluster().region_of(certificate.node))},
                            {"source", source_of(how)},
                            {"age_ms", age_of(certificate)},
                            {"latency_ms", millis(service_.world().mono_now() - began)}};
@@ -213,9 +213,7 @@ public:
     }
 
 private:
-    // Reads are eventual here unless the client names a level.
     [[nodiscard]] Result<HttpView> view_of(const HttpTurn& turn, model::Context& context) const {
-        context.level = model::Level::kEventual;
         HttpView view = TRY(http_wishes(turn, service_.world().wall_now(), context));
         if (view.as_of || view.versions_max > 0) {
             return base::fail(base::Errc::kInvalid, "/v1/kv/default/{key} has the past");
@@ -243,7 +241,7 @@ std::vector<HttpRoute> planet_routes(Service& service, Regions& regions) {
              .json = R"({"key":"user:123","value":"data"})"},
             {.method = "GET",
              .path = "/read/{key}",
-             .what = "Answers a key as the nearest replica has it, and how old that may be; "
+             .what = "Answers a key at the level of its keyspace, and how old that may be; "
                      "?level= says how recent it must be.",
              .answer = by(&Planet::read),
              .measured = Measured::kRead,
