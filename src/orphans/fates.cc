@@ -16,6 +16,8 @@ namespace {
 
 constexpr std::uint8_t kQuestionVersion = 1;
 constexpr std::size_t kWritesMax = 1024;  // Of one question.
+constexpr int kAskAttempts = 4;
+constexpr time::Duration kOutboxDrainsIn = std::chrono::milliseconds(50);
 
 auto fields_of(auto& write) {
     return std::array{&write.request.coordinator,
@@ -53,8 +55,15 @@ Task<Result<base::Bytes>> ask_home(const Parts& parts, GroupId home, base::Bytes
     if (leader == parts.world.node()) {
         co_return co_await answer_fates(parts.partitions, std::move(question));
     }
-    co_return co_await parts.calls.ask({leader, {0}}, peer::Service::kFates, std::move(question),
-                                       Parts::kPatience);
+    // All homes are asked at once, so the outbox towards a node may be full for a moment.
+    for (int attempt = 1;; ++attempt) {
+        auto answer = co_await parts.calls.ask({leader, {0}}, peer::Service::kFates, question,
+                                               Parts::kPatience);
+        if (answer || answer.error().code != Errc::kRetry || attempt == kAskAttempts) {
+            co_return answer;
+        }
+        co_await parts.world.sleep_for(kOutboxDrainsIn);
+    }
 }
 
 }  // namespace

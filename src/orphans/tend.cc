@@ -192,6 +192,8 @@ private:
             parts_.world.mark(world::Mark::kCutGivenUp);
             parts_.world.log().warn("cut_given_up", {{"group", branch}, {"why", why}});
             parts_.partitions.note_listed(branch, loss);
+        } else {
+            note_failure("orphans_not_listed", branch, why);
         }
     }
 
