@@ -51,6 +51,13 @@ std::string refusal(State& state, const Command& command) {
     return answer ? "" : answer.error().detail;
 }
 
+TEST(DirectoryLevels, NoKeyspaceIsMadeBounded) {
+    State state = three_branches().state;
+    CreateKeyspace create{.name = "b", .replication_factor = 1, .placement = {{NodeId{1}}}};
+    create.level = model::Level::kBounded;
+    EXPECT_TRUE(refusal(state, create).contains("only a request can"));
+}
+
 TEST(DirectoryWeights, ANodeOfWeightZeroIsGivenNothing) {
     State state = three_branches().state;
     Join join{

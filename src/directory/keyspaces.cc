@@ -22,6 +22,15 @@ base::Result<void> check_factor(std::uint64_t factor) {
     return {};
 }
 
+base::Result<void> check_level(model::Level level) {
+    if (level == model::Level::kBounded) {
+        return fail(Errc::kInvalid,
+                    "bounded says how old an answer may be, which only a request can: a keyspace "
+                    "is strong, session or eventual");
+    }
+    return {};
+}
+
 }  // namespace
 
 base::Result<void> State::check_room(std::size_t partitions) const {
@@ -85,6 +94,7 @@ base::Result<void> State::check_placement(const std::vector<std::vector<NodeId>>
 }
 
 base::Result<Answer> State::run(const CreateKeyspace& command) {
+    TRY(check_level(command.level));
     if (const auto there = keyspace_named(command.name)) {
         const Keyspace& keyspace = *find(*there);
         if (keyspace.created == command.created && keyspace.state == KeyspaceState::kActive &&
@@ -200,11 +210,7 @@ base::Result<Answer> State::run(const SetProtection& command) {
 }
 
 base::Result<Answer> State::run(const SetLevel& command) {
-    if (command.level == model::Level::kBounded) {
-        return fail(Errc::kInvalid,
-                    "bounded says how old an answer may be, which only a request can: a keyspace "
-                    "is strong, session or eventual");
-    }
+    TRY(check_level(command.level));
     return set(command.keyspace, command.expected_version, &Keyspace::level, command.level);
 }
 
