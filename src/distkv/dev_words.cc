@@ -113,7 +113,7 @@ void welcome(const DevPlan& plan, const std::string& data, time::Duration took,
         print_commands(
             {{redis_cli(near) + " set greeting hello", "a write in " + near.region},
              {redis_cli(far) + " get greeting", "a read in " + far.region},
-             {from + read, "whatever " + far.region + " has, and how long that took"},
+             {"distkv region status --at " + plan.http, "how far each region lags"},
              {from + "'" + read + "?level=strong'", "what is true everywhere, asked from there"}},
             output);
     } else {

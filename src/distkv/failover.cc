@@ -69,6 +69,11 @@ void print_plan(const Json& plan, const Output& output) {
                                                      : "waits for `failover run`")
                        << "; writes stop for " << span_of(each, "rto_ms") << " or more.\n";
         }
+        if (is_yes(each, "lacks_standby")) {
+            output.out << "  It is sync and has no third region. Without " << region
+                       << " it answers only eventual reads,\n  unless it is set to "
+                          "acknowledge=semi-sync.\n";
+        }
     }
     if (const Json* const directory = plan.find("directory")) {
         output.out << "Without " << region << " the directory has " << number_of(*directory, "left")
@@ -76,7 +81,8 @@ void print_plan(const Json& plan, const Output& output) {
                    << (is_yes(*directory, "keeps_majority")
                            ? ", and keeps its majority.\n"
                            : ". That is no majority: no failover\ncan be decided while the region "
-                             "is down.\n");
+                             "is down. Only voters that this node reaches are counted;\nif it is "
+                             "cut off, ask another region with --at.\n");
     }
 }
 
@@ -106,7 +112,9 @@ void print_report(const Json::Array& failovers, bool as_json, const Output& outp
              word("cause") == "planned" ? "-" : span_of(each, "silent_ms"),
              is_finished ? span_of(each, "took_ms")
                          : word("state") + ", " + word("settled") + " of " + word("partitions"),
-             number_of(each, "lossy") > 0
+             word("kept_until").starts_with("1970-")
+                 ? Cell("at most writes after its creation", Tone::kWarn)
+             : number_of(each, "lossy") > 0
                  ? Cell((word("cut") == "true" ? "all writes after " : "at most writes after ") +
                             word("kept_until"),
                         Tone::kWarn)
@@ -214,7 +222,8 @@ Task<Result<void>> fail_over(const Asker& asker, const RegionQuestion& question,
         co_return base::fail(
             begun.error().code,
             begun.error().detail + (lacks ? "; a failover needs a majority of the directory, and "
-                                            "the other regions have none"
+                                            "this node reaches none in the other regions; if it is "
+                                            "cut off, ask one of them with --at"
                                           : ""));
     }
     const Json::Array failovers = CO_TRY(co_await await_failovers(asker, plan, output.err));
@@ -250,9 +259,17 @@ Exit run_failover_run(const RegionQuestion& question, const Output& output) {
 
 Exit run_failover_report(const RegionQuestion& question, const Output& output) {
     return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json report = CO_TRY(co_await asker.ask("GET", "/v1/failovers"));
-        print_report(items_of(report, "failovers"), question.json, output);
-        co_return Result<void>();
+        constexpr int kAttempts = 5;  // The node waits a second for the directory in each.
+        for (int attempt = 0; attempt < kAttempts; ++attempt) {
+            const Json report = CO_TRY(co_await asker.ask("GET", "/v1/failovers"));
+            if (is_yes(report, "current")) {
+                print_report(items_of(report, "failovers"), question.json, output);
+                co_return Result<void>();
+            }
+        }
+        co_return base::fail(base::Errc::kRetry,
+                             "this node reaches no majority of the directory, so it may not know "
+                             "of a failover; ask a node of another region with --at");
     });
 }
 

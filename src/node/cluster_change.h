@@ -22,6 +22,12 @@ public:
 
     [[nodiscard]] const directory::State& state() const { return directory_.state(); }
 
+    // Returns whether state() has become current within that time.
+    world::Task<bool> catch_up(time::Duration within) const {
+        co_return (co_await directory_.catch_up(time::Budget::starting(world_.mono_now(), within)))
+            .has_value();
+    }
+
     // The commands that are needed, as the newest directory shows; an error is the answer.
     using Commands = std::vector<directory::Command>;
     using Decide = std::function<base::Result<Commands>(const gateway::HttpTurn&)>;

@@ -97,6 +97,10 @@ Json keyspace_plan_json(const Safety& safety, const KeyspacePlan& plan,
                                        : Json()},
                       {"automatic", can && is_automatic},
                       {"rto_ms", can ? Json(kSilenceMs + takes_ms(is_exposed, reports)) : Json()}};
+    if (keyspace.protection.acknowledge == directory::Acknowledge::kSync &&
+        keyspace.regions.size() == 2) {
+        json.emplace_back("lacks_standby", true);
+    }
     rpo.add_to(json);
     return json;
 }

@@ -45,6 +45,15 @@ Task<HttpReply> tell_plan(const FailoverRouteParts& parts, const HttpTurn& turn)
                    : gateway::http_problem(plan.error(), false);
 }
 
+// A region that is cut off, or has just returned, does not know of its own failover.
+Task<HttpReply> tell_failovers(const FailoverRouteParts& parts) {
+    constexpr time::Duration kCurrentWithin = std::chrono::seconds(1);
+    const bool is_current = co_await parts.change.catch_up(kCurrentWithin);
+    const wire::Json report = failovers_json(parts.change.state());
+    const wire::Json::Object all{{"failovers", *report.find("failovers")}, {"current", is_current}};
+    co_return gateway::http_json(wire::Json(all).line() + "\n");
+}
+
 // Loss needs consent: the region may have died since the operator saw a plan that lost nothing.
 Result<void> check_may_run(const directory::State& state, const KeyspacePlan& plan, bool forced) {
     const std::string name = "'" + state.find(plan.keyspace)->name + "'";
@@ -109,9 +118,7 @@ std::vector<gateway::HttpRoute> failover_routes(const FailoverRouteParts& parts)
             {.method = "GET",
              .path = "/v1/failovers",
              .what = "Lists the latest failovers, oldest first.",
-             .answer = [parts](const HttpTurn&) -> Task<HttpReply> {
-                 co_return gateway::http_json(failovers_json(parts.change.state()).line() + "\n");
-             }}};
+             .answer = [parts](const HttpTurn&) { return tell_failovers(parts); }}};
 }
 
 }  // namespace distkv::node

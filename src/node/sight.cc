@@ -145,12 +145,13 @@ std::string troubled_nodes(const Sight& sight) {
 }
 
 // Whom replicas can be given to, once it is up and in.
-std::size_t takers(const Sight& sight) {
+std::size_t takers(const Sight& sight, directory::RegionId region = {}) {
     return those(sight,
                  [&](NodeId node) {
                      const directory::Member& member = *sight.directory.find(node);
                      return member.state != directory::MemberState::kDraining &&
-                            !directory::holds_no_data(member);
+                            !directory::holds_no_data(member) &&
+                            (region == directory::RegionId{} || member.region == region);
                  })
         .size();
 }
@@ -207,10 +208,10 @@ std::string why_it_stays(const Sight& sight, NodeId node) {
     if (member == nullptr || member->state != directory::MemberState::kDraining) {
         return "";
     }
-    const std::size_t others = takers(sight);
     for (const base::GroupId group : sight.directory.partitions_on(node)) {
         const directory::Keyspace& keyspace =
             *sight.directory.find(sight.directory.find(group)->keyspace);
+        const std::size_t others = takers(sight, sight.directory.find(group)->region);
         if (keyspace.replication_factor > others) {
             return "node " + to_string(node) + " cannot be drained: keyspace '" + keyspace.name +
                    "' is to have " + std::to_string(keyspace.replication_factor) +
