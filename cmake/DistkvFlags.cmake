@@ -18,6 +18,9 @@ target_compile_options(distkv_flags INTERFACE
   -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 target_link_options(distkv_flags INTERFACE -fuse-ld=lld-19)
 
+add_library(distkv_allocator OBJECT EXCLUDE_FROM_ALL ${PROJECT_SOURCE_DIR}/cmake/allocator.cc)
+target_link_libraries(distkv_allocator PUBLIC distkv_flags -Wl,--no-as-needed mimalloc)
+
 if(DISTKV_SANITIZE)
   set(sanitize -fsanitize=${DISTKV_SANITIZE})
   if(DISTKV_SANITIZE MATCHES "undefined")

@@ -8,6 +8,8 @@
 #   other .cc   the library
 # TEST_DEPS names modules that tests and benchmarks may see and the product may not. TEST_SHARDS says
 # in how many parts tests run that take minutes, so that all cores are busy until the last one ends.
+# The code of tests is not optimised, which compiles three times as fast; OPTIMISE_TESTS is for the few
+# modules whose tests spend their time in that code.
 
 # Reads layers.txt and adds every module folder that exists, lowest floor first.
 function(distkv_add_modules layers_file)
@@ -50,7 +52,7 @@ function(distkv_libraries out)
 endfunction()
 
 function(distkv_module module)
-  cmake_parse_arguments(M "" "TEST_SHARDS" "LIBS;TEST_DEPS;TEST_LIBS" ${ARGN})
+  cmake_parse_arguments(M "OPTIMISE_TESTS" "TEST_SHARDS" "LIBS;TEST_DEPS;TEST_LIBS" ${ARGN})
   if(M_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "distkv_module(${module}): unknown argument ${M_UNPARSED_ARGUMENTS}")
   endif()
@@ -83,6 +85,11 @@ function(distkv_module module)
   if(test_sources)
     distkv_test(${module} SHARDS ${M_TEST_SHARDS} SOURCES ${test_sources}
       LIBS ${planted_test_libraries} ${M_TEST_LIBS})
+    if(M_OPTIMISE_TESTS)
+      distkv_precompiled(${module}_test test)
+    else()
+      distkv_unoptimised(${module}_test ${library} ${libraries} ${test_libraries})
+    endif()
   endif()
   if(DISTKV_PRESET STREQUAL "release")
     foreach(source IN LISTS bench_sources)
@@ -189,7 +196,7 @@ function(distkv_test module)
     add_dependencies(all_tests ${module}_test)
   endif()
   target_link_libraries(${module}_test PRIVATE distkv_${module}_planted ${T_LIBS} GTest::gtest_main)
-  distkv_precompiled(${module}_test test)
+  distkv_use_allocator(${module}_test)
   distkv_together(${module}_test ${T_SOURCES})
   # Relative, so that a test also runs by hand from the top of the tree, wherever that was built.
   target_compile_definitions(${module}_test PRIVATE DISTKV_TESTDATA="src/${module}/testdata")
@@ -218,7 +225,21 @@ function(distkv_test module)
   endforeach()
 endfunction()
 
-# Lets a target use a precompiled header of that kind (std, test, alone), built once per preset.
+# The linker takes the first copy of an inline function. So these libraries stand before the test's
+# own objects, and keep their speed.
+function(distkv_unoptimised test)
+  target_compile_options(${test} PRIVATE -O0)
+  distkv_precompiled(${test} test_unoptimised)
+  foreach(library IN LISTS ARGN)
+    get_target_property(kind ${library} TYPE)
+    if(kind STREQUAL "STATIC_LIBRARY")
+      target_link_options(${test} PRIVATE
+        -Wl,--whole-archive,$<TARGET_FILE:${library}_planted>,--no-whole-archive)
+    endif()
+  endforeach()
+endfunction()
+
+# Lets a target use a precompiled header (std, test, test_unoptimised), built once per preset.
 function(distkv_precompiled target kind)
   if(DISTKV_PRESET STREQUAL "lint")
     return()  # so that each file shows that it includes what it uses
@@ -228,7 +249,10 @@ function(distkv_precompiled target kind)
     add_library(${pch} OBJECT ${PROJECT_SOURCE_DIR}/cmake/pch.cc)
     target_link_libraries(${pch} PRIVATE distkv_flags)
     set(header std)
-    if(kind STREQUAL "test")
+    if(kind MATCHES "unoptimised")
+      target_compile_options(${pch} PRIVATE -O0)
+    endif()
+    if(kind MATCHES "^test")
       set(header test)
       target_link_libraries(${pch} PRIVATE GTest::gtest)
     endif()
@@ -279,12 +303,10 @@ function(distkv_program target source library)
   distkv_use_allocator(${target})
 endfunction()
 
-# It takes the place of malloc in programs, and in benchmarks, which measure what runs. Sanitizers
-# need their own.
+# It takes the place of malloc in programs, benchmarks and tests. Sanitizers need their own.
 function(distkv_use_allocator target)
   if(NOT DISTKV_SANITIZE)
-    target_link_libraries(${target} PRIVATE -Wl,--no-as-needed mimalloc)
-    target_sources(${target} PRIVATE ${PROJECT_SOURCE_DIR}/cmake/allocator.cc)
+    target_link_libraries(${target} PRIVATE distkv_allocator)
   endif()
 endfunction()
 

@@ -18,7 +18,7 @@ command -v debootstrap >/dev/null || {
 mkdir -p build/bare && rm -rf build/bare/log
 root=$(mktemp -d "${TMPDIR:-$PWD/build/bare}/bare.XXXXXX")
 clean_up() {
-    umount -R "$root/proc" "$root/dev" 2>/dev/null || true
+    umount -R "$root" 2>/dev/null || true
     # Never reach through a mount that refused to go.
     rm -rf --one-file-system "$root"
 }
@@ -33,10 +33,15 @@ if [[ ! -f $BASE ]]; then
     rm -rf "$root/new"
 fi
 tar -C "$root" -xf "$BASE"
+chmod 755 "$root"
+mount --bind "$root" "$root"  # Namespaces can be made inside only if its top is a mount.
+mount -t sysfs -o ro sysfs "$root/sys"
 mount -t proc proc "$root/proc"
 mount --rbind /dev "$root/dev"
 mount --make-rslave "$root/dev"
 cp /etc/resolv.conf "$root/etc/resolv.conf"
+# Behind a company's proxy, npm must trust what this machine trusts.
+cp /etc/ssl/certs/ca-certificates.crt "$root/root/trusted.crt"
 echo "127.0.0.1 localhost" >"$root/etc/hosts"  # The installer writes it, debootstrap does not.
 
 [[ -z $(git status --porcelain) ]] || echo "note: only what is committed is tested"
@@ -44,6 +49,7 @@ echo "127.0.0.1 localhost" >"$root/etc/hosts"  # The installer writes it, deboot
 git clone -q --no-hardlinks . "$root/root/distkv"
 echo "./dev test in a bare Debian $(cat "$root/etc/debian_version") at commit $(git rev-parse --short HEAD)"
 env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin TERM="${TERM:-dumb}" \
+    NODE_EXTRA_CA_CERTS=/root/trusted.crt \
     chroot "$root" /bin/bash -c 'cd /root/distkv && exec ./dev test "$@"' bash "$@" || code=$?
 if [[ ${code:-0} -ne 0 && -d $root/root/distkv/build/log ]]; then
     rm -rf build/bare/log

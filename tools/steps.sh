@@ -10,6 +10,9 @@ PLANET_SEEDS=${DISTKV_SIM_PLANET_SEEDS:-6}  # and of those in three regions: hal
 DISASTER_SEEDS=${DISTKV_SIM_DISASTER_SEEDS:-24}  # and of those that lose whole regions
 SWARM_SECONDS_MAX=1800  # Only against a hang: swarms get the cores last, see EARLY.
 
+# Long traces of each allocation cost ASan a tenth of its time. A test that is run by hand has them.
+export ASAN_OPTIONS=${ASAN_OPTIONS:-malloc_context_size=6}
+
 # name | what it is, for people | steps it cannot do without
 # What fails most often comes first, and what takes long to build comes last.
 STEPS=(
@@ -38,7 +41,8 @@ STEPS=(
     "raft_swarm|simulator swarm of replicated groups|release"
     "cluster_swarm|simulator swarm of whole nodes with clients|release"
     "dev|build dev (ASan, UBSan), fuzzers|packages"
-    "dev_tests|tests (ASan, UBSan)|dev"
+    "dev_tests|tests that only compute (ASan, UBSan)|dev"
+    "dev_os_tests|tests with real sockets and disks (ASan, UBSan)|dev"
     "hashes|the swarms' first seeds again, same hashes (ASan)|swarm raft_swarm cluster_swarm dev"
     "fuzz|fuzzers|dev"
     "tsan|build tsan|packages"
@@ -47,7 +51,7 @@ STEPS=(
 
 # Tests of real processes wait much of their time. These steps only compute, so the full test starts
 # them after the release build, one after the other and at the lowest priority.
-EARLY=(lint swarm raft_swarm cluster_swarm dev hashes tsan)
+EARLY=(lint swarm raft_swarm cluster_swarm dev dev_tests hashes tsan)
 
 step_packages() { install_packages; }
 step_rules() { tools/tidy.py; }
@@ -66,7 +70,9 @@ step_release_tests() {
     run_ctest release
 }
 step_dev() { build dev; }
-step_dev_tests() { run_ctest dev; }
+OS_TESTS='^(distkv|gateway|gossip|os|storage_log|storage_rocksdb)_test$'
+step_dev_tests() { run_ctest dev -E "$OS_TESTS"; }
+step_dev_os_tests() { run_ctest dev -R "$OS_TESTS"; }
 # Only these own threads or are handed between them; the rest is single-threaded by construction.
 step_tsan() { build tsan os_test world_test gossip_test; }
 step_tsan_tests() { run_ctest tsan -R '^(os|world|gossip)_test$'; }

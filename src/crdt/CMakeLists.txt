@@ -1,1 +1,1 @@
-distkv_module(crdt LIBS xxhash)
+distkv_module(crdt OPTIMISE_TESTS LIBS xxhash)

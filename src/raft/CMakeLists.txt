@@ -1,1 +1,1 @@
-distkv_module(raft)
+distkv_module(raft OPTIMISE_TESTS)

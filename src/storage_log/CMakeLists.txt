@@ -1,1 +1,1 @@
-distkv_module(storage_log TEST_DEPS sim os)
+distkv_module(storage_log OPTIMISE_TESTS TEST_DEPS sim os)

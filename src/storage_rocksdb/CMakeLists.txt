@@ -1,7 +1,7 @@
 # The static library: docs/decisions/0005-rocksdb-settings.md has what it gains. The rest is what it
 # was built with, all of it dependencies of librocksdb-dev.
 find_library(ROCKSDB_STATIC librocksdb.a REQUIRED)
-distkv_module(storage_rocksdb
+distkv_module(storage_rocksdb OPTIMISE_TESTS
   LIBS ${ROCKSDB_STATIC} snappy bz2 z lz4 zstd Threads::Threads ${CMAKE_DL_LIBS}
   TEST_DEPS sim os)
 if(TARGET storage_rocksdb_test)
