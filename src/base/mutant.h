@@ -82,6 +82,9 @@
     X(directory_confirms_by_an_old_view, "a former leader's word confirms a standby")             \
     X(partition_acknowledges_alone, "a write is acknowledged before the standby has it")          \
     X(partition_shows_unacknowledged, "a read shows what the standby does not have yet")          \
+    X(partition_ignores_the_seal, "a sealed home goes on answering strongly")                     \
+    X(partition_checks_permission_once, "a write is acknowledged after permission has run out")   \
+    X(control_permits_too_briefly, "permission does not outlast an election of the directory")    \
     X(partition_needs_no_permission, "a home that is cut off goes on answering strongly")         \
     X(partition_follows_old_epochs, "a branch still takes parcels from a deposed home")           \
     X(partition_copies_before_listing, "a copy replaces lost writes that are not listed")         \

@@ -65,8 +65,10 @@ Result<void> Partitions::check_permission(GroupId id, const Here& here) {
         const auto receipt = leading.receipts.find(standby);
         if (receipt == leading.receipts.end() ||
             world_.mono_now() >= receipt->second.permits_until) {
-            return base::fail(Errc::kRetry,
-                              "the standby region does not answer; it may have taken over");
+            return base::fail(
+                Errc::kRetry,
+                std::string("the standby region does not answer; it may have taken over") +
+                    (state.needs_standby ? "; acknowledge=semi-sync would go on without it" : ""));
         }
     }
     return {};
@@ -197,7 +199,7 @@ Task<Result<Reply>> Partitions::write_acknowledged(GroupId id, const Request& re
         }
         explain(id, request, began, "waited for another region to have it");
     }
-    if (!options_.directory_permits(id, epoch) && !MUTANT(partition_needs_no_permission)) {
+    if (!options_.directory_permits(id, epoch) && !MUTANT(partition_checks_permission_once)) {
         co_return unknown("another region may have taken over");
     }
     if (const Leading* const leading = leading_.find(id)) {

@@ -48,7 +48,8 @@ struct Leader {
     shard::Host& host;
     Store& store;
     Partitions& partitions;
-    bool& held_up;  // Nothing is applied meanwhile.
+    bool& held_up;    // Nothing is applied meanwhile.
+    bool& permitted;  // By the directory.
 
     [[nodiscard]] const raft::Core& core() const { return host.find(kGroup)->core; }
 };
@@ -67,6 +68,7 @@ inline Task<void> start(World& world, std::function<Task<void>(Leader&)> story,
     co_await clock.catch_up();
     const auto store = co_await open_store(world, std::move(engine), tier_bytes);
     bool held_up = false;
+    bool permitted = true;
     auto host = co_await shard::Host::open(
         world, {},
         {.address_of = [](GroupId, raft::ReplicaId replica) -> std::optional<world::Address> {
@@ -85,14 +87,15 @@ inline Task<void> start(World& world, std::function<Task<void>(Leader&)> story,
                 .has_value());
     }
     const time::Hlc latest = time::Hlc::at(world.wall_now() + 1h);
-    Partitions partitions(world, **host, *store, clock,
-                          {.latest_from = [latest](base::NodeId node) {
-                              return node == kWrongClock ? latest : time::kHlcMax;
-                          }});
+    Partitions partitions(
+        world, **host, *store, clock,
+        {.latest_from =
+             [latest](base::NodeId node) { return node == kWrongClock ? latest : time::kHlcMax; },
+         .directory_permits = [&](GroupId, std::uint64_t) { return permitted; }});
     world::Scope people(world.scheduler());
     people.spawn("clock", clock.keep());
     people.spawn("host", run_host(**host));
-    Leader leader{world, **host, *store, partitions, held_up};
+    Leader leader{world, **host, *store, partitions, held_up, permitted};
     co_await story(leader);
 }
 

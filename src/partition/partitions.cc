@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/mutant.h"
 #include "partition/attempt.h"
 #include "placement/slot.h"
 
@@ -118,8 +119,9 @@ Result<void> Partitions::check_route(const GroupState& state, model::KeyspaceId 
 }
 
 Result<void> Partitions::check_open(const GroupState& state) {
-    return state.sealed ? base::fail(Errc::kRetry, "the home of the partition is moving")
-                        : Result<void>();
+    return state.sealed && !MUTANT(partition_ignores_the_seal)
+               ? base::fail(Errc::kRetry, "the home of the partition is moving")
+               : Result<void>();
 }
 
 Result<void> Partitions::check_takes_writes(const GroupState& state) {

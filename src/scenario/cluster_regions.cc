@@ -126,7 +126,11 @@ Task<void> ClusterPlanet::open_regions(node::Running& running) {
             if (may_move && now() > moves && now() < (run_.length * 3 / 5).count()) {
                 moves = now() + rng.between(time::Duration(1s).count(), (run_.length / 5).count());
                 std::vector<directory::RegionId> regions = keyspace->regions;
-                std::ranges::rotate(regions, std::next(regions.begin()));
+                if (!run_.disasters && run_.seed % 3 == 0 && rng.below(3) == 0) {
+                    regions.pop_back();  // A far region leaves, and is added again below.
+                } else {
+                    std::ranges::rotate(regions, std::next(regions.begin()));
+                }
                 static_cast<void>(co_await submit(
                     directory::SetRegions{.keyspace = kKeyspace,
                                           .expected_version = keyspace->policy_version,

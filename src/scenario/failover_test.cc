@@ -109,6 +109,48 @@ TEST(Failover, APlannedOnePausesWritesForASecond) {
     EXPECT_EQ(state.partitions_in({1}), state.partitions_in({1}, *state.region_named("eu-west")));
 }
 
+// Tokyo is the home when the directory's leader dies in another region.
+std::int64_t pause_ms_during_an_election() {
+    Protected planet(1, Acknowledge::kAsync, 10s);
+    planet.at(kStruckAt - 4s, [&](ThreeNodes&) {
+        planet.spawn(
+            3, ThreeNodes::set_regions(*planet.running(3), {"asia-pac", "eu-west", "us-east"}));
+    });
+    planet.at(kStruckAt, [](ThreeNodes& its) {
+        ASSERT_NE(its.running(1)->directory.leads_in_term(), 0);
+        its.planet().node({1}).crash();
+    });
+    planet.run();
+    return planet.pause_ms();
+}
+
+TEST(FailoverLong, PermissionOutlastsAnElectionOfTheDirectory) {
+    EXPECT_LE(pause_ms_during_an_election(), 200);
+#if DISTKV_MUTANTS
+    const base::PlantedBug bug("control_permits_too_briefly");
+    EXPECT_GT(pause_ms_during_an_election(), 200);
+#endif
+}
+
+TEST(FailoverLong, ASuccessorWithAWrongClockStampsByTheRightTime) {
+    for (const time::Duration off : {-1h, 1h}) {
+        Ledger ledger({1}, [] { return 0; });
+        Protected planet(1, Acknowledge::kSemiSync, 12s);
+        const auto write = [&](ThreeNodes&) { planet.spawn(3, ledger.write(*planet.running(3))); };
+        planet.at(kStruckAt - 2s, [off](ThreeNodes& its) {
+            its.planet().node({2}).clock().jump(its.planet().stage().now(), off);
+        });
+        planet.at(kStruckAt - 1s, write);
+        planet.at(kStruckAt, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
+        planet.at(kStruckAt + 9s, write);
+        planet.run();
+        EXPECT_LE(planet.pause_ms(), 10'000);
+        const time::Duration apart =
+            ledger.writes().at(1).stamp.physical() - ledger.writes().at(0).stamp.physical();
+        EXPECT_LT(std::chrono::abs(apart - 10s), 1s);
+    }
+}
+
 // Asks one thing of the key "k"; `shown` says afterwards whether the answer had a value.
 Task<void> ask_for_k(node::Running& running, model::Action action, model::Level level,
                      bool& shown) {
@@ -313,6 +355,7 @@ TEST(FailoverLong, DisastersLoseNothingButWhatIsAdmitted) {
 TEST(FailoverLong, SeedsThatOnceShowedABugShowNoneNow) {
     const std::pair<std::uint64_t, const char*> seeds[] = {
         {222, "a branch got a copy just before it succeeded, and stamped seconds ahead"},
+        {263, "a list of orphans was never tended, because its questions filled an outbox"},
         {1021, "a discarded orphan stayed listed after a second failover had brought it back"},
         {1413, "a standby stood on the node of its home"},
         {1601, "a living home was deposed again and again, because a leaving replica was dead"}};
