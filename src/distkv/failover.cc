@@ -259,8 +259,10 @@ Exit run_failover_run(const RegionQuestion& question, const Output& output) {
 
 Exit run_failover_report(const RegionQuestion& question, const Output& output) {
     return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        constexpr int kAttempts = 5;  // The node waits a second for the directory in each.
-        for (int attempt = 0; attempt < kAttempts; ++attempt) {
+        // A node that has just started needs a moment to find the directory's leader.
+        constexpr time::Duration kRejoinsWithin = std::chrono::seconds(6);
+        const time::MonoTime due = asker.world().mono_now() + kRejoinsWithin;
+        for (; asker.world().mono_now() < due; co_await asker.world().sleep_for(kPollEvery)) {
             const Json report = CO_TRY(co_await asker.ask("GET", "/v1/failovers"));
             if (is_yes(report, "current")) {
                 print_report(items_of(report, "failovers"), question.json, output);

@@ -22,7 +22,7 @@ constexpr const char* kCauseNames[] = {"silence", "forced", "planned"};
 
 // Two commands of the directory, and about two round trips between the branches.
 constexpr std::uint64_t kFailoverRoundTrips = 4;
-// Successors list and take back the writes above their cut; measured by `./dev bench failover`.
+// A rough estimate of how long successors list and take back the writes above their cut.
 constexpr std::uint64_t kCutTakesMs = 1000;
 
 std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
