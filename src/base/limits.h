@@ -74,6 +74,9 @@ inline constexpr std::size_t kElementBytesMax = std::size_t{64} << 10;
 // Elements of one command. All its effects are one entry of the log, and each may read a few cells.
 inline constexpr std::size_t kCommandElementsMax = 16384;
 
+// Elements of collections that one request may walk over. Its node does nothing else meanwhile.
+inline constexpr std::size_t kElementsWalkedMax = 250'000;
+
 // A request to a shard, or its reply: a value and a key of the largest kind and what stands around
 // them, with room in the frame for the envelope of the call.
 inline constexpr std::size_t kRequestBytesMax = kFrameBytesMax - (std::size_t{64} << 10);

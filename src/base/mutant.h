@@ -114,6 +114,9 @@
     X(directory_swaps_before_it_is_caught_up, "a learner is promoted that has not caught up")     \
     X(directory_trusts_the_last_report, "what a group may have become since is not counted")      \
     X(gateway_sessions_forget_reads, "a session goes on without what it has read")                \
+    X(commands_sweep_takes_the_living, "a sweep removes an element that was written again")       \
+    X(partition_ignores_pending_elements, "elements are read from the store, past the overlay")   \
+    X(partition_ignores_missing_elements, "an element that is not in memory passes for absent")   \
     X(gateway_exec_ignores_watch, "EXEC takes effect though a watched key has changed")           \
     X(gateway_http_forgets_the_condition, "If-Match is judged once, not when it is written")      \
     X(gateway_http_trusts_any_page, "a page of a stranger may write through a browser")           \

@@ -29,12 +29,6 @@ model::OpReply read_reply(const model::Action& action, const Sight& sight) {
 
 }  // namespace
 
-storage::Want wanted(const model::Action& action) {
-    // Whatever writes may have to delete what was there: a key whose time has come, if nothing
-    // else. Then it takes away what was added to its elements, too.
-    return {.elements = {}, .amounts = model::writes(action), .whole = false};
-}
-
 Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& state,
                            const crdt::Writer& writer) {
     const Sight sight = look_at(state, writer.now);
@@ -45,10 +39,10 @@ Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& st
     }
     Step step = TRY(std::visit(
         [&](const auto& each) -> StepResult {
-            if constexpr (Reads<std::decay_t<decltype(each)>>) {
-                CHECK(false, "an action that reads was asked to write");
-            } else {
+            if constexpr (requires { write(each, sight, writer); }) {
                 return write(each, sight, writer);
+            } else {
+                CHECK(false, "an action that reads was asked to write");
             }
         },
         action));

@@ -12,12 +12,8 @@
 #include "crdt/key_state.h"
 #include "crdt/writer.h"
 #include "model/op.h"
-#include "storage/key_load.h"
 
 namespace distkv::commands {
-
-// What of the key must be in the state: the answer and the effects depend on nothing else.
-storage::Want wanted(const model::Action& action);
 
 struct Evaluated {
     model::OpReply reply;
@@ -26,7 +22,7 @@ struct Evaluated {
 
 // At the time of the writer's dot, which must be above all that is in the state, as its `seen` must
 // cover it; so two actions of one request have two dots, and the second is evaluated on what the
-// first has merged. Merging the effects needs nothing of the key beyond what was wanted.
+// first has merged. The state needs only the core of the key. A Call is evaluated by workspace.h.
 //
 // Of an action that reads, the answer. What a client did wrong is in the reply; an error is a key
 // that cannot be evaluated at all.

@@ -9,6 +9,7 @@
 #include "commands/key_test.h"
 #include "commands/redis_model_test.h"
 #include "crdt/map.h"
+#include "storage/key_load.h"
 
 namespace distkv::commands {
 namespace {
@@ -115,7 +116,7 @@ public:
         if (!done) {
             return where + done.error().detail;
         }
-        KeyState part = reduced(state_, wanted(action));
+        KeyState part = reduced(state_, {.amounts = writes(action)});
         const auto again = evaluate(action, part, writer);
         if (!again || again->reply != done->reply || again->effects != done->effects) {
             return where + "it depends on what it does not want";

@@ -173,6 +173,7 @@ public:
         key_.reset();
         return number(there ? 1 : 0);
     }
+    std::string operator()(const model::Call&) { return "not in this model"; }
     std::string operator()(const Reap&) { return number(0); }  // Redis has no such command.
     std::string operator()(const GetTimeLeft&) {
         return number(!key_ ? -2 : !key_->expires_ms ? -1 : *key_->expires_ms - now_);

@@ -28,6 +28,8 @@ std::string_view name_of(Type type) {
             return "list";
         case Type::kMap:
             return "hash";
+        case Type::kStream:
+            return "stream";
     }
     CHECK(false, "a type that has no name");
 }
@@ -36,6 +38,8 @@ Type type_of(Tag tag) {
     switch (tag) {
         case Tag::kHeader:
         case Tag::kSummary:
+        case Tag::kDebris:
+        case Tag::kIndex:
             return Type::kNone;
         case Tag::kSiblings:
             return Type::kSiblings;
@@ -60,6 +64,8 @@ Type type_of(Tag tag) {
             return Type::kSortedSet;
         case Tag::kListItem:
             return Type::kList;
+        case Tag::kStreamPart:
+            return Type::kStream;
     }
     CHECK(false, "a tag that has no type");
 }
@@ -88,6 +94,8 @@ Tag tag_of(Type type) {
             return Tag::kListItem;
         case Type::kMap:
             return Tag::kMapField;
+        case Type::kStream:
+            return Tag::kStreamPart;
     }
     CHECK(false, "a type that has no tag");
 }
@@ -96,6 +104,8 @@ bool is_known(Tag tag) {
     switch (tag) {
         case Tag::kHeader:
         case Tag::kSummary:
+        case Tag::kDebris:
+        case Tag::kIndex:
         case Tag::kSiblings:
         case Tag::kFlag:
         case Tag::kEscrow:
@@ -109,6 +119,7 @@ bool is_known(Tag tag) {
         case Tag::kScore:
         case Tag::kScoreAmount:
         case Tag::kListItem:
+        case Tag::kStreamPart:
             return true;
     }
     return false;

@@ -19,6 +19,7 @@ namespace distkv::crdt {
 enum class Tag : std::uint8_t {
     kHeader = 0x08,        // Expiry, and "cleared up to".
     kSummary = 0x10,       // Not a cell: what this replica counted (summary.h). Never travels.
+    kDebris = 0x14,        // Derived: the deleted collections that are still to be swept.
     kSiblings = 0x18,      // Multi-value register.
     kFlag = 0x20,          //
     kEscrow = 0x28,        // Bounded counter.
@@ -32,6 +33,8 @@ enum class Tag : std::uint8_t {
     kScore = 0x60,         // Sorted set: the score that was set,
     kScoreAmount = 0x61,   // and what was added.
     kListItem = 0x68,      // The element is its position.
+    kStreamPart = 0x70,    // An entry of a stream, or what its consumer groups know.
+    kIndex = 0x78,         // Derived: a node of the tree that orders the elements.
 };
 
 constexpr bool is_shared(Tag tag) {
@@ -61,8 +64,9 @@ enum class Type : std::uint8_t {
     kSortedSet = 8,
     kList = 9,
     kMap = 10,
+    kStream = 11,
 };
-inline constexpr std::size_t kTypes = 11;
+inline constexpr std::size_t kTypes = 12;
 
 std::string_view name_of(Type type);
 Type type_of(Tag tag);  // kNone for the header.

@@ -132,6 +132,10 @@ bool string_shows(const KeyState& state, const Header& header) {
     return shows(state, Tag::kRegister, {}, header);
 }
 
+bool has_debris(const KeyState& state) {
+    return shows(state.group(Tag::kDebris), {});
+}
+
 Type type_at(const KeyState& state, time::Hlc now) {
     return type_at(state, header_of(state), now);
 }

@@ -40,6 +40,9 @@ bool shows(const KeyState& state, Tag tag, base::ByteView element, const Header&
 
 bool string_shows(const KeyState& state, const Header& header);
 
+// Whether elements of a deleted collection still take room in the store.
+bool has_debris(const KeyState& state);
+
 // What people see of the key at that moment; kNone: there is no such key.
 Type type_at(const KeyState& state, time::Hlc now);
 Type type_at(const KeyState& state, const Header& header, time::Hlc now);  // header_of(state)

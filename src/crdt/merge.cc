@@ -376,7 +376,8 @@ bool digest_siblings(Group group, const Header& header, base::Encoder& out) {
 
 bool digest_cell(const Effect& cell, Group group, const Header& header, base::Encoder& out) {
     const auto amount = unabsorbed(cell, group, header);
-    if (cell.field.tag == Tag::kHeader || (!amount && !lives(cell, group, header))) {
+    if (cell.field.tag == Tag::kHeader || cell.field.tag == Tag::kDebris ||
+        (!amount && !lives(cell, group, header))) {
         return false;
     }
     out.fixed(static_cast<std::uint8_t>(cell.field.tag));

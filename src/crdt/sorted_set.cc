@@ -25,29 +25,12 @@ namespace {
 
 constexpr Tag kTag = Tag::kScore;
 
-// 8 bytes, IEEE 754. Zero has one encoding.
-Bytes encode_score(double score) {
-    base::Encoder out;
-    out.fixed(std::bit_cast<std::uint64_t>(score + 0.0));
-    return std::move(out).take();
-}
-
 // Other members of a cluster may write what we do not: such a score counts as zero.
 double decode_score(ByteView bytes) {
     base::Decoder in(bytes);
     const auto word = in.fixed<std::uint64_t>();
     const double score = word ? std::bit_cast<double>(*word) : 0;
     return std::isnan(score) ? 0 : score;
-}
-
-std::optional<double> score_in(const KeyState& state, ByteView member, const Header& header) {
-    const Effect* const set = winner(state.group(kTag, member), header);
-    const Sum added = sum_of(state.group(Tag::kScoreAmount, member), header);
-    if (set == nullptr && !added.any) {
-        return std::nullopt;
-    }
-    const double score = (set == nullptr ? 0 : decode_score(set->cell.value)) + added.amount.real;
-    return std::isnan(score) ? 0 : score;  // Redis: infinities that cancel out are zero.
 }
 
 std::vector<ScoredMember> ranked(const KeyState& state) {
@@ -64,6 +47,23 @@ std::vector<ScoredMember> ranked(const KeyState& state) {
 }
 
 }  // namespace
+
+// 8 bytes, IEEE 754. Zero has one encoding.
+Bytes encode_score(double score) {
+    base::Encoder out;
+    out.fixed(std::bit_cast<std::uint64_t>(score + 0.0));
+    return std::move(out).take();
+}
+
+std::optional<double> score_in(const KeyState& state, ByteView member, const Header& header) {
+    const Effect* const set = winner(state.group(kTag, member), header);
+    const Sum added = sum_of(state.group(Tag::kScoreAmount, member), header);
+    if (set == nullptr && !added.any) {
+        return std::nullopt;
+    }
+    const double score = (set == nullptr ? 0 : decode_score(set->cell.value)) + added.amount.real;
+    return std::isnan(score) ? 0 : score;  // Redis: infinities that cancel out are zero.
+}
 
 Result<Counted> sorted_set_add(const KeyState& state, std::span<const ScoredMember> members,
                                const Writer& writer) {

@@ -19,6 +19,11 @@ struct ScoredMember {
     bool operator==(const ScoredMember&) const = default;
 };
 
+// The value of a cell that sets a score.
+base::Bytes encode_score(double score);
+// Returns what was set plus what was added; nullopt if the member does not show.
+std::optional<double> score_in(const KeyState& state, base::ByteView member, const Header& header);
+
 // How many did not show before. kInvalid for a score that is not a number.
 base::Result<Outcome<std::uint64_t>> sorted_set_add(const KeyState& state,
                                                     std::span<const ScoredMember> members,

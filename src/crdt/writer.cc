@@ -163,8 +163,10 @@ Effects clear_key(const KeyState& state, const Writer& writer) {
     if (!state.summary.nothing_lives() || header.any_setting_lives) {
         effects.push_back(clear_up_to_now(state, writer));
     }
-    if (shows(state.group(Tag::kRegister), header)) {
-        effects.push_back(remove_value(state, Tag::kRegister, {}, writer));
+    for (const Tag tag : {Tag::kSketch, Tag::kRegister}) {
+        if (shows(state.group(tag), header)) {
+            effects.push_back(remove_value(state, tag, {}, writer));
+        }
     }
     absorb_amounts(state, Tag::kCount, {}, writer, effects);
     for (const Tag tag : {Tag::kMapAmount, Tag::kScoreAmount}) {

@@ -12,4 +12,4 @@ file(WRITE ${page_header}.new "inline constexpr PageFile kPageFiles[] = {\n${pag
 file(COPY_FILE ${page_header}.new ${page_header} ONLY_IF_DIFFERENT)
 include_directories(${CMAKE_CURRENT_BINARY_DIR}/generated)
 
-distkv_module(gateway TEST_DEPS storage commands sim os)
+distkv_module(gateway TEST_DEPS sim os)

@@ -30,10 +30,6 @@
 
 namespace distkv::gateway {
 
-// The text of the kInvalid that refuses keys of several partitions; what Redis Cluster says.
-inline constexpr base::ByteView kCrossSlot =
-    "CROSSSLOT Keys in request don't hash to the same slot";
-
 // The keyspace that a client is in who has chosen none.
 inline constexpr base::ByteView kDefaultKeyspace = "default";
 

@@ -1,6 +1,6 @@
 // A command: what clients are told about it, and how it is done. There are three ways of doing:
 //
-//     MakePlan      operations on keys, executed by the session, alone or in a transaction
+//     MakePlan, Run operations on keys, executed by the session, alone or in a transaction
 //     AnswerNow     answered from what this node knows, without waiting
 //     AnswerLater   a conversation with the cluster; not inside of a transaction
 #pragma once
@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <variant>
 
+#include "commands/table.h"
 #include "gateway/connection.h"
-#include "gateway/plan.h"
 #include "gateway/service.h"
 #include "world/task.h"
 
@@ -25,46 +25,25 @@ struct Turn {
 using AnswerNow = void (*)(Turn& turn);
 using AnswerLater = world::Task<void> (*)(Turn& turn);
 
-// Subcommands have entries of their own, "client|id".
-struct Container {};
+using commands::Container;
+using commands::MakePlan;
+using commands::Plan;
+namespace flag = commands::flag;
 
-namespace flag {
-inline constexpr unsigned kWrite = 1;
-inline constexpr unsigned kReadonly = 2;
-inline constexpr unsigned kDenyOom = 4;  // It may need room.
-inline constexpr unsigned kFast = 8;
-inline constexpr unsigned kNoMulti = 16;       // Refused inside of a transaction.
-inline constexpr unsigned kEndsOrSteers = 32;  // Done at once inside of a transaction.
-inline constexpr unsigned kAdmin = 64;
-}  // namespace flag
+using How = std::variant<Container, MakePlan, commands::Run, AnswerNow, AnswerLater>;
+struct Command : commands::Row<How> {};
 
-// Positions of the words that are keys; the last may be counted from the end (-1). 0: none.
-struct KeyWords {
-    int first = 0;
-    int last = 0;
-    int step = 0;
-};
+// Whether it becomes operations on keys: see make_plan().
+inline bool is_planned(const Command& command) {
+    return std::holds_alternative<MakePlan>(command.how) ||
+           std::holds_alternative<commands::Run>(command.how);
+}
 
-struct Command {
-    base::ByteView name;  // In small letters.
-    int arity;            // Of all words; negative: at least so many.
-    unsigned flags;
-    KeyWords keys;
-    base::ByteView group;  // As Redis's documentation groups commands.
-    base::ByteView since;  // Of Redis.
-    base::ByteView summary;
-    std::variant<Container, MakePlan, AnswerNow, AnswerLater> how;
-
-    [[nodiscard]] bool takes(std::size_t words) const {
-        return arity >= 0 ? words == static_cast<std::size_t>(arity)
-                          : words >= static_cast<std::size_t>(-arity);
-    }
-    // Those that ask about all keys take as long as there are keys, and say nothing about others.
-    [[nodiscard]] Measured measured() const {
-        return keys.first == 0               ? Measured::kNot
-               : (flags & flag::kWrite) != 0 ? Measured::kWrite
-                                             : Measured::kRead;
-    }
-};
+// Those that ask about all keys take as long as there are keys, and say nothing about others.
+inline Measured measured(const Command& command) {
+    return command.keys.first == 0 && command.keys.find == nullptr ? Measured::kNot
+           : (command.flags & flag::kWrite) != 0                   ? Measured::kWrite
+                                                                   : Measured::kRead;
+}
 
 }  // namespace distkv::gateway

@@ -10,29 +10,20 @@ namespace distkv::gateway {
 using base::ByteView;
 using wire::RespWriter;
 
-std::vector<ByteView> keys_in(const Command& command, wire::RespArguments words) {
-    std::vector<ByteView> keys;
-    if (command.keys.step == 0) {
-        return keys;
-    }
-    const auto size = static_cast<int>(words.size());
-    const int last = command.keys.last < 0 ? size + command.keys.last : command.keys.last;
-    for (int i = command.keys.first; i <= std::min(last, size - 1); i += command.keys.step) {
-        keys.push_back(words[static_cast<std::size_t>(i)]);
-    }
-    return keys;
-}
-
 std::vector<ByteView> flag_names(const Command& command) {
     constexpr std::pair<unsigned, ByteView> kNames[] = {
-        {flag::kWrite, "write"}, {flag::kReadonly, "readonly"}, {flag::kDenyOom, "denyoom"},
-        {flag::kAdmin, "admin"}, {flag::kNoMulti, "no_multi"},  {flag::kFast, "fast"},
+        {flag::kWrite, "write"},       {flag::kReadonly, "readonly"}, {flag::kDenyOom, "denyoom"},
+        {flag::kAdmin, "admin"},       {flag::kNoMulti, "no_multi"},  {flag::kFast, "fast"},
+        {flag::kBlocking, "blocking"}, {flag::kNoScript, "noscript"},
     };
     std::vector<ByteView> names;
     for (const auto& [bit, name] : kNames) {
         if ((command.flags & bit) != 0) {
             names.push_back(name);
         }
+    }
+    if (command.keys.find != nullptr) {
+        names.emplace_back("movablekeys");
     }
     return names;
 }
@@ -67,10 +58,11 @@ std::string commands_page() {
         });
         const std::string words = command.arity < 0 ? std::to_string(-command.arity) + " or more"
                                                     : std::to_string(command.arity);
-        const ByteView keys = command.keys.step == 0   ? "none"
-                              : command.keys.last == 1 ? "one"
-                              : command.keys.step == 2 ? "many, with values"
-                                                       : "many";
+        const ByteView keys = command.keys.find != nullptr              ? "many"
+                              : command.keys.step == 0                  ? "none"
+                              : command.keys.last == command.keys.first ? "one"
+                              : command.keys.step == 2                  ? "many, with values"
+                                                                        : "many";
         for (const base::ByteView cell :
              {base::ByteView(name), base::ByteView(words), keys, command.since, command.summary}) {
             page += "| ";
@@ -224,7 +216,7 @@ void command_getkeys(Turn& turn) {
                            : "ERR Invalid number of arguments specified for command");
         return;
     }
-    const auto keys = keys_in(**asked, words);
+    const auto keys = (*asked)->keys.in(words);
     if (keys.empty()) {
         turn.out.error("ERR The command has no key arguments");
         return;

@@ -27,6 +27,7 @@ bool may_answer_a_value(const model::Action& action) {
     const auto* set = std::get_if<model::Set>(&action);
     return set != nullptr ? set->wants_old
                           : std::holds_alternative<model::Get>(action) ||
+                                std::holds_alternative<model::Call>(action) ||
                                 std::holds_alternative<model::GetRange>(action) ||
                                 std::holds_alternative<model::GetAndRemove>(action) ||
                                 std::holds_alternative<model::GetAndExpire>(action);
@@ -38,12 +39,15 @@ void CommandRun::add(Plan& plan) {
     CHECK(takes(plan) && said_ == 0);
     ops_.push_back(std::move(plan.ops.front()));
     waiting_.push_back({placement::slot_of(ops_.back().key), plan.say, answered_.size()});
+    has_wide_ = has_wide_ || model::is_wide(ops_.back());
     bytes_ += model::bytes_of(ops_.back());
     values_ += may_answer_a_value(ops_.back().action) ? 1 : 0;
 }
 
-bool CommandRun::has(model::SlotId slot) const {
-    return std::ranges::find(waiting_, slot, &Waiting::slot) != waiting_.end();
+bool CommandRun::holds_back(const model::Op& op) const {
+    return has_wide_ || model::is_wide(op) ||
+           std::ranges::find(waiting_, placement::slot_of(op.key), &Waiting::slot) !=
+               waiting_.end();
 }
 
 bool CommandRun::is_full() const {
@@ -93,6 +97,7 @@ std::optional<base::ByteView> CommandRun::say_next(wire::RespWriter& out) {
         }
         answered_.clear();
         said_ = bytes_ = values_ = 0;
+        has_wide_ = false;
         return std::nullopt;
     }
     const Result<Done> done = std::move(done_[said_]);  // Its room is free when it is said.

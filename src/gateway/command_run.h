@@ -12,8 +12,8 @@
 #include <span>
 #include <vector>
 
+#include "gateway/command.h"
 #include "gateway/connection.h"
-#include "gateway/plan.h"
 #include "gateway/service.h"
 
 namespace distkv::gateway {
@@ -25,8 +25,8 @@ public:
 
     // Takes the plan's operation, which is to fly. Only while the run is not full.
     void add(Plan& plan);
-    // Whether an operation on that slot is to fly: what comes behind it must not overtake it.
-    [[nodiscard]] bool has(model::SlotId slot) const;
+    // Whether an operation is to fly that this one must not overtake.
+    [[nodiscard]] bool holds_back(const model::Op& op) const;
     // Where the reply to a command goes that was answered meanwhile.
     [[nodiscard]] base::Bytes& answered() { return answered_; }
 
@@ -47,7 +47,7 @@ private:
     // Of each operation.
     struct Waiting {
         model::SlotId slot;
-        SayAnswers say;
+        commands::SayAnswers say;
         std::size_t answered_from;  // The replies behind its own, in `answered_`.
     };
 
@@ -55,6 +55,7 @@ private:
     std::vector<Waiting> waiting_;
     std::vector<base::Result<model::Done>> done_;
     base::Bytes answered_;
+    bool has_wide_ = false;
     std::size_t said_ = 0;
     std::size_t bytes_ = 0;   // Of the operations.
     std::size_t values_ = 0;  // Operations that may answer with a whole value.

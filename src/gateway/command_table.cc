@@ -1,3 +1,4 @@
+// The commands that the gateway answers itself. Those on keys come from commands/table.h.
 // One row a command, in the order of names: name, arity, flags, keys, group, since, summary, how.
 #include "gateway/command_table.h"
 
@@ -14,15 +15,14 @@ using namespace flag;
 
 namespace {
 
-constexpr KeyWords kNoKeys{};
-constexpr KeyWords kOneKey{.first = 1, .last = 1, .step = 1};
-constexpr KeyWords kManyKeys{.first = 1, .last = -1, .step = 1};
-constexpr KeyWords kPairs{.first = 1, .last = -1, .step = 2};
+using commands::kManyKeys;
+using commands::kNoKeys;
+using commands::kPairs;
+
+using Row = commands::Row<How>;
 
 // clang-format off: a table is read by its columns.
-constexpr Command kCommands[] = {
-    {"append", 3, kWrite | kDenyOom | kFast, kOneKey, "string", "2.0.0",
-     "Appends to a string; answers its length.", plan::append},
+constexpr Row kCommands[] = {
     {"asof", -3, kReadonly | kNoMulti, kNoKeys, "generic", "-",
      "Answers a command that reads as of a moment that has passed.", answer::asof},
     {"auth", -2, kFast, kNoKeys, "connection", "1.0.0",
@@ -79,74 +79,28 @@ constexpr Command kCommands[] = {
      "Says what reads must have seen from now on.", answer::consistency},
     {"dbsize", 1, kReadonly | kFast | kNoMulti, kNoKeys, "server", "1.0.0",
      "Counts the keys of the keyspace.", answer::dbsize},
-    {"decr", 2, kWrite | kDenyOom | kFast, kOneKey, "string", "1.0.0",
-     "Subtracts one from a number.", plan::decr},
-    {"decrby", 3, kWrite | kDenyOom | kFast, kOneKey, "string", "1.0.0",
-     "Subtracts from a number.", plan::decrby},
-    {"del", -2, kWrite, kManyKeys, "generic", "1.0.0",
-     "Removes keys; answers how many there were.", plan::del},
     {"discard", 1, kFast | kEndsOrSteers, kNoKeys, "transactions", "2.0.0",
      "Drops a transaction.", answer::discard},
     {"echo", 2, kFast, kNoKeys, "connection", "1.0.0",
      "Answers what it is given.", answer::echo},
     {"exec", 1, kEndsOrSteers, kNoKeys, "transactions", "1.2.0",
      "Executes a transaction; all its keys are in one partition.", answer::exec},
-    {"exists", -2, kReadonly | kFast, kManyKeys, "generic", "1.0.0",
-     "Counts those of the keys that exist.", plan::exists},
-    {"expire", -3, kWrite | kFast, kOneKey, "generic", "1.0.0",
-     "Sets after how many seconds a key goes.", plan::expire},
-    {"expireat", -3, kWrite | kFast, kOneKey, "generic", "1.2.0",
-     "Sets at which second since 1970 a key goes.", plan::expireat},
-    {"expiretime", 2, kReadonly | kFast, kOneKey, "generic", "7.0.0",
-     "Answers at which second since 1970 a key goes.", plan::expiretime},
     {"explain", -2, kNoMulti, kNoKeys, "generic", "-",
      "Does what follows, and tells how instead of the answer.", answer::explain},
     {"flushdb", -1, kWrite | kNoMulti, kNoKeys, "server", "1.0.0",
      "Removes all keys of the keyspace.", answer::flushdb},
-    {"get", 2, kReadonly | kFast, kOneKey, "string", "1.0.0",
-     "Answers a string.", plan::get},
-    {"getdel", 2, kWrite | kFast, kOneKey, "string", "6.2.0",
-     "Answers a string and removes its key.", plan::getdel},
-    {"getex", -2, kWrite | kFast, kOneKey, "string", "6.2.0",
-     "Answers a string and sets when its key goes.", plan::getex},
-    {"getrange", 4, kReadonly, kOneKey, "string", "2.4.0",
-     "Answers a part of a string.", plan::getrange},
-    {"getset", 3, kWrite | kDenyOom | kFast, kOneKey, "string", "1.0.0",
-     "Sets a string; answers the one before.", plan::getset},
     {"hello", -1, kFast | kNoMulti, kNoKeys, "connection", "6.0.0",
      "Chooses the version of the protocol.", answer::hello},
-    {"incr", 2, kWrite | kDenyOom | kFast, kOneKey, "string", "1.0.0",
-     "Adds one to a number.", plan::incr},
-    {"incrby", 3, kWrite | kDenyOom | kFast, kOneKey, "string", "1.0.0",
-     "Adds to a number.", plan::incrby},
-    {"incrbyfloat", 3, kWrite | kDenyOom | kFast, kOneKey, "string", "2.6.0",
-     "Adds to a number with a fraction.", plan::incrbyfloat},
     {"info", -1, kNoMulti, kNoKeys, "server", "1.0.0",
      "Tells about this node.", answer::info},
     {"keys", 2, kReadonly | kNoMulti, kNoKeys, "generic", "1.0.0",
      "Answers the keys that fit a pattern, if they are not too many.", answer::keys},
-    {"mget", -2, kReadonly | kFast, kManyKeys, "string", "1.0.0",
-     "Answers several strings.", plan::mget},
-    {"mset", -3, kWrite | kDenyOom, kPairs, "string", "1.0.1",
-     "Sets several strings; atomic only within a partition.", plan::mset},
     {"msetnx", -3, kWrite | kDenyOom | kNoMulti, kPairs, "string", "1.0.1",
      "Sets several strings of one partition if none of the keys exists.", answer::msetnx},
     {"multi", 1, kFast | kEndsOrSteers, kNoKeys, "transactions", "1.2.0",
      "Begins a transaction.", answer::multi},
-    {"persist", 2, kWrite | kFast, kOneKey, "generic", "2.2.0",
-     "Takes away that a key goes by itself.", plan::persist},
-    {"pexpire", -3, kWrite | kFast, kOneKey, "generic", "2.6.0",
-     "Sets after how many milliseconds a key goes.", plan::pexpire},
-    {"pexpireat", -3, kWrite | kFast, kOneKey, "generic", "2.6.0",
-     "Sets at which millisecond since 1970 a key goes.", plan::pexpireat},
-    {"pexpiretime", 2, kReadonly | kFast, kOneKey, "generic", "7.0.0",
-     "Answers at which millisecond since 1970 a key goes.", plan::pexpiretime},
     {"ping", -1, kFast, kNoKeys, "connection", "1.0.0",
      "Answers PONG, or what it is given.", answer::ping},
-    {"psetex", 4, kWrite | kDenyOom, kOneKey, "string", "2.6.0",
-     "Sets a string that goes after some milliseconds.", plan::psetex},
-    {"pttl", 2, kReadonly | kFast, kOneKey, "generic", "2.6.0",
-     "Answers after how many milliseconds a key goes.", plan::pttl},
     {"quit", -1, kFast | kEndsOrSteers, kNoKeys, "connection", "1.0.0",
      "Closes the connection.", answer::quit},
     {"readonly", 1, kFast, kNoKeys, "connection", "3.0.0",
@@ -163,28 +117,8 @@ constexpr Command kCommands[] = {
      "Chooses the keyspace, by name or number.", answer::select},
     {"session", -1, kFast, kNoKeys, "connection", "-",
      "Answers a token of what the client has seen, or goes on from one.", answer::session},
-    {"set", -3, kWrite | kDenyOom, kOneKey, "string", "1.0.0",
-     "Sets a string.", plan::set},
-    {"setex", 4, kWrite | kDenyOom, kOneKey, "string", "2.0.0",
-     "Sets a string that goes after some seconds.", plan::setex},
-    {"setnx", 3, kWrite | kDenyOom | kFast, kOneKey, "string", "1.0.0",
-     "Sets a string if its key does not exist.", plan::setnx},
-    {"setrange", 4, kWrite | kDenyOom, kOneKey, "string", "2.2.0",
-     "Overwrites a part of a string; answers its length.", plan::setrange},
-    {"strlen", 2, kReadonly | kFast, kOneKey, "string", "2.2.0",
-     "Answers the length of a string.", plan::strlen},
-    {"substr", 4, kReadonly, kOneKey, "string", "1.0.0",
-     "The same as GETRANGE.", plan::getrange},
     {"time", 1, kFast, kNoKeys, "server", "2.6.0",
      "Answers the time of this node.", answer::time},
-    {"touch", -2, kReadonly | kFast, kManyKeys, "generic", "3.2.1",
-     "The same as EXISTS.", plan::exists},
-    {"ttl", 2, kReadonly | kFast, kOneKey, "generic", "1.0.0",
-     "Answers after how many seconds a key goes.", plan::ttl},
-    {"type", 2, kReadonly | kFast, kOneKey, "generic", "1.0.0",
-     "Answers the type of a key.", plan::type},
-    {"unlink", -2, kWrite | kFast, kManyKeys, "generic", "4.0.0",
-     "The same as DEL.", plan::del},
     {"unwatch", 1, kFast, kNoKeys, "transactions", "2.2.0",
      "Forgets the watched keys.", answer::unwatch},
     {"watch", -2, kFast | kEndsOrSteers, kManyKeys, "transactions", "2.2.0",
@@ -194,18 +128,34 @@ constexpr Command kCommands[] = {
 };
 // clang-format on
 
-static_assert(std::ranges::is_sorted(kCommands, {}, &Command::name));
+static_assert(std::ranges::is_sorted(kCommands, {}, &Row::name));
 // What is queued is executed together, without waiting in between.
-static_assert(std::ranges::all_of(kCommands, [](const Command& each) {
+static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
     return !std::holds_alternative<AnswerLater>(each.how) ||
            (each.flags & (kNoMulti | kEndsOrSteers)) != 0;
 }));
 
-constexpr std::size_t kNameBytesMax = 32;
+using commands::kNameBytesMax;
 
-const Command* find_exactly(ByteView name) {
-    const auto found = std::ranges::lower_bound(kCommands, name, {}, &Command::name);
-    return found != std::ranges::end(kCommands) && found->name == name ? &*found : nullptr;
+// A row of the gateway takes the place of one with the same name that scripts use.
+std::vector<Command> all_rows() {
+    std::vector<Command> rows;
+    for (const Row& each : kCommands) {
+        rows.push_back({each});
+    }
+    for (const commands::Command& each : commands::table().all()) {
+        if (!std::ranges::binary_search(kCommands, each.name, {}, &Row::name)) {
+            rows.push_back(
+                {{each.name, each.arity, each.flags, each.keys, each.group, each.since,
+                  each.summary, std::visit([](auto how) { return How(how); }, each.how)}});
+        }
+    }
+    return rows;
+}
+
+const commands::Table<Command>& table() {
+    static const commands::Table<Command> kTable(all_rows());
+    return kTable;
 }
 
 std::unexpected<base::Error> not_built(ByteView name) {
@@ -231,14 +181,11 @@ std::unexpected<base::Error> unknown_command(wire::RespArguments words) {
 }  // namespace
 
 std::span<const Command> all_commands() {
-    return kCommands;
+    return table().all();
 }
 
 const Command* find_command(ByteView name) {
-    if (name.size() > kNameBytesMax) {
-        return nullptr;
-    }
-    return find_exactly(lower_case(name));
+    return table().find(name);
 }
 
 base::Result<const Command*> command_for(wire::RespArguments words) {
@@ -260,8 +207,7 @@ base::Result<const Command*> command_for(wire::RespArguments words) {
         command = part;
     }
     if (!command->takes(words.size())) {
-        return base::fail(base::Errc::kInvalid, "ERR wrong number of arguments for '" +
-                                                    std::string(command->name) + "' command");
+        return commands::wrong_arity(command->name);
     }
     return command;
 }
@@ -269,7 +215,7 @@ base::Result<const Command*> command_for(wire::RespArguments words) {
 std::span<const Command> subcommands_of(const Command& container) {
     const auto* first = &container + 1;
     const auto* last = first;
-    while (last != std::ranges::end(kCommands) && is_subcommand(*last) &&
+    while (last != std::to_address(all_commands().end()) && is_subcommand(*last) &&
            last->name.starts_with(container.name) && last->name[container.name.size()] == '|') {
         ++last;
     }

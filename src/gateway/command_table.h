@@ -25,9 +25,6 @@ inline bool is_subcommand(const Command& command) {
 // Those of a container.
 std::span<const Command> subcommands_of(const Command& container);
 
-// The words that are keys. Empty also when there are too few words.
-std::vector<base::ByteView> keys_in(const Command& command, wire::RespArguments words);
-
 // "fast", "write", ...: what Redis calls these.
 std::vector<base::ByteView> flag_names(const Command& command);
 std::vector<std::string> category_names(const Command& command);  // "@read", ...

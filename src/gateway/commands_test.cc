@@ -50,9 +50,9 @@ TEST(Commands, Set) {
         {"SET a 6 XX XX EX 5 EX 100", "OK"},
         {"TTL a", "100"},
         {"SET a", wrong_number("set")},
-        {"SET a-set 1 GET", kWrongType},
-        {"SET a-set 1", "OK"},
-        {"GET a-set", "\"1\""},
+        {"SET a-hash 1 GET", kWrongType},
+        {"SET a-hash 1", "OK"},
+        {"GET a-hash", "\"1\""},
         {"GET \"no such\\x00key\"", "(nil)"},
     });
 }
@@ -80,13 +80,13 @@ TEST(Commands, StringsOfOtherForms) {
         {"GETEX a EX x", "(error) ERR value is not an integer or out of range"},
         {"GETEX none EX 0", "(nil)"},
         {"GETEX none PX x", "(nil)"},
-        {"GETEX a-set EX 0", kWrongType},
+        {"GETEX a-hash EX 0", kWrongType},
         {"GETEX a PX 9223372036854775807", "(error) ERR invalid expire time in 'getex' command"},
         {"SETEX a 9223372036854775 x", "(error) ERR invalid expire time in 'setex' command"},
         {"PSETEX a 9223372036854775807 x", "(error) ERR invalid expire time in 'psetex' command"},
         {"GETDEL a", "\"4\""},
         {"GETDEL a", "(nil)"},
-        {"GETDEL a-set", kWrongType},
+        {"GETDEL a-hash", kWrongType},
         {"APPEND a Hello", "5"},
         {"APPEND a \" World\"", "11"},
         {"STRLEN a", "11"},
@@ -114,7 +114,7 @@ TEST(Commands, Numbers) {
         {"INCRBYFLOAT n 1.5", "\"41.5\""},
         {"INCR n", "(error) ERR value is not an integer or out of range"},
         {"INCRBYFLOAT n x", "(error) ERR value is not a valid float"},
-        {"INCR a-set", kWrongType},
+        {"INCR a-hash", kWrongType},
     });
 }
 
@@ -122,7 +122,7 @@ TEST(Commands, ManyKeys) {
     expect_dialogue({
         {"MSET a 1 b 2 c 3", "OK"},
         {"MSET a 1 b", wrong_number("mset")},
-        {"MGET a none c a-set b a", "[\"1\", (nil), \"3\", (nil), \"2\", \"1\"]"},
+        {"MGET a none c a-hash b a", "[\"1\", (nil), \"3\", (nil), \"2\", \"1\"]"},
         {"EXISTS a b none a", "3"},
         {"TOUCH a none", "1"},
         {"DEL a b none a", "2"},
@@ -135,7 +135,7 @@ TEST(Commands, ManyKeys) {
         {"GET {t}d", "\"4\""},
         {"MSETNX {t}a", wrong_number("msetnx")},
         {"MSETNX {t}a 1 {t}b", wrong_number("msetnx")},
-        {"MSETNX a 1 b 2 c 3", "(error) CROSSSLOT Keys in request don't hash to the same slot"},
+        {"MSETNX a 1 b 2 c 3", "(error) " + std::string(model::kCrossSlot)},
         {"DEL", wrong_number("del")},
     });
 }
@@ -191,7 +191,7 @@ TEST(Commands, Types) {
         {"TYPE a", "none"},
         {"SET a 1", "OK"},
         {"TYPE a", "string"},
-        {"TYPE a-set", "set"},
+        {"TYPE a-hash", "hash"},
     });
 }
 
@@ -201,12 +201,12 @@ TEST(Commands, AKeyspace) {
         {"MSET aa 1 ab 2 b 3", "OK"},
         {"DBSIZE", "4"},
         {"KEYS a?", "[\"aa\", \"ab\"]"},
-        {"KEYS *", "[\"a-set\", \"aa\", \"ab\", \"b\"]"},
-        {"SCAN 0", "[\"0\", [\"a-set\", \"aa\", \"ab\", \"b\"]]"},
-        {"SCAN 0 COUNT 2", "[\"2\", [\"a-set\", \"aa\"]]"},
+        {"KEYS *", "[\"a-hash\", \"aa\", \"ab\", \"b\"]"},
+        {"SCAN 0", "[\"0\", [\"a-hash\", \"aa\", \"ab\", \"b\"]]"},
+        {"SCAN 0 COUNT 2", "[\"2\", [\"a-hash\", \"aa\"]]"},
         {"SCAN 2 COUNT 2", "[\"0\", [\"ab\", \"b\"]]"},
         {"SCAN 0 MATCH a[ab]", "[\"0\", [\"aa\", \"ab\"]]"},
-        {"SCAN 0 TYPE SET MATCH *", "[\"0\", [\"a-set\"]]"},
+        {"SCAN 0 TYPE HASH MATCH *", "[\"0\", [\"a-hash\"]]"},
         {"SCAN 0 COUNT 0", "(error) ERR syntax error"},
         {"SCAN 0 COUNT", "(error) ERR syntax error"},
         {"SCAN 0 COUNT x", "(error) ERR value is not an integer or out of range"},

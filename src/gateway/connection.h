@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "commands/plan.h"
 #include "gateway/consistency.h"
 #include "gateway/own_writes.h"
-#include "gateway/plan.h"
 #include "time/instant.h"
 #include "wire/resp.h"
 
@@ -23,7 +23,7 @@ struct Command;
 struct Queued {
     const Command* command;
     std::vector<base::Bytes> words;  // Unless it has become a plan.
-    Plan plan;
+    commands::Plan plan;
     std::size_t answers = 0;  // How many its plan gets.
     std::string refusal;      // What is wrong with its words; told by EXEC, as Redis does.
 };

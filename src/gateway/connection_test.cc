@@ -108,7 +108,7 @@ TEST(Connections, UnknownCommandsSayWhatTheyWere) {
 TEST(Connections, WhatRedisHasAndIsNotHereIsSaid) {
     const std::string is_not = " is not built yet. COMMAND LIST has what is.";
     expect_dialogue({
-        {"HSET h f v", "(error) ERR 'HSET'" + is_not},
+        {"LOLWUT", "(error) ERR 'LOLWUT'" + is_not},
         {"swapdb 0 1", "(error) ERR 'swapdb'" + is_not},
         {"MOVE a 1", "(error) ERR 'MOVE'" + is_not},
         {"OBJECT ENCODING a", "(error) ERR 'OBJECT'" + is_not},

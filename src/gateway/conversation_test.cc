@@ -86,7 +86,7 @@ void expect_dialogue(const Dialogue& dialogue) {
     for (const bool at_once : {true, false}) {
         play([&](Stage& stage) -> Task<void> {
             stage.cluster.answers_at_once = at_once;
-            stage.cluster.make_set("a-set");
+            stage.cluster.make_hash("a-hash");
             Client client = co_await stage.connect();
             co_await speak(client, dialogue);
         });

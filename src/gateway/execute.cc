@@ -95,6 +95,16 @@ void say_results(Turn& turn, const Plan& plan, std::vector<Result<Done>> results
 
 }  // namespace
 
+Result<void> make_plan(const Turn& turn, const Command& command, Plan& plan) {
+    if (const auto* const make = std::get_if<MakePlan>(&command.how)) {
+        return (*make)(turn.words, plan);
+    }
+    plan.ops.push_back(
+        commands::call_of(turn.words, command.flags, command.keys, turn.client.version));
+    plan.say = commands::say::encoded;
+    return {};
+}
+
 void learn(Connection& client, const model::Action& action, model::SlotId slot, const Done& done) {
     const bool writes = model::writes(action);
     if (tells_nothing(action)) {
@@ -138,6 +148,9 @@ Result<model::Context> context_of(const Turn& turn, std::span<const model::Op> o
     model::Context context = TRY(context_of(turn));
     if (std::ranges::any_of(ops, [](const auto& op) { return model::writes(op.action); })) {
         return context;  // The leader stamps them above all that the client knows.
+    }
+    if (std::ranges::any_of(ops, model::is_wide)) {
+        return context;
     }
     context.seen = turn.client.seen;
     for (const model::Op& op : ops) {

@@ -9,6 +9,9 @@
 
 namespace distkv::gateway {
 
+// Fills an empty plan for a command that is_planned(). kInvalid: as the client is told.
+base::Result<void> make_plan(const Turn& turn, const Command& command, Plan& plan);
+
 // The client's keyspace; kNotFound or kRetry as Cluster::find_keyspace().
 base::Result<model::KeyspaceId> keyspace_of(const Turn& turn);
 

@@ -5,42 +5,6 @@
 
 namespace distkv::gateway {
 
-// plan_set.cc, plan_strings.cc, plan_keys.cc
-namespace plan {
-using Words = wire::RespArguments;
-base::Result<void> set(Words words, Plan& plan);
-base::Result<void> setnx(Words words, Plan& plan);
-base::Result<void> setex(Words words, Plan& plan);
-base::Result<void> psetex(Words words, Plan& plan);
-base::Result<void> getset(Words words, Plan& plan);
-base::Result<void> getex(Words words, Plan& plan);
-base::Result<void> get(Words words, Plan& plan);
-base::Result<void> getdel(Words words, Plan& plan);
-base::Result<void> mget(Words words, Plan& plan);
-base::Result<void> mset(Words words, Plan& plan);
-base::Result<void> append(Words words, Plan& plan);
-base::Result<void> strlen(Words words, Plan& plan);
-base::Result<void> getrange(Words words, Plan& plan);
-base::Result<void> setrange(Words words, Plan& plan);
-base::Result<void> incr(Words words, Plan& plan);
-base::Result<void> decr(Words words, Plan& plan);
-base::Result<void> incrby(Words words, Plan& plan);
-base::Result<void> decrby(Words words, Plan& plan);
-base::Result<void> incrbyfloat(Words words, Plan& plan);
-base::Result<void> del(Words words, Plan& plan);
-base::Result<void> exists(Words words, Plan& plan);
-base::Result<void> type(Words words, Plan& plan);
-base::Result<void> expire(Words words, Plan& plan);
-base::Result<void> pexpire(Words words, Plan& plan);
-base::Result<void> expireat(Words words, Plan& plan);
-base::Result<void> pexpireat(Words words, Plan& plan);
-base::Result<void> persist(Words words, Plan& plan);
-base::Result<void> ttl(Words words, Plan& plan);
-base::Result<void> pttl(Words words, Plan& plan);
-base::Result<void> expiretime(Words words, Plan& plan);
-base::Result<void> pexpiretime(Words words, Plan& plan);
-}  // namespace plan
-
 namespace answer {
 using world::Task;
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <charconv>
 
+#include "commands/plan.h"
 #include "gateway/http_context.h"
 #include "gateway/http_past.h"
 #include "gateway/http_problem.h"
-#include "gateway/plan.h"
 
 namespace distkv::gateway {
 
@@ -64,7 +64,7 @@ Task<HttpReply> tell(Service& service, const HttpTurn& turn) {
         for (const ScannedKey& each : page->keys) {
             Json::Object key;
             add_bytes(key, "key", each.key);
-            key.emplace_back("type", type_name(each.type));
+            key.emplace_back("type", commands::type_name(each.type));
             keys.emplace_back(std::move(key));
         }
         from->cursor = page->next;

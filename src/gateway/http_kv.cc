@@ -7,13 +7,13 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
+#include "commands/plan.h"
 #include "gateway/http_condition.h"
 #include "gateway/http_context.h"
 #include "gateway/http_past.h"
 #include "gateway/http_problem.h"
 #include "gateway/http_query.h"
 #include "gateway/http_read.h"
-#include "gateway/plan.h"
 
 namespace distkv::gateway {
 
@@ -118,8 +118,8 @@ HttpReply say_value(const Asked& asked, Reply found) {
     }
     auto* value = std::get_if<model::MaybeBytes>(&found.answers[1].answer);
     if (value == nullptr) {
-        return http_problem(Problem::kWrongType,
-                            "the key holds a value of type " + Bytes(type_name(info.type)));
+        return http_problem(Problem::kWrongType, "the key holds a value of type " +
+                                                     Bytes(commands::type_name(info.type)));
     }
     const model::Version version = found.answers[1].version;
     const auto verdict = asked.condition.judge(version);

@@ -1,6 +1,6 @@
 #include "gateway/http_past.h"
 
-#include "gateway/plan.h"
+#include "commands/plan.h"
 #include "wire/base64.h"
 #include "wire/json.h"
 #include "wire/json_string.h"
@@ -23,7 +23,7 @@ Json json_of(const model::PastVersion& version) {
         json.emplace_back("gone", true);
         return Json(std::move(json));
     }
-    json.emplace_back("type", std::string(type_name(version.info.type)));
+    json.emplace_back("type", std::string(commands::type_name(version.info.type)));
     if (version.value) {
         add_bytes(json, "value", *version.value);
     }

@@ -6,10 +6,10 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "commands/plan.h"
 #include "gateway/http_context.h"
 #include "gateway/http_problem.h"
 #include "gateway/http_read.h"
-#include "gateway/plan.h"
 #include "model/layer.h"
 #include "wire/base64.h"
 #include "wire/json.h"
@@ -114,8 +114,8 @@ HttpReply say_value(const Reply& found, Json::Object facts) {
     }
     const auto* value = std::get_if<model::MaybeBytes>(&found.answers[1].answer);
     if (value == nullptr) {
-        return http_problem(Problem::kWrongType,
-                            "the key holds a value of type " + Bytes(type_name(info.type)));
+        return http_problem(Problem::kWrongType, "the key holds a value of type " +
+                                                     Bytes(commands::type_name(info.type)));
     }
     const Bytes bytes = value->value_or(Bytes());
     const bool text = wire::is_text(bytes);

@@ -4,7 +4,7 @@
 //     PUT /v1/kv/default/a       the method and the target
 //     If-Match: {etag}           fields; {etag} is the last ETag that was answered
 //     | hello                    the body
-//     !set a-set                 a key of another type
+//     !hash a-hash                 a key of another type
 //     !fails unknown             what the cluster answers from now on; `!fails no` ends it
 //     !wait 1500                 milliseconds
 //     !age 250                   milliseconds that replicas are behind
@@ -112,8 +112,8 @@ private:
         };
         if (what == "wait") {
             co_await stage_.world.sleep_for(std::chrono::milliseconds(std::stoi(how)));
-        } else if (what == "set") {
-            stage_.cluster.make_set(how);
+        } else if (what == "hash") {
+            stage_.cluster.make_hash(how);
         } else if (what == "age") {
             stage_.cluster.age_us = 1000 * std::stoul(how);
         } else if (what == "replicas") {

@@ -62,7 +62,7 @@ Result<ScanWords> scan_words(wire::RespArguments words) {
 
 bool fits(const ScanWords& scan, const ScannedKey& key) {
     return (!scan.pattern || matches(*scan.pattern, key.key)) &&
-           (!scan.type || type_name(key.type) == *scan.type);
+           (!scan.type || commands::type_name(key.type) == *scan.type);
 }
 
 // The client's session goes on from there.

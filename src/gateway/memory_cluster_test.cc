@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "commands/evaluate.h"
-#include "crdt/set.h"
+#include "commands/workspace.h"
 #include "model/layer.h"
 #include "storage/change_set.h"
 
@@ -46,34 +46,39 @@ model::Dot MemoryCluster::next_dot() {
     return {last_, {model::RegionId{1}, 1}};
 }
 
-void MemoryCluster::merge(crdt::KeyState& state, const crdt::Effects& effects) {
-    std::vector<crdt::Dropped> dropped;
-    storage::merge_into(state, {{1}, {0}, "key"}, effects, dropped);
-    for (const crdt::Effect& effect : effects) {
-        seen_.raise(effect.cell.dot);
-    }
+void MemoryCluster::make_hash(const Bytes& key, KeyspaceId keyspace) {
+    const Op op{key, model::Call{.words = {"HSET", key, "f", "v"}, .writes = true}};
+    EXPECT_TRUE(carry_out(keyspaces_[keyspace], {&op, 1}).has_value());
 }
 
-void MemoryCluster::make_set(const Bytes& key, KeyspaceId keyspace) {
-    const Bytes member = "m";
-    crdt::KeyState& state = keyspaces_[keyspace][key];
-    const crdt::Writer writer{next_dot(), seen_};
-    merge(state, crdt::set_add(state, crdt::SetKind::kAddWins, {&member, 1}, writer)->effects);
-}
-
-OpReply MemoryCluster::carry_out(Keys& keys, const Op& op) {
-    crdt::KeyState& state = keys[op.key];
-    if (!model::writes(op.action)) {
-        return commands::answer(op.action, state, now());
+// Keeps only the newest version of each cell.
+Result<std::vector<OpReply>> MemoryCluster::carry_out(Keys& keys, std::span<const Op> ops) {
+    commands::WholeKeys source([&keys](base::ByteView key) { return &keys[Bytes(key)]; });
+    commands::Workspace workspace(source);
+    const bool writes =
+        std::ranges::any_of(ops, [](const Op& op) { return model::writes(op.action); });
+    const model::Dot first = writes ? next_dot() : model::Dot();
+    workspace.begin(now(), first, seen_);
+    std::vector<OpReply> answers;
+    for (const Op& op : ops) {
+        answers.push_back(TRY(workspace.run(op)));
     }
-    const crdt::Writer writer{next_dot(), seen_};
-    auto done = commands::evaluate(op.action, state, writer);
-    EXPECT_TRUE(done.has_value());
-    merge(state, done->effects);
-    if (!done->effects.empty()) {
-        written_[op.key] = writer.dot.hlc;
+    const commands::Written written = TRY(workspace.finish());
+    for (const storage::KeyChange& change : written.changes.keys) {
+        crdt::KeyState& state = keys[change.name.key];
+        for (const crdt::Effect& effect : change.effects) {
+            state.put(effect);
+            seen_.raise(effect.cell.dot);
+        }
+        for (const storage::RowName& row : change.superseded) {
+            if (const crdt::Cell* cell = state.find(row.field); cell && cell->dot == row.dot) {
+                state.erase(row.field);
+            }
+        }
+        state.summary = change.summary.value_or(state.summary);
+        written_[change.name.key] = last_ = workspace.writer().dot.hlc;
     }
-    return std::move(done->reply);
+    return answers;
 }
 
 bool MemoryCluster::is_as_it_was(Keys& keys, const model::Watched& watched) {
@@ -95,7 +100,7 @@ Result<Reply> MemoryCluster::carry_out(KeyspaceId keyspace, std::span<const Op> 
         partitions.insert(partition_of(keyspace, each.key));
     }
     if (partitions.size() > 1) {
-        return base::fail(Errc::kInvalid, Bytes(kCrossSlot));
+        return base::fail(Errc::kInvalid, Bytes(model::kCrossSlot));
     }
     if (std::ranges::any_of(partitions, [&](auto each) { return broken.contains(each); })) {
         return base::fail(Errc::kRetry, "no leader");
@@ -107,9 +112,7 @@ Result<Reply> MemoryCluster::carry_out(KeyspaceId keyspace, std::span<const Op> 
             return reply;
         }
     }
-    for (const Op& op : ops) {
-        reply.answers.push_back(carry_out(keys, op));
-    }
+    reply.answers = TRY(carry_out(keys, ops));
     reply.at = now();
     return reply;
 }
@@ -262,7 +265,8 @@ Task<Result<time::Hlc>> MemoryCluster::flush(model::Context context) {
         co_return std::unexpected(*fails);
     }
     for (const ScannedKey& each : living(context.keyspace)) {
-        carry_out(keyspaces_.at(context.keyspace), {each.key, model::Remove{}});
+        keyspaces_.at(context.keyspace).erase(each.key);
+        written_[each.key] = next_dot().hlc;
     }
     co_return now();
 }

@@ -35,7 +35,7 @@ public:
     Losses lost;
 
     // A key of a type that strings' commands refuse.
-    void make_set(const base::Bytes& key, model::KeyspaceId keyspace = {1});
+    void make_hash(const base::Bytes& key, model::KeyspaceId keyspace = {1});
 
     world::Task<base::Result<model::Reply>> execute(model::Context context,
                                                     std::vector<model::Op> ops,
@@ -81,9 +81,8 @@ private:
     model::Dot next_dot();
     base::Result<model::Reply> carry_out(model::KeyspaceId keyspace, std::span<const model::Op> ops,
                                          std::span<const model::Watched> watched);
-    model::OpReply carry_out(Keys& keys, const model::Op& op);
+    base::Result<std::vector<model::OpReply>> carry_out(Keys& keys, std::span<const model::Op> ops);
     bool is_as_it_was(Keys& keys, const model::Watched& watched);
-    void merge(crdt::KeyState& state, const crdt::Effects& effects);
     std::vector<ScannedKey> living(model::KeyspaceId keyspace);
 
     world::World& world_;

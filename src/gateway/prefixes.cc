@@ -24,8 +24,7 @@ std::optional<Plan> inner_plan(Turn& inner, bool only_reads) {
         inner.out.error(command.error().detail);
         return std::nullopt;
     }
-    const auto* const make = std::get_if<MakePlan>(&(*command)->how);
-    if (make == nullptr || (only_reads && ((*command)->flags & flag::kReadonly) == 0)) {
+    if (!is_planned(**command) || (only_reads && ((*command)->flags & flag::kReadonly) == 0)) {
         inner.out.error(std::string("ERR here goes a command that ") +
                         (only_reads ? "reads keys, such as GET, MGET or TTL"
                                     : "works on keys, such as GET or SET") +
@@ -33,7 +32,7 @@ std::optional<Plan> inner_plan(Turn& inner, bool only_reads) {
         return std::nullopt;
     }
     Plan plan;
-    if (const auto made = (*make)(inner.words, plan); !made) {
+    if (const auto made = make_plan(inner, **command, plan); !made) {
         inner.out.error(made.error().detail);
         return std::nullopt;
     }

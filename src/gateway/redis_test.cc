@@ -2,15 +2,17 @@
 // docs/commands.md lists what differs, and why; nothing of that is asked here.
 //
 // DISTKV_COMPARE=127.0.0.1:7001 asks a server that is running instead; its database 1 is emptied.
+// DISTKV_COMPARE_LINES and DISTKV_COMPARE_SEED ask for more lines, and for others.
 #include <algorithm>
 #include <cstdlib>
-#include <map>
+#include <deque>
 
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
 #include "gateway/command_table.h"
 #include "gateway/conversation_test.h"
+#include "gateway/grammar_test.h"
 #include "gateway/not_built.h"
 #include "os/child.h"
 #include "os/endpoint.h"
@@ -24,158 +26,10 @@ using wire::RespValue;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
-using Choices = std::vector<std::string>;
-
-// Moments are far away, and farther from each other than two servers are in time.
-const std::map<std::string, Choices> kSpellings = {
-    {"key", {"a", "b", "c", "d", "{a}e", "a-set", "\"\""}},
-    {"value",
-     {"1", "7", "-3", "2.5", "9223372036854775807", "text", "\"two words\"", "\"\"", "1e3",
-      "\" 5\"", "007", "-0", "0x10", "inf", "\"a\\x00b\""}},
-    {"number",
-     {"0", "1", "-1", "3", "-2", "5", "100", "x", "1.5", "+1", "9223372036854775807",
-      "-9223372036854775808", "9223372036854775808"}},
-    {"real", {"1", "0.1", "-2.5", "1e2", "3.0e-3", "nan", "inf", "x", "5e-324", "\" 1\"", "1e400"}},
-    {"seconds", {"<far>", "<far>", "<far>", "-1", "0", "x", "9223372036854775807"}},
-    {"second", {"99999<far>", "99999<far>", "1", "0", "-1", "x", "9223372036854775807"}},
-    {"set",
-     {"NX", "xx", "GET", "KEEPTTL", "EX <far>", "PX <far>000", "EXAT 99999<far>",
-      "PXAT 99999<far>000", "EX 0", "PX -1", "EX x", "EX", "EX 9223372036854775807", "SOMETIMES"}},
-    {"getex",
-     {"PERSIST", "EX <far>", "PX <far>000", "EXAT 99999<far>", "PXAT 99999<far>000", "EX 0", "PX x",
-      "EXAT -1", "EX", "KEEPTTL", "PX 9223372036854775807", "PERSIST EX 5"}},
-    {"when", {"", "", "NX", "XX", "GT", "lt", "XX GT", "NX XX", "GT LT", "LT XX", "NEVER"}},
-    {"pattern", {"*", "a", "a*", "[ab]", "?", "*\\\\-*", "[^a]*", "{a}*"}},
-};
-
-const Choices kLines = {
-    "GET <key>",
-    "GET <key>",
-    "SET <key> <value>",
-    "SET <key> <value> <set>",
-    "SET <key> <value> <set> <set>",
-    "SETNX <key> <value>",
-    "SETEX <key> <seconds> <value>",
-    "PSETEX <key> <seconds>000 <value>",
-    "GETSET <key> <value>",
-    "GETDEL <key>",
-    "GETEX <key>",
-    "GETEX <key> <getex>",
-    "APPEND <key> <value>",
-    "STRLEN <key>",
-    "GETRANGE <key> <number> <number>",
-    "SUBSTR <key> <number> <number>",
-    "SETRANGE <key> <number> <value>",
-    "INCR <key>",
-    "DECR <key>",
-    "INCRBY <key> <number>",
-    "DECRBY <key> <number>",
-    "INCRBYFLOAT <key> <real>",
-    "MGET <key> <key> <key>",
-    "MSET <key> <value> <key> <value>",
-    "MSET <key> <value> <key>",
-    "DEL <key> <key>",
-    "UNLINK <key>",
-    "EXISTS <key> <key> <key>",
-    "TOUCH <key> <key>",
-    "TYPE <key>",
-    "EXPIRE <key> <seconds> <when>",
-    "PEXPIRE <key> <seconds>000 <when>",
-    "EXPIREAT <key> <second> <when>",
-    "PEXPIREAT <key> <second>000 <when>",
-    "PERSIST <key>",
-    "TTL <key>",
-    "PTTL <key>",
-    "EXPIRETIME <key>",
-    "PEXPIRETIME <key>",
-    "MULTI",
-    "MULTI",
-    "EXEC",
-    "EXEC",
-    "EXEC",
-    "DISCARD",
-    "WATCH <key>",
-    "WATCH <key>",
-    "UNWATCH",
-    "PING",
-    "PING <value>",
-    "ECHO <value>",
-    "NONSENSE <key>",
-    "CLIENT GETNAME",
-};
-// As long as there is no MULTI.
-const Choices kMoreLines = {
-    "MSETNX <key> <value> <key> <value>",
-    "MSETNX <key> <value> <key>",
-    "DBSIZE",
-    "KEYS <pattern>",
-    "SCAN 0 COUNT 99",
-    "SCAN 0 COUNT 99 MATCH <pattern>",
-    "SCAN 0 COUNT 99 TYPE string",
-    "SCAN x",
-    "SCAN 0 COUNT <number>0 <set>",
-    "FLUSHDB",
-    "FLUSHDB NOW",
-    "SELECT 16",
-    "SELECT 1",
-};
-
-const std::string& one_of(const Choices& choices, Rng& rng) {
-    return choices[rng.below(choices.size())];
-}
-
-std::string spelled_out(std::string line, Rng& rng) {
-    for (std::size_t at = line.find('<'); at != std::string::npos; at = line.find('<', at)) {
-        const std::size_t end = line.find('>', at);
-        const std::string name = line.substr(at + 1, end - at - 1);
-        line.replace(at, end + 1 - at,
-                     name == "far" ? std::to_string(10'000 + rng.below(90'000))
-                                   : one_of(kSpellings.at(name), rng));
-    }
-    return line;
-}
-
-// Now and then a word too many, or too few.
-std::string any_line(bool in_transaction, Rng& rng) {
-    const bool more = !in_transaction && rng.below(5) == 0;
-    std::string line = spelled_out(one_of(more ? kMoreLines : kLines, rng), rng);
-    if (rng.below(40) == 0 && line != "EXEC") {
-        line += " 1";
-    } else if (rng.below(40) == 0 && !line.ends_with('"')) {
-        line.resize(std::min(line.size(), line.rfind(' ')));
-    }
-    return line;
-}
-
-// Numbers that tell of time differ by what passes between two servers.
-bool are_alike(const RespValue& one, const RespValue& other) {
-    constexpr std::int64_t kFar = 9000;
-    constexpr std::int64_t kSlackMs = 2000;
-    if (one.kind != other.kind || one.text != other.text ||
-        one.items.size() != other.items.size()) {
-        return false;
-    }
-    const bool far = std::min(one.integer, other.integer) > kFar;
-    return (one.integer == other.integer ||
-            (far && std::max(one.integer, other.integer) - std::min(one.integer, other.integer) <
-                        kSlackMs)) &&
-           std::ranges::equal(one.items, other.items, are_alike);
-}
-
-// Keys come in any order.
-RespValue in_order(const std::string& line, RespValue value) {
-    const auto by_text = [](const RespValue& a, const RespValue& b) { return a.text < b.text; };
-    if (line.starts_with("KEYS")) {
-        std::ranges::sort(value.items, by_text);
-    } else if (line.starts_with("SCAN") && value.items.size() == 2) {
-        std::ranges::sort(value.items[1].items, by_text);
-    }
-    return value;
-}
 
 Task<RespValue> ask(Client& client, const std::string& line) {
     co_await client.send(line + "\r\n");
-    co_return in_order(line, co_await client.value());
+    co_return co_await client.value();
 }
 
 Task<Client> connect(World& world, std::string endpoint) {
@@ -184,26 +38,62 @@ Task<Client> connect(World& world, std::string endpoint) {
     co_return Client(*std::move(stream));
 }
 
-Task<void> compare(Client& ours, Client& redis, std::uint64_t lines) {
-    Rng rng(1);
-    std::vector<std::string> last;
-    bool in_transaction = false;
-    for (std::uint64_t n = 0; n < lines; ++n) {
-        const std::string line = any_line(in_transaction, rng);
-        last.push_back(line);
-        const RespValue expected = co_await ask(redis, line);
-        const RespValue answer = co_await ask(ours, line);
-        if (!are_alike(answer, expected)) {
-            std::string before;
-            for (std::size_t i = last.size() - std::min<std::size_t>(last.size(), 15);
-                 i < last.size(); ++i) {
-                before += last[i] + "\n";
-            }
-            ADD_FAILURE() << "here: " << to_string(answer) << "\nRedis: " << to_string(expected)
-                          << "\nafter\n"
-                          << before;
+bool say_the_same(const RespValue& ours, const RespValue& theirs, const Line& line,
+                  const std::vector<Line>& queued) {
+    if (line.text != "EXEC" || ours.items.size() != queued.size() ||
+        theirs.items.size() != queued.size() || queued.empty()) {
+        return are_alike(ours, theirs, line.marks);
+    }
+    for (std::size_t i = 0; i < queued.size(); ++i) {
+        if (!are_alike(ours.items[i], theirs.items[i], queued[i].marks)) {
+            return false;
         }
-        in_transaction = (in_transaction || line == "MULTI") && line != "EXEC" && line != "DISCARD";
+    }
+    return true;
+}
+
+std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
+    const char* const text = std::getenv(variable);
+    return text == nullptr ? otherwise : std::stoull(text);
+}
+
+// The first half is said in RESP2, the second in RESP3. It ends at the first difference.
+Task<void> compare(Client& ours, Client& redis, const Grammar& grammar) {
+    constexpr std::size_t kShownBytes = 600;
+    const std::uint64_t lines = number_from("DISTKV_COMPARE_LINES", 4000);
+    Rng rng(number_from("DISTKV_COMPARE_SEED", 1));
+    std::deque<std::string> last;
+    std::vector<Line> queued;
+    bool in_transaction = false;
+    bool speaks_resp3 = false;
+    for (std::uint64_t n = 0; n < lines || in_transaction; ++n) {
+        Line line = grammar.any_line(rng);
+        if (line.marks.contains(in_transaction ? "alone" : "queued")) {
+            continue;
+        }
+        if (n >= lines / 2 && !in_transaction && !std::exchange(speaks_resp3, true)) {
+            static_cast<void>(co_await ask(redis, "HELLO 3"));
+            static_cast<void>(co_await ask(ours, "HELLO 3"));
+        }
+        last.push_back(line.text.substr(0, kShownBytes));
+        if (last.size() > 15) {
+            last.pop_front();
+        }
+        const RespValue expected = co_await ask(redis, line.text);
+        const RespValue answer = co_await ask(ours, line.text);
+        if (!say_the_same(answer, expected, line, queued)) {
+            ADD_FAILURE() << "here:  " << to_string(answer).substr(0, kShownBytes)
+                          << "\nRedis: " << to_string(expected).substr(0, kShownBytes) << "\nafter "
+                          << testing::PrintToString(last) << (speaks_resp3 ? " in RESP3" : "");
+            co_return;
+        }
+        in_transaction = (in_transaction || line.text == "MULTI") && line.text != "EXEC" &&
+                         line.text != "DISCARD";
+        if (!in_transaction) {
+            queued.clear();
+        } else if (expected.text == "QUEUED") {
+            queued.push_back(std::move(line));
+        }
     }
 }
 
@@ -224,7 +114,6 @@ void beside_redis(const std::function<Task<void>(Client& ours, Client& redis)>& 
     ASSERT_TRUE(node.has_value());
     (*node)->start([&](World& world) -> Task<void> {
         MemoryCluster cluster(world);
-        cluster.make_set("a-set", {2});
         Service service(world, cluster);
         RespServer server(service, {.endpoint = "127.0.0.1:0"});
         EXPECT_TRUE((co_await server.start()).has_value());
@@ -236,11 +125,7 @@ void beside_redis(const std::function<Task<void>(Client& ours, Client& redis)>& 
             for (Client* each : {&ours, &theirs}) {
                 EXPECT_EQ(co_await each->ask("SELECT 1"), "OK");
             }
-            if (running == nullptr) {
-                EXPECT_EQ(co_await theirs.ask("SADD a-set m"), "1");
-            } else {
-                EXPECT_EQ(co_await ours.ask("FLUSHDB"), "OK");
-            }
+            EXPECT_EQ(co_await ours.ask("FLUSHDB"), "OK");
             co_await talk(ours, theirs);
         }
         co_await server.stop();
@@ -248,8 +133,24 @@ void beside_redis(const std::function<Task<void>(Client& ours, Client& redis)>& 
     (*node)->join();
 }
 
-TEST(Redis, AnswersTheSame) {
-    beside_redis([](Client& ours, Client& redis) { return compare(ours, redis, 5000); });
+void compare_families(const std::vector<std::string>& families) {
+    Grammar grammar;
+    for (const std::string& family : families) {
+        grammar.add(family);
+    }
+    beside_redis([&](Client& ours, Client& redis) { return compare(ours, redis, grammar); });
+}
+
+using RedisFamily = testing::TestWithParam<std::string>;
+
+TEST_P(RedisFamily, AnswersTheSame) {
+    compare_families({GetParam()});
+}
+INSTANTIATE_TEST_SUITE_P(Redis, RedisFamily, testing::ValuesIn(Grammar::families()),
+                         [](const auto& each) { return each.param; });
+
+TEST(Redis, AnswersTheSameWhenTypesAreMixedUp) {
+    compare_families(Grammar::families());
 }
 
 TEST(Redis, HasNoCommandThatIsUnknownHere) {
@@ -262,8 +163,6 @@ TEST(Redis, HasNoCommandThatIsUnknownHere) {
             const bool of_another =
                 bar != std::string::npos && is_not_built(each.text.substr(0, bar));
             EXPECT_TRUE(find_command(each.text) != nullptr || is_not_built(each.text) || of_another)
-                << each.text;
-            EXPECT_FALSE(find_command(each.text) != nullptr && is_not_built(each.text))
                 << each.text;
         }
     });

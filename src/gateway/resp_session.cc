@@ -9,7 +9,6 @@
 #include "gateway/execute.h"
 #include "gateway/transaction.h"
 #include "gateway/words.h"
-#include "placement/slot.h"
 
 namespace distkv::gateway {
 
@@ -164,7 +163,7 @@ RespSession::Begun RespSession::begin(Turn& turn) {
 
 RespSession::Begun RespSession::begin(Turn& turn, const Command& command) {
     command_ = &command;
-    stopwatch_.count(command.measured());
+    stopwatch_.count(measured(command));
     if (const auto* now = std::get_if<AnswerNow>(&command.how)) {
         (*now)(turn);
         return Begun::kAnswered;
@@ -172,12 +171,11 @@ RespSession::Begun RespSession::begin(Turn& turn, const Command& command) {
     if (tells_loss(turn, command)) {
         return Begun::kAnswered;
     }
-    const auto* make = std::get_if<MakePlan>(&command.how);
-    if (make == nullptr) {
+    if (!is_planned(command)) {
         return Begun::kMustWait;
     }
     plan_.clear();
-    if (const auto made = (*make)(turn.words, plan_); !made) {
+    if (const auto made = make_plan(turn, command, plan_); !made) {
         turn.out.error(made.error().detail);
         return Begun::kAnswered;
     }
@@ -193,7 +191,7 @@ RespSession::Begun RespSession::begin(Turn& turn, const Command& command) {
 }
 
 bool RespSession::can_fly() const {
-    return std::holds_alternative<MakePlan>(command_->how) && CommandRun::takes(plan_);
+    return is_planned(*command_) && CommandRun::takes(plan_);
 }
 
 // False: it cannot, and nothing has been done about it.
@@ -202,19 +200,16 @@ bool RespSession::join_run(RespArguments words) {
     if (run_.is_full() || !found) {
         return false;
     }
-    const auto* make = std::get_if<MakePlan>(&(*found)->how);
     plan_.clear();
-    if (make == nullptr || !(*make)(words, plan_) || !CommandRun::takes(plan_)) {
-        return false;
-    }
     RespWriter out(run_.answered(), client_.version);
     Turn turn{service_, client_, words, out};
-    if (moved(turn, plan_)) {
+    if (!is_planned(**found) || !make_plan(turn, **found, plan_) || !CommandRun::takes(plan_) ||
+        moved(turn, plan_)) {
         return false;
     }
     ++service_.counters().commands;
-    stopwatch_.count((*found)->measured());
-    if (run_.has(placement::slot_of(plan_.ops.front().key)) || !answer_at_once(turn, plan_)) {
+    stopwatch_.count(measured(**found));
+    if (run_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_)) {
         run_.add(plan_);
     }
     service_.counters().errors += out.errors();

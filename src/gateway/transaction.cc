@@ -82,8 +82,8 @@ void queue(Turn& turn, const Command& command) {
         return;
     }
     Queued queued{.command = &command};
-    if (const auto* make = std::get_if<MakePlan>(&command.how)) {
-        if (auto made = (*make)(turn.words, queued.plan); !made) {
+    if (is_planned(command)) {
+        if (auto made = make_plan(turn, command, queued.plan); !made) {
             queued.refusal = std::move(made).error().detail;
             queued.plan.clear();
         }

@@ -61,7 +61,7 @@ TEST(Transaction, Errors) {
         {"MULTI", "OK"},
         {"SET a 1", "QUEUED"},
         {"SET b 1", "QUEUED"},
-        {"EXEC", "(error) CROSSSLOT Keys in request don't hash to the same slot"},
+        {"EXEC", "(error) " + std::string(model::kCrossSlot)},
         {"GET a", "\"words\""},
         {"EXEC", "(error) ERR EXEC without MULTI"},
     });
@@ -132,9 +132,7 @@ TEST(Transaction, WatchEndsWithIt) {
                                {"WATCH a b c", "OK"},
                                {"UNWATCH", "OK"},
                                {"SELECT 0", "OK"}});
-        co_await speak(first, {{"WATCH a b c",
-                                "(error) CROSSSLOT Keys in request don't hash to "
-                                "the same slot"}});
+        co_await speak(first, {{"WATCH a b c", "(error) " + std::string(model::kCrossSlot)}});
     });
 }
 

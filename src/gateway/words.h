@@ -1,34 +1,17 @@
-// What the words of a command say: numbers, options, patterns. As strict as Redis.
+// The gateway reads words as commands do.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-
-#include "base/bytes.h"
-#include "base/result.h"
+#include "commands/words.h"
 
 namespace distkv::gateway {
 
-inline constexpr base::ByteView kSyntaxError = "ERR syntax error";
-inline constexpr base::ByteView kNotAnInteger = "ERR value is not an integer or out of range";
-
-inline std::unexpected<base::Error> refuse(base::ByteView text) {
-    return base::fail(base::Errc::kInvalid, std::string(text));
-}
-
-// In any case: `word` as a client wrote it, `name` in capitals.
-bool says(base::ByteView word, base::ByteView name);
-std::string lower_case(base::ByteView word);
-
-// The only form of a number: no plus, no blanks, no leading zeros.
-base::Result<std::int64_t> integer_in(base::ByteView word);
-
-// What a client wrote, as it may stand in an error: not too long.
-std::string quoted(base::ByteView word);
-
-// Glob: * ? [abc] [^a-z] \x, as KEYS and SCAN take it. Takes time proportional to the product of
-// the lengths at most, whatever the pattern.
-bool matches(base::ByteView pattern, base::ByteView text);
+using commands::integer_in;
+using commands::kNotAnInteger;
+using commands::kSyntaxError;
+using commands::lower_case;
+using commands::matches;
+using commands::quoted;
+using commands::refuse;
+using commands::says;
 
 }  // namespace distkv::gateway

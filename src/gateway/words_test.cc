@@ -99,7 +99,7 @@ TEST(CommandTable, PlansTouchTheKeysThatItNames) {
         for (const model::Op& op : plan.ops) {
             touched.emplace_back(op.key);
         }
-        EXPECT_EQ(touched, keys_in(command, words)) << command.name;
+        EXPECT_EQ(touched, command.keys.in(words)) << command.name;
         EXPECT_EQ(plan.writes() || command.name == "getex", (command.flags & flag::kWrite) != 0)
             << command.name;
     }

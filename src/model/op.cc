@@ -10,12 +10,20 @@ namespace {
 constexpr auto kNames = std::to_array<std::string_view>(
     {"get", "get_length", "get_range", "look", "set", "append", "set_range", "increment",
      "increment_real", "get_and_remove", "get_and_expire", "remove", "expire", "reap",
-     "get_time_left"});
+     "get_time_left", "call"});
 static_assert(kNames.size() == std::variant_size_v<Action>, "every action has a name");
 
 }  // namespace
 
+bool is_wide(const Op& op) {
+    const auto* const call = std::get_if<Call>(&op.action);
+    return call != nullptr && call->is_wide;
+}
+
 bool writes(const Action& action) {
+    if (const auto* const call = std::get_if<Call>(&action)) {
+        return call->writes;
+    }
     const auto reads = [](const auto& each) {
         using Kind = std::decay_t<decltype(each)>;
         return std::is_same_v<Kind, Get> || std::is_same_v<Kind, GetLength> ||

@@ -132,8 +132,9 @@ struct Expire {
 };
 
 // Of a key whose time has come, takes away what is left of it; nobody sees a difference. Answers
-// whether there was anything: 1 or 0.
+// whether there was anything: 1 or 0; or kMore, if a large collection needs another turn.
 struct Reap {
+    static constexpr std::int64_t kMore = 2;
     bool operator==(const Reap&) const = default;
 };
 
@@ -143,10 +144,21 @@ struct GetTimeLeft {
     bool operator==(const GetTimeLeft&) const = default;
 };
 
+// A row of commands/table.h in the client's own words: a command on collections, or a script. The
+// key of the operation chooses the partition. Answers bytes: the reply, encoded in RESP.
+struct Call {
+    std::vector<base::Bytes> words;
+    bool writes = false;
+    bool needs_room = false;
+    bool is_wide = false;  // It may touch other keys of the partition too.
+    bool speaks_resp3 = false;
+    bool operator==(const Call&) const = default;
+};
+
 // Their order is their number on the wire: new ones go to the end.
 using Action =
     std::variant<Get, GetLength, GetRange, Look, Set, Append, SetRange, Increment, IncrementReal,
-                 GetAndRemove, GetAndExpire, Remove, Expire, Reap, GetTimeLeft>;
+                 GetAndRemove, GetAndExpire, Remove, Expire, Reap, GetTimeLeft, Call>;
 
 struct Op {
     base::Bytes key;
@@ -155,6 +167,7 @@ struct Op {
 };
 
 [[nodiscard]] bool writes(const Action& action);
+[[nodiscard]] bool is_wide(const Op& op);
 [[nodiscard]] std::string_view name_of(const Action& action);  // "get", "get_length": for people.
 
 struct KeyInfo {
@@ -171,8 +184,9 @@ struct OpReply {
     // did nothing; the others of the request are not affected. It is kInvalid, and its text is what
     // Redis would send: "ERR ...", "WRONGTYPE ...".
     std::variant<MaybeBytes, std::int64_t, KeyInfo, base::Error> answer;
-    Version version;           // Of the key, afterwards.
-    bool did_nothing = false;  // Of Set and Expire: the condition did not hold.
+    Version version;  // Of the key, afterwards.
+    // Of Set and Expire: the condition did not hold. Of a Call: see commands/blocking.h.
+    bool did_nothing = false;
     bool operator==(const OpReply&) const = default;
 };
 

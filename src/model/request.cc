@@ -78,6 +78,16 @@ public:
     }
     void operator()(const Reap&) {}
     void operator()(const GetTimeLeft&) {}
+    void operator()(const Call& action) {
+        for (const bool flag :
+             {action.writes, action.needs_room, action.is_wide, action.speaks_resp3}) {
+            encode_choice(out_, flag);
+        }
+        out_.varint(action.words.size());
+        for (const Bytes& word : action.words) {
+            out_.bytes(word);
+        }
+    }
 
 private:
     base::Encoder& out_;
@@ -136,6 +146,17 @@ public:
     }
     Result<void> operator()(Reap&) { return {}; }
     Result<void> operator()(GetTimeLeft&) { return {}; }
+    Result<void> operator()(Call& action) {
+        action.writes = TRY(in_.flag("writes"));
+        action.needs_room = TRY(in_.flag("needs room"));
+        action.is_wide = TRY(in_.flag("is wide"));
+        action.speaks_resp3 = TRY(in_.flag("speaks RESP3"));
+        for (std::uint64_t left = TRY(in_.count("words", limits::kRespArgumentsMax)); left > 0;
+             --left) {
+            action.words.push_back(TRY(in_.bytes("word", limits::kRequestBytesMax)));
+        }
+        return {};
+    }
 
 private:
     Fields& in_;
@@ -215,7 +236,13 @@ bool Request::writes() const {
 
 std::size_t bytes_of(const Op& op) {
     const auto [value, equals] = bytes_of(op.action);
-    return op.key.size() + value.size() + equals.size();
+    std::size_t bytes = op.key.size() + value.size() + equals.size();
+    if (const auto* const call = std::get_if<Call>(&op.action)) {
+        for (const Bytes& word : call->words) {
+            bytes += sizeof(std::uint32_t) + word.size();
+        }
+    }
+    return bytes;
 }
 
 Result<void> check(const Request& request) {

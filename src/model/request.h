@@ -17,6 +17,11 @@
 
 namespace distkv::model {
 
+// The text of the kInvalid that refuses keys of several partitions. It begins as Redis Cluster's.
+inline constexpr base::ByteView kCrossSlot =
+    "CROSSSLOT Keys in request don't hash to the same slot. Give them the same {hash tag}, or use "
+    "a keyspace of one partition, such as SELECT 1";
+
 // Nothing of the request happens unless the key is still as it was.
 struct Watched {
     base::Bytes key;
@@ -95,6 +100,8 @@ std::size_t bytes_max_of(const OpReply& answer);
 //        11 remove         nothing
 //        12 expire         lifetime, byte when
 //        13 reap           nothing
+//        14 get_time_left  nothing
+//        15 call           four flags as in op.h; varint words, then bytes of each
 //     flag    clears, of 1: varint slot
 //     lifetime: byte kind; of kFor and kUntil: signed varint milliseconds
 //

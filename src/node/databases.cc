@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "commands/evaluate.h"
+#include "commands/workspace.h"
 #include "gateway/database.h"
 #include "node/new_keyspace.h"
 #include "world/deadline.h"
@@ -87,9 +87,9 @@ std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,
                                              std::span<const model::Watched> watched,
                                              time::WallTime now) {
     const crdt::KeyState nothing;
-    const model::VersionVector seen;
-    const crdt::Writer writer{
-        .dot = {time::Hlc::at(now), {}}, .seen = seen, .now = time::Hlc::at(now)};
+    commands::WholeKeys source([&nothing](base::ByteView) { return &nothing; });
+    commands::Workspace keys(source);
+    keys.begin(time::Hlc::at(now), {time::Hlc::at(now), {}}, {});
     model::Reply reply{.at = kBeginning};
     reply.watched_changed = std::ranges::any_of(
         watched, [](const model::Watched& each) { return kBeginning < each.version.hlc; });
@@ -97,11 +97,11 @@ std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,
         if (reply.watched_changed) {
             break;
         }
-        auto done = commands::evaluate(op.action, nothing, writer);
-        if (!done || !done->effects.empty()) {
+        auto done = keys.run(op);
+        if (!done || keys.has_changes()) {
             return std::nullopt;
         }
-        reply.answers.push_back(std::move(done->reply));
+        reply.answers.push_back(*std::move(done));
     }
     return reply;
 }

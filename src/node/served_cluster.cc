@@ -27,7 +27,7 @@ template <class T>
 Result<T> in_words_of_clients(Result<T> result) {
     if (!result && result.error().code == Errc::kInvalid &&
         result.error().detail == coordinator::kKeysApart) {
-        result.error().detail = gateway::kCrossSlot;
+        result.error().detail = model::kCrossSlot;
     }
     return result;
 }

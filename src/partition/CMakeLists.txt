@@ -1,1 +1,1 @@
-distkv_module(partition TEST_DEPS sim storage_memory history)
+distkv_module(partition TEST_DEPS sim storage_memory history wire)

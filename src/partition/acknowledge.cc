@@ -131,7 +131,7 @@ std::optional<time::Hlc> Partitions::acknowledged_for(GroupId id, GroupId follow
 
 // ---- Answers
 
-// Ends a read. It is held back only if one of its own keys has an unacknowledged write.
+// Ends a read. It is held back only if a key that it may have read has an unacknowledged write.
 Result<Partitions::Attempt> Partitions::show(GroupId id, const Here& here, const Request& request,
                                              Reply reply) {
     const Record& record = here.machine.now();
@@ -140,7 +140,7 @@ Result<Partitions::Attempt> Partitions::show(GroupId id, const Here& here, const
         return Attempt{Answered{std::move(reply)}};
     }
     const time::Hlc safe = acknowledged(*TRY(lead(id, here)), record);
-    if (safe < reply.at) {
+    if (safe < reply.at && std::ranges::none_of(request.ops, model::is_wide)) {
         reply.at = safe;
         for (const model::Op& op : request.ops) {
             reply.at = std::max(reply.at, here.machine.last_written(op.key));

@@ -53,9 +53,6 @@ inline constexpr int kAttemptsMax = 1000;
 // Keys that an attempt asks to be brought in before it is tried again.
 inline constexpr std::size_t kBringAtOnce = 1000;
 
-Wants wants_of(const model::Request& request);
-void join(storage::Want& into, const storage::Want& other);
-
 // kInvalid when the answers, `bytes` so far, come to more than a reply holds: thousands of reads
 // may each ask for the same large value.
 base::Result<void> add_answer(model::OpReply answer, std::size_t& bytes, model::Reply& reply);

@@ -4,91 +4,136 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "commands/evaluate.h"
-#include "crdt/merge.h"
-#include "storage/trim.h"
+#include "base/mutant.h"
+#include "partition/attempt.h"
+#include "placement/slot.h"
 
 namespace distkv::partition {
 
+using base::Errc;
 using base::Result;
-using model::OpReply;
+using crdt::KeyState;
 
-time::Hlc Evaluation::gone_since(time::Hlc now) const {
+namespace {
+
+constexpr std::size_t kLoadedBytesMax = 16 * base::limits::kValueBytesMax;
+
+}  // namespace
+
+Result<void> Evaluation::check_room() const {
+    if (loaded_bytes_ > kLoadedBytesMax) {
+        return base::fail(Errc::kInvalid, "the request reads more than " +
+                                              std::to_string(kLoadedBytesMax) + " bytes");
+    }
+    return missing_.size() < kBringAtOnce ? Result<void>()
+                                          : base::fail(Errc::kRetry, "not in memory");
+}
+
+Result<KeyState> Evaluation::take(storage::Load load) {
+    if (!load.state) {
+        missing_.push_back(std::move(load.missing));
+        return base::fail(Errc::kRetry, "not in memory");
+    }
+    loaded_bytes_ += sizeof(commands::OpenKey);
+    for (const crdt::Effect& each : load.state->all()) {
+        loaded_bytes_ += each.cell.value.size();
+    }
+    return *std::move(load.state);
+}
+
+Result<KeyState> Evaluation::core(model::KeyName& name) {
+    TRY(check_room());
+    name.space = state_.space();
+    name.slot = placement::slot_of(name.key);
+    if (!state_.holds(name.slot)) {
+        return base::fail(Errc::kInvalid, std::string(model::kCrossSlot));
+    }
+    if (overlay_ == nullptr) {
+        return take(TRY(store_.load(name)));
+    }
+    const KeyState* const pending = overlay_->find(storage::key_prefix(name));
+    rests_on_overlay_ = rests_on_overlay_ || pending != nullptr;
+    Result<KeyState> state = pending != nullptr ? *pending : take(TRY(store_.load(name)));
+    if (state) {
+        counted_before_ += counted(*state);
+    }
+    return state;
+}
+
+// If an element is in the overlay, so is the core of its key.
+Result<KeyState> Evaluation::element(const model::KeyName& name, crdt::Tag tag,
+                                     base::ByteView element) {
+    TRY(check_room());
+    const base::Bytes prefix = storage::element_prefix(name, tag, element);
+    const bool is_index = tag == crdt::Tag::kIndex;
+    if (rests_on_overlay_ && (is_index || !MUTANT(partition_ignores_pending_elements))) {
+        if (const KeyState* const pending = overlay_->find(prefix)) {
+            return *pending;
+        }
+    }
+    storage::Load load{.state = store_.tier().find_element(prefix)};
+    if (!load.state) {
+        load = TRY(storage::load_element(store_.engine(), name, tag, element));
+        if (load.state) {
+            store_.tier().keep_element(prefix, *load.state);
+        } else if (!is_index && MUTANT(partition_ignores_missing_elements)) {
+            return KeyState();
+        } else if (const auto amounts = crdt::amount_tag(tag)) {
+            // What was set and what was added stand apart, and both must be in memory at once.
+            missing_.push_back(storage::everything_below(prefix));
+            load.missing =
+                storage::everything_below(storage::element_prefix(name, *amounts, element));
+        }
+    }
+    return take(std::move(load));
+}
+
+Result<bool> Evaluation::open_keys(const model::Request& request) {
+    for (const model::Watched& watched : request.watched) {
+        static_cast<void>(keys_.open(watched.key));
+    }
+    for (const model::Op& op : request.ops) {
+        static_cast<void>(keys_.open(op.key));
+    }
+    if (missing_.empty()) {
+        TRY(keys_.check_unspoiled());
+    }
+    return missing_.empty();
+}
+
+// Goes on after an operation that misses something, so that all is brought in together.
+Result<bool> Evaluation::run(const model::Request& request, const LastWrites& gone,
+                             model::Reply& reply) {
+    for (const model::Watched& watched : request.watched) {
+        if (!is_as_it_was(watched, TRY(keys_.open(watched.key))->core, keys_.now(), gone)) {
+            reply.watched_changed = true;
+            return true;
+        }
+    }
+    std::size_t bytes = 0;
+    for (const model::Op& op : request.ops) {
+        Result<model::OpReply> answer = keys_.run(op);
+        if (missing_.empty()) {
+            TRY(add_answer(TRY(std::move(answer)), bytes, reply));
+        }
+    }
+    return missing_.empty();
+}
+
+time::Hlc Evaluation::gone_since() {
     time::Hlc last;
-    for (const auto& [name, key] : keys_) {
-        last = std::max(last, partition::gone_since(crdt::header_of(key.state), now));
+    for (const auto& [name, key] : keys_.keys()) {
+        last = std::max(last, partition::gone_since(key.header, keys_.now()));
     }
     return last;
 }
 
-bool Evaluation::watched_are_as_they_were(const model::Request& request, time::Hlc now,
-                                          const LastWrites& gone) const {
-    return std::ranges::all_of(request.watched, [&](const model::Watched& watched) {
-        return is_as_it_was(watched, keys_.at(watched.key).state, now, gone);
-    });
-}
-
-Result<std::variant<OpReply, Evaluation::NeedsWhole>> Evaluation::run(const model::Op& op,
-                                                                      const model::Dot& dot,
-                                                                      time::Hlc now,
-                                                                      model::VersionVector& seen) {
-    Key& key = keys_.at(op.key);
-    if (!model::writes(op.action)) {
-        return commands::answer(op.action, key.state, now);
-    }
-    commands::Evaluated evaluated = TRY(commands::evaluate(
-        op.action, key.state, crdt::Writer{.dot = dot, .seen = seen, .now = now}));
-    const bool needs_whole =
-        !key.loaded.whole && std::ranges::any_of(evaluated.effects, [&](const crdt::Effect& e) {
-            return crdt::needs_whole_key(key.state, e);
-        });
-    if (needs_whole) {
-        return NeedsWhole{op.key};
-    }
-    // A few bytes may ask for a large value in each of thousands of keys.
-    for (const crdt::Effect& effect : evaluated.effects) {
-        bytes_ += effect.field.element.size() + effect.cell.value.size();
-    }
-    if (bytes_ > base::limits::kFrameBytesMax) {
-        return base::fail(base::Errc::kInvalid,
-                          "the request changes more at once than an entry of the log holds");
-    }
-    if (!evaluated.effects.empty()) {
-        if (!key.changed) {
-            key.counted_before = counted(key.state);
-            key.changed = true;
-        }
-        constexpr time::Hlc kBeforeItsTime{};
-        key.written = std::holds_alternative<model::Reap>(op.action)
-                          ? commands::version_of(key.state, kBeforeItsTime).hlc
-                          : dot.hlc;
-        seen.raise(dot);
-        if (const auto* increment = std::get_if<model::Increment>(&op.action)) {
-            hints_.increments.push_back({.place = changes_.keys.size(),
-                                         .by = increment->by,
-                                         .sum = std::get<std::int64_t>(evaluated.reply.answer)});
-        }
-        // All replicas apply the same entries in one order, so what was seen here is settled. What
-        // is superseded stays in the store for those who read the past, until trim.cc removes it.
-        std::vector<crdt::Dropped> dropped;  // Nothing is concurrent within one origin.
-        crdt::Summary before = key.state.summary;
-        changes_.keys.push_back(storage::merge_and_trim(
-            key.state, key.name, std::move(evaluated.effects), seen, dropped));
-        if (changes_.keys.back().summary) {
-            hints_.summaries.push_back(std::move(before));
-        }
-    }
-    return std::move(evaluated.reply);
-}
-
-KeyCounts Evaluation::adds() const {
+KeyCounts Evaluation::adds() {
     KeyCounts sum;
-    for (const auto& [name, key] : keys_) {
-        if (key.changed) {
-            sum += counted(key.state);
-            sum -= key.counted_before;
-        }
+    for (const auto& [name, key] : keys_.keys()) {
+        sum += counted(key.core);
     }
+    sum -= counted_before_;
     return sum;
 }
 

@@ -1,61 +1,55 @@
-// A request, evaluated on its keys as they are and will be: what is answered, and what changes.
+// A request, evaluated on the keys of a partition: as they are, or as the overlay says they will
+// be.
 #pragma once
 
-#include <map>
-#include <variant>
+#include <vector>
 
-#include "crdt/key_state.h"
+#include "commands/workspace.h"
 #include "model/request.h"
-#include "partition/entry.h"
 #include "partition/gone_keys.h"
+#include "partition/group_state.h"
 #include "partition/key_counts.h"
 #include "partition/overlay.h"
-#include "storage/change_set.h"
+#include "partition/store.h"
 
 namespace distkv::partition {
 
-// The keys of one request while it is evaluated.
-class Evaluation {
+class Evaluation final : commands::Source {
 public:
-    struct Key {
-        model::KeyName name;
-        crdt::KeyState state;
-        storage::Want loaded;
-        std::uint64_t index = 0;  // Of the entry on the way that it rests on; 0: all is applied.
-        bool changed = false;
-        KeyCounts counted_before{};  // Where it changed.
-        time::Hlc written;           // And when somebody did so last; who reaps it is nobody.
-    };
+    // Reads have no overlay.
+    Evaluation(Store& store, const GroupState& state, const Overlay* overlay)
+        : store_(store), state_(state), overlay_(overlay), keys_(*this) {}
 
-    void add(base::ByteView key, Key loaded) { keys_.emplace(key, std::move(loaded)); }
+    [[nodiscard]] commands::Workspace& workspace() { return keys_; }
 
-    // Since when all of those are gone that have had their time by `now`; zero: there are none.
-    [[nodiscard]] time::Hlc gone_since(time::Hlc now) const;
+    // Both return false if missing() must be brought into memory first.
+    base::Result<bool> open_keys(const model::Request& request);
+    base::Result<bool> run(const model::Request& request, const LastWrites& gone,
+                           model::Reply& reply);
+    [[nodiscard]] std::vector<storage::Range> missing() { return std::move(missing_); }
 
-    // The versions that were watched are still what they were.
-    [[nodiscard]] bool watched_are_as_they_were(const model::Request& request, time::Hlc now,
-                                                const LastWrites& gone) const;
-
-    // Evaluates one operation and merges what it writes. A key of which more must be there first,
-    // all of it, is named instead.
-    struct NeedsWhole {
-        base::ByteView key;
-    };
-    base::Result<std::variant<model::OpReply, NeedsWhole>> run(const model::Op& op,
-                                                               const model::Dot& dot, time::Hlc now,
-                                                               model::VersionVector& seen);
-
-    [[nodiscard]] storage::ChangeSet& changes() { return changes_; }
-    [[nodiscard]] Hints& hints() { return hints_; }
+    // Whether it has read something that is not applied yet.
+    [[nodiscard]] bool rests_on_overlay() const { return rests_on_overlay_; }
+    // Since when all keys that it found expired have been so; zero if there are none.
+    [[nodiscard]] time::Hlc gone_since();
     // What the changes add to the counts of the partition.
-    [[nodiscard]] KeyCounts adds() const;
-    [[nodiscard]] std::map<base::ByteView, Key>& keys() { return keys_; }
+    [[nodiscard]] KeyCounts adds();
 
 private:
-    std::map<base::ByteView, Key> keys_;
-    storage::ChangeSet changes_;
-    Hints hints_;
-    std::size_t bytes_ = 0;  // About what they take in an entry.
+    base::Result<crdt::KeyState> core(model::KeyName& name) override;
+    base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
+                                         base::ByteView element) override;
+    base::Result<crdt::KeyState> take(storage::Load load);
+    [[nodiscard]] base::Result<void> check_room() const;
+
+    Store& store_;
+    const GroupState& state_;
+    const Overlay* overlay_;
+    commands::Workspace keys_;
+    std::vector<storage::Range> missing_;
+    KeyCounts counted_before_;
+    std::size_t loaded_bytes_ = 0;
+    bool rests_on_overlay_ = false;
 };
 
 }  // namespace distkv::partition

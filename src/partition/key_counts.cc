@@ -16,10 +16,9 @@ base::Result<KeyCounts> KeyCounts::decode(base::Decoder& in) {
 
 KeyCounts counted(const crdt::KeyState& state) {
     const crdt::Header header = crdt::header_of(state);
-    if (crdt::type_at(state, header, {}) == crdt::Type::kNone) {
-        return {};
-    }
-    return {.keys = 1, .expiring = header.expires_ms ? 1 : 0};
+    const bool exists = crdt::type_at(state, header, {}) != crdt::Type::kNone;
+    return {.keys = exists ? 1 : 0,
+            .expiring = (exists && header.expires_ms) || crdt::has_debris(state) ? 1 : 0};
 }
 
 }  // namespace distkv::partition

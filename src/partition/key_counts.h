@@ -14,7 +14,7 @@ namespace distkv::partition {
 
 struct KeyCounts {
     std::int64_t keys = 0;
-    std::int64_t expiring = 0;  // Of these, with a time to go.
+    std::int64_t expiring = 0;  // Keys that need the reaper: they have an expiry, or debris.
 
     bool operator==(const KeyCounts&) const = default;
 
@@ -28,7 +28,7 @@ struct KeyCounts {
         expiring -= other.expiring;
         return *this;
     }
-    [[nodiscard]] bool is_possible() const { return expiring >= 0 && keys >= expiring; }
+    [[nodiscard]] bool is_possible() const { return expiring >= 0 && keys >= 0; }
 
     //     signed varint keys, signed varint expiring
     void encode(base::Encoder& out) const;

@@ -96,11 +96,11 @@ Task<Result<std::vector<Fate>>> Partitions::judge(GroupId id, std::vector<LostWr
     if (may_come.empty() || MUTANT(partition_takes_listed_requests)) {
         co_return fates;
     }
-    std::vector<time::Hlc> stamps;
-    if (CO_TRY(take_stamps(leading, replica, 1, stamps))) {
+    time::Hlc stamp;
+    if (CO_TRY(take_stamps(leading, replica, 1, stamp))) {
         co_return base::fail(Errc::kRetry, "the clock of the home's leader stands still");
     }
-    Entry entry{.header = header_of(leading, record.state, stamps.front()), .what = Changes()};
+    Entry entry{.header = header_of(leading, record.state, stamp), .what = Changes()};
     const base::Bytes refusal = encode_answer(base::fail(Errc::kInvalid, kListedAsOrphan));
     for (const model::ProposalId& request : may_come) {
         std::get<Changes>(entry.what).outcomes.push_back({.request = request, .answer = refusal});

@@ -7,16 +7,17 @@
 
 namespace distkv::partition {
 
-const Overlay::Key* Overlay::find(const model::KeyName& name) const {
-    const auto found = keys_.find(name);
-    return found == keys_.end() || MUTANT(partition_ignores_overlay) ? nullptr : &found->second;
+const crdt::KeyState* Overlay::find(const base::Bytes& prefix) const {
+    const auto found = parts_.find(prefix);
+    return found == parts_.end() || MUTANT(partition_ignores_overlay) ? nullptr
+                                                                      : &found->second.cells;
 }
 
-void Overlay::put(std::uint64_t index, const model::KeyName& name, crdt::KeyState state,
-                  storage::Want loaded) {
-    keys_.insert_or_assign(
-        name, Key{.state = std::move(state), .loaded = std::move(loaded), .last_index = index});
-    changes_.push_back({index, name});
+void Overlay::put(std::uint64_t index, base::Bytes prefix, crdt::KeyState cells) {
+    const auto place = parts_.try_emplace(std::move(prefix)).first;
+    place->second.cells = std::move(cells);
+    ++place->second.puts;
+    changes_.emplace_back(index, place);
 }
 
 void Overlay::put(std::uint64_t index, const model::ProposalId& id) {
@@ -33,10 +34,9 @@ std::optional<std::uint64_t> Overlay::find(const model::ProposalId& id) const {
 }
 
 void Overlay::applied(std::uint64_t index) {
-    for (; !changes_.empty() && changes_.front().index <= index; changes_.pop_front()) {
-        const auto found = keys_.find(changes_.front().name);
-        if (found != keys_.end() && found->second.last_index <= index) {
-            keys_.erase(found);
+    for (; !changes_.empty() && changes_.front().first <= index; changes_.pop_front()) {
+        if (const auto place = changes_.front().second; --place->second.puts == 0) {
+            parts_.erase(place);
         }
     }
     for (; !requests_.empty() && requests_.front().first <= index; requests_.pop_front()) {
@@ -45,23 +45,10 @@ void Overlay::applied(std::uint64_t index) {
 }
 
 void Overlay::clear() {
-    keys_.clear();
+    parts_.clear();
     changes_.clear();
     ids_.clear();
     requests_.clear();
-}
-
-bool covers(const storage::Want& loaded, const storage::Want& wanted) {
-    if (loaded.whole) {
-        return true;
-    }
-    const auto has = [&](const storage::Want::Element& element) {
-        return std::ranges::any_of(loaded.elements, [&](const storage::Want::Element& other) {
-            return other.tag == element.tag && other.element == element.element;
-        });
-    };
-    return !wanted.whole && (loaded.amounts || !wanted.amounts) &&
-           std::ranges::all_of(wanted.elements, has);
 }
 
 }  // namespace distkv::partition

@@ -13,25 +13,19 @@
 
 #include "crdt/key_state.h"
 #include "model/entry_header.h"
-#include "model/key_name.h"
 #include "raft/entry.h"
-#include "storage/key_load.h"
 
 namespace distkv::partition {
 
 class Overlay {
 public:
-    struct Key {
-        crdt::KeyState state;
-        storage::Want loaded;          // What of the key is there; the core always is.
-        std::uint64_t last_index = 0;  // The entry that makes it so.
-    };
+    Overlay() = default;
+    Overlay(Overlay&&) = default;
+    Overlay& operator=(Overlay&&) = default;
 
-    // Null: nothing of it is on the way.
-    [[nodiscard]] const Key* find(const model::KeyName& name) const;
-
-    void put(std::uint64_t index, const model::KeyName& name, crdt::KeyState state,
-             storage::Want loaded);
+    // The core of a key, or one element, by its prefix in the store. Null if it is not on the way.
+    [[nodiscard]] const crdt::KeyState* find(const base::Bytes& prefix) const;
+    void put(std::uint64_t index, base::Bytes prefix, crdt::KeyState cells);
 
     // A request that is on the way, so that its repetition waits for it.
     void put(std::uint64_t index, const model::ProposalId& id);
@@ -41,20 +35,18 @@ public:
     void applied(std::uint64_t index);
     void clear();
 
-    [[nodiscard]] bool empty() const { return keys_.empty() && ids_.empty(); }
+    [[nodiscard]] bool empty() const { return parts_.empty() && ids_.empty(); }
 
 private:
-    struct Change {
-        std::uint64_t index = 0;
-        model::KeyName name;
+    struct Part {
+        crdt::KeyState cells;
+        std::uint64_t puts = 0;  // How often `changes_` names it.
     };
-    std::map<model::KeyName, Key> keys_;
-    std::deque<Change> changes_;
+    using Parts = std::map<base::Bytes, Part>;
+    Parts parts_;
+    std::deque<std::pair<std::uint64_t, Parts::iterator>> changes_;
     std::map<model::ProposalId, std::uint64_t> ids_;
     std::deque<std::pair<std::uint64_t, model::ProposalId>> requests_;
 };
-
-// Whether what was loaded is all that is wanted.
-bool covers(const storage::Want& loaded, const storage::Want& wanted);
 
 }  // namespace distkv::partition

@@ -6,12 +6,10 @@
 namespace distkv::partition {
 namespace {
 
-using model::KeyName;
 using model::ProposalId;
-using storage::Want;
 
-const KeyName kOne{{1}, {2}, "one"};
-const KeyName kTwo{{1}, {2}, "two"};
+const base::Bytes kOne = "one";
+const base::Bytes kTwo = "two";
 
 crdt::KeyState state_with(std::size_t elements) {
     crdt::KeyState state;
@@ -23,23 +21,21 @@ TEST(Overlay, FindsWhatIsOnTheWayAsItWasPutLast) {
     Overlay overlay;
     EXPECT_TRUE(overlay.empty());
     EXPECT_EQ(overlay.find(kOne), nullptr);
-    overlay.put(5, kOne, state_with(1), {});
-    overlay.put(7, kOne, state_with(2), {.whole = true});
+    overlay.put(5, kOne, state_with(1));
+    overlay.put(7, kOne, state_with(2));
     ASSERT_NE(overlay.find(kOne), nullptr);
-    EXPECT_EQ(overlay.find(kOne)->last_index, 7U);
-    EXPECT_EQ(overlay.find(kOne)->state, state_with(2));
-    EXPECT_TRUE(overlay.find(kOne)->loaded.whole);
+    EXPECT_EQ(*overlay.find(kOne), state_with(2));
     EXPECT_EQ(overlay.find(kTwo), nullptr);
     EXPECT_FALSE(overlay.empty());
 }
 
 TEST(Overlay, WhatIsAppliedGoesUnlessMoreIsOnTheWay) {
     Overlay overlay;
-    overlay.put(5, kOne, state_with(1), {});
-    overlay.put(6, kTwo, state_with(1), {});
-    overlay.put(7, kOne, state_with(2), {});
+    overlay.put(5, kOne, state_with(1));
+    overlay.put(6, kTwo, state_with(1));
+    overlay.put(7, kOne, state_with(2));
     overlay.applied(4);
-    EXPECT_EQ(overlay.find(kOne)->last_index, 7U);
+    EXPECT_NE(overlay.find(kTwo), nullptr);
     overlay.applied(6);
     EXPECT_NE(overlay.find(kOne), nullptr);
     EXPECT_EQ(overlay.find(kTwo), nullptr);
@@ -49,9 +45,9 @@ TEST(Overlay, WhatIsAppliedGoesUnlessMoreIsOnTheWay) {
 
 TEST(Overlay, OneEntryMayChangeAKeyTwice) {
     Overlay overlay;
-    overlay.put(5, kOne, state_with(1), {});
-    overlay.put(5, kOne, state_with(2), {});
-    EXPECT_EQ(overlay.find(kOne)->state, state_with(2));
+    overlay.put(5, kOne, state_with(1));
+    overlay.put(5, kOne, state_with(2));
+    EXPECT_EQ(*overlay.find(kOne), state_with(2));
     overlay.applied(5);
     EXPECT_TRUE(overlay.empty());
 }
@@ -80,44 +76,21 @@ TEST(Overlay, RequestsWithoutANameAreNoRepetitionsOfEachOther) {
 
 TEST(Overlay, IsDroppedAsAWhole) {
     Overlay overlay;
-    overlay.put(5, kOne, state_with(1), {});
+    overlay.put(5, kOne, state_with(1));
     overlay.put(5, ProposalId{1, 1, 10});
     overlay.clear();
     EXPECT_TRUE(overlay.empty());
     EXPECT_EQ(overlay.find(kOne), nullptr);
-    overlay.put(3, kTwo, state_with(1), {});  // Of another term: indices may begin lower.
+    overlay.put(3, kTwo, state_with(1));  // Of another term: indices may begin lower.
     overlay.applied(3);
     EXPECT_TRUE(overlay.empty());
-}
-
-TEST(Overlay, CoversWhatWasLoadedAndNoMore) {
-    const Want core;
-    const Want amounts{.elements = {}, .amounts = true};
-    const Want whole{.elements = {}, .amounts = false, .whole = true};
-    const Want a{.elements = {{crdt::Tag::kMember, "a"}}};
-    const Want a_and_b{.elements = {{crdt::Tag::kMember, "a"}, {crdt::Tag::kMember, "b"}}};
-    const Want another{.elements = {{crdt::Tag::kMapField, "a"}}};
-    for (const Want& wanted : {core, amounts, whole, a, a_and_b, another}) {
-        EXPECT_TRUE(covers(whole, wanted));
-        EXPECT_TRUE(covers(wanted, wanted));
-        EXPECT_TRUE(covers(wanted, core));
-    }
-    for (const Want& loaded : {core, amounts, a, a_and_b, another}) {
-        EXPECT_FALSE(covers(loaded, whole));
-    }
-    EXPECT_FALSE(covers(core, amounts));
-    EXPECT_FALSE(covers(core, a));
-    EXPECT_FALSE(covers(a, a_and_b));
-    EXPECT_FALSE(covers(a, another));
-    EXPECT_FALSE(covers(a, amounts));
-    EXPECT_TRUE(covers(a_and_b, a));
 }
 
 #if DISTKV_MUTANTS
 TEST(OverlayMutants, NothingOnTheWayIsSeen) {
     const base::PlantedBug bug("partition_ignores_overlay");
     Overlay overlay;
-    overlay.put(5, kOne, state_with(1), {});
+    overlay.put(5, kOne, state_with(1));
     EXPECT_EQ(overlay.find(kOne), nullptr);
 }
 #endif

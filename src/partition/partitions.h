@@ -29,8 +29,9 @@
 #include "model/past.h"
 #include "model/request.h"
 #include "model/scan.h"
-#include "partition/evaluation.h"
+#include "partition/entry.h"
 #include "partition/following.h"
+#include "partition/gone_keys.h"
 #include "partition/loss.h"
 #include "partition/machine.h"
 #include "partition/overlay.h"
@@ -40,8 +41,7 @@
 
 namespace distkv::partition {
 
-// Each key of a request, with everything that its operations want of it.
-using Wants = std::map<base::ByteView, storage::Want>;
+class Evaluation;
 
 class ScanWalk;
 
@@ -334,26 +334,15 @@ private:
                                 const model::Request& request);
     base::Result<Attempt> evaluate(base::GroupId group, Leading& leading, const Here& here,
                                    const model::Request& request);
-    base::Result<std::optional<Attempt>> load(const Leading& leading, model::SpaceId space,
-                                              const Wants& wants, Evaluation& evaluation);
     [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
                                                time::Hlc at) const;
     base::Result<std::uint64_t> append(base::GroupId group, Leading& leading, const Entry& entry,
                                        const model::Request& request);
     base::Result<std::optional<Attempt>> take_stamps(Leading& leading, const Here& here,
-                                                     std::size_t count,
-                                                     std::vector<time::Hlc>& stamps);
-    // When the operations of a request happen: each has a stamp, and all live by one time.
-    struct Moment {
-        const std::vector<time::Hlc>& stamps;
-        time::Hlc now;
-        model::Origin origin;
-    };
-    base::Result<std::optional<base::ByteView>> run(const model::Request& request, const Moment& at,
-                                                    model::VersionVector seen,
-                                                    Evaluation& evaluation, model::Reply& reply);
+                                                     std::size_t count, time::Hlc& first);
+    static void note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation);
     base::Result<Attempt> finish(base::GroupId group, Leading& leading, model::EntryHeader header,
-                                 const model::Request& request, Evaluation evaluation,
+                                 const model::Request& request, Evaluation& evaluation,
                                  model::Reply reply);
 
     world::World& world_;

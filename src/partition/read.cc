@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "base/mutant.h"
-#include "commands/evaluate.h"
 #include "crdt/header.h"
 #include "model/layer.h"
 #include "partition/attempt.h"
+#include "partition/evaluation.h"
 #include "placement/slot.h"
 #include "world/deadline.h"
 
@@ -247,47 +247,28 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
         return show(id, here, request, std::move(reply));
     }
     const time::Hlc now = leading ? time_of(**leading) : time::Hlc::at(clock_.stamping_wall());
-    std::map<base::ByteView, crdt::KeyState> states;
-    std::vector<storage::Range> missing;
-    const std::uint64_t misses = store_.tier().counts().misses;
-    for (const auto& [key, want] : wants_of(request)) {
-        if (missing.size() == kBringAtOnce) {
-            break;
-        }
-        const model::KeyName name{state.space(), placement::slot_of(key), base::Bytes(key)};
-        storage::Load load = TRY(store_.load(name, want));
-        if (!load.state) {
-            missing.push_back(std::move(load.missing));
-            continue;
-        }
-        const crdt::Header header = crdt::header_of(*load.state);
-        if (strong && header.expires_ms && !leading) {
-            return std::unexpected(leading.error());
-        }
-        const time::Hlc gone = gone_since(header, now);
-        if (strong && gone != time::Hlc{} && !MUTANT(partition_expires_beyond_ceiling) &&
-            !stays_gone(id, here, **leading, gone)) {
-            return Attempt{AwaitCeiling{gone}};
-        }
-        states.emplace(key, *std::move(load.state));
-    }
-    if (!missing.empty()) {
-        return Attempt{BringIn{std::move(missing)}};
-    }
     if (!leading && !request.watched.empty()) {
         return std::unexpected(leading.error());  // Only a leader knows of keys that are gone.
     }
-    reply.watched_changed = std::ranges::any_of(request.watched, [&](const auto& watched) {
-        return !is_as_it_was(watched, states.at(watched.key), now, (*leading)->gone);
-    });
-    if (reply.watched_changed) {
-        return show(id, here, request, std::move(reply));
+    const std::uint64_t misses = store_.tier().counts().misses;
+    const LastWrites none;
+    Evaluation evaluation(store_, state, nullptr);
+    evaluation.workspace().begin(now);
+    if (!TRY(evaluation.open_keys(request)) ||
+        !TRY(evaluation.run(request, leading ? (*leading)->gone : none, reply))) {
+        return Attempt{BringIn{evaluation.missing()}};
+    }
+    for (const auto& [name, key] : evaluation.workspace().keys()) {
+        if (strong && key.header.expires_ms && !leading) {
+            return std::unexpected(leading.error());
+        }
+    }
+    const time::Hlc gone = evaluation.gone_since();
+    if (strong && gone != time::Hlc{} && !MUTANT(partition_expires_beyond_ceiling) &&
+        !stays_gone(id, here, **leading, gone)) {
+        return Attempt{AwaitCeiling{gone}};
     }
     explain_layer(request, world_.node(), store_.tier().counts().misses == misses);
-    std::size_t bytes = 0;
-    for (const model::Op& op : request.ops) {
-        TRY(add_answer(commands::answer(op.action, states.at(op.key), now), bytes, reply));
-    }
     return show(id, here, request, std::move(reply));
 }
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/mutant.h"
-#include "commands/evaluate.h"
+#include "commands/workspace.h"
 #include "partition/attempt.h"
 #include "placement/slot.h"
 
@@ -77,15 +77,33 @@ Result<Partitions::Attempt> Partitions::try_read_past(GroupId id, const Request&
     for (const auto& [origin, stamp] : record.seen.entries()) {
         seen.raise({as_of, origin});
     }
+    std::map<base::Bytes, crdt::KeyState, std::less<>> loaded;
+    std::vector<storage::Range> missing;
+    commands::WholeKeys source([&](base::ByteView key) -> Result<const crdt::KeyState*> {
+        if (const auto found = loaded.find(key); found != loaded.end()) {
+            return &found->second;
+        }
+        const model::KeyName name{record.state.space(), placement::slot_of(key), base::Bytes(key)};
+        if (!record.state.holds(name.slot)) {
+            return base::fail(Errc::kInvalid, std::string(model::kCrossSlot));
+        }
+        storage::Load load = TRY(storage::load_key_as_of(store_.engine(), name, seen));
+        if (!load.state) {
+            missing.push_back(std::move(load.missing));
+            return base::fail(Errc::kRetry, "not in memory");
+        }
+        return &(loaded[name.key] = *std::move(load.state));
+    });
+    commands::Workspace keys(source);
+    keys.begin(as_of);
     Reply reply{.answers = {}, .at = as_of};
     std::size_t bytes = 0;
     for (const model::Op& op : request.ops) {
-        const model::KeyName name{record.state.space(), placement::slot_of(op.key), op.key};
-        storage::Load load = TRY(storage::load_key_as_of(store_.engine(), name, seen));
-        if (!load.state) {
-            return Attempt{BringIn{{std::move(load.missing)}}};
+        Result<model::OpReply> answer = keys.run(op);
+        if (!missing.empty()) {
+            return Attempt{BringIn{std::move(missing)}};
         }
-        TRY(add_answer(commands::answer(op.action, *load.state, as_of), bytes, reply));
+        TRY(add_answer(TRY(std::move(answer)), bytes, reply));
     }
     return Attempt{Answered{std::move(reply)}};
 }

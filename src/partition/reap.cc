@@ -32,8 +32,10 @@ Task<void> Partitions::reap() {
     for (;;) {
         co_await world_.sleep_for(kEvery);
         for (const GroupId group : host_.groups()) {
-            // Whatever hinders it, the next walk finds it again.
-            static_cast<void>(co_await reap(group));
+            const bool is_done = (co_await reap(group)).has_value();
+            if (Leading* const leading = leading_.find(group); leading != nullptr && !is_done) {
+                leading->next_expiry_ms = 0;  // The next walk finds it again.
+            }
         }
     }
 }
@@ -60,9 +62,10 @@ Task<Result<void>> Partitions::reap(GroupId id) {
             storage::scan_keys(store_.engine(), rows, time_of(*leading), kLookAtOnce, nullptr));
         std::vector<base::Bytes> gone;
         for (storage::ScannedKey& key : found.items) {
-            if (key.expired) {
+            if (key.expired || key.has_debris) {
                 gone.push_back(std::move(key.name.key));
-            } else {
+            }
+            if (!key.expired) {
                 next_expiry_ms = std::min(next_expiry_ms, key.expires_ms.value_or(UINT64_MAX));
             }
         }
@@ -85,16 +88,27 @@ Task<Result<void>> Partitions::reap(GroupId id) {
 
 Task<Result<void>> Partitions::take_away(GroupId id, GroupState state,
                                          std::vector<base::Bytes> keys) {
-    for (std::size_t from = 0; from < keys.size(); from += kAtOnce) {
+    std::size_t at_once = kAtOnce;
+    while (!keys.empty()) {
         model::Request request{.context = {.keyspace = state.keyspace},
                                .policy_version = state.policy_version,
                                .watched = {},
                                .ops = {},
                                .clears = {}};
-        for (std::size_t i = from; i < std::min(keys.size(), from + kAtOnce); ++i) {
-            request.ops.push_back({.key = std::move(keys[i]), .action = model::Reap{}});
+        for (; !keys.empty() && request.ops.size() < at_once; keys.pop_back()) {
+            request.ops.push_back({.key = std::move(keys.back()), .action = model::Reap{}});
         }
-        static_cast<void>(CO_TRY(co_await write(id, request)));
+        const Result<model::Reply> reply = co_await write(id, request);
+        // Collections with long members may be too much for one entry together.
+        if (!reply &&
+            (reply.error().code != base::Errc::kInvalid || std::exchange(at_once, 1) == 1)) {
+            co_return std::unexpected(reply.error());
+        }
+        for (std::size_t i = 0; i < request.ops.size(); ++i) {
+            if (!reply || std::get<std::int64_t>(reply->answers[i].answer) == model::Reap::kMore) {
+                keys.push_back(std::move(request.ops[i].key));
+            }
+        }
     }
     co_return Result<void>();
 }

@@ -44,7 +44,7 @@ public:
     [[nodiscard]] std::uint64_t feature_level_known() const { return feature_level_known_; }
 
     // The newest state of a key, from the tier or the engine; or what has to be brought in first.
-    base::Result<storage::Load> load(const model::KeyName& name, const storage::Want& want);
+    base::Result<storage::Load> load(const model::KeyName& name, const storage::Want& want = {});
     world::Task<base::Result<void>> bring_in(std::vector<storage::Range> missing);
 
     // A batch that must be taken, sooner or later: waits out a stall and a full disk.

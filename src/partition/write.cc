@@ -4,10 +4,9 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
-#include "commands/evaluate.h"
 #include "crdt/header.h"
 #include "partition/attempt.h"
-#include "placement/slot.h"
+#include "partition/evaluation.h"
 #include "time/skew_guard.h"
 
 namespace distkv::partition {
@@ -30,10 +29,24 @@ constexpr time::Duration kStampedAheadMax = std::chrono::seconds(2);
 
 bool needs_room(const Request& request) {
     return std::ranges::any_of(request.ops, [](const model::Op& op) {
+        if (const auto* const call = std::get_if<model::Call>(&op.action)) {
+            return call->needs_room;
+        }
         return model::writes(op.action) && !std::holds_alternative<model::Remove>(op.action) &&
                !std::holds_alternative<model::GetAndRemove>(op.action) &&
                !std::holds_alternative<model::Reap>(op.action);
     });
+}
+
+// A call may take several stamps, a script any number.
+std::size_t stamps_for(const Request& request) {
+    std::size_t count = 0;
+    for (const model::Op& op : request.ops) {
+        count += model::is_wide(op)                               ? time::Hlc::kCounterMax
+                 : std::holds_alternative<model::Call>(op.action) ? 4
+                                                                  : 1;
+    }
+    return count;
 }
 
 }  // namespace
@@ -176,11 +189,10 @@ Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& req
 // not be known here what will be there then.
 Result<Partitions::Attempt> Partitions::clear(GroupId id, Leading& leading, const Here& here,
                                               const Request& request) {
-    std::vector<time::Hlc> stamps;
-    if (auto first = TRY(take_stamps(leading, here, 1, stamps))) {
+    Reply reply;
+    if (auto first = TRY(take_stamps(leading, here, 1, reply.at))) {
         return *std::move(first);
     }
-    Reply reply{.answers = {}, .at = stamps.front()};
     Entry entry{.header = header_of(
                     leading, leading.state_proposed.value_or(here.machine.now().state), reply.at),
                 .what = Clear{.needs_from = request.needs_from, .answer = encode_answer(reply)}};
@@ -219,39 +231,7 @@ Result<std::uint64_t> Partitions::append(GroupId id, Leading& leading, const Ent
     return at.index;
 }
 
-// All keys as they are, or will be when everything on the way is applied; or what comes first.
-Result<std::optional<Partitions::Attempt>> Partitions::load(const Leading& leading,
-                                                            model::SpaceId space,
-                                                            const Wants& wants,
-                                                            Evaluation& evaluation) {
-    std::vector<storage::Range> missing;
-    for (const auto& [key, want] : wants) {
-        if (missing.size() == kBringAtOnce) {
-            break;
-        }
-        model::KeyName name{space, placement::slot_of(key), base::Bytes(key)};
-        if (const Overlay::Key* on_the_way = leading.overlay.find(name)) {
-            if (!covers(on_the_way->loaded, want)) {
-                return Attempt{AwaitApplied{{on_the_way->last_index, leading.term}}};
-            }
-            evaluation.add(key, {.name = std::move(name),
-                                 .state = on_the_way->state,
-                                 .loaded = on_the_way->loaded,
-                                 .index = on_the_way->last_index});
-            continue;
-        }
-        storage::Load load = TRY(store_.load(name, want));
-        if (!load.state) {
-            missing.push_back(std::move(load.missing));
-            continue;
-        }
-        evaluation.add(key,
-                       {.name = std::move(name), .state = *std::move(load.state), .loaded = want});
-    }
-    return missing.empty() ? std::nullopt : std::optional(Attempt{BringIn{std::move(missing)}});
-}
-
-// One stamp for each operation, all above everything that was stamped or read here before, and none
+// Stamps from `first` on, all above everything that was stamped or read here before, and none
 // before the time as of which all is evaluated, `looked`: so what is found gone stays so. They need
 // no promise, because whoever leads later has the entry, and begins above it; or nobody has heard
 // of it. Where the group is ahead of the clock, the clock does not follow, or it would take all
@@ -259,7 +239,7 @@ Result<std::optional<Partitions::Attempt>> Partitions::load(const Leading& leadi
 Result<std::optional<Partitions::Attempt>> Partitions::take_stamps(Leading& leading,
                                                                    const Here& here,
                                                                    std::size_t count,
-                                                                   std::vector<time::Hlc>& stamps) {
+                                                                   time::Hlc& first) {
     const time::Hlc above =
         MUTANT(partition_stamps_go_back)
             ? time::Hlc{}
@@ -269,17 +249,13 @@ Result<std::optional<Partitions::Attempt>> Partitions::take_stamps(Leading& lead
         return Attempt{AwaitClock{}};
     }
     leading.looked = time_of(leading);
-    time::Hlc first = std::max(TRY(stamp), time::Hlc{above.word + 1});
+    first = std::max(TRY(stamp), time::Hlc{above.word + 1});
     if (!MUTANT(partition_gone_keys_return)) {
         first = std::max(first, leading.looked);
     }
     // The past is read as of the end of a microsecond: so nobody sees half of a request there.
     if (first.counter() + count > time::Hlc::kCounterMax + 1) {
         first = time::Hlc{first.end_of_micro().word + 1};
-    }
-    stamps.clear();
-    for (std::size_t i = 0; i < count; ++i) {
-        stamps.push_back(time::Hlc{first.word + i});
     }
     return std::nullopt;
 }
@@ -289,48 +265,20 @@ Result<Partitions::Attempt> Partitions::evaluate(GroupId id, Leading& leading, c
                                                  const Request& request) {
     const GroupState& state =
         leading.state_proposed ? *leading.state_proposed : here.machine.now().state;
-    Wants wants = wants_of(request);
-    for (std::size_t n = 0; n <= wants.size(); ++n) {
-        Evaluation evaluation;
-        if (auto first = TRY(load(leading, state.space(), wants, evaluation))) {
-            return *std::move(first);
-        }
-        std::vector<time::Hlc> stamps;
-        if (auto first = TRY(take_stamps(leading, here, request.ops.size(), stamps))) {
-            return *std::move(first);
-        }
-        const time::Hlc now = leading.looked;
-        Reply reply{
-            .watched_changed = !evaluation.watched_are_as_they_were(request, now, leading.gone),
-            .answers = {},
-            .at = stamps.back()};
-        std::optional<base::ByteView> whole;
-        if (!reply.watched_changed) {
-            whole = TRY(run(request, {stamps, now, state.origin}, leading.seen, evaluation, reply));
-        }
-        if (!whole) {
-            model::EntryHeader header = header_of(leading, state, reply.at);
-            return finish(id, leading, std::move(header), request, std::move(evaluation),
-                          std::move(reply));
-        }
-        wants.at(*whole).whole = true;
+    Evaluation evaluation(store_, state, &leading.overlay);
+    if (!TRY(evaluation.open_keys(request))) {
+        return Attempt{BringIn{evaluation.missing()}};
     }
-    return base::fail(Errc::kCorrupt, "a key that is there as a whole is still not enough");
-}
-
-// The key of which more is needed, if there is one: then nothing has happened.
-Result<std::optional<base::ByteView>> Partitions::run(const Request& request, const Moment& at,
-                                                      model::VersionVector seen,
-                                                      Evaluation& evaluation, Reply& reply) {
-    std::size_t bytes = 0;
-    for (std::size_t i = 0; i < request.ops.size(); ++i) {
-        auto ran = TRY(evaluation.run(request.ops[i], {at.stamps[i], at.origin}, at.now, seen));
-        if (const auto* whole = std::get_if<Evaluation::NeedsWhole>(&ran)) {
-            return whole->key;
-        }
-        TRY(add_answer(std::get<model::OpReply>(std::move(ran)), bytes, reply));
+    Reply reply;
+    if (auto first = TRY(take_stamps(leading, here, stamps_for(request), reply.at))) {
+        return *std::move(first);
     }
-    return std::nullopt;
+    evaluation.workspace().begin(leading.looked, {reply.at, state.origin}, leading.seen);
+    if (!TRY(evaluation.run(request, leading.gone, reply))) {
+        return Attempt{BringIn{evaluation.missing()}};
+    }
+    return finish(id, leading, header_of(leading, state, {}), request, evaluation,
+                  std::move(reply));
 }
 
 // What changed nothing is answered at once where a read would be: if it depends on nothing that is
@@ -338,16 +286,16 @@ Result<std::optional<base::ByteView>> Partitions::run(const Request& request, co
 // certain. Else it stands in the log like all others.
 Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
                                                model::EntryHeader header, const Request& request,
-                                               Evaluation evaluation, Reply reply) {
-    const bool depends = std::ranges::any_of(evaluation.keys(),
-                                             [](const auto& key) { return key.second.index > 0; });
+                                               Evaluation& evaluation, Reply reply) {
+    commands::Written written = TRY(evaluation.workspace().finish());
+    header.hlc = reply.at = evaluation.workspace().writer().dot.hlc;
     const Record& record = store_.find(id)->now();
     // The same request may have changed something at a former home, and is no orphan there.
     const bool may_be_retry = Retries::began_before(request.id, record.reigns.last());
     // A strong write makes the state that it has found firm (cut.h), and that takes an entry.
     const bool is_strong = request.context.write_level == model::WriteLevel::kStrong;
-    if (evaluation.changes().keys.empty() && !depends && !may_be_retry && !is_strong &&
-        evaluation.gone_since(leading.looked) <= host_.find(id)->core.ceiling() &&
+    if (written.changes.keys.empty() && !evaluation.rests_on_overlay() && !may_be_retry &&
+        !is_strong && evaluation.gone_since() <= host_.find(id)->core.ceiling() &&
         host_.read_now(id)) {
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
         return Attempt{Answered{std::move(reply)}};
@@ -362,26 +310,41 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
                                                       .client = request.context.client,
                                                       .answer = std::move(answer),
                                                       .adds = evaluation.adds(),
-                                                      .set = std::move(evaluation.changes())});
+                                                      .set = std::move(written.changes)});
     if (record.state.has_branches) {
         Hints& hints = std::get<Changes>(entry.what).outcomes.back().hints;
-        hints = std::move(evaluation.hints());
+        hints.summaries = std::move(written.summaries);
+        for (const auto& [place, by, sum] : written.increments) {
+            hints.increments.push_back({.place = place, .by = by, .sum = sum});
+        }
         hints.skips_standbys = request.context.write_level == model::WriteLevel::kQuorum;
         hints.is_strong = is_strong;
     }
     const std::uint64_t index = TRY(append(id, leading, entry, request));
-    for (auto& [key, its] : evaluation.keys()) {
-        if (its.changed) {
-            const crdt::Header its_header = crdt::header_of(its.state);
-            leading.next_expiry_ms =
-                std::min(leading.next_expiry_ms, its_header.expires_ms.value_or(UINT64_MAX));
-            if (crdt::type_at(its.state, its_header, {}) == crdt::Type::kNone) {
-                leading.gone.add(its.name.key, its.written);
+    note_pending(leading, index, evaluation);
+    return Attempt{Appended{{index, leading.term}, std::move(reply)}};
+}
+
+void Partitions::note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation) {
+    for (auto& [name, key] : evaluation.workspace().keys()) {
+        if (!key.changed) {
+            continue;
+        }
+        const std::uint64_t due_ms =
+            crdt::has_debris(key.core) ? 0 : key.header.expires_ms.value_or(UINT64_MAX);
+        leading.next_expiry_ms = std::min(leading.next_expiry_ms, due_ms);
+        if (crdt::type_at(key.core, key.header, {}) == crdt::Type::kNone) {
+            leading.gone.add(name, key.written);
+        }
+        leading.overlay.put(index, storage::key_prefix(key.name), std::move(key.core));
+        for (auto& [field, part] : key.parts) {
+            if (part.changed && crdt::has_element(field.first)) {
+                leading.overlay.put(index,
+                                    storage::element_prefix(key.name, field.first, field.second),
+                                    std::move(part.cells));
             }
-            leading.overlay.put(index, its.name, std::move(its.state), std::move(its.loaded));
         }
     }
-    return Attempt{Appended{{index, leading.term}, std::move(reply)}};
 }
 
 }  // namespace distkv::partition

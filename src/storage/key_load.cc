@@ -156,6 +156,24 @@ Result<Load> load_key(Engine& engine, const KeyName& name, const Want& want) {
     return load;
 }
 
+Result<Load> load_element(Engine& engine, const KeyName& name, Tag tag, ByteView element) {
+    KeyState cells;
+    for (std::optional each = tag; each; each = crdt::amount_tag(*each)) {
+        for (Range rows = everything_below(element_prefix(name, *each, element));;) {
+            const First first = TRY(engine.first(rows.from, rows.until));
+            if (first.presence == Presence::kWouldBlock) {
+                return Load{.state = {}, .missing = std::move(rows)};
+            }
+            if (first.presence == Presence::kAbsent) {
+                break;
+            }
+            cells.put(TRY(decode_effect(TRY(decode_version_key(first.key)), first.value)));
+            rows.from = behind(Bytes(first.key.substr(0, TRY(extents_of(first.key)).field)));
+        }
+    }
+    return Load{.state = std::move(cells), .missing = {}};
+}
+
 Result<Load> load_key_as_of(Engine& engine, const KeyName& name,
                             const model::VersionVector& as_of) {
     Load load{.state = KeyState{}, .missing = {}};

@@ -42,6 +42,10 @@ struct Load {
 // The newest state. `whole` of it says whether every cell is there.
 base::Result<Load> load_key(Engine& engine, const model::KeyName& name, const Want& want);
 
+// The newest cells of one element, what was added to it included, and nothing of the core.
+base::Result<Load> load_element(Engine& engine, const model::KeyName& name, crdt::Tag tag,
+                                base::ByteView element);
+
 // As it was when exactly the vector had been seen. All of it, because only then can be told what
 // showed: the summary knows the present. A string that was never more than that takes one lookup if
 // its newest version is old enough, else two.

@@ -94,6 +94,11 @@ public:
         return part != nullptr && part->core == core ? part : nullptr;
     }
 
+    Core core_of(ByteView element) {
+        const Part* const core = find(element.substr(0, key_extent(element).value_or(0)));
+        return core == nullptr ? kNone : core->core;
+    }
+
     // Says under which core elements may be kept; kNone: none was kept.
     Core put_core(ByteView name, const KeyState& state) {
         if (const Part* const there = find(name)) {
@@ -264,6 +269,22 @@ void MemoryTier::keep(const KeyName& name, const Want& want, const KeyState& loa
         if (core != Parts::kNone) {
             parts_->put(element_prefix(name, tag, element.element), part, core, false);
         }
+    }
+}
+
+std::optional<KeyState> MemoryTier::find_element(ByteView prefix) {
+    const Parts::Part* const part = parts_->find_element(prefix, parts_->core_of(prefix));
+    ++(part != nullptr ? parts_->counts.hits : parts_->counts.misses);
+    std::optional<KeyState> cells;
+    if (part != nullptr) {
+        part->add_to(cells.emplace());
+    }
+    return cells;
+}
+
+void MemoryTier::keep_element(ByteView prefix, const KeyState& cells) {
+    if (const Parts::Core core = parts_->core_of(prefix); core != Parts::kNone) {
+        parts_->put(prefix, cells, core, false);
     }
 }
 

@@ -46,6 +46,11 @@ public:
     // not kept.
     void keep(const model::KeyName& name, const Want& want, const crdt::KeyState& loaded);
 
+    // The same for load_element(). `prefix` is the element's (version_key.h). An element is kept
+    // only while the core of its key is.
+    std::optional<crdt::KeyState> find_element(base::ByteView prefix);
+    void keep_element(base::ByteView prefix, const crdt::KeyState& cells);
+
     // What merge_into() said, as it is applied.
     void apply(const KeyChange& change);
 

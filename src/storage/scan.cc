@@ -55,9 +55,11 @@ Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc
             break;  // The whole key again, later.
         }
         const crdt::Type type = crdt::type_at(state, {});
-        if (type != crdt::Type::kNone) {
+        if (type != crdt::Type::kNone || crdt::has_debris(state)) {
             const crdt::Header header = crdt::header_of(state);
-            page.items.push_back({name.name, type, header.expired(now), header.expires_ms});
+            const bool expired = type == crdt::Type::kNone || header.expired(now);
+            page.items.push_back(
+                {name.name, type, expired, header.expires_ms, crdt::has_debris(state)});
         }
         key = behind(prefix);
         if (place != Place::kEnd && walk.raw_key().starts_with(prefix)) {

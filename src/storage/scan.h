@@ -28,6 +28,7 @@ struct ScannedKey {
     crdt::Type type = crdt::Type::kNone;
     bool expired = false;                     // It does not show any more, and waits to be deleted.
     std::optional<std::uint64_t> expires_ms;  // Since 1970.
+    bool has_debris = false;                  // If it has nothing else, it counts as expired.
 };
 
 struct PageLimit {

@@ -49,6 +49,13 @@ public:
     // `format` has three letters, "txt" or "mkd".
     void verbatim(base::ByteView format, base::ByteView text);
 
+    // A whole reply that another writer of the same version has made.
+    void encoded(base::ByteView reply) {
+        errors_ += reply.starts_with('-') ? 1 : 0;
+        out_ += reply;
+    }
+    [[nodiscard]] std::size_t bytes() const { return out_.size(); }
+
     void array(std::size_t items) { header('*', items); }
     void map(std::size_t pairs);
     void set(std::size_t items);

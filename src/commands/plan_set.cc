@@ -1,9 +1,9 @@
 // SET with all its options, its older forms, and GETEX.
-#include "gateway/handlers.h"
-#include "gateway/lifetime.h"
-#include "gateway/words.h"
+#include "commands/lifetime.h"
+#include "commands/plans.h"
+#include "commands/words.h"
 
-namespace distkv::gateway::plan {
+namespace distkv::commands::plan {
 
 using base::Bytes;
 using base::Result;
@@ -121,4 +121,4 @@ Result<void> getex(Words words, Plan& plan) {
     return {};
 }
 
-}  // namespace distkv::gateway::plan
+}  // namespace distkv::commands::plan

@@ -1,13 +1,13 @@
-#include "gateway/lifetime.h"
+#include "commands/lifetime.h"
 
 #include <algorithm>
 #include <limits>
 #include <string>
 
-#include "gateway/words.h"
+#include "commands/words.h"
 #include "time/hlc.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 
 using base::ByteView;
 using base::Result;
@@ -81,4 +81,4 @@ Result<Lifetime> LifetimeOptions::value(ByteView command) const {
                : Lifetime{.kind = kind};
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

@@ -10,7 +10,7 @@
 #include "base/result.h"
 #include "model/op.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 
 enum class Unit : std::uint8_t { kSeconds, kMillis };
 
@@ -41,4 +41,4 @@ private:
     base::ByteView amount_;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

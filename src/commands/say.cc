@@ -3,10 +3,11 @@
 #include <functional>
 
 #include "base/check.h"
+#include "commands/blocking.h"
+#include "commands/plan.h"
 #include "crdt/field.h"
-#include "gateway/plan.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 
 using model::KeyInfo;
 using model::MaybeBytes;
@@ -100,6 +101,17 @@ void value(const Answers& answers, RespWriter& out) {
     }
 }
 
+void encoded(const Answers& answers, RespWriter& out) {
+    if (!said_error(answers, out)) {
+        const auto& answer = as<MaybeBytes>(answers.of.front());
+        base::ByteView reply = answer ? base::ByteView(*answer) : "";
+        if (answers.of.front().did_nothing) {
+            reply = decode_blocked(reply).value_or(Blocked()).reply;
+        }
+        reply.empty() ? out.null() : out.encoded(reply);
+    }
+}
+
 void number(const Answers& answers, RespWriter& out) {
     if (!said_error(answers, out)) {
         out.integer(as<std::int64_t>(answers.of.front()));
@@ -180,4 +192,4 @@ void milli_of_end(const Answers& answers, RespWriter& out) {
 }
 
 }  // namespace say
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

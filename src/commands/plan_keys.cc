@@ -1,9 +1,9 @@
 // Commands on keys of any type.
-#include "gateway/handlers.h"
-#include "gateway/lifetime.h"
-#include "gateway/words.h"
+#include "commands/lifetime.h"
+#include "commands/plans.h"
+#include "commands/words.h"
 
-namespace distkv::gateway::plan {
+namespace distkv::commands::plan {
 
 using base::Bytes;
 using base::Result;
@@ -130,4 +130,4 @@ Result<void> pexpiretime(Words words, Plan& plan) {
     return look(words, say::milli_of_end, plan);
 }
 
-}  // namespace distkv::gateway::plan
+}  // namespace distkv::commands::plan

@@ -2,10 +2,10 @@
 #include <limits>
 
 #include "base/limits.h"
-#include "gateway/handlers.h"
-#include "gateway/words.h"
+#include "commands/plans.h"
+#include "commands/words.h"
 
-namespace distkv::gateway::plan {
+namespace distkv::commands::plan {
 
 using base::Bytes;
 using base::Result;
@@ -103,4 +103,4 @@ Result<void> incrbyfloat(Words words, Plan& plan) {
     return one(words, model::IncrementReal{Bytes(words[2])}, say::value, plan);
 }
 
-}  // namespace distkv::gateway::plan
+}  // namespace distkv::commands::plan

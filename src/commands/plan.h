@@ -10,7 +10,7 @@
 #include "wire/resp_request.h"
 #include "wire/resp_writer.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 
 // The answers of a plan's operations.
 struct Answers {
@@ -48,6 +48,7 @@ void one_if_done(const Answers& answers, wire::RespWriter& out);  // 1 or 0
 void sum(const Answers& answers, wire::RespWriter& out);          // of numbers
 void existing(const Answers& answers, wire::RespWriter& out);     // how many there are
 void values(const Answers& answers, wire::RespWriter& out);       // array; null: no string
+void encoded(const Answers& answers, wire::RespWriter& out);      // of a Call
 void type(const Answers& answers, wire::RespWriter& out);
 // Of the expiry: -1 when there is none, -2 when there is no key.
 void seconds_left(const Answers& answers, wire::RespWriter& out);
@@ -58,4 +59,4 @@ void milli_of_end(const Answers& answers, wire::RespWriter& out);
 // What TYPE calls a crdt::Type; those that Redis does not have keep their own names.
 base::ByteView type_name(std::uint8_t type);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

@@ -1,4 +1,4 @@
-#include "gateway/words.h"
+#include "commands/words.h"
 
 #include <algorithm>
 #include <tuple>
@@ -6,7 +6,7 @@
 
 #include "wire/resp_line.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 
 using base::ByteView;
 
@@ -119,4 +119,4 @@ bool matches(ByteView pattern, ByteView text) {
     }
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

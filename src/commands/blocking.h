@@ -1,0 +1,33 @@
+// Commands that wait for a key, such as BLPOP. They never wait in a partition: one that finds
+// nothing says how long its client wants to wait, and the gateway asks again when a key changes.
+// In a transaction or a script they answer at once, as after their timeout.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace distkv::commands {
+
+struct Wait {
+    std::uint64_t timeout_ms = 0;  // 0: for ever.
+    // What to ask from now on, if not the same words: XREAD replaces `$` by the id that it means.
+    std::vector<base::Bytes> words;
+};
+
+// Reads a timeout in seconds, "0.5". kInvalid: as Redis says it.
+base::Result<Wait> wait_of_seconds(base::ByteView timeout);
+
+// The answer to a model::Call that `did_nothing`.
+//
+//     varint timeout; varint number of words, then bytes of each; the reply: all the rest
+struct Blocked {
+    Wait wait;
+    base::ByteView reply;  // For when the time is over.
+};
+base::Bytes encode(const Blocked& blocked);
+base::Result<Blocked> decode_blocked(base::ByteView answer);
+
+}  // namespace distkv::commands

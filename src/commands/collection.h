@@ -1,0 +1,81 @@
+// A hash, set, sorted set, list or stream in a workspace: elements with values, in the order of
+// their *sort keys*. Every call takes logarithmic time, plus the time for what it returns.
+//
+//     type          element                      value     sort key
+//     hash          field                        value     hash_prefix(), field
+//     set           member                       empty     hash_prefix(), member
+//     sorted set    member                       a score   score_prefix(), member
+//     list          position (crdt/position.h)   value     the element
+//     stream        what the stream chooses      value     the element
+//
+// Writes become the cells of `crdt`: set, added, or removed as observed. The key exists while it
+// has elements. A collection holds no state, so several may be open on one key, for one command.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "commands/workspace.h"
+
+namespace distkv::commands {
+
+// Four bytes. Hashes and sets are ordered by them, so that a number can be the cursor of a scan.
+base::Bytes hash_prefix(std::uint32_t hash);
+std::uint32_t hash_of_element(base::ByteView element);
+// Eight bytes that sort as the scores do.
+base::Bytes score_prefix(double score);
+base::ByteView element_of(crdt::Type type, base::ByteView sort_key);
+
+struct Item {
+    base::Bytes element;
+    base::Bytes value;  // Only items() reads it.
+    double score = 0;   // In a sorted set.
+};
+
+class Collection {
+public:
+    // A missing key is an empty collection. kInvalid (WRONGTYPE) if the key has another type.
+    static base::Result<Collection> open(Workspace& keys, base::ByteView key, crdt::Type type);
+
+    [[nodiscard]] std::uint64_t size() const;
+    [[nodiscard]] bool empty() const { return size() == 0; }
+
+    base::Result<model::MaybeBytes> get(base::ByteView element);
+    base::Result<std::optional<double>> score(base::ByteView member);
+    // Call it for each of many elements before reading them: they then come from the disk together.
+    void want(base::ByteView element);
+
+    // Returns how many elements have a lower sort key. Any bytes may be asked for.
+    base::Result<std::uint64_t> rank(base::ByteView sort_key);
+    // Return up to `count` elements from that rank on, ascending: without values, and with them.
+    base::Result<std::vector<Item>> elements(std::uint64_t from, std::uint64_t count);
+    base::Result<std::vector<Item>> items(std::uint64_t from, std::uint64_t count);
+
+    // These return whether the size has changed. If something is not in memory they spoil the
+    // workspace and return false, so that a loop over many elements finds all that is missing.
+    base::Result<bool> put(base::ByteView element, base::ByteView value = {});
+    base::Result<bool> put_score(base::ByteView member, double score);  // Not NaN.
+    base::Result<bool> remove(base::ByteView element);
+
+    // The caller has checked that the field is an integer and the sum fits; that the score is no
+    // NaN.
+    base::Result<void> add(base::ByteView field, std::int64_t by);
+    base::Result<void> add_score(base::ByteView member, double by);
+
+private:
+    Collection(Workspace& keys, OpenKey& key, crdt::Type type);
+
+    [[nodiscard]] model::MaybeBytes value_in(const Part& part, base::ByteView element) const;
+    [[nodiscard]] model::MaybeBytes sort_key_in(const Part& part, base::ByteView element) const;
+    template <class MakeEffects>
+    base::Result<bool> change(base::ByteView element, const MakeEffects& make);
+
+    Workspace* keys_;
+    OpenKey* key_;
+    crdt::Type type_;
+    crdt::Tag tag_;
+    bool existed_;
+};
+
+}  // namespace distkv::commands

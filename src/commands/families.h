@@ -1,0 +1,21 @@
+// Each family of commands keeps its rows beside its functions. table.cc puts them together.
+#pragma once
+
+#include "commands/table.h"
+
+namespace distkv::commands {
+
+std::span<const Command> plan_commands();
+std::span<const Command> hash_commands();
+std::span<const Command> set_commands();
+std::span<const Command> sorted_set_commands();
+std::span<const Command> geo_commands();
+std::span<const Command> key_commands();
+std::span<const Command> list_commands();
+std::span<const Command> stream_commands();
+std::span<const Command> bit_commands();
+std::span<const Command> hyperloglog_commands();
+std::span<const Command> script_commands();
+std::span<const Command> channel_commands();
+
+}  // namespace distkv::commands

@@ -1,0 +1,244 @@
+#include "commands/index.h"
+
+#include <algorithm>
+
+#include "base/codec.h"
+#include "base/limits.h"
+#include "commands/sweep.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+using crdt::Tag;
+
+namespace {
+
+constexpr std::uint8_t kNodeVersion = 1;
+// Each change writes a node of every level, so they are small.
+constexpr std::size_t kNodeBytes = 512;
+constexpr std::size_t kSplitFrom = 6;  // Entries.
+
+Bytes node_name(std::uint64_t number) {
+    base::Encoder out;
+    out.varint(number);
+    return std::move(out).take();
+}
+
+bool is_large(const Index::Node& node) {
+    std::size_t bytes = 0;
+    for (const Index::Entry& entry : node.entries) {
+        bytes += entry.sort_key.size() + (node.height == 0 ? 1 : 5);
+    }
+    return bytes > kNodeBytes && node.entries.size() >= kSplitFrom;
+}
+
+std::uint64_t count_of(std::span<const Index::Entry> entries) {
+    std::uint64_t count = 0;
+    for (const Index::Entry& entry : entries) {
+        count += entry.count;
+    }
+    return count;
+}
+
+// Returns the shortest text that is above `left` and not above `right`.
+ByteView separator(ByteView left, ByteView right) {
+    return {right.begin(), std::ranges::mismatch(left, right).in2 + 1};
+}
+
+std::unexpected<base::Error> broken_index() {
+    return base::fail(base::Errc::kCorrupt, "the index of a collection does not fit its elements");
+}
+
+}  // namespace
+
+// The header hides no node: a sweep reads those of deleted collections.
+Result<Index::Node> Index::read(std::uint64_t number) {
+    const Part& part = *TRY(keys_.part(key_, Tag::kIndex, node_name(number)));
+    const crdt::Effect* const cell = crdt::winner(part.cells.all(), {});
+    Node node;
+    if (cell == nullptr) {
+        return node;
+    }
+    base::Decoder in(cell->cell.value);
+    static_cast<void>(TRY(in.version(kNodeVersion)));
+    node.height = TRY(in.fixed<std::uint8_t>());
+    node.last_number = TRY(in.varint());
+    node.entries.reserve(kNodeBytes / 8);
+    while (!in.rest().empty()) {
+        Entry& entry = node.entries.emplace_back();
+        entry.sort_key = TRY(in.bytes(base::limits::kValueBytesMax));
+        if (node.height > 0) {
+            entry.child = TRY(in.varint());
+            entry.count = TRY(in.varint());
+        }
+    }
+    return node;
+}
+
+// A node is either new or has been read, so nothing is loaded.
+Result<void> Index::write(std::uint64_t number, const Node& node) {
+    const Bytes name = node_name(number);
+    Part& part = *TRY(keys_.part(key_, Tag::kIndex, name, true));
+    if (node.entries.empty()) {
+        return keys_.write(key_, part,
+                           crdt::remove_value(part.cells, Tag::kIndex, name, keys_.writer()));
+    }
+    base::Encoder out;
+    out.fixed(kNodeVersion);
+    out.fixed(node.height);
+    out.varint(node.last_number);
+    for (const Entry& entry : node.entries) {
+        out.bytes(entry.sort_key);
+        if (node.height > 0) {
+            out.varint(entry.child);
+            out.varint(entry.count);
+        }
+    }
+    return keys_.write(
+        key_, part,
+        crdt::set_value(part.cells, Tag::kIndex, name, keys_.writer(), std::move(out).take()));
+}
+
+Result<Index::Node> Index::read_child(const Node& parent, std::size_t at) {
+    Node child = TRY(read(parent.entries[at].child));
+    if (child.entries.empty() || child.height + 1 != parent.height) {
+        return broken_index();
+    }
+    return child;
+}
+
+// Returns the way from the root to the place in a leaf where the sort key is, or would be.
+Result<std::vector<Index::Level>> Index::descend(ByteView sort_key) {
+    std::vector<Level> way;
+    way.reserve(6);
+    way.push_back({.node = TRY(read(kRoot))});
+    for (;;) {
+        auto& [number, node, at] = way.back();
+        const std::span<const Entry> entries = node.entries;
+        if (node.height == 0 || entries.empty()) {
+            at =
+                std::ranges::lower_bound(entries, sort_key, {}, &Entry::sort_key) - entries.begin();
+            return way;
+        }
+        const auto later = entries.subspan(1);
+        at = std::ranges::upper_bound(later, sort_key, {}, &Entry::sort_key) - later.begin();
+        way.push_back({.number = entries[at].child, .node = TRY(read_child(node, at))});
+    }
+}
+
+Result<Index::Entry> Index::add_node(const Node& node, Node& root) {
+    if (root.last_number == 0) {
+        root.last_number = TRY(last_number_of_debris(key_));
+    }
+    const std::uint64_t number = ++root.last_number;
+    TRY(write(number, node));
+    return Entry{.child = number, .count = count_of(node.entries)};
+}
+
+Result<bool> Index::insert(ByteView sort_key) {
+    std::vector<Level> way = TRY(descend(sort_key));
+    const Level& leaf = way.back();
+    if (leaf.at < leaf.node.entries.size() && leaf.node.entries[leaf.at].sort_key == sort_key) {
+        return false;
+    }
+    Node& root = way.front().node;
+    std::optional<Entry> added = Entry{.sort_key = sort_key};
+    for (auto level = way.rbegin(); level != way.rend(); ++level) {
+        auto& [number, node, at] = *level;
+        std::vector<Entry>& entries = node.entries;
+        if (node.height > 0) {
+            entries[at++].count += 1 - (added ? added->count : 0);
+        }
+        if (!added) {
+            continue;
+        }
+        entries.insert(entries.begin() + static_cast<std::ptrdiff_t>(at),
+                       *std::exchange(added, {}));
+        if (!is_large(node)) {
+            continue;
+        }
+        const auto middle = entries.begin() + (std::ssize(entries) / 2);
+        added = TRY(add_node({.height = node.height, .entries = {middle, entries.end()}}, root));
+        added->sort_key =
+            node.height > 0 ? middle->sort_key : separator(middle[-1].sort_key, middle->sort_key);
+        entries.erase(middle, entries.end());
+    }
+    if (added) {
+        const Entry left = TRY(add_node({.height = root.height, .entries = root.entries}, root));
+        root.entries = {left, *added};
+        ++root.height;
+    }
+    // From the top: a new separator points into the node below.
+    for (const Level& level : way) {
+        TRY(write(level.number, level.node));
+    }
+    return true;
+}
+
+Result<void> Index::erase(ByteView sort_key) {
+    std::vector<Level> way = TRY(descend(sort_key));
+    const Level& leaf = way.back();
+    if (leaf.at == leaf.node.entries.size() || leaf.node.entries[leaf.at].sort_key != sort_key) {
+        return broken_index();
+    }
+    for (auto& [number, node, at] : way) {
+        if (--node.entries[at].count == 0) {
+            node.entries.erase(node.entries.begin() + static_cast<std::ptrdiff_t>(at));
+        }
+        TRY(write(number, node));
+    }
+    // An only child takes the place of the root.
+    for (Node root = std::move(way.front().node); root.height > 0 && root.entries.size() == 1;) {
+        Node child = TRY(read_child(root, 0));
+        child.last_number = root.last_number;
+        TRY(write(kRoot, child));
+        TRY(write(root.entries.front().child, {}));
+        root = std::move(child);
+    }
+    return {};
+}
+
+Result<std::uint64_t> Index::rank(ByteView sort_key) {
+    const std::vector<Level> way = TRY(descend(sort_key));
+    std::uint64_t lower = 0;
+    for (const Level& level : way) {
+        lower += count_of(std::span(level.node.entries).first(level.at));
+    }
+    return lower;
+}
+
+// Goes on past a node that is not in memory, so that all of them are brought in together.
+Result<void> Index::collect(const Node& node, std::uint64_t from, std::uint64_t count,
+                            std::vector<ByteView>& found) {
+    for (std::size_t at = 0; at < node.entries.size() && count > 0; ++at) {
+        const Entry& entry = node.entries[at];
+        if (from >= entry.count) {
+            from -= entry.count;
+            continue;
+        }
+        const std::uint64_t its = std::min(count, entry.count - from);
+        if (node.height == 0) {
+            found.push_back(entry.sort_key);
+        } else if (const Result<Node> child = read_child(node, at)) {
+            TRY(collect(*child, from, its, found));
+        }
+        from = 0;
+        count -= its;
+    }
+    return {};
+}
+
+Result<std::vector<ByteView>> Index::range(std::uint64_t from, std::uint64_t count) {
+    std::vector<ByteView> found;
+    found.reserve(count);
+    TRY(collect(TRY(read(kRoot)), from, count, found));
+    TRY(keys_.check_unspoiled());
+    if (found.size() != count) {
+        return broken_index();
+    }
+    return found;
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,65 @@
+// The order of a collection's elements: a B+tree of sort keys whose inner nodes count what is below
+// them. Each node is a cell of the key, so ranks and ranges take a few point reads, and never step
+// over removed elements. See docs/decisions/0028-collections.md.
+//
+// A node is split when it is large, and removed when it is empty. The element of its cell is its
+// number as a varint; the root is number 0.
+//
+//     byte    version, 1
+//     byte    height; 0: a leaf
+//     varint  of the root: the last number that was given to a node; else 0
+//     of each entry: bytes sort key; unless in a leaf: varint child, varint sort keys below it
+#pragma once
+
+#include <vector>
+
+#include "commands/workspace.h"
+
+namespace distkv::commands {
+
+class Index {
+public:
+    struct Entry {
+        base::ByteView sort_key;  // Of a child: none of its own is lower, unless it is the first.
+        std::uint64_t child = 0;
+        std::uint64_t count = 1;
+    };
+    struct Node {  // It points into the workspace, until that node is written.
+        std::uint8_t height = 0;
+        std::uint64_t last_number = 0;
+        std::vector<Entry> entries;
+    };
+    static constexpr std::uint64_t kRoot = 0;
+
+    Index(Workspace& keys, OpenKey& key) : keys_(keys), key_(key) {}
+
+    // Returns false if it was there already.
+    base::Result<bool> insert(base::ByteView sort_key);
+    base::Result<void> erase(base::ByteView sort_key);
+
+    // Returns how many sort keys are lower.
+    base::Result<std::uint64_t> rank(base::ByteView sort_key);
+    // Returns the sort keys of these ranks, which must exist. They hold until the next change.
+    base::Result<std::vector<base::ByteView>> range(std::uint64_t from, std::uint64_t count);
+
+    // A node without entries is one that does not exist.
+    base::Result<Node> read(std::uint64_t number);
+    base::Result<void> write(std::uint64_t number, const Node& node);
+
+private:
+    struct Level {
+        std::uint64_t number = kRoot;
+        Node node;
+        std::size_t at = 0;
+    };
+    base::Result<std::vector<Level>> descend(base::ByteView sort_key);
+    base::Result<Node> read_child(const Node& parent, std::size_t at);
+    base::Result<Entry> add_node(const Node& node, Node& root);
+    base::Result<void> collect(const Node& node, std::uint64_t from, std::uint64_t count,
+                               std::vector<base::ByteView>& found);
+
+    Workspace& keys_;
+    OpenKey& key_;
+};
+
+}  // namespace distkv::commands

@@ -1,0 +1,41 @@
+// Where a workspace finds keys. It asks for the core of a key first, then for single elements.
+#pragma once
+
+#include <functional>
+
+#include "crdt/key_state.h"
+#include "model/key_name.h"
+
+namespace distkv::commands {
+
+// Errors: kRetry: it is not in memory, and the request is evaluated again when it is. kInvalid: the
+// key belongs to another partition.
+class Source {
+public:
+    Source() = default;
+    virtual ~Source() = default;
+    Source(const Source&) = delete;
+    Source& operator=(const Source&) = delete;
+
+    // Returns the summary, and the cells that belong to no element. Sets the name's space and slot.
+    virtual base::Result<crdt::KeyState> core(model::KeyName& name) = 0;
+    // Returns the cells of one element: what was set under that tag, and what was added.
+    virtual base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
+                                                 base::ByteView element) = 0;
+};
+
+// A source of keys that are in memory with all their cells.
+class WholeKeys final : public Source {
+public:
+    using Find = std::function<base::Result<const crdt::KeyState*>(base::ByteView key)>;
+    explicit WholeKeys(Find find) : find_(std::move(find)) {}
+
+    base::Result<crdt::KeyState> core(model::KeyName& name) override;
+    base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
+                                         base::ByteView element) override;
+
+private:
+    Find find_;
+};
+
+}  // namespace distkv::commands

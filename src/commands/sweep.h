@@ -1,0 +1,23 @@
+// Gives back the room of deleted collections. Deleting a key writes one cell that hides all its
+// elements. A sweep then removes them along the old index: a small collection at once, a large one
+// in further requests (model::Reap). The key's *debris* cell names the nodes that are left.
+//
+//     byte    version, 1
+//     varint  the last number that was given to a node; a new index goes on from it
+//     of each node: byte type of its collection, varint number
+#pragma once
+
+#include "commands/workspace.h"
+
+namespace distkv::commands {
+
+// `deleted` is the type of the collection that has just gone, if any. `bytes` is what the request
+// has swept so far; the sweep stops when that is much.
+base::Result<void> sweep(Workspace& keys, OpenKey& key, crdt::Type deleted, std::size_t& bytes);
+
+// Removes the element if it belongs to a deleted collection.
+base::Result<void> sweep_element(Workspace& keys, OpenKey& key, Part& part);
+
+base::Result<std::uint64_t> last_number_of_debris(const OpenKey& key);
+
+}  // namespace distkv::commands

@@ -1,0 +1,77 @@
+#include "commands/table.h"
+
+#include "commands/families.h"
+#include "commands/words.h"
+
+namespace distkv::commands {
+
+using base::ByteView;
+using wire::RespArguments;
+
+namespace {
+
+std::vector<Command> rows_of_all_families() {
+    std::vector<Command> rows;
+    const auto add = [&rows](std::span<const Command> family) {
+        rows.insert(rows.end(), family.begin(), family.end());
+    };
+    add(plan_commands());
+    add(hash_commands());
+    return rows;
+}
+
+}  // namespace
+
+std::vector<ByteView> KeyWords::in(RespArguments words) const {
+    std::vector<ByteView> keys;
+    const auto size = static_cast<int>(words.size());
+    const int end = std::min(last < 0 ? size + last : last, size - 1);
+    for (int i = first; step > 0 && i <= end; i += step) {
+        keys.push_back(words[static_cast<std::size_t>(i)]);
+    }
+    if (find != nullptr) {
+        std::ranges::copy(find(words), std::back_inserter(keys));
+    }
+    return keys;
+}
+
+RespArguments keys_counted_by_first(RespArguments words) {
+    const auto count = static_cast<std::size_t>(integer_in(words[1]).value_or(0));
+    return count <= words.size() - 2 ? words.subspan(2, count) : RespArguments();
+}
+
+RespArguments keys_counted_by_second(RespArguments words) {
+    return keys_counted_by_first(words.subspan(1));
+}
+
+const Table<Command>& table() {
+    static const Table<Command> kTable(rows_of_all_families());
+    return kTable;
+}
+
+const Command* row_for(RespArguments words) {
+    const Command* const row =
+        words.empty() || words[0].contains('|') ? nullptr : table().find(words[0]);
+    if (row == nullptr || !std::holds_alternative<Container>(row->how) || words.size() < 2) {
+        return row;
+    }
+    return table().find(base::Bytes(row->name) + "|" +
+                        base::Bytes(words[1].substr(0, kNameBytesMax)));
+}
+
+std::unexpected<base::Error> wrong_arity(ByteView name) {
+    return refuse("ERR wrong number of arguments for '" + lower_case(name) + "' command");
+}
+
+model::Op call_of(RespArguments words, unsigned flags, const KeyWords& keys,
+                  wire::RespVersion version) {
+    const std::vector<ByteView> named = keys.in(words);
+    return {.key = base::Bytes(named.empty() ? ByteView() : named.front()),
+            .action = model::Call{.words = {words.begin(), words.end()},
+                                  .writes = (flags & flag::kWrite) != 0,
+                                  .needs_room = (flags & flag::kDenyOom) != 0,
+                                  .is_wide = named.size() != 1 || (flags & flag::kAnyKeys) != 0,
+                                  .speaks_resp3 = version == wire::RespVersion::k3}};
+}
+
+}  // namespace distkv::commands

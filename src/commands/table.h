@@ -1,0 +1,141 @@
+// The commands on keys, one row each. Gateways dispatch by these rows and tell clients about them;
+// partitions and scripts evaluate by them. A command is done in one of two ways:
+//
+//     MakePlan   its words become actions on single keys (plan.h), which HTTP uses too
+//     Run        its words travel to the partition as a model::Call, and a function runs there
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <span>
+#include <variant>
+#include <vector>
+
+#include "commands/blocking.h"
+#include "commands/plan.h"
+
+namespace distkv::commands {
+
+class Workspace;
+
+// One command while it runs. The words have the row's arity.
+struct Invocation {
+    Workspace& keys;
+    wire::RespArguments words;
+    wire::RespWriter& out;
+    // A blocking command that finds nothing sets it, and answers as after its timeout.
+    std::optional<Wait> wait = {};
+};
+// Writes one reply, or returns kInvalid with Redis's text before it has changed anything. It may be
+// run again from the start, so it must have no effect outside the workspace.
+using Run = base::Result<void> (*)(Invocation& call);
+
+// Subcommands have rows of their own, "client|id".
+struct Container {};
+
+namespace flag {
+inline constexpr unsigned kWrite = 1;
+inline constexpr unsigned kReadonly = 2;
+inline constexpr unsigned kDenyOom = 4;  // It may need room.
+inline constexpr unsigned kFast = 8;
+inline constexpr unsigned kNoMulti = 16;       // Refused inside of a transaction.
+inline constexpr unsigned kEndsOrSteers = 32;  // Done at once inside of a transaction.
+inline constexpr unsigned kAdmin = 64;
+inline constexpr unsigned kBlocking = 128;
+inline constexpr unsigned kNoScript = 256;
+inline constexpr unsigned kAnyKeys = 512;  // It may touch keys that its words do not name.
+}  // namespace flag
+
+// Positions of the words that are keys; the last may be counted from the end (-1). 0: none.
+struct KeyWords {
+    int first = 0;
+    int last = 0;
+    int step = 0;
+    // Returns further keys, whose positions depend on the words; none if the words are wrong.
+    wire::RespArguments (*find)(wire::RespArguments words) = nullptr;
+
+    [[nodiscard]] std::vector<base::ByteView> in(wire::RespArguments words) const;
+};
+inline constexpr KeyWords kNoKeys{};
+inline constexpr KeyWords kOneKey{.first = 1, .last = 1, .step = 1};
+inline constexpr KeyWords kTwoKeys{.first = 1, .last = 2, .step = 1};
+inline constexpr KeyWords kManyKeys{.first = 1, .last = -1, .step = 1};
+inline constexpr KeyWords kPairs{.first = 1, .last = -1, .step = 2};
+inline constexpr KeyWords kKeyOfSubcommand{.first = 2, .last = 2, .step = 1};
+inline constexpr KeyWords kKeysThenTimeout{.first = 1, .last = -2, .step = 1};
+
+// For `find`: the first or the second argument says how many keys follow it.
+wire::RespArguments keys_counted_by_first(wire::RespArguments words);
+wire::RespArguments keys_counted_by_second(wire::RespArguments words);
+
+template <class How>
+struct Row {
+    base::ByteView name;  // In small letters.
+    int arity;            // Of all words; negative: at least so many.
+    unsigned flags;
+    KeyWords keys;
+    base::ByteView group;  // As Redis's documentation groups commands.
+    base::ByteView since;  // Of Redis.
+    base::ByteView summary;
+    How how;
+
+    [[nodiscard]] bool takes(std::size_t words) const {
+        return arity >= 0 ? words == static_cast<std::size_t>(arity)
+                          : words >= static_cast<std::size_t>(-arity);
+    }
+};
+using Command = Row<std::variant<Container, MakePlan, Run>>;
+
+inline constexpr std::size_t kNameBytesMax = 32;
+
+// Rows in the order of their names, and a hash table that finds them in any case.
+template <class Each>
+class Table {
+public:
+    explicit Table(std::vector<Each> rows) : rows_(std::move(rows)) {
+        std::ranges::sort(rows_, {}, &Each::name);
+        for (const Each& row : rows_) {
+            places_[place_of(row.name)] = &row;
+        }
+    }
+    Table(const Table&) = delete;
+    Table& operator=(const Table&) = delete;
+
+    [[nodiscard]] std::span<const Each> all() const { return rows_; }
+    [[nodiscard]] const Each* find(base::ByteView name) const {
+        return name.size() > kNameBytesMax ? nullptr : places_[place_of(name)];
+    }
+
+private:
+    [[nodiscard]] std::size_t place_of(base::ByteView name) const {
+        const auto small = [](char c) {
+            return c >= 'A' && c <= 'Z' ? static_cast<char>(c | ' ') : c;
+        };
+        std::size_t hash = 0;
+        for (const char each : name) {
+            hash = (hash * 31) + static_cast<unsigned char>(small(each));
+        }
+        for (;; ++hash) {
+            const Each* const row = places_[hash % places_.size()];
+            if (row == nullptr || std::ranges::equal(name, row->name, {}, small)) {
+                return hash % places_.size();
+            }
+        }
+    }
+
+    std::vector<Each> rows_;
+    std::array<const Each*, 2048> places_{};  // Redis has fewer than 400 commands.
+};
+
+const Table<Command>& table();
+
+// Returns the row that the words ask for, a subcommand where there are some; null if there is none.
+const Command* row_for(wire::RespArguments words);
+std::unexpected<base::Error> wrong_arity(base::ByteView name);
+
+// The operation that runs these words at the partition of their first key.
+model::Op call_of(wire::RespArguments words, unsigned flags, const KeyWords& keys,
+                  wire::RespVersion version);
+
+}  // namespace distkv::commands

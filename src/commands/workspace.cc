@@ -1,0 +1,338 @@
+#include "commands/workspace.h"
+
+#include "base/limits.h"
+#include "commands/evaluate.h"
+#include "commands/sweep.h"
+#include "commands/words.h"
+#include "storage/trim.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Errc;
+using base::Result;
+using crdt::Tag;
+using model::OpReply;
+
+void Workspace::begin(time::Hlc now, model::Dot first, model::VersionVector seen) {
+    now_ = now;
+    first_ = first.hlc;
+    dot_ = first;
+    seen_ = std::move(seen);
+}
+
+crdt::Writer Workspace::next_writer() {
+    if (has_changes() && seen_.covers(dot_)) {
+        ++dot_.hlc.word;
+    }
+    return writer();
+}
+
+base::Rng& Workspace::rng() {
+    return rng_ ? *rng_ : rng_.emplace(now_.word + first_.word);
+}
+
+void Workspace::notify(char /*kind*/, ByteView /*event*/, ByteView /*key*/) {}
+
+// ---- Limits
+
+std::unexpected<base::Error> Workspace::spoil(base::Error why) {
+    return std::unexpected(spoiled_ ? *spoiled_ : spoiled_.emplace(std::move(why)));
+}
+
+Result<void> Workspace::check_unspoiled() const {
+    return spoiled_ ? std::unexpected(*spoiled_) : Result<void>();
+}
+
+Result<void> Workspace::count_walked(std::uint64_t elements) {
+    constexpr std::uint64_t kMost = base::limits::kElementsWalkedMax;
+    walked_ += std::min(elements, kMost + 1);
+    if (walked_ > kMost) {
+        return spoil({Errc::kInvalid, "the request walks over more than " + std::to_string(kMost) +
+                                          " elements; ask for a range, or scan"});
+    }
+    return check_unspoiled();
+}
+
+// A few bytes may ask for a large value in each of thousands of keys.
+Result<void> Workspace::count_written(OpenKey& key, std::size_t bytes) {
+    if (first_ == time::Hlc{}) {
+        return spoil({Errc::kInvalid, "a request that only reads has tried to write"});
+    }
+    bytes_ += bytes;
+    if (bytes_ > base::limits::kFrameBytesMax) {
+        return spoil(
+            {Errc::kInvalid, "the request changes more at once than an entry of the log holds"});
+    }
+    ++steps_;
+    key.changed = true;
+    seen_.raise(dot_);
+    return {};
+}
+
+// ---- Loading
+
+Result<OpenKey*> Workspace::open(ByteView name) {
+    if (const auto found = keys_.find(name); found != keys_.end()) {
+        return &found->second;
+    }
+    if (name.size() > base::limits::kKeyBytesMax) {
+        return refuse("ERR a key has at most " + std::to_string(base::limits::kKeyBytesMax) +
+                      " bytes");
+    }
+    model::KeyName full{.key = Bytes(name)};
+    Result<crdt::KeyState> core = source_.core(full);
+    if (!core) {
+        return spoil(std::move(core).error());
+    }
+    OpenKey& key = keys_[full.key];
+    key.name = std::move(full);
+    key.core = *std::move(core);
+    key.header = crdt::header_of(key.core);
+    key.stored = key.core.summary;
+    key.had_elements = !key.stored.written.empty();
+    return &key;
+}
+
+Result<crdt::Type> Workspace::type_of(ByteView name) {
+    const OpenKey& key = *TRY(open(name));
+    return crdt::type_at(key.core, key.header, now_);
+}
+
+Result<Part*> Workspace::part(OpenKey& key, Tag tag, ByteView element, bool is_new) {
+    const auto [place, is_first] = key.parts.try_emplace({tag, Bytes(element)});
+    Part& part = place->second;
+    if (is_first && !crdt::has_element(tag)) {
+        for (const crdt::Effect& cell : key.core.group(tag)) {
+            part.cells.put(cell);
+        }
+    } else if (is_first && key.had_elements && !is_new) {
+        Result<crdt::KeyState> cells = source_.element(key.name, tag, element);
+        if (!cells) {
+            key.parts.erase(place);
+            return spoil(std::move(cells).error());
+        }
+        part.cells = *std::move(cells);
+    }
+    return &part;
+}
+
+// ---- Writing
+
+// Only the last version of a cell leaves the workspace, so only that one counts.
+Result<void> Workspace::write(OpenKey& key, Part& part, crdt::Effect effect) {
+    const auto bytes_of = [&](const crdt::Cell& cell) {
+        constexpr std::size_t kBesideBytes = 64;
+        return kBesideBytes + key.name.key.size() + effect.field.element.size() + cell.value.size();
+    };
+    const crdt::Cell* const before = part.cells.find(effect.field);
+    if (before != nullptr && part.changed && before->dot.hlc >= first_) {
+        bytes_ -= bytes_of(*before);
+    } else if (before != nullptr) {
+        part.replaced.push_back({effect.field, before->dot});
+    }
+    TRY(count_written(key, bytes_of(effect.cell)));
+    if (!crdt::has_element(effect.field.tag)) {
+        key.core.put(effect);
+    }
+    part.changed = true;
+    part.cells.put(std::move(effect));
+    return {};
+}
+
+// All replicas apply the same entries in one order, so what was seen here is settled. What is
+// superseded stays in the store for those who read the past, until it is trimmed.
+Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
+    if (effects.empty()) {
+        return {};
+    }
+    for (const crdt::Effect& effect : effects) {
+        if (crdt::needs_whole_key(key.core, effect)) {
+            return spoil({Errc::kCorrupt, "a key has elements that its partition has never seen"});
+        }
+        TRY(count_written(key, effect.cell.value.size()));
+    }
+    const crdt::Type was = key.core.summary.nothing_lives()
+                               ? crdt::Type::kNone
+                               : crdt::type_at(key.core, key.header, {});
+    std::vector<crdt::Dropped> dropped;  // Nothing is concurrent within one origin.
+    note(key, storage::merge_and_trim(key.core, key.name, std::move(effects), seen_, dropped));
+    key.written = dot_.hlc;
+    if (crdt::has_element(crdt::tag_of(was)) && key.core.summary.of(was) == 0) {
+        return sweep(*this, key, was, swept_bytes_);
+    }
+    return {};
+}
+
+void Workspace::note(OpenKey& key, storage::KeyChange change) {
+    change.summary.reset();
+    if (key.core.summary != key.stored) {
+        change.summary = key.core.summary;
+        written_.summaries.push_back(std::exchange(key.stored, key.core.summary));
+    }
+    key.header = crdt::header_of(key.core);
+    written_.changes.keys.push_back(std::move(change));
+}
+
+// A removal is stored, and superseded at once: it hides the value until both are trimmed.
+void Workspace::finish(OpenKey& key, Part& part, storage::KeyChange& change) const {
+    std::ranges::move(part.replaced, std::back_inserter(change.superseded));
+    std::vector<storage::RowName> dead;
+    for (const crdt::Effect& cell : part.cells.all()) {
+        if (cell.cell.dot.hlc >= first_) {
+            change.effects.push_back(cell);
+        }
+        if (!crdt::shows(part.cells.group(cell.field.tag, cell.field.element), {})) {
+            dead.push_back({cell.field, cell.cell.dot});
+        }
+    }
+    for (storage::RowName& row : dead) {
+        part.cells.erase(row.field);
+        key.core.erase(row.field);
+        change.superseded.push_back(std::move(row));
+    }
+}
+
+Result<Written> Workspace::finish() {
+    TRY(check_unspoiled());
+    for (auto& [name, key] : keys_) {
+        crdt::Summary& summary = key.core.summary;
+        if (!key.changed || summary.written.empty()) {
+            continue;
+        }
+        if (key.header.any_setting_lives &&
+            crdt::type_at(key.core, key.header, {}) == crdt::Type::kNone) {
+            TRY(merge(key, crdt::clear_key(key.core, next_writer())));  // Its last element went.
+        }
+        storage::KeyChange change{.name = key.name};
+        for (auto& [field, part] : key.parts) {
+            if (part.changed) {
+                finish(key, part, change);
+            }
+        }
+        if (summary.nothing_lives() && !crdt::has_debris(key.core)) {
+            summary.written = {};  // No element is left, so the header has nothing to hide.
+            std::vector<crdt::Dropped> dropped;
+            std::ranges::move(
+                storage::merge_and_trim(key.core, key.name, {}, seen_, dropped).superseded,
+                std::back_inserter(change.superseded));
+        }
+        if (!change.effects.empty() || summary != key.stored) {
+            note(key, std::move(change));
+        }
+    }
+    return std::move(written_);
+}
+
+// ---- Running
+
+Result<OpReply> Workspace::run(const model::Op& op) {
+    const auto* const words = std::get_if<model::Call>(&op.action);
+    Result<OpReply> reply = words != nullptr ? call(op.key, *words) : evaluate(op.key, op.action);
+    if (!reply) {
+        return spoil(std::move(reply).error());
+    }
+    TRY(check_unspoiled());
+    return reply;
+}
+
+Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& action) {
+    OpenKey& key = *TRY(open(name));
+    if (!model::writes(action)) {
+        return answer(action, key.core, now_);
+    }
+    Evaluated done = TRY(commands::evaluate(action, key.core, next_writer()));
+    if (std::holds_alternative<model::Reap>(action)) {
+        const time::Hlc written = version_of(key.core, {}).hlc;  // Whoever reaps is no client.
+        TRY(merge(key, std::move(done.effects)));
+        TRY(sweep(*this, key, crdt::Type::kNone, swept_bytes_));
+        key.written = written;
+        if (crdt::has_debris(key.core)) {
+            done.reply.answer = model::Reap::kMore;
+        }
+        return std::move(done.reply);
+    }
+    const auto* const increment = std::get_if<model::Increment>(&action);
+    if (increment != nullptr && !done.effects.empty()) {
+        written_.increments.push_back({.place = written_.changes.keys.size(),
+                                       .by = increment->by,
+                                       .sum = std::get<std::int64_t>(done.reply.answer)});
+    }
+    TRY(merge(key, std::move(done.effects)));
+    return std::move(done.reply);
+}
+
+Result<OpReply> Workspace::act(ByteView key, const model::Action& action) {
+    OpReply reply = TRY(evaluate(key, action));
+    if (auto* const refusal = std::get_if<base::Error>(&reply.answer)) {
+        return std::unexpected(std::move(*refusal));
+    }
+    return reply;
+}
+
+Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
+    const std::vector<ByteView> words(call.words.begin(), call.words.end());
+    const Command* const command = row_for(words);
+    if (command == nullptr || !command->takes(words.size())) {
+        return refuse("ERR the node that has the key does not know this command; upgrade it");
+    }
+    if (call.is_wide) {
+        for (const ByteView key : command->keys.in(words)) {
+            static_cast<void>(open(key));  // All that are missing are brought in together.
+        }
+        TRY(check_unspoiled());
+    }
+    Bytes encoded;
+    wire::RespWriter out(encoded,
+                         call.speaks_resp3 ? wire::RespVersion::k3 : wire::RespVersion::k2);
+    Invocation invocation{*this, words, out};
+    Result<void> ran = run(*command, invocation);
+    if (encoded.size() > base::limits::kValueBytesMax) {
+        return refuse("ERR the reply is longer than " +
+                      std::to_string(base::limits::kValueBytesMax) +
+                      " bytes; ask for a range, or scan");
+    }
+    if (invocation.wait) {
+        encoded = encode(Blocked{*invocation.wait, encoded});
+    }
+    OpReply reply{.answer = std::move(encoded), .did_nothing = ran && invocation.wait};
+    if (!ran) {
+        reply.answer = std::move(ran).error();
+    }
+    if (!call.is_wide) {
+        reply.version = version_of(TRY(open(name))->core, now_);
+    }
+    return reply;
+}
+
+// A command that fails half-way cannot be taken back alone, so the whole request fails.
+Result<void> Workspace::run(const Command& command, Invocation& call) {
+    const std::uint64_t steps = steps_;
+    static_cast<void>(next_writer());
+    const auto* const make = std::get_if<MakePlan>(&command.how);
+    Result<void> ran = make != nullptr ? run_plan(*make, call) : std::get<Run>(command.how)(call);
+    if (!ran && (ran.error().code != Errc::kInvalid || steps_ != steps)) {
+        return spoil(std::move(ran).error());
+    }
+    TRY(check_unspoiled());
+    return ran;
+}
+
+Result<void> Workspace::run_plan(MakePlan make, Invocation& call) {
+    Plan plan;
+    TRY(make(call.words, plan));
+    std::vector<OpReply> answers;
+    std::size_t bytes = 0;
+    for (const model::Op& op : plan.ops) {
+        answers.push_back(TRY(evaluate(op.key, op.action)));
+        bytes += model::bytes_max_of(answers.back());
+        if (bytes > base::limits::kRequestBytesMax) {
+            return refuse("ERR the reply is too long");
+        }
+    }
+    plan.say({.of = answers, .at = now_}, call.out);
+    return {};
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,127 @@
+// The keys of one request while it is evaluated. Parts of keys are loaded when a command first asks
+// for them, each command sees what those before it did, and finish() says what changes in the
+// store.
+//
+// Nothing here waits. If a part is not in memory, or a limit is passed, the workspace is *spoiled*:
+// its owner throws it away, so nothing has happened.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/rng.h"
+#include "commands/source.h"
+#include "commands/table.h"
+#include "crdt/writer.h"
+#include "storage/change_set.h"
+
+namespace distkv::commands {
+
+// The cells of one element, or of one node of an index.
+struct Part {
+    crdt::KeyState cells;
+    std::vector<storage::RowName> replaced;  // Versions in the store.
+    bool changed = false;
+};
+
+struct OpenKey {
+    model::KeyName name;
+    crdt::KeyState core;
+    crdt::Header header;  // Of the core.
+    std::map<std::pair<crdt::Tag, base::Bytes>, Part> parts;
+    crdt::Summary stored;       // The summary after the changes that were noted so far.
+    bool had_elements = false;  // The source may have some.
+    bool changed = false;
+    time::Hlc written;  // When a client changed it last.
+};
+
+struct Written {
+    storage::ChangeSet changes;
+    std::vector<crdt::Summary> summaries;  // What each change that has a summary replaces.
+    struct Increment {
+        std::size_t place = 0;  // Of the change.
+        std::int64_t by = 0;
+        std::int64_t sum = 0;
+    };
+    std::vector<Increment> increments;
+};
+
+class Workspace {
+public:
+    explicit Workspace(Source& source) : source_(source) {}
+
+    // ---- For the owner
+
+    // Keys live and die by `now`. Writes are stamped from `first` upwards, which is above all of
+    // `seen`; without it the workspace only reads.
+    void begin(time::Hlc now, model::Dot first = {}, model::VersionVector seen = {});
+
+    // What a client did wrong is in the reply. An error means that the workspace is spoiled.
+    base::Result<model::OpReply> run(const model::Op& op);
+
+    [[nodiscard]] bool has_changes() const { return steps_ > 0; }
+    // Afterwards keys() are as the store will have them, and writer() has the last stamp.
+    base::Result<Written> finish();
+    [[nodiscard]] std::map<base::Bytes, OpenKey, std::less<>>& keys() { return keys_; }
+
+    // ---- For commands. Elements are reached through collection.h.
+
+    // Runs any row whose arity fits. An error leaves a part of a reply in `call.out`.
+    base::Result<void> run(const Command& command, Invocation& call);
+    // Does an action other than a Call. An error in its answer is returned as kInvalid.
+    base::Result<model::OpReply> act(base::ByteView key, const model::Action& action);
+
+    base::Result<OpenKey*> open(base::ByteView key);
+    base::Result<crdt::Type> type_of(base::ByteView key);
+
+    // Merges effects on the core, which were made with next_writer().
+    base::Result<void> merge(OpenKey& key, crdt::Effects effects);
+    crdt::Writer next_writer();
+    [[nodiscard]] crdt::Writer writer() const { return {dot_, seen_, now_}; }
+
+    [[nodiscard]] time::Hlc now() const { return now_; }
+    [[nodiscard]] std::uint64_t now_ms() const { return now_.micros() / 1000; }
+    base::Rng& rng();
+    [[nodiscard]] Source& source() { return source_; }
+
+    // Notes a keyspace notification. `kind` is its letter in notify-keyspace-events.
+    void notify(char kind, base::ByteView event, base::ByteView key);
+
+    // Counts elements that were walked over, and spoils the workspace if they are too many.
+    base::Result<void> count_walked(std::uint64_t elements);
+    std::unexpected<base::Error> spoil(base::Error why);
+    [[nodiscard]] base::Result<void> check_unspoiled() const;
+
+    // ---- For collections and their indexes
+
+    // `is_new`: the caller knows that the store has nothing of it that matters.
+    base::Result<Part*> part(OpenKey& key, crdt::Tag tag, base::ByteView element,
+                             bool is_new = false);
+    base::Result<void> write(OpenKey& key, Part& part, crdt::Effect effect);
+
+private:
+    base::Result<model::OpReply> evaluate(base::ByteView name, const model::Action& action);
+    base::Result<model::OpReply> call(base::ByteView name, const model::Call& call);
+    base::Result<void> run_plan(MakePlan make, Invocation& call);
+    base::Result<void> count_written(OpenKey& key, std::size_t bytes);
+    void note(OpenKey& key, storage::KeyChange change);
+    void finish(OpenKey& key, Part& part, storage::KeyChange& change) const;
+
+    Source& source_;
+    std::map<base::Bytes, OpenKey, std::less<>> keys_;
+    time::Hlc now_;
+    time::Hlc first_;
+    model::Dot dot_;
+    model::VersionVector seen_;
+    Written written_;
+    std::optional<base::Error> spoiled_;
+    std::optional<base::Rng> rng_;
+    std::uint64_t steps_ = 0;  // That wrote something.
+    std::uint64_t walked_ = 0;
+    std::size_t bytes_ = 0;  // About what the changes take in an entry.
+    std::size_t swept_bytes_ = 0;
+};
+
+}  // namespace distkv::commands

@@ -1,0 +1,145 @@
+// Collections at a leader: elements on their way, on the disk, and swept away.
+#include <ranges>
+
+#include "base/mutant.h"
+#include "commands/table.h"
+#include "partition/leader_test.h"
+#include "wire/resp_reply.h"
+
+namespace distkv::partition {
+namespace {
+
+using namespace test;
+
+model::Op op_of(const std::string& line) {
+    std::vector<base::ByteView> words;
+    for (const auto word : std::views::split(line, ' ')) {
+        words.emplace_back(word.begin(), word.end());
+    }
+    const commands::Command& row = *commands::row_for(words);
+    return commands::call_of(words, row.flags, row.keys, wire::RespVersion::k2);
+}
+
+wire::RespValue value_of(const Result<Reply>& reply) {
+    const auto* const bytes = reply ? std::get_if<MaybeBytes>(&reply->answers[0].answer) : nullptr;
+    wire::RespReplyDecoder decoder;
+    decoder.feed(bytes != nullptr ? **bytes : "-refused\r\n");
+    return **decoder.next();
+}
+
+Task<wire::RespValue> say(Leader& leader, std::string line) {
+    co_return value_of(co_await leader.partitions.execute(kGroup, request_of({op_of(line)})));
+}
+
+std::string many_fields(int count, const std::string& value = "value") {
+    std::string line = "HSET h";
+    for (int i = 0; i < count; ++i) {
+        line += " field-" + std::to_string(i) + " " + value;
+    }
+    return line;
+}
+
+// Returns how many of ten requests at once are told that they have added the field.
+std::int64_t added_by_ten_at_once() {
+    std::int64_t added = 0;
+    on_a_leader([&](Leader& leader) -> Task<void> {
+        std::vector<Result<Reply>> replies;
+        world::Scope scope(leader.world.scheduler());
+        for (int i = 0; i < 10; ++i) {
+            scope.spawn("ask", ask(leader, request_of({op_of("HSET h f v")}), replies));
+        }
+        co_await scope.join();
+        for (const Result<Reply>& reply : replies) {
+            added += value_of(reply).integer;
+        }
+    });
+    return added;
+}
+
+// Returns how many fields are new when they are set again after a restart.
+std::int64_t added_to_what_is_on_disk() {
+    std::int64_t added = -1;
+    on_one_node([&](World& world) -> Task<void> {
+        co_await lead(world, [](Leader& leader) -> Task<void> {
+            const std::string large(20'000, 'v');  // They do not come in with the core.
+            EXPECT_EQ((co_await say(leader, many_fields(300, large))).integer, 300);
+        });
+        const auto again = [&](Leader& leader) -> Task<void> {
+            const wire::RespValue reply = co_await say(leader, many_fields(301));
+            added = reply.kind == wire::RespValue::Kind::kInteger ? reply.integer : -1;
+        };
+        co_await lead(world, again, {.would_block_ppm = 1'000'000}, std::size_t{10} << 20);
+    });
+    return added;
+}
+
+// Returns how many fields are left of those that were set again while the old hash was swept.
+std::size_t left_after_a_sweep() {
+    std::size_t left = 0;
+    on_a_leader([&](Leader& leader) -> Task<void> {
+        world::Scope scope(leader.world.scheduler());
+        EXPECT_EQ((co_await say(leader, many_fields(3000))).integer, 3000);
+        EXPECT_EQ((co_await say(leader, "DEL h")).integer, 1);
+        EXPECT_EQ((co_await say(leader, many_fields(1000))).integer, 1000);
+        scope.spawn("reap", leader.partitions.reap());
+        co_await leader.world.sleep_for(10s);
+        left = (co_await say(leader, "HGETALL h")).items.size() / 2;
+    });
+    return left;
+}
+
+TEST(Collections, ARequestSeesElementsThatAreOnTheirWay) {
+    EXPECT_EQ(added_by_ten_at_once(), 1);
+}
+
+TEST(Collections, ElementsComeFromTheDisk) {
+    EXPECT_EQ(added_to_what_is_on_disk(), 1);
+}
+
+TEST(Collections, ASweepLeavesWhatWasWrittenAgain) {
+    EXPECT_EQ(left_after_a_sweep(), 1000U);
+}
+
+TEST(Collections, ADeletedOrExpiredOneGivesAllItsRoomBack) {
+    for (const char* const ending : {"DEL h", "PEXPIRE h 500", "SET h text PX 500"}) {
+        on_a_leader([&](Leader& leader) -> Task<void> {
+            world::Scope scope(leader.world.scheduler());
+            scope.spawn("reap", leader.partitions.reap());
+            scope.spawn("trim", leader.partitions.trim());
+            static_cast<void>(co_await say(leader, many_fields(3000)));
+            static_cast<void>(co_await say(leader, ending));
+            co_await leader.world.sleep_for(30s);
+            EXPECT_EQ(rows_of(leader.store), 2U) << ending;  // Its record, where its past begins.
+        });
+    }
+}
+
+TEST(Collections, AnOperationThatIsRefusedLeavesTheOthersOfItsRequest) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        const auto reply = co_await leader.partitions.execute(
+            kGroup, request_of({op_of("SET s text"), op_of("HSET s f v"), op_of("HSET h f v")}));
+        EXPECT_TRUE(std::holds_alternative<base::Error>(reply->answers.at(1).answer));
+        EXPECT_EQ((co_await say(leader, "GET s")).text, "text");
+        EXPECT_EQ((co_await say(leader, "HGETALL h")).items.size(), 2U);
+    });
+}
+
+#if DISTKV_MUTANTS
+TEST(CollectionsMutants, AnElementOnItsWayIsNotSeen) {
+    const base::PlantedBug bug("partition_ignores_pending_elements");
+    EXPECT_GT(added_by_ten_at_once(), 1);
+}
+
+TEST(CollectionsMutants, AnElementOnTheDiskIsNotSeen) {
+    const base::PlantedBug bug("partition_ignores_missing_elements");
+    EXPECT_GT(added_to_what_is_on_disk(), 1);
+}
+
+TEST(CollectionsMutants, ASweepTakesWhatWasWrittenAgain) {
+    const base::PlantedBug bug("commands_sweep_takes_the_living");
+    EXPECT_LT(left_after_a_sweep(), 1000U);
+}
+#endif
+
+}  // namespace
+}  // namespace distkv::partition
