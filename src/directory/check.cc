@@ -48,6 +48,7 @@ private:
     void check_cluster() {
         const Cluster& cluster = contents_.cluster;
         require(is_name(cluster.name), "the cluster has no proper name");
+        require(contents_.settings.fit(), "the shared settings are too large");
         require(!cluster.regions.empty(), "there is no region");
         std::set<std::string_view> names;
         for (const auto& [id, region] : cluster.regions) {

@@ -27,6 +27,18 @@ void fields(Fields& f, T& command) {
     f.number(command.level);
 }
 
+template <class Fields, Like<ChangeSettings> T>
+void fields(Fields& f, T& command) {
+    using Only = model::SettingChange::Only;
+    f.number(command.id);
+    // All may be removed, and as many set.
+    f.list(command.changes, 2 * model::kSharedSettingsMax, [](auto& f, auto& change) {
+        kSharedText(f, change.name);
+        f.maybe(change.text, kSharedText);
+        f.choice(change.only, Only::kAlways, Only::kIfPresent);
+    });
+}
+
 template <class Fields, Like<Join> T>
 void fields(Fields& f, T& command) {
     f.raw(command.incarnation.bytes);
@@ -251,7 +263,8 @@ std::string_view name_of(const Command& command) {
         "set standbys",
         "set protection",
         "fail over",
-        "give up cut"};
+        "give up cut",
+        "change settings"};
     return kNames[command.index()];
 }
 

@@ -34,6 +34,12 @@ struct SetFeatureLevel {
     std::uint64_t level = 0;
     bool operator==(const SetFeatureLevel&) const = default;
 };
+// As model::SharedSettings::change(). `id` is drawn at random; it tells a repetition.
+struct ChangeSettings {
+    std::uint64_t id = 0;
+    std::vector<model::SettingChange> changes;
+    bool operator==(const ChangeSettings&) const = default;
+};
 
 // ---- Members ------------------------------------------------------------------------------------
 
@@ -264,7 +270,7 @@ using Command =
                  SetDirectoryVoter, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
                  ReportMembers, ReplicaGone, ReplicaLost, SetHistory, SetRegions, OpenBranches,
                  SetLevel, AddRegion, PauseRegion, MoveHome, SetStandbys, SetProtection, FailOver,
-                 GiveUpCut>;
+                 GiveUpCut, ChangeSettings>;
 
 std::string_view name_of(const Command& command);  // "join": for people.
 

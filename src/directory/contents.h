@@ -31,6 +31,7 @@
 #include "model/key_name.h"
 #include "model/level.h"
 #include "model/origin.h"
+#include "model/shared_settings.h"
 #include "raft/membership.h"
 #include "time/hlc.h"
 
@@ -68,6 +69,9 @@ static_assert(kReplicasMax <= raft::kMembersMax, "a group can have them all");
 
 // Five, and those that come while others have not gone yet.
 inline constexpr std::size_t kDirectoryVotersMax = 7;
+
+// Changes of shared settings whose repetition is recognised. One is repeated for a few seconds.
+inline constexpr std::size_t kSettingsCommandsMax = 256;
 
 inline constexpr std::size_t kRegionsMax = 16;
 inline constexpr std::size_t kNameBytesMax = 64;
@@ -240,6 +244,8 @@ struct Contents {
     std::map<NodeId, Member> members;
     std::map<KeyspaceId, Keyspace> keyspaces;
     std::map<GroupId, Partition> partitions;
+    model::SharedSettings settings;
+    std::vector<std::uint64_t> settings_changed_by;  // Ids of the last commands, oldest first.
 
     bool operator==(const Contents&) const = default;
 

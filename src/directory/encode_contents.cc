@@ -126,6 +126,12 @@ void fields(Fields& f, T& contents) {
     f.table(contents.members, kNodesMax + kTombstonesMax, each);
     f.table(contents.keyspaces, kPartitionsMax, each);
     f.table(contents.partitions, kPartitionsMax, each);
+    f.since(2, contents.settings, {}, [](auto& f, auto& settings) {
+        f.table(settings.texts, model::kSharedSettingsMax, kSharedText, kSharedText);
+        f.number(settings.version);
+    });
+    f.since(2, contents.settings_changed_by, {},
+            [](auto& f, auto& ids) { f.list(ids, kSettingsCommandsMax, kNumber); });
 }
 
 }  // namespace

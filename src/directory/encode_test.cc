@@ -121,6 +121,8 @@ TEST(DirectoryBytes, OfEachCommand) {
         {FailOver{FailoverCause::kPlanned, {{GroupId{3}, 4}}, RegionId{5}, {6}, 7},
          "021b0201030405060000000000000007"},
         {GiveUpCut{KeyspaceId{2}, {3}}, "021c020300000000000000"},
+        {ChangeSettings{7, {{"a", "x"}, {"b", {}, model::SettingChange::Only::kIfPresent}}},
+         "021d070201610101780001620002"},
     };
     static_assert(std::size(cases) == std::variant_size_v<Command>);
     for (const auto& [command, bytes] : cases) {
@@ -138,7 +140,7 @@ constexpr std::string_view kFullContentsOfLevel2 =
     "0172c801017603030030000000000000000002010764656661756c74010202001000000000000000ac0200000000"
     "000000000000020178020101009000000000000001000000000000000000000003020100808001010202ac020202"
     "01010102000005020102010000010205000000000000000003020080400102000001060202020200000106000000"
-    "000000000000040280408080010102000001070102020200000107000000000000000000";
+    "000000000000040280408080010102000001070102020200000107000000000000000000000000";
 
 TEST(DirectoryBytes, WhatCameWithAFeatureLevelIsWrittenFromThenOn) {
     State state = State::decode(full_contents().encode()).value();

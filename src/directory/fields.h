@@ -24,6 +24,9 @@
 
 namespace distkv::directory {
 
+// The ids of a list.
+inline constexpr auto kEachId = [](auto& f, auto& id) { f.id(id); };
+
 class ToBytes {
 public:
     explicit ToBytes(std::uint64_t level) : level_(level) {
@@ -64,11 +67,18 @@ public:
             each(*this, value);
         }
     }
-    template <class Tag, class T, class Each>
-    void table(const std::map<base::Id<Tag>, T>& values, std::size_t, Each each) {
+    template <class T, class Each>
+    void maybe(const std::optional<T>& value, Each each) {
+        flag(value.has_value());
+        if (value) {
+            each(*this, *value);
+        }
+    }
+    template <class Map, class Each, class Key = decltype(kEachId)>
+    void table(const Map& values, std::size_t, Each each, Key each_key = {}) {
         number(values.size());
         for (const auto& [key, value] : values) {
-            id(key);
+            each_key(*this, key);
             each(*this, value);
         }
     }
@@ -150,13 +160,21 @@ public:
             each(*this, values.emplace_back());
         }
     }
-    template <class Tag, class T, class Each>
-    void table(std::map<base::Id<Tag>, T>& values, std::size_t count_max, Each each) {
+    template <class T, class Each>
+    void maybe(std::optional<T>& value, Each each) {
+        bool is_there = false;
+        flag(is_there);
+        if (is_there) {
+            each(*this, value.emplace());
+        }
+    }
+    template <class Map, class Each, class Key = decltype(kEachId)>
+    void table(Map& values, std::size_t count_max, Each each, Key each_key = {}) {
         for (std::uint64_t left = count(count_max); left > 0 && !error_; --left) {
-            base::Id<Tag> key;
-            id(key);
+            typename Map::key_type key;
+            each_key(*this, key);
             if (!values.empty() && key <= values.rbegin()->first) {
-                refuse("the ids of a list must ascend: " + to_string(key) + " does not");
+                refuse("the keys of a table must ascend");
                 return;
             }
             each(*this, values[key]);
@@ -206,8 +224,9 @@ private:
 template <class T, class Plain>
 concept Like = std::same_as<std::remove_const_t<T>, Plain>;
 
-// The ids of a list.
-inline constexpr auto kEachId = [](auto& f, auto& id) { f.id(id); };
+inline constexpr auto kSharedText = [](auto& f, auto& text) {
+    f.text(text, model::kSharedBytesMax);
+};
 inline constexpr auto kNumber = [](auto& f, auto& number) { f.number(number); };
 inline constexpr auto kLevel = [](auto& f, auto& level) {
     f.choice(level, model::Level::kStrong, model::Level::kSession);

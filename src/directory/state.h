@@ -86,6 +86,9 @@ private:
     [[nodiscard]] base::Result<void> check_joiner(const Join& command) const;
     NodeId add_member(const Join& command, RegionId region);
 
+    // settings.cc
+    base::Result<Answer> run(const ChangeSettings& command);
+
     // remove.cc
     base::Result<Answer> run(const Remove& command);
     void give_up(NodeId node);

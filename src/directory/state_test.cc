@@ -55,6 +55,25 @@ TEST(DirectoryState, NothingGoesBeforeBootstrap) {
     EXPECT_EQ(State::decode(state.encode())->contents(), Contents{});
 }
 
+TEST(DirectoryState, SharedSettingsChangeTogetherAndOnce) {
+    using enum model::SettingChange::Only;
+    State state;
+    done(state, bootstrap_of(1, 1));
+    done(state, SetFeatureLevel{2});
+    const ChangeSettings first{1, {{"a", "x", kIfAbsent}, {"b", "y"}}};
+    done(state, first);
+    refused(state, ChangeSettings{2, {{"b", {}}, {"a", "z", kIfAbsent}}}, Errc::kNotFound,
+            "'a' is there already");
+    refused(state, ChangeSettings{2, {{"c", {}, kIfPresent}}}, Errc::kNotFound, "'c' is not there");
+    refused(state, ChangeSettings{2, {{"c", std::string(model::kSharedBytesMax - 4, 'v')}}},
+            Errc::kInvalid, "bytes in all");
+    done(state, ChangeSettings{2, {{"a", {}, kIfPresent}}});
+    unchanged(state, first);
+    EXPECT_EQ(state.contents().settings,
+              (model::SharedSettings{.texts = {{"b", "y"}}, .version = 2}));
+    EXPECT_EQ(State::decode(state.encode())->contents(), state.contents());
+}
+
 TEST(DirectoryState, BootstrapMakesTheFirstNodeAndTheDefaultKeyspace) {
     State state;
     const Answer answer = done(state, bootstrap_of(4, 3));

@@ -178,6 +178,11 @@ public:
         return std::nullopt;
     }
     NodeFacts facts() override { return {.id = {1}, .version = "any", .members = 1}; }
+    const model::SharedSettings& settings() override { return settings_; }
+    Task<Result<void>> change_settings(std::vector<model::SettingChange> changes,
+                                       time::Budget /*budget*/) override {
+        co_return settings_.change(changes);
+    }
     base::ClusterId id() override { return {7}; }
     const Losses& losses() override {
         static const Losses none;
@@ -201,6 +206,7 @@ private:
         return reply;
     }
     world::World& world_;
+    model::SharedSettings settings_;
 };
 
 }  // namespace distkv::gateway

@@ -25,6 +25,7 @@
 #include "model/past.h"
 #include "model/request.h"
 #include "model/scan.h"
+#include "model/shared_settings.h"
 #include "time/budget.h"
 #include "world/task.h"
 
@@ -128,6 +129,13 @@ public:
     // Who leads that slot, if it is another node, and clients may be sent there.
     virtual std::optional<Member> led_elsewhere(model::KeyspaceId keyspace, model::SlotId slot) = 0;
     virtual NodeFacts facts() = 0;
+
+    // This node's copy, which may lag. It is cheap to ask, and holds until the caller waits.
+    virtual const model::SharedSettings& settings() = 0;
+    // As SharedSettings::change(). On success, settings() shows the changes or later ones. With no
+    // changes it only brings the copy up to date.
+    virtual world::Task<base::Result<void>> change_settings(
+        std::vector<model::SettingChange> changes, time::Budget budget) = 0;
 
     // Returns the cluster's id; 0 while this node does not know it.
     virtual base::ClusterId id() = 0;

@@ -271,6 +271,15 @@ Task<Result<time::Hlc>> MemoryCluster::flush(model::Context context) {
     co_return now();
 }
 
+Task<Result<void>> MemoryCluster::change_settings(std::vector<model::SettingChange> changes,
+                                                  time::Budget /*budget*/) {
+    co_await world_.sleep_for(round);
+    if (fails) {
+        co_return std::unexpected(*fails);
+    }
+    co_return settings_.change(changes);
+}
+
 Result<Keyspace> MemoryCluster::find_keyspace(base::ByteView name) {
     if (name == kDefaultKeyspace) {
         return Keyspace{.id = {1}, .name = "default"};

@@ -58,6 +58,9 @@ public:
     NodeFacts facts() override {
         return {.id = {1}, .version = "test", .members = 3, .databases = {0}};
     }
+    const model::SharedSettings& settings() override { return settings_; }
+    world::Task<base::Result<void>> change_settings(std::vector<model::SettingChange> changes,
+                                                    time::Budget budget) override;
     base::ClusterId id() override { return {7}; }
     time::Hlc now() override;
     const Losses& losses() override { return lost; }
@@ -90,6 +93,7 @@ private:
     std::map<base::Bytes, time::Hlc> written_;  // When each key was, last.
     model::VersionVector seen_;
     time::Hlc last_;
+    model::SharedSettings settings_;
 };
 
 }  // namespace distkv::gateway

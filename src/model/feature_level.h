@@ -10,7 +10,8 @@
 //     2       partitions: entries of several requests that keep the past, rows in the space of
 //             their group, the origin in the group's state; requests that say who asks, reads of
 //             the past; directory: history, regions and level of keyspaces; incarnations of
-//             regions; branches, streams, standbys, failovers, cuts and orphans; collections
+//             regions; branches, streams, standbys, failovers, cuts and orphans; collections;
+//             shared settings
 //
 // Whoever adds a format adds it to the highest level while no program that is out there knows that
 // one, and else adds a level.

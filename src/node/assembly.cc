@@ -391,7 +391,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
          .directory = [&ground]() -> const directory::State& { return ground.copy.state(); }});
 
     RegionWatch watch(ground.watch_parts(*host, partitions, streams, failovers));
-    ServedCluster served(world, clock, coordinator, ground.copy, hails,
+    ServedCluster served(world, clock, coordinator, directory, hails,
                          Databases(world, clock, directory, hails));
     gateway::Service service(world, served);
     std::function<void(Room)> tell;

@@ -259,6 +259,36 @@ gateway::NodeFacts ServedCluster::facts() {
             .databases = std::move(databases)};
 }
 
+Task<Result<void>> ServedCluster::change_settings(std::vector<model::SettingChange> changes,
+                                                  time::Budget budget) {
+    if (!changes.empty()) {
+        directory::ChangeSettings command{.id = world_.rng().next(), .changes = std::move(changes)};
+        CO_TRY(co_await submit(std::move(command), budget));
+    }
+    co_return co_await catch_up(budget);
+}
+
+// An attempt that was not answered may have happened, whatever a later one was told.
+Task<Result<void>> ServedCluster::submit(directory::Command command, time::Budget budget) {
+    const auto done = co_await directory_.submit(std::move(command), budget);
+    if (done) {
+        co_return Result<void>();
+    }
+    const Errc code = done.error().code;
+    co_return base::fail(code == Errc::kRetry ? Errc::kUnknown : code, done.error().detail);
+}
+
+Task<Result<void>> ServedCluster::catch_up(time::Budget budget) {
+    constexpr time::Duration kAgainAfter = std::chrono::milliseconds(60);
+    while (!co_await directory_.catch_up(budget)) {
+        if (budget.spent(world_.mono_now())) {
+            co_return base::fail(Errc::kUnknown, "this node does not hear the directory");
+        }
+        co_await world_.sleep_for(kAgainAfter);
+    }
+    co_return Result<void>();
+}
+
 // Returns the wall clock's time, or the latest stamp of this node if that is ahead of it.
 time::Hlc ServedCluster::now() {
     return std::max(time::Hlc::at(clock_.stamping_wall()), clock_.last());

@@ -13,12 +13,13 @@ namespace distkv::node {
 class ServedCluster : public gateway::Cluster {
 public:
     ServedCluster(world::World& world, clock::DurableClock& clock,
-                  coordinator::Coordinator& coordinator, const control::DirectoryCopy& copy,
+                  coordinator::Coordinator& coordinator, control::DirectoryClient& directory,
                   const control::Hails& hails, Databases databases)
         : world_(world),
           clock_(clock),
           coordinator_(coordinator),
-          copy_(copy),
+          directory_(directory),
+          copy_(directory.copy()),
           hails_(hails),
           databases_(databases) {}
 
@@ -48,6 +49,9 @@ public:
     std::optional<gateway::Member> led_elsewhere(model::KeyspaceId keyspace,
                                                  model::SlotId slot) override;
     gateway::NodeFacts facts() override;
+    const model::SharedSettings& settings() override { return copy_.state().contents().settings; }
+    world::Task<base::Result<void>> change_settings(std::vector<model::SettingChange> changes,
+                                                    time::Budget budget) override;
     base::ClusterId id() override { return copy_.state().cluster().id; }
     time::Hlc now() override;
     const gateway::Losses& losses() override;
@@ -58,12 +62,15 @@ public:
 
 private:
     [[nodiscard]] std::optional<gateway::Member> member(base::NodeId node);
+    world::Task<base::Result<void>> submit(directory::Command command, time::Budget budget);
+    world::Task<base::Result<void>> catch_up(time::Budget budget);
     world::Task<std::vector<base::Result<model::Done>>> execute_each_in_new(
         model::Context context, std::span<const model::Op> ops);
 
     world::World& world_;
     clock::DurableClock& clock_;
     coordinator::Coordinator& coordinator_;
+    control::DirectoryClient& directory_;
     const control::DirectoryCopy& copy_;
     const control::Hails& hails_;
     Databases databases_;

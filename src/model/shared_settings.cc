@@ -1,0 +1,39 @@
+#include "model/shared_settings.h"
+
+#include <utility>
+
+namespace distkv::model {
+
+base::Result<void> SharedSettings::change(std::span<const SettingChange> changes) {
+    SharedSettings next{.texts = texts, .version = version + 1};
+    for (const auto& [name, text, only] : changes) {
+        const bool is_there = next.texts.contains(name);
+        if (only == (is_there ? SettingChange::Only::kIfAbsent : SettingChange::Only::kIfPresent)) {
+            return base::fail(base::Errc::kNotFound,
+                              "the setting '" + name.substr(0, 64) +
+                                  (is_there ? "' is there already" : "' is not there"));
+        }
+        if (text) {
+            next.texts[name] = *text;
+        } else {
+            next.texts.erase(name);
+        }
+    }
+    if (!next.fit()) {
+        return base::fail(base::Errc::kInvalid,
+                          "a cluster shares at most " + std::to_string(kSharedSettingsMax) +
+                              " settings of " + std::to_string(kSharedBytesMax) + " bytes in all");
+    }
+    *this = std::move(next);
+    return {};
+}
+
+bool SharedSettings::fit() const {
+    std::size_t bytes = 0;
+    for (const auto& [name, text] : texts) {
+        bytes += name.size() + text.size();
+    }
+    return texts.size() <= kSharedSettingsMax && bytes <= kSharedBytesMax;
+}
+
+}  // namespace distkv::model

@@ -1,0 +1,43 @@
+// Texts that the whole cluster shares, by name. The directory keeps them, so every node has a copy.
+// They are few and change seldom.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+
+#include "base/result.h"
+
+namespace distkv::model {
+
+// Names and texts together. The directory is one file of at most 16 MiB, which is written whole.
+inline constexpr std::size_t kSharedBytesMax = std::size_t{1} << 20;
+inline constexpr std::size_t kSharedSettingsMax = 4096;
+
+struct SettingChange {
+    enum class Only : std::uint8_t { kAlways, kIfAbsent, kIfPresent };
+
+    std::string name;
+    std::optional<std::string> text;  // None: the name is removed.
+    Only only = Only::kAlways;
+
+    bool operator==(const SettingChange&) const = default;
+};
+
+struct SharedSettings {
+    std::map<std::string, std::string, std::less<>> texts;
+    std::uint64_t version = 0;  // Grows with each change: what is made of the texts can be kept.
+
+    // Makes all changes, in order, or none. kNotFound: a name is not as `only` requires.
+    // kInvalid: the settings would be too many or too large.
+    base::Result<void> change(std::span<const SettingChange> changes);
+
+    [[nodiscard]] bool fit() const;
+
+    bool operator==(const SharedSettings&) const = default;
+};
+
+}  // namespace distkv::model
