@@ -12,8 +12,8 @@ RespServer::RespServer(Service& service, Options options, Clients clients)
               .counters = service.counters(),
               .refusal = [] { return "-ERR max number of clients reached\r\n"; },
               .begin =
-                  [&service, clients](world::Stream& stream, std::uint64_t id) {
-                      return std::make_unique<RespSession>(service, stream, id,
+                  [&service, clients](world::Stream& stream, std::uint64_t /*id*/) {
+                      return std::make_unique<RespSession>(service, stream,
                                                            clients == Clients::kWhoChooseNodes);
                   }}) {}
 

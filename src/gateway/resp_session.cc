@@ -56,13 +56,13 @@ bool tells_loss(Turn& turn, const Command& command) {
 
 }  // namespace
 
-RespSession::RespSession(Service& service, world::Stream& stream, std::uint64_t id,
-                         bool chooses_nodes)
+RespSession::RespSession(Service& service, world::Stream& stream, bool chooses_nodes)
     : service_(service),
       stream_(stream),
       decoder_(wire::RespLimits{}),
       written_(service.world().scheduler()) {
-    client_.id = id;
+    client_.id = ++service.sessions().last_id;
+    service.sessions().by_id[client_.id] = this;
     client_.chooses_nodes = chooses_nodes;
     client_.peer = stream.peer();
     client_.since = service.world().mono_now();

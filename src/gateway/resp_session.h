@@ -28,8 +28,10 @@ public:
     static constexpr std::size_t kReadBytes = std::size_t{16} << 10;
 
     // All must outlive the session.
-    RespSession(Service& service, world::Stream& stream, std::uint64_t id,
-                bool chooses_nodes = false);
+    RespSession(Service& service, world::Stream& stream, bool chooses_nodes = false);
+    ~RespSession() override { service_.sessions().by_id.erase(client_.id); }
+
+    [[nodiscard]] Connection& client() { return client_; }
 
     world::Task<void> run() override;
     [[nodiscard]] bool is_idle() const override { return idle_; }

@@ -21,7 +21,7 @@ Bytes answered(ByteView input, std::size_t piece) {
     AnyCluster cluster(world);
     Service service(world, cluster);
     Recorded stream(input, piece, kWriteBytesMax);
-    RespSession session(service, stream, 1);
+    RespSession session(service, stream);
     world::Scope scope(world.scheduler());
     scope.spawn("session", session.run());
     world.run();

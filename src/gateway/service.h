@@ -1,6 +1,8 @@
 // What all connections of a node share.
 #pragma once
 
+#include <map>
+
 #include "gateway/cluster.h"
 #include "gateway/counters.h"
 #include "gateway/departure.h"
@@ -8,6 +10,20 @@
 #include "world/world.h"
 
 namespace distkv::gateway {
+
+class RespSession;
+
+// The RESP connections of a node, on both of its ports. Each enters and leaves by itself.
+struct RespSessions {
+    std::map<std::uint64_t, RespSession*> by_id;
+    std::uint64_t last_id = 0;
+
+    // Null if it has gone. The pointer holds until the caller waits.
+    [[nodiscard]] RespSession* find(std::uint64_t id) const {
+        const auto found = by_id.find(id);
+        return found == by_id.end() ? nullptr : found->second;
+    }
+};
 
 class Service {
 public:
@@ -23,6 +39,7 @@ public:
     [[nodiscard]] Counters& counters() { return counters_; }  // Of RESP.
     [[nodiscard]] HttpCounters& http_counters() { return http_counters_; }
     [[nodiscard]] Departure& departure() { return departure_; }
+    [[nodiscard]] RespSessions& sessions() { return sessions_; }
     [[nodiscard]] time::Duration up_for() { return world_.mono_now() - since_; }
 
     // Of a request that begins now.
@@ -38,6 +55,7 @@ private:
     Counters counters_;
     HttpCounters http_counters_;
     Departure departure_;
+    RespSessions sessions_;
 };
 
 }  // namespace distkv::gateway
