@@ -15,6 +15,39 @@ using base::Result;
 using crdt::Tag;
 using model::OpReply;
 
+namespace {
+
+// Sends the keyspace notifications of an action that has written.
+void notify_of(const model::Op& op, bool exists, Workspace& keys) {
+    using Kind = model::Lifetime::Kind;
+    const auto lifetime = std::visit(
+        [](const auto& action) {
+            if constexpr (requires { action.lifetime; }) {
+                return action.lifetime.kind;
+            }
+            return Kind::kKeeps;
+        },
+        op.action);
+    const ByteView name = model::name_of(op.action);
+    const ByteView of_string = name == "set" || name == "append" ? name
+                               : name == "set_range"             ? "setrange"
+                               : name == "increment"             ? "incrby"
+                               : name == "increment_real"        ? "incrbyfloat"
+                                                                 : "";
+    if (!of_string.empty()) {
+        keys.notify('$', of_string, op.key);
+    }
+    if (!exists && name != "reap") {
+        keys.notify('g', "del", op.key);
+    } else if (lifetime == Kind::kFor || lifetime == Kind::kUntil) {
+        keys.notify('g', "expire", op.key);
+    } else if (lifetime == Kind::kStays && name != "set") {
+        keys.notify('g', "persist", op.key);
+    }
+}
+
+}  // namespace
+
 void Workspace::begin(time::Hlc now, model::Dot first, model::VersionVector seen) {
     now_ = now;
     first_ = first.hlc;
@@ -33,7 +66,17 @@ base::Rng& Workspace::rng() {
     return rng_ ? *rng_ : rng_.emplace(now_.word + first_.word);
 }
 
-void Workspace::notify(char /*kind*/, ByteView /*event*/, ByteView /*key*/) {}
+void Workspace::notify(char kind, ByteView event, ByteView key) {
+    if (notified_.contains(kind) || notified_.contains('A')) {
+        written_.messages.push_back({model::Event::Kind::kNotified, Bytes(key), Bytes(event)});
+    }
+}
+
+Result<void> Workspace::publish(model::Event message) {
+    TRY(count_written(sizeof message + message.name.size() + message.text.size()));
+    written_.messages.push_back(std::move(message));
+    return {};
+}
 
 // ---- Limits
 
@@ -56,7 +99,7 @@ Result<void> Workspace::count_walked(std::uint64_t elements) {
 }
 
 // A few bytes may ask for a large value in each of thousands of keys.
-Result<void> Workspace::count_written(OpenKey& key, std::size_t bytes) {
+Result<void> Workspace::count_written(std::size_t bytes) {
     if (first_ == time::Hlc{}) {
         return spoil({Errc::kInvalid, "a request that only reads has tried to write"});
     }
@@ -66,6 +109,11 @@ Result<void> Workspace::count_written(OpenKey& key, std::size_t bytes) {
             {Errc::kInvalid, "the request changes more at once than an entry of the log holds"});
     }
     ++steps_;
+    return {};
+}
+
+Result<void> Workspace::count_written(OpenKey& key, std::size_t bytes) {
+    TRY(count_written(bytes));
     key.changed = true;
     seen_.raise(dot_);
     return {};
@@ -156,6 +204,9 @@ Result<void> Workspace::merge(OpenKey& key, crdt::Effects effects) {
     const crdt::Type was = key.core.summary.nothing_lives()
                                ? crdt::Type::kNone
                                : crdt::type_at(key.core, key.header, {});
+    if (key.header.expired(now_)) {
+        notify('x', "expired", key.name.key);
+    }
     std::vector<crdt::Dropped> dropped;  // Nothing is concurrent within one origin.
     note(key, storage::merge_and_trim(key.core, key.name, std::move(effects), seen_, dropped));
     key.written = dot_.hlc;
@@ -229,7 +280,7 @@ Result<Written> Workspace::finish() {
 
 Result<OpReply> Workspace::run(const model::Op& op) {
     const auto* const words = std::get_if<model::Call>(&op.action);
-    Result<OpReply> reply = words != nullptr ? call(op.key, *words) : evaluate(op.key, op.action);
+    Result<OpReply> reply = words != nullptr ? call(op.key, *words) : evaluate_and_notify(op);
     if (!reply) {
         return spoil(std::move(reply).error());
     }
@@ -261,6 +312,15 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& action) 
     }
     TRY(merge(key, std::move(done.effects)));
     return std::move(done.reply);
+}
+
+Result<OpReply> Workspace::evaluate_and_notify(const model::Op& op) {
+    const std::uint64_t steps = steps_;
+    Result<OpReply> reply = evaluate(op.key, op.action);
+    if (reply && steps_ != steps && !notified_.empty()) {
+        notify_of(op, TRY(type_of(op.key)) != crdt::Type::kNone, *this);
+    }
+    return reply;
 }
 
 Result<OpReply> Workspace::act(ByteView key, const model::Action& action) {
@@ -325,7 +385,7 @@ Result<void> Workspace::run_plan(MakePlan make, Invocation& call) {
     std::vector<OpReply> answers;
     std::size_t bytes = 0;
     for (const model::Op& op : plan.ops) {
-        answers.push_back(TRY(evaluate(op.key, op.action)));
+        answers.push_back(TRY(evaluate_and_notify(op)));
         bytes += model::bytes_max_of(answers.back());
         if (bytes > base::limits::kRequestBytesMax) {
             return refuse("ERR the reply is too long");

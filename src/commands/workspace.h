@@ -15,6 +15,7 @@
 #include "commands/source.h"
 #include "commands/table.h"
 #include "crdt/writer.h"
+#include "model/event.h"
 #include "storage/change_set.h"
 
 namespace distkv::commands {
@@ -46,6 +47,7 @@ struct Written {
         std::int64_t sum = 0;
     };
     std::vector<Increment> increments;
+    std::vector<model::Event> messages;
 };
 
 class Workspace {
@@ -57,6 +59,9 @@ public:
     // Keys live and die by `now`. Writes are stamped from `first` upwards, which is above all of
     // `seen`; without it the workspace only reads.
     void begin(time::Hlc now, model::Dot first = {}, model::VersionVector seen = {});
+
+    // The letters of notify-keyspace-events. They must stay where they are.
+    void set_notified(base::ByteView kinds) { notified_ = kinds; }
 
     // What a client did wrong is in the reply. An error means that the workspace is spoiled.
     base::Result<model::OpReply> run(const model::Op& op);
@@ -88,6 +93,7 @@ public:
 
     // Notes a keyspace notification. `kind` is its letter in notify-keyspace-events.
     void notify(char kind, base::ByteView event, base::ByteView key);
+    base::Result<void> publish(model::Event message);
 
     // Counts elements that were walked over, and spoils the workspace if they are too many.
     base::Result<void> count_walked(std::uint64_t elements);
@@ -103,8 +109,10 @@ public:
 
 private:
     base::Result<model::OpReply> evaluate(base::ByteView name, const model::Action& action);
+    base::Result<model::OpReply> evaluate_and_notify(const model::Op& op);
     base::Result<model::OpReply> call(base::ByteView name, const model::Call& call);
     base::Result<void> run_plan(MakePlan make, Invocation& call);
+    base::Result<void> count_written(std::size_t bytes);
     base::Result<void> count_written(OpenKey& key, std::size_t bytes);
     void note(OpenKey& key, storage::KeyChange change);
     void finish(OpenKey& key, Part& part, storage::KeyChange& change) const;
@@ -115,6 +123,7 @@ private:
     time::Hlc first_;
     model::Dot dot_;
     model::VersionVector seen_;
+    base::ByteView notified_;
     Written written_;
     std::optional<base::Error> spoiled_;
     std::optional<base::Rng> rng_;

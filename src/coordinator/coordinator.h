@@ -71,6 +71,9 @@ public:
                                                         base::Bytes key, time::Hlc until,
                                                         std::uint64_t versions_max);
 
+    // Asks the branch in this node's region for events, and the home if that one lags or fails.
+    world::Task<base::Result<model::EventPage>> listen(model::EventQuery query);
+
     // A page of all keys of the keyspace, partition by partition; `next` says where the walk goes
     // on, nothing: it has ended. kInvalid: no walk ever comes there.
     world::Task<base::Result<model::ScanPage>> scan(model::KeyspaceId keyspace,

@@ -85,6 +85,9 @@ struct KeyspaceOf {
 // Whether it can be the answer to that question.
 bool answers(const ShardAnswer& answer, const Asked& asked) {
     const auto* request = std::get_if<model::Request>(&asked);
+    if (std::holds_alternative<model::EventQuery>(asked)) {
+        return std::holds_alternative<model::EventPage>(answer);
+    }
     if (request == nullptr) {
         return std::holds_alternative<model::Scan>(asked)
                    ? std::holds_alternative<model::ScanPage>(answer)
@@ -168,12 +171,33 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     co_return base::fail(is_final ? last.code : Errc::kRetry, last.detail);
 }
 
+// The first node of a branch may answer only that another one leads it.
+Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
+    CO_TRY(check_knows_the_past());
+    const model::Context context{.keyspace = query.keyspace};
+    Result<Answered> answer;
+    for (const bool nearby : {true, true, false}) {
+        const Route where =
+            CO_TRY(nearby ? route_nearby(context, query.slot) : route(query.keyspace, query.slot));
+        query.policy_version = where.policy_version;
+        answer = co_await attempt(guess(where.group), where.group, query,
+                                  time::Budget::starting(parts_.world.mono_now(), time::kPatience));
+        if (answer) {
+            break;
+        }
+    }
+    co_return std::get<model::EventPage>(CO_TRY(std::move(answer)));
+}
+
 Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) {
     if (const auto* request = std::get_if<model::Request>(&asked)) {
         co_return CO_TRY(co_await parts_.partitions.execute(group, *request));
     }
     if (const auto* scan = std::get_if<model::Scan>(&asked)) {
         co_return CO_TRY(co_await parts_.partitions.scan(group, *scan));
+    }
+    if (const auto* events = std::get_if<model::EventQuery>(&asked)) {
+        co_return CO_TRY(co_await parts_.partitions.listen(group, *events));
     }
     co_return CO_TRY(co_await parts_.partitions.versions(group, std::get<model::PastQuery>(asked)));
 }
@@ -239,6 +263,9 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
     }
     if (auto* past = std::get_if<model::PastPage>(&answer)) {
         co_return std::move(*past);
+    }
+    if (auto* events = std::get_if<model::EventPage>(&answer)) {
+        co_return std::move(*events);
     }
     co_return std::get<model::ScanPage>(std::move(answer));
 }

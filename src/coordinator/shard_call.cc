@@ -12,8 +12,15 @@ namespace {
 
 constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kWhyBytesMax = 4096;
-enum class QuestionKind : std::uint8_t { kRequest = 1, kScan = 2, kPast = 3 };
-enum class Kind : std::uint8_t { kReply = 1, kElsewhere = 2, kPage = 3, kPast = 4, kExplained = 5 };
+enum class QuestionKind : std::uint8_t { kRequest = 1, kScan = 2, kPast = 3, kEvents = 4 };
+enum class Kind : std::uint8_t {
+    kReply = 1,
+    kElsewhere = 2,
+    kPage = 3,
+    kPast = 4,
+    kExplained = 5,
+    kEvents = 6
+};
 
 template <class Kind>
 void add_part(base::Encoder& out, Kind kind, base::ByteView part) {
@@ -31,6 +38,8 @@ base::Bytes encode(const ShardQuestion& question, std::uint8_t request_version) 
         add_part(out, QuestionKind::kRequest, model::encode(*request, request_version));
     } else if (const auto* scan = std::get_if<model::Scan>(&question.asked)) {
         add_part(out, QuestionKind::kScan, model::encode(*scan));
+    } else if (const auto* events = std::get_if<model::EventQuery>(&question.asked)) {
+        add_part(out, QuestionKind::kEvents, model::encode(*events));
     } else {
         add_part(out, QuestionKind::kPast,
                  model::encode(std::get<model::PastQuery>(question.asked)));
@@ -51,6 +60,9 @@ Result<ShardQuestion> decode_shard_question(base::ByteView bytes, model::Explana
         case QuestionKind::kScan:
             question.asked = TRY(model::decode_scan(in.rest()));
             return question;
+        case QuestionKind::kEvents:
+            question.asked = TRY(model::decode_event_query(in.rest()));
+            return question;
         case QuestionKind::kPast:
             question.asked = TRY(model::decode_past_query(in.rest()));
             return question;
@@ -67,6 +79,8 @@ base::Bytes encode(const ShardAnswer& answer) {
         add_part(out, Kind::kPage, model::encode(*page));
     } else if (const auto* past = std::get_if<model::PastPage>(&answer)) {
         add_part(out, Kind::kPast, model::encode(*past));
+    } else if (const auto* events = std::get_if<model::EventPage>(&answer)) {
+        add_part(out, Kind::kEvents, model::encode(*events));
     } else if (const auto* explained = std::get_if<Explained>(&answer)) {
         out.fixed(static_cast<std::uint8_t>(Kind::kExplained));
         out.bytes(model::encode(explained->how));
@@ -89,6 +103,8 @@ Result<ShardAnswer> decode_shard_answer(base::ByteView bytes) {
             return TRY(model::decode_reply(in.rest()));
         case Kind::kPage:
             return TRY(model::decode_scan_page(in.rest()));
+        case Kind::kEvents:
+            return TRY(model::decode_event_page(in.rest()));
         case Kind::kPast:
             return TRY(model::decode_past_page(in.rest()));
         case Kind::kExplained: {

@@ -5,11 +5,11 @@
 //     byte    version, 1
 //     varint  group
 //     byte    1: the rest is a request (model/request.h); 2: a scan (model/scan.h); 3: a question
-//             about the versions of a key (model/past.h)
+//             about the versions of a key (model/past.h); 4: about events (model/event.h)
 // An answer:
 //     byte    version, 1
 //     byte    1: the rest is the reply (model/request.h); 3: a page (model/scan.h); 4: versions
-//             (model/past.h)
+//             (model/past.h); 6: events (model/event.h)
 //     byte    5: bytes explanation (model/explanation.h), then as behind 1
 //     byte    2: somebody else leads: varint node, 0: nobody knows; bytes why
 #pragma once
@@ -18,14 +18,15 @@
 #include <variant>
 
 #include "base/id.h"
+#include "model/event.h"
 #include "model/past.h"
 #include "model/request.h"
 #include "model/scan.h"
 
 namespace distkv::coordinator {
 
-using Asked = std::variant<model::Request, model::Scan, model::PastQuery>;
-using Answered = std::variant<model::Reply, model::ScanPage, model::PastPage>;
+using Asked = std::variant<model::Request, model::Scan, model::PastQuery, model::EventQuery>;
+using Answered = std::variant<model::Reply, model::ScanPage, model::PastPage, model::EventPage>;
 
 struct ShardQuestion {
     base::GroupId group;
@@ -46,8 +47,8 @@ struct Explained {
 
     bool operator==(const Explained&) const = default;
 };
-using ShardAnswer =
-    std::variant<model::Reply, Elsewhere, model::ScanPage, model::PastPage, Explained>;
+using ShardAnswer = std::variant<model::Reply, Elsewhere, model::ScanPage, model::PastPage,
+                                 Explained, model::EventPage>;
 
 // For a node that knows requests up to that version.
 base::Bytes encode(const ShardQuestion& question,

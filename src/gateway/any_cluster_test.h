@@ -162,6 +162,10 @@ public:
         co_return model::KeyCount{.keys = 7, .at = {}};
     }
     Task<Result<time::Hlc>> flush(model::Context /*context*/) override { co_return time::Hlc{}; }
+    std::vector<model::SlotRange> partitions(model::KeyspaceId /*keyspace*/) override { return {}; }
+    Task<Result<model::EventPage>> listen(model::EventQuery /*query*/) override {
+        CHECK(false, "a cluster without partitions was listened to");
+    }
     Result<Keyspace> find_keyspace(ByteView name) override {
         if (name.size() > 8) {
             return base::fail(base::Errc::kNotFound, "no such keyspace");

@@ -21,6 +21,7 @@
 #include "base/id.h"
 #include "base/result.h"
 #include "gateway/losses.h"
+#include "model/event.h"
 #include "model/key_name.h"
 #include "model/past.h"
 #include "model/request.h"
@@ -111,6 +112,11 @@ public:
     virtual world::Task<base::Result<model::PastPage>> versions(model::Context context,
                                                                 base::Bytes key, time::Hlc until,
                                                                 std::uint64_t versions_max) = 0;
+
+    // The slots of each partition; none if there is no such keyspace.
+    virtual std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) = 0;
+    // Waits a while for events of one partition. After an error the caller may ask again.
+    virtual world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) = 0;
 
     // kInvalid: there is no such cursor.
     virtual world::Task<base::Result<ScanPage>> scan(model::KeyspaceId keyspace, ScanFrom from,

@@ -1,6 +1,7 @@
-// A command: what clients are told about it, and how it is done. There are three ways of doing:
+// A command: what clients are told about it, and how it is done. There are four ways of doing:
 //
 //     MakePlan, Run operations on keys, executed by the session, alone or in a transaction
+//     PlanHere      the same, with something that only this node knows
 //     AnswerNow     answered from what this node knows, without waiting
 //     AnswerLater   a conversation with the cluster; not inside of a transaction
 #pragma once
@@ -22,6 +23,7 @@ struct Turn {
     wire::RespArguments words;
     wire::RespWriter& out;
 };
+using PlanHere = base::Result<void> (*)(const Turn& turn, commands::Plan& plan);
 using AnswerNow = void (*)(Turn& turn);
 using AnswerLater = world::Task<void> (*)(Turn& turn);
 
@@ -30,12 +32,13 @@ using commands::MakePlan;
 using commands::Plan;
 namespace flag = commands::flag;
 
-using How = std::variant<Container, MakePlan, commands::Run, AnswerNow, AnswerLater>;
+using How = std::variant<Container, MakePlan, commands::Run, PlanHere, AnswerNow, AnswerLater>;
 struct Command : commands::Row<How> {};
 
 // Whether it becomes operations on keys: see make_plan().
 inline bool is_planned(const Command& command) {
     return std::holds_alternative<MakePlan>(command.how) ||
+           std::holds_alternative<PlanHere>(command.how) ||
            std::holds_alternative<commands::Run>(command.how);
 }
 

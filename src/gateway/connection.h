@@ -2,9 +2,12 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -39,7 +42,36 @@ struct Transaction {
 // Whether a client wants to hear that this node goes (departure.h), and where to go then.
 enum class Notices : std::uint8_t { kOff, kWithEndpoint, kWithoutEndpoint };
 
+// What a client has subscribed to (channels.h).
+struct Subscriptions {
+    enum Kind : std::uint8_t { kChannel, kPattern, kShard, kKinds };
+    static constexpr std::size_t kBytesOfEach = 256;  // Beside its name.
+
+    std::array<std::set<base::Bytes, std::less<>>, kKinds> names;
+    model::KeyspaceId space;
+    std::size_t bytes = 0;
+
+    [[nodiscard]] bool empty() const { return bytes == 0; }
+};
+
+// The options of CLIENT TRACKING (tracking.h).
+struct Tracked {
+    enum class Opt : std::uint8_t { kNo, kIn, kOut };
+
+    std::uint64_t redirect = 0;
+    bool broadcasts = false;
+    std::vector<base::Bytes> prefixes;
+    Opt opt = Opt::kNo;
+    bool opts_next = false;  // CLIENT CACHING was the last command,
+    bool is_opted = false;   // or the one before this command or transaction.
+    bool skips_own = false;
+    std::string own_name;  // Its writes go by this one then.
+};
+
 struct Connection {
+    // A client that lets more wait is sent away.
+    static constexpr std::size_t kPushesBytesMax = std::size_t{32} << 20;
+
     std::uint64_t id = 0;
     bool chooses_nodes = false;  // By key, and wants to hear when it has chosen wrong.
     std::string peer;
@@ -63,7 +95,29 @@ struct Connection {
     std::optional<Transaction> transaction;
     std::map<base::Bytes, model::Version> watched;  // All in the keyspace above.
 
+    Subscriptions subscribed;
+    std::optional<Tracked> tracked;
+
+    // A push never overtakes the reply to a command that has begun.
+    base::Bytes pushes;
+    std::function<void()> on_push;
+    std::function<void()> hang_up;  // Closes the connection as soon as the caller waits.
+
     bool closing = false;  // After the reply of this command.
+
+    void push(base::ByteView encoded) {
+        if (pushes.size() > kPushesBytesMax) {
+            hang_up();
+            return;
+        }
+        pushes += encoded;
+        on_push();
+    }
+
+    // In RESP2 such a client cannot tell messages from replies, so it may say little.
+    [[nodiscard]] bool only_listens() const {
+        return !subscribed.empty() && version == wire::RespVersion::k2;
+    }
 
     // What it has written and read: a session goes on from there.
     [[nodiscard]] time::Hlc session() const { return std::max(seen, written.latest()); }

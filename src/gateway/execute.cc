@@ -95,9 +95,16 @@ void say_results(Turn& turn, const Plan& plan, std::vector<Result<Done>> results
 
 }  // namespace
 
+bool is_keyless(const model::Op& op) {
+    return op.key.empty() && std::holds_alternative<model::Call>(op.action);
+}
+
 Result<void> make_plan(const Turn& turn, const Command& command, Plan& plan) {
     if (const auto* const make = std::get_if<MakePlan>(&command.how)) {
         return (*make)(turn.words, plan);
+    }
+    if (const auto* const make = std::get_if<PlanHere>(&command.how)) {
+        return (*make)(turn, plan);
     }
     plan.ops.push_back(
         commands::call_of(turn.words, command.flags, command.keys, turn.client.version));
@@ -146,22 +153,25 @@ Result<model::Context> context_of(const Turn& turn) {
 
 Result<model::Context> context_of(const Turn& turn, std::span<const model::Op> ops) {
     model::Context context = TRY(context_of(turn));
-    if (std::ranges::any_of(ops, [](const auto& op) { return model::writes(op.action); })) {
-        return context;  // The leader stamps them above all that the client knows.
+    // The leader stamps writes above all that the client knows.
+    if (std::ranges::none_of(
+            ops, [](const auto& op) { return model::writes(op.action) || model::is_wide(op); })) {
+        context.seen = turn.client.seen;
+        for (const model::Op& op : ops) {
+            context.seen =
+                std::max(context.seen, turn.client.written.of(placement::slot_of(op.key)));
+        }
     }
-    if (std::ranges::any_of(ops, model::is_wide)) {
-        return context;
-    }
-    context.seen = turn.client.seen;
-    for (const model::Op& op : ops) {
-        context.seen = std::max(context.seen, turn.client.written.of(placement::slot_of(op.key)));
+    if (turn.client.tracked) {
+        turn.service.tracking().adjust(turn.client, ops, context);
     }
     return context;
 }
 
 std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
     const bool any_replica = level_of(turn.client) != model::Level::kStrong && !plan.writes();
-    if (!turn.client.chooses_nodes || plan.ops.empty() || any_replica) {
+    if (!turn.client.chooses_nodes || plan.ops.empty() || any_replica ||
+        is_keyless(plan.ops.front())) {
         return std::nullopt;
     }
     const auto keyspace = keyspace_of(turn);

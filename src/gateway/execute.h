@@ -12,6 +12,9 @@ namespace distkv::gateway {
 // Fills an empty plan for a command that is_planned(). kInvalid: as the client is told.
 base::Result<void> make_plan(const Turn& turn, const Command& command, Plan& plan);
 
+// PUBLISH, or a script without keys: any node and any partition may run it.
+bool is_keyless(const model::Op& op);
+
 // The client's keyspace; kNotFound or kRetry as Cluster::find_keyspace().
 base::Result<model::KeyspaceId> keyspace_of(const Turn& turn);
 

@@ -107,6 +107,10 @@ base::Result<Notices> notices_in(wire::RespArguments words) {
 void ping(Turn& turn) {
     if (turn.words.size() > 2) {
         turn.out.error("ERR wrong number of arguments for 'ping' command");
+    } else if (turn.client.only_listens()) {
+        turn.out.array(2);
+        turn.out.bulk("pong");
+        turn.out.bulk(turn.words.size() == 2 ? turn.words[1] : "");
     } else if (turn.words.size() == 2) {
         turn.out.bulk(turn.words[1]);
     } else {
@@ -192,6 +196,8 @@ void quit(Turn& turn) {
 }
 
 void reset(Turn& turn) {
+    turn.service.channels().unsubscribe_all(turn.client);
+    turn.service.tracking().stop(turn.client);
     turn.client.forget();
     turn.out.set_version(turn.client.version);
     turn.out.simple("RESET");

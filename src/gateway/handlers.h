@@ -51,6 +51,29 @@ void client_info(Turn& turn);
 void client_maint_notifications(Turn& turn);
 void client_on_or_off(Turn& turn);
 
+// channel_commands.cc
+Task<void> subscribe(Turn& turn);
+Task<void> psubscribe(Turn& turn);
+Task<void> ssubscribe(Turn& turn);
+void unsubscribe(Turn& turn);
+void punsubscribe(Turn& turn);
+void sunsubscribe(Turn& turn);
+void pubsub_channels(Turn& turn);
+void pubsub_shardchannels(Turn& turn);
+void pubsub_numsub(Turn& turn);
+void pubsub_shardnumsub(Turn& turn);
+void pubsub_numpat(Turn& turn);
+base::Result<void> publish(const Turn& turn, Plan& plan);
+
+// tracking_commands.cc
+Task<void> client_tracking(Turn& turn);
+void client_caching(Turn& turn);
+void client_getredir(Turn& turn);
+void client_trackinginfo(Turn& turn);
+
+// resp_blocking.cc
+void client_unblock(Turn& turn);
+
 // server_facts.cc
 Task<void> info(Turn& turn);
 void time(Turn& turn);

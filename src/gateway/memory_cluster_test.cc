@@ -27,7 +27,7 @@ constexpr model::RegionId kUs{2};
 
 }  // namespace
 
-MemoryCluster::MemoryCluster(world::World& world) : world_(world) {
+MemoryCluster::MemoryCluster(world::World& world) : world_(world), happened_(world.scheduler()) {
     keyspaces_[{1}];
     keyspaces_[{2}];
     keyspaces_[kNothingYet];
@@ -59,11 +59,23 @@ Result<std::vector<OpReply>> MemoryCluster::carry_out(Keys& keys, std::span<cons
         std::ranges::any_of(ops, [](const Op& op) { return model::writes(op.action); });
     const model::Dot first = writes ? next_dot() : model::Dot();
     workspace.begin(now(), first, seen_);
+    workspace.set_notified(settings_.text_of(model::kNotifiedSetting));
     std::vector<OpReply> answers;
     for (const Op& op : ops) {
         answers.push_back(TRY(workspace.run(op)));
     }
     const commands::Written written = TRY(workspace.finish());
+    last_ = std::max(last_, workspace.writer().dot.hlc);
+    for (const model::Event& message : written.messages) {
+        events_.push_back({&keys, placement::slot_of(ops.front().key), last_, message});
+    }
+    for (const auto& [name, key] : workspace.keys()) {
+        if (key.changed) {
+            events_.push_back(
+                {&keys, placement::slot_of(name), last_, {.name = name, .text = writer_}});
+        }
+    }
+    happened_.wake_all();
     for (const storage::KeyChange& change : written.changes.keys) {
         crdt::KeyState& state = keys[change.name.key];
         for (const crdt::Effect& effect : change.effects) {
@@ -76,7 +88,7 @@ Result<std::vector<OpReply>> MemoryCluster::carry_out(Keys& keys, std::span<cons
             }
         }
         state.summary = change.summary.value_or(state.summary);
-        written_[change.name.key] = last_ = workspace.writer().dot.hlc;
+        written_[change.name.key] = last_;
     }
     return answers;
 }
@@ -124,6 +136,7 @@ Task<Result<Reply>> MemoryCluster::execute(model::Context context, std::vector<O
     if (fails) {
         co_return std::unexpected(*fails);
     }
+    writer_ = context.client.name;
     auto reply = carry_out(context.keyspace, ops, watched);
     if (reply) {
         certify(context, false, reply->at);
@@ -196,7 +209,8 @@ Task<std::vector<Result<model::Done>>> MemoryCluster::execute_each(model::Contex
             results.emplace_back(std::unexpected(*fails));
         } else if (ops.size() > together_max) {
             results.emplace_back(base::fail(Errc::kInvalid, "too much at once"));
-        } else if (auto reply = carry_out(context.keyspace, {&op, 1}, {})) {
+        } else if (writer_ = context.client.name;
+                   auto reply = carry_out(context.keyspace, {&op, 1}, {})) {
             certify(context, *by_replica, reply->at);
             results.emplace_back(model::Done{std::move(reply->answers.front()), reply->at, {}});
         } else {
@@ -220,6 +234,29 @@ Task<Result<model::PastPage>> MemoryCluster::versions(model::Context context, By
         page.versions.front().value = *value;
     }
     co_return page;
+}
+
+std::vector<model::SlotRange> MemoryCluster::partitions(KeyspaceId /*keyspace*/) {
+    return {{{0}, {model::kSlots / 2}}, {{model::kSlots / 2}, {model::kSlots}}};
+}
+
+Task<Result<model::EventPage>> MemoryCluster::listen(model::EventQuery query) {
+    for (co_await world_.sleep_for(round);; co_await happened_.wait()) {
+        model::EventPage page{.until = std::max(last_, time::Hlc{1}),
+                              .has_gap = query.after == time::Hlc{} || query.after < forgotten};
+        for (const auto& [keyspace, slot, at, event] : events_) {
+            if (!page.has_gap && at > query.after && keyspace == &keyspaces_.at(query.keyspace) &&
+                (slot.value < model::kSlots / 2) == (query.slot.value == 0) &&
+                (event.kind == model::Event::Kind::kChanged) ==
+                    (query.topic == model::Topic::kChanges)) {
+                page.events.push_back(event);
+            }
+        }
+        if (page.has_gap || !page.events.empty()) {
+            page.until = std::max(page.until, forgotten);
+            co_return page;
+        }
+    }
 }
 
 std::vector<ScannedKey> MemoryCluster::living(KeyspaceId keyspace) {

@@ -11,6 +11,7 @@
 #include "crdt/key_state.h"
 #include "gateway/cluster.h"
 #include "placement/slot.h"
+#include "world/signal.h"
 #include "world/world.h"
 
 namespace distkv::gateway {
@@ -33,6 +34,7 @@ public:
     std::vector<ServedSlots> served;
     Region clients_are_in;  // By their addresses.
     Losses lost;
+    time::Hlc forgotten;  // Events up to this stamp.
 
     // A key of a type that strings' commands refuse.
     void make_hash(const base::Bytes& key, model::KeyspaceId keyspace = {1});
@@ -52,6 +54,8 @@ public:
     world::Task<base::Result<model::KeyCount>> count_keys(model::KeyspaceId keyspace,
                                                           time::Budget budget) override;
     world::Task<base::Result<time::Hlc>> flush(model::Context context) override;
+    std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
+    world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
     base::Result<Keyspace> find_keyspace(base::ByteView name) override;
     base::Result<std::vector<ServedSlots>> topology(model::KeyspaceId keyspace) override;
     std::optional<Member> led_elsewhere(model::KeyspaceId keyspace, model::SlotId slot) override;
@@ -94,6 +98,16 @@ private:
     model::VersionVector seen_;
     time::Hlc last_;
     model::SharedSettings settings_;
+
+    struct Happened {
+        const Keys* keyspace;
+        model::SlotId slot;
+        time::Hlc at;
+        model::Event event;
+    };
+    std::vector<Happened> events_;
+    world::Signal happened_;
+    base::Bytes writer_;
 };
 
 }  // namespace distkv::gateway

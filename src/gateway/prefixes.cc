@@ -89,6 +89,10 @@ Task<void> with(Turn& turn) {
     if (!plan) {
         co_return;
     }
+    if (turn.client.tracked) {
+        turn.service.tracking().note_reads(turn.client, plan->ops);
+        turn.service.tracking().adjust(turn.client, plan->ops, *context);
+    }
     model::Certificate certificate;
     if (certified) {
         context->certificate = &certificate;

@@ -27,6 +27,14 @@ bool is_http(RespArguments words) {
     return says(words[0], "POST") || says(words[0], "HOST:");
 }
 
+bool is_for_listeners(base::ByteView name) {
+    return name.ends_with("subscribe") || name == "ping" || name == "quit" || name == "reset";
+}
+
+bool blocks(const Command& command) {
+    return (command.flags & flag::kBlocking) != 0;
+}
+
 // Answers LOST, and returns true, if the connection must hear of a failover first (losses.h).
 bool tells_loss(Turn& turn, const Command& command) {
     Connection& client = turn.client;
@@ -60,12 +68,25 @@ RespSession::RespSession(Service& service, world::Stream& stream, bool chooses_n
     : service_(service),
       stream_(stream),
       decoder_(wire::RespLimits{}),
-      written_(service.world().scheduler()) {
+      written_(service.world().scheduler()),
+      sending_pushes_(service.world().scheduler()) {
     client_.id = ++service.sessions().last_id;
     service.sessions().by_id[client_.id] = this;
     client_.chooses_nodes = chooses_nodes;
     client_.peer = stream.peer();
     client_.since = service.world().mono_now();
+    client_.hang_up = [this] { cancel(); };
+    client_.on_push = [this] {
+        if (idle_ && sending_pushes_.size() == 0) {
+            sending_pushes_.spawn("send_pushes", send_pushes());
+        }
+    };
+}
+
+RespSession::~RespSession() {
+    service_.channels().unsubscribe_all(client_);
+    service_.tracking().stop(client_);
+    service_.sessions().by_id.erase(client_.id);
 }
 
 Task<void> RespSession::run() {
@@ -80,8 +101,10 @@ Task<void> RespSession::run() {
         if (client_.wants_notices() && !pushing_) {
             pushing_.emplace(service_.world().scheduler()).spawn("push_notices", push_notices());
         }
-        idle_ = true;
-        begin_waiting();
+        become_idle();
+        if (client_.subscribed.empty()) {
+            begin_waiting();
+        }
         const auto received = co_await stream_.read(kReadBytes);
         end_waiting();
         idle_ = false;
@@ -93,7 +116,10 @@ Task<void> RespSession::run() {
         replies_.reserve(std::min(sent_last_, kReadBytes));
     }
     idle_ = true;
+    client_.on_push = [] {};
     pushing_.reset();
+    sending_pushes_.cancel();
+    co_await sending_pushes_.join();
     co_await send_away(service_.world(), stream_);
 }
 
@@ -124,6 +150,8 @@ Task<bool> RespSession::answer_all() {
             service_.world().log().warn("http_refused", {{"peer", client_.peer}});
             co_return false;
         }
+        take_pushes();
+        begin_command();
         RespWriter out(replies_, client_.version);
         Turn turn{service_, client_, words, out};
         ++service_.counters().commands;
@@ -154,6 +182,12 @@ RespSession::Begun RespSession::begin(Turn& turn) {
         return Begun::kAnswered;
     }
     const Command& command = **found;
+    if (client_.only_listens() && !is_for_listeners(command.name)) {
+        turn.out.error("ERR Can't execute '" + std::string(command.name) +
+                       "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
+                       "allowed in this context");
+        return Begun::kAnswered;
+    }
     if (client_.transaction && (command.flags & flag::kEndsOrSteers) == 0) {
         queue(turn, command);
         return Begun::kAnswered;
@@ -187,11 +221,15 @@ RespSession::Begun RespSession::begin(Turn& turn, const Command& command) {
         turn.out.error(*elsewhere);
         return Begun::kAnswered;
     }
+    if (blocks(command) && keyspace_of(turn)) {
+        return Begun::kMustWait;
+    }
+    service_.tracking().note_reads(client_, plan_.ops);
     return answer_at_once(turn, plan_) ? Begun::kAnswered : Begun::kMustWait;
 }
 
 bool RespSession::can_fly() const {
-    return is_planned(*command_) && CommandRun::takes(plan_);
+    return is_planned(*command_) && !blocks(*command_) && CommandRun::takes(plan_);
 }
 
 // False: it cannot, and nothing has been done about it.
@@ -203,12 +241,14 @@ bool RespSession::join_run(RespArguments words) {
     plan_.clear();
     RespWriter out(run_.answered(), client_.version);
     Turn turn{service_, client_, words, out};
-    if (!is_planned(**found) || !make_plan(turn, **found, plan_) || !CommandRun::takes(plan_) ||
-        moved(turn, plan_)) {
+    if (!is_planned(**found) || blocks(**found) || !make_plan(turn, **found, plan_) ||
+        !CommandRun::takes(plan_) || moved(turn, plan_)) {
         return false;
     }
     ++service_.counters().commands;
     stopwatch_.count(measured(**found));
+    begin_command();
+    service_.tracking().note_reads(client_, plan_.ops);
     if (run_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_)) {
         run_.add(plan_);
     }
@@ -240,6 +280,9 @@ Task<bool> RespSession::answer_run() {
 Task<void> RespSession::wait_for(Turn& turn) {
     if (const auto* later = std::get_if<AnswerLater>(&command_->how)) {
         co_await (*later)(turn);
+    } else if (blocks(*command_)) {
+        co_await block(turn);
+        decoder_.feed(std::exchange(early_, {}));
     } else {
         // answer_at_once() has found the keyspace.
         co_await answer_after_waiting(turn, plan_, *context_of(turn, plan_.ops));
@@ -271,6 +314,43 @@ Task<bool> RespSession::send() {
     written_.wake_all();
     end_waiting();
     co_return sent.has_value();
+}
+
+void RespSession::begin_command() {
+    if (client_.tracked && !client_.transaction) {
+        client_.tracked->is_opted = std::exchange(client_.tracked->opts_next, false);
+    }
+}
+
+// Only between two commands: all replies so far are in `replies_`, or sent.
+void RespSession::take_pushes() {
+    if (!client_.pushes.empty()) {
+        replies_ += std::exchange(client_.pushes, {});
+    }
+}
+
+void RespSession::become_idle() {
+    idle_ = true;
+    if (!client_.pushes.empty()) {
+        client_.on_push();
+    }
+}
+
+Task<void> RespSession::send_pushes() {
+    while (idle_ && !client_.pushes.empty()) {
+        if (writing_) {
+            co_await written_.wait();
+            continue;
+        }
+        writing_ = true;
+        const auto sent = co_await stream_.write(std::exchange(client_.pushes, {}));
+        writing_ = false;
+        written_.wake_all();
+        if (!sent) {
+            cancel();
+            co_return;
+        }
+    }
 }
 
 // Each write of send() ends with a whole reply, so a push may stand between any two.

@@ -26,10 +26,11 @@ public:
     // Beyond it, replies are sent before the next request is carried out.
     static constexpr std::size_t kRepliesBytesMax = std::size_t{64} << 10;
     static constexpr std::size_t kReadBytes = std::size_t{16} << 10;
+    static constexpr std::size_t kEarlyBytesMax = std::size_t{1} << 20;
 
     // All must outlive the session.
     RespSession(Service& service, world::Stream& stream, bool chooses_nodes = false);
-    ~RespSession() override { service_.sessions().by_id.erase(client_.id); }
+    ~RespSession() override;
 
     [[nodiscard]] Connection& client() { return client_; }
 
@@ -49,11 +50,21 @@ private:
     void answer_protocol_error();
     world::Task<bool> send();
     world::Task<void> push_notices();
+    void begin_command();
+    void take_pushes();
+    void become_idle();
+    world::Task<void> send_pushes();
+
+    // resp_blocking.cc
+    world::Task<void> block(Turn& turn);
+    world::Task<bool> pause(Waiters::Waiter& waiter, time::MonoTime due);
+    world::Task<void> watch_client(Waiters::Waiter& waiter);
 
     Service& service_;
     world::Stream& stream_;
     Connection client_;
     wire::RespRequestDecoder decoder_;
+    base::Bytes early_;  // Received while a command blocks, whose words are in the decoder.
     base::Bytes replies_;
     std::size_t sent_last_ = 0;  // Bytes. The next replies are likely to be as long.
     Plan plan_;
@@ -66,6 +77,7 @@ private:
     // Replies and pushes take turns: a stream has one write under way.
     bool writing_ = false;
     world::Signal written_;
+    world::Scope sending_pushes_;
     std::optional<world::Scope> pushing_;  // While the client wants notices. Ends first.
 };
 

@@ -40,7 +40,8 @@ Bytes answered(ByteView input, std::size_t piece) {
     }
     CHECK(decoder.idle());
     CHECK(replies >= service.counters().commands);
-    CHECK(replies <= service.counters().commands + service.counters().protocol_errors);
+    CHECK(replies <= service.counters().commands + service.counters().protocol_errors ||
+          stream.output.contains("subscribe\r\n"));
     return std::move(stream.output);
 }
 

@@ -95,6 +95,7 @@ Task<void> Server::refuse(std::unique_ptr<Stream> stream) {
 Task<void> Server::serve(std::unique_ptr<Stream> stream, std::uint64_t id) {
     Served served{.session = protocol_.begin(*stream, id),
                   .scope = world::Scope(world_.scheduler())};
+    served.session->cancel = [&served] { served.scope.cancel(); };
     const Seat seat(*this, id, served);
     served.scope.spawn("client_session", served.session->run());
     co_await served.scope.join();

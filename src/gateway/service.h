@@ -3,9 +3,12 @@
 
 #include <map>
 
+#include "gateway/channels.h"
 #include "gateway/cluster.h"
 #include "gateway/counters.h"
 #include "gateway/departure.h"
+#include "gateway/tracking.h"
+#include "gateway/waiters.h"
 #include "time/budget.h"
 #include "world/world.h"
 
@@ -32,7 +35,10 @@ public:
           cluster_(cluster),
           patience_(patience),
           since_(world.mono_now()),
-          departure_(world.scheduler()) {}
+          departure_(world.scheduler()),
+          waiters_(world, cluster),
+          channels_(world, cluster),
+          tracking_(world, cluster, sessions_) {}
 
     [[nodiscard]] world::World& world() { return world_; }
     [[nodiscard]] Cluster& cluster() { return cluster_; }
@@ -40,6 +46,9 @@ public:
     [[nodiscard]] HttpCounters& http_counters() { return http_counters_; }
     [[nodiscard]] Departure& departure() { return departure_; }
     [[nodiscard]] RespSessions& sessions() { return sessions_; }
+    [[nodiscard]] Waiters& waiters() { return waiters_; }
+    [[nodiscard]] Channels& channels() { return channels_; }
+    [[nodiscard]] Tracking& tracking() { return tracking_; }
     [[nodiscard]] time::Duration up_for() { return world_.mono_now() - since_; }
 
     // Of a request that begins now.
@@ -56,6 +65,9 @@ private:
     HttpCounters http_counters_;
     Departure departure_;
     RespSessions sessions_;
+    Waiters waiters_;
+    Channels channels_;
+    Tracking tracking_;
 };
 
 }  // namespace distkv::gateway

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 
 #include "world/stream.h"
 #include "world/world.h"
@@ -27,6 +28,9 @@ public:
     // it has.
     [[nodiscard]] bool waits_for_client() const { return waits_; }
     [[nodiscard]] std::uint64_t turns() const { return turns_; }
+
+    // Set by the server. It ends run() wherever that waits.
+    std::function<void()> cancel = [] {};
 
 protected:
     void begin_waiting() { waits_ = true; }

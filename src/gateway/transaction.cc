@@ -40,6 +40,17 @@ std::vector<model::Op> ops_of(Transaction& transaction) {
     return ops;
 }
 
+// Commands without keys run in the partition of the others.
+void place_keyless(std::vector<model::Op>& ops, const std::vector<model::Watched>& watched) {
+    const auto keyed = std::ranges::find_if_not(ops, is_keyless);
+    const Bytes key = keyed != ops.end() ? keyed->key : watched.empty() ? "" : watched.front().key;
+    for (model::Op& op : ops) {
+        if (is_keyless(op)) {
+            op.key = key;
+        }
+    }
+}
+
 std::vector<model::Watched> watched_by(const Connection& client) {
     std::vector<model::Watched> watched;
     if (!MUTANT(gateway_exec_ignores_watch)) {
@@ -155,9 +166,11 @@ Task<void> exec(Turn& turn) {
     if (ops.empty()) {
         ops.push_back({watched.front().key, model::Look{}});  // Only to learn whether it changed.
     }
+    place_keyless(ops, watched);
     const bool writes =
         std::ranges::any_of(ops, [](const model::Op& op) { return model::writes(op.action); });
-    auto context = context_of(turn);
+    turn.service.tracking().note_reads(turn.client, ops);
+    auto context = context_of(turn, ops);
     if (!context) {
         turn.out.error(error_text(context.error(), false));
         co_return;

@@ -17,6 +17,8 @@ namespace distkv::model {
 inline constexpr std::size_t kSharedBytesMax = std::size_t{1} << 20;
 inline constexpr std::size_t kSharedSettingsMax = 4096;
 
+inline constexpr std::string_view kNotifiedSetting = "notify-keyspace-events";
+
 struct SettingChange {
     enum class Only : std::uint8_t { kAlways, kIfAbsent, kIfPresent };
 
@@ -36,6 +38,12 @@ struct SharedSettings {
     base::Result<void> change(std::span<const SettingChange> changes);
 
     [[nodiscard]] bool fit() const;
+
+    // Empty if the name is not there.
+    [[nodiscard]] std::string_view text_of(std::string_view name) const {
+        const auto found = texts.find(name);
+        return found == texts.end() ? std::string_view() : found->second;
+    }
 
     bool operator==(const SharedSettings&) const = default;
 };

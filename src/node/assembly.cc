@@ -90,6 +90,10 @@ struct Ground {
     partition::PartitionOptions partition_options() {
         return {.latest_from = [this](NodeId node) { return latest_from(node); },
                 .feature_level = [this] { return std::min(level_known, copy.feature_level()); },
+                .notified =
+                    [this] {
+                        return copy.state().contents().settings.text_of(model::kNotifiedSetting);
+                    },
                 .directory_permits =
                     [this](GroupId home, std::uint64_t epoch) {
                         return copy.permits(home, epoch, world.mono_now());

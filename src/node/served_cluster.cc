@@ -162,6 +162,29 @@ Task<Result<time::Hlc>> ServedCluster::flush(model::Context context) {
                        : time::Hlc{};
 }
 
+std::vector<model::SlotRange> ServedCluster::partitions(KeyspaceId chosen) {
+    const auto keyspace = databases_.known(chosen);
+    if (!keyspace) {
+        return {{.from = {0}, .until = {model::kSlots}}};
+    }
+    std::vector<model::SlotRange> slots;
+    for (const base::GroupId group : copy_.state().partitions_in(*keyspace)) {
+        slots.push_back(copy_.state().find(group)->slots);
+    }
+    return slots;
+}
+
+// A database that is not made yet is heard from its beginning when it is.
+Task<Result<model::EventPage>> ServedCluster::listen(model::EventQuery query) {
+    if (const auto keyspace = databases_.known(query.keyspace)) {
+        query.keyspace = *keyspace;
+        co_return co_await coordinator_.listen(query);
+    }
+    const bool begins = query.after == time::Hlc{};
+    co_await world_.sleep_for(std::chrono::milliseconds(begins ? 0 : 200));
+    co_return model::EventPage{.until = std::max(query.after, time::Hlc{1}), .has_gap = begins};
+}
+
 Result<gateway::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
     const directory::State& directory = copy_.state();
     if (!directory.exists()) {

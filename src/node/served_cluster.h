@@ -43,6 +43,8 @@ public:
     world::Task<base::Result<model::KeyCount>> count_keys(model::KeyspaceId keyspace,
                                                           time::Budget budget) override;
     world::Task<base::Result<time::Hlc>> flush(model::Context context) override;
+    std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
+    world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
 
     base::Result<gateway::Keyspace> find_keyspace(base::ByteView name) override;
     base::Result<std::vector<gateway::ServedSlots>> topology(model::KeyspaceId keyspace) override;

@@ -30,6 +30,7 @@ enum class Kind : std::uint8_t {
 constexpr std::uint8_t kFailure = 0;  // Where a reply has its version.
 constexpr std::uint8_t kSkipsStandbys = 1;
 constexpr std::uint8_t kIsStrong = 2;
+constexpr std::uint8_t kHasMessages = 4;
 constexpr std::size_t kTextBytesMax = 4096;
 
 void put_kind(base::Encoder& out, Kind kind) {
@@ -71,14 +72,16 @@ Result<Outcome> decode_outcome(base::Decoder& in, model::SpaceId space) {
 }
 
 bool has_hints(const Changes& changes) {
-    return std::ranges::any_of(changes.outcomes,
-                               [](const Outcome& outcome) { return outcome.hints != Hints(); });
+    return std::ranges::any_of(changes.outcomes, [](const Outcome& outcome) {
+        return outcome.hints != Hints() || !outcome.messages.empty();
+    });
 }
 
 void encode_hints(const Changes& changes, base::Encoder& out) {
     for (const Outcome& outcome : changes.outcomes) {
         out.fixed(static_cast<std::uint8_t>((outcome.hints.skips_standbys ? kSkipsStandbys : 0) |
-                                            (outcome.hints.is_strong ? kIsStrong : 0)));
+                                            (outcome.hints.is_strong ? kIsStrong : 0) |
+                                            (outcome.messages.empty() ? 0 : kHasMessages)));
         out.varint(outcome.hints.increments.size());
         for (const Hints::Increment& increment : outcome.hints.increments) {
             out.varint(increment.place);
@@ -89,13 +92,16 @@ void encode_hints(const Changes& changes, base::Encoder& out) {
         for (const crdt::Summary& summary : outcome.hints.summaries) {
             out.bytes(crdt::encode_summary(summary));
         }
+        if (!outcome.messages.empty()) {
+            model::encode(outcome.messages, out);
+        }
     }
 }
 
 Result<void> decode_hints(base::Decoder& in, Changes& changes) {
     for (Outcome& outcome : changes.outcomes) {
         const auto flags = TRY(in.fixed<std::uint8_t>());
-        if (flags > (kSkipsStandbys | kIsStrong)) {
+        if (flags > (kSkipsStandbys | kIsStrong | kHasMessages)) {
             return base::fail(Errc::kCorrupt, "a request has unknown hints");
         }
         outcome.hints.skips_standbys = (flags & kSkipsStandbys) != 0;
@@ -107,6 +113,12 @@ Result<void> decode_hints(base::Decoder& in, Changes& changes) {
         for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
             outcome.hints.summaries.push_back(
                 TRY(crdt::decode_summary(TRY(in.bytes(base::limits::kFrameBytesMax)))));
+        }
+        if ((flags & kHasMessages) != 0) {
+            outcome.messages = TRY(model::decode_events(in));
+            if (outcome.messages.empty()) {
+                return base::fail(Errc::kCorrupt, "a request has messages, but none follow");
+            }
         }
     }
     return has_hints(changes) ? Result<void>()

@@ -21,9 +21,10 @@
 //             none: too long to be remembered
 //         what it adds to the counts of keys (key_counts.h), bytes change set
 //         (storage/change_set.h)
-//       then, if any request has hints, of each: byte 1 skips the standbys + 2 is strong; varint
-//         number of increments, of each: varint place, signed varint amount, sum; varint number
-//         of summaries, bytes of each
+//       then, if any request has hints or messages, of each: byte 1 skips the standbys + 2 is
+//         strong + 4 has messages; varint number of increments, of each: varint place, signed
+//         varint amount, sum; varint number of summaries, bytes of each; the messages
+//         (model/event.h)
 //
 // Entries of feature level 1 have, instead of kind 5:
 //
@@ -41,6 +42,7 @@
 #include "base/result.h"
 #include "model/context.h"
 #include "model/entry_header.h"
+#include "model/event.h"
 #include "model/feature_level.h"
 #include "model/request.h"
 #include "partition/group_state.h"
@@ -83,6 +85,7 @@ struct Outcome {
     KeyCounts adds;
     storage::ChangeSet set;
     Hints hints = {};
+    std::vector<model::Event> messages = {};
 
     bool operator==(const Outcome&) const = default;
 };

@@ -23,7 +23,7 @@ constexpr int kLookupsMax = 100;  // Of a lookup that was brought in and has gon
 }  // namespace
 
 StoreMachine::StoreMachine(Store& store, storage::GroupId group)
-    : store_(store), group_(group), life_(store.next_life()) {
+    : store_(store), group_(group), events_(store.events_of(group)), life_(store.next_life()) {
     store_.enter(group_, *this);
 }
 
@@ -128,7 +128,11 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
                   : storage::add_present_to(staged.batch, change);
         }
         staged.sets.push_back({entry.header.hlc, keeps, std::move(outcome.set),
-                               is_home ? std::nullopt : std::optional(entry.header.epoch)});
+                               is_home ? std::nullopt : std::optional(entry.header.epoch),
+                               std::move(outcome.client.name)});
+        for (model::Event& message : outcome.messages) {
+            staged.messages.emplace_back(entry.header.hlc, std::move(message));
+        }
         staged.counts += outcome.adds;
         if (!staged.counts.is_possible()) {
             return base::fail(Errc::kCorrupt, "an entry takes away more keys than there are");
@@ -278,6 +282,7 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
         }
     }
     note_keys(staged);
+    note_events(staged);
     past_kept_from_ = staged.past_from.value_or(past_kept_from_);
     if (next) {
         const bool moved = next->state.own_space != now_.state.own_space;

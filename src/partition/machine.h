@@ -120,6 +120,7 @@ private:
     world::Task<base::Result<void>> open_past();
     void begin_anew();
     void note_keys(const Staged& staged);
+    void note_events(Staged& staged);
     static void settle(Staged& staged, const shard::Mark& after, Record& record);
     static void note_past(const Staged& staged, Past& past);
     Record add_next_record(Staged& staged, const shard::Mark& after);
@@ -140,6 +141,7 @@ private:
 
     Store& store_;
     storage::GroupId group_;
+    GroupEvents& events_;
     bool opened_ = false;   // Else there may be a record, and what is here is not what it says.
     bool has_rows_ = true;  // Or a record; as far as is known.
     std::uint64_t life_;

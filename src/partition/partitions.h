@@ -65,6 +65,9 @@ struct PartitionOptions {
     // start: what a group began to write at a higher level must bear that.
     std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
 
+    // The letters of notify-keyspace-events. They hold until the caller waits.
+    std::function<base::ByteView()> notified = [] { return base::ByteView(); };
+
     // Whether the directory has lately named that group as the home of that epoch.
     std::function<bool(base::GroupId, std::uint64_t epoch)> directory_permits =
         [](base::GroupId, std::uint64_t) { return true; };
@@ -89,6 +92,10 @@ public:
     // The versions that a key has had, as its leader knows them.
     world::Task<base::Result<model::PastPage>> versions(base::GroupId group,
                                                         model::PastQuery query);
+
+    // What has happened in a partition, as its leader knows it. It waits a while for something.
+    world::Task<base::Result<model::EventPage>> listen(base::GroupId group,
+                                                       model::EventQuery query);
 
     // Where there is no room for a group: kFull for whatever would need more of it. Reads and
     // removals go on, so that people can make room, and so does what keeps the store itself small.
@@ -303,6 +310,11 @@ private:
     world::Task<base::Result<std::vector<time::Hlc>>> moments_of(base::GroupId group,
                                                                  const model::KeyName& name,
                                                                  time::Hlc until, std::size_t most);
+
+    // listen.cc
+    world::Task<base::Result<void>> check_recent(base::GroupId group,
+                                                 const model::EventQuery& query);
+    void forget_old_events();
 
     // scan.cc
     base::Result<Attempt> try_scan(base::GroupId group, const model::Scan& scan, ScanWalk& walk);

@@ -1,4 +1,4 @@
-// What machine.cc, branch.cc and cut.cc share.
+// What machine.cc, branch.cc, cut.cc and listen.cc share.
 #pragma once
 
 #include <optional>
@@ -16,8 +16,10 @@ struct StoreMachine::Staged {
         bool keeps_the_past = false;
         storage::ChangeSet changes;
         std::optional<std::uint64_t> epoch;  // At a branch, which may take it back.
+        base::Bytes writer = {};
     };
     std::vector<Set> sets;
+    std::vector<std::pair<time::Hlc, model::Event>> messages;
     struct Done {
         model::ProposalId id;
         std::uint64_t needs_from = 0;

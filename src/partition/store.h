@@ -18,6 +18,7 @@
 #include "base/id_map.h"
 #include "base/result.h"
 #include "model/feature_level.h"
+#include "partition/recent_events.h"
 #include "storage/key_load.h"
 #include "storage/memory_tier.h"
 #include "storage/version_key.h"
@@ -56,6 +57,11 @@ public:
     // Woken when some partition here has applied something.
     [[nodiscard]] world::Signal& applied() { return applied_; }
 
+    [[nodiscard]] std::map<storage::GroupId, GroupEvents>& events() { return events_; }
+    [[nodiscard]] GroupEvents& events_of(storage::GroupId group) {
+        return events_.try_emplace(group, world_.scheduler()).first->second;
+    }
+
     // Of the partitions here, while they live.
     void enter(storage::GroupId group, StoreMachine& machine);
     void leave(storage::GroupId group);
@@ -80,6 +86,7 @@ private:
     std::uint64_t feature_level_known_;
     base::IdMap<storage::GroupId, StoreMachine*> machines_;
     std::set<storage::GroupId> going_;
+    std::map<storage::GroupId, GroupEvents> events_;
     std::uint64_t lives_ = 0;
     bool flushing_ = false;
     world::Signal flushed_;

@@ -122,6 +122,7 @@ void StoreMachine::past_was_written() {
 Task<void> Partitions::trim() {
     for (;;) {
         co_await world_.sleep_for(kEvery);
+        forget_old_events();
         for (const GroupId group : host_.groups()) {
             // Whatever hinders it, the next round goes on from there.
             static_cast<void>(note_closed(group));

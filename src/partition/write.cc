@@ -274,6 +274,7 @@ Result<Partitions::Attempt> Partitions::evaluate(GroupId id, Leading& leading, c
         return *std::move(first);
     }
     evaluation.workspace().begin(leading.looked, {reply.at, state.origin}, leading.seen);
+    evaluation.workspace().set_notified(options_.notified());
     if (!TRY(evaluation.run(request, leading.gone, reply))) {
         return Attempt{BringIn{evaluation.missing()}};
     }
@@ -294,7 +295,7 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
     const bool may_be_retry = Retries::began_before(request.id, record.reigns.last());
     // A strong write makes the state that it has found firm (cut.h), and that takes an entry.
     const bool is_strong = request.context.write_level == model::WriteLevel::kStrong;
-    if (written.changes.keys.empty() && !evaluation.rests_on_overlay() && !may_be_retry &&
+    if (!evaluation.workspace().has_changes() && !evaluation.rests_on_overlay() && !may_be_retry &&
         !is_strong && evaluation.gone_since() <= host_.find(id)->core.ceiling() &&
         host_.read_now(id)) {
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
@@ -310,7 +311,8 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
                                                       .client = request.context.client,
                                                       .answer = std::move(answer),
                                                       .adds = evaluation.adds(),
-                                                      .set = std::move(written.changes)});
+                                                      .set = std::move(written.changes),
+                                                      .messages = std::move(written.messages)});
     if (record.state.has_branches) {
         Hints& hints = std::get<Changes>(entry.what).outcomes.back().hints;
         hints.summaries = std::move(written.summaries);

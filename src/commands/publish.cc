@@ -1,0 +1,39 @@
+// PUBLISH and SPUBLISH are writes: a message is a part of the log entry of its request.
+#include "base/limits.h"
+#include "commands/families.h"
+#include "commands/words.h"
+#include "commands/workspace.h"
+
+namespace distkv::commands {
+
+using base::Result;
+using model::Event;
+using namespace flag;
+
+namespace {
+
+// Subscribers are known only to their nodes. A gateway adds the number of its own as a last word.
+template <Event::Kind Kind>
+Result<void> publish(Invocation& call) {
+    if (call.words[1].size() > base::limits::kKeyBytesMax ||
+        call.words[2].size() > base::limits::kValueBytesMax) {
+        return refuse("ERR a channel may be as long as a key, and a message as long as a value");
+    }
+    const std::int64_t receivers = call.words.size() > 3 ? TRY(integer_in(call.words[3])) : 0;
+    TRY(call.keys.publish({Kind, base::Bytes(call.words[1]), base::Bytes(call.words[2])}));
+    call.out.integer(receivers);
+    return {};
+}
+
+constexpr Command kPublishCommands[] = {
+    {"publish", -3, kWrite, kNoKeys, "pubsub", "2.0.0", "", publish<Event::Kind::kPublished>},
+    {"spublish", -3, kWrite, kNoKeys, "pubsub", "7.0.0", "", publish<Event::Kind::kShardPublished>},
+};
+
+}  // namespace
+
+std::span<const Command> channel_commands() {
+    return kPublishCommands;
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,155 @@
+// SUBSCRIBE, PUBLISH, PUBSUB and their kin.
+#include "base/limits.h"
+#include "gateway/error_text.h"
+#include "gateway/execute.h"
+#include "gateway/handlers.h"
+#include "gateway/words.h"
+
+namespace distkv::gateway::answer {
+
+using base::ByteView;
+using Kind = Subscriptions::Kind;
+
+namespace {
+
+constexpr std::size_t kSubscribedBytesMax = std::size_t{32} << 20;  // Of one connection.
+
+void confirm(Turn& turn, Kind kind, std::optional<ByteView> name) {
+    const auto& names = turn.client.subscribed.names;
+    turn.out.push(3);
+    turn.out.bulk(lower_case(turn.words[0]));
+    name ? turn.out.bulk(*name) : turn.out.null();
+    turn.out.integer(kind == Kind::kShard
+                         ? std::ssize(names[kind])
+                         : std::ssize(names[Kind::kChannel]) + std::ssize(names[Kind::kPattern]));
+}
+
+Task<void> subscribe_to(Turn& turn, Kind kind) {
+    std::size_t bytes = turn.client.subscribed.bytes;
+    for (const ByteView name : turn.words.subspan(1)) {
+        bytes += Subscriptions::kBytesOfEach + name.size();
+        if (name.size() > base::limits::kKeyBytesMax || bytes > kSubscribedBytesMax) {
+            turn.out.error("ERR a channel may be as long as a key, and a connection may have " +
+                           std::to_string(kSubscribedBytesMax) + " bytes of them");
+            co_return;
+        }
+    }
+    base::Result<void> ready;
+    if (const auto keyspace = keyspace_of(turn); !keyspace) {
+        ready = std::unexpected(keyspace.error());
+    } else if (turn.client.subscribed.empty()) {
+        ready =
+            co_await turn.service.channels().prepare(*turn.client.keyspace, turn.service.budget());
+    }
+    if (!ready) {
+        turn.out.error(error_text(ready.error(), false));
+        co_return;
+    }
+    for (const ByteView name : turn.words.subspan(1)) {
+        turn.service.channels().subscribe(turn.client, kind, name);
+        confirm(turn, kind, name);
+    }
+}
+
+void unsubscribe_from(Turn& turn, Kind kind) {
+    const auto& own = turn.client.subscribed.names[kind];
+    std::vector<base::Bytes> names(turn.words.begin() + 1, turn.words.end());
+    if (names.empty()) {
+        names.assign(own.begin(), own.end());
+    }
+    if (names.empty()) {
+        confirm(turn, kind, std::nullopt);
+    }
+    for (const base::Bytes& name : names) {
+        turn.service.channels().unsubscribe(turn.client, kind, name);
+        confirm(turn, kind, name);
+    }
+}
+
+const Channels::Subscribers& subscribers_of(const Turn& turn, Kind kind) {
+    return turn.service.channels().subscribers(
+        turn.client.keyspace.value_or(Keyspace{.name = std::string(kDefaultKeyspace)}), kind);
+}
+
+void list_channels(Turn& turn, Kind kind) {
+    if (turn.words.size() > 3) {
+        turn.out.error("ERR unknown subcommand or wrong number of arguments for " +
+                       quoted(turn.words[1]) + ". Try PUBSUB HELP.");
+        return;
+    }
+    std::vector<ByteView> found;
+    for (const auto& [name, clients] : subscribers_of(turn, kind)) {
+        if (turn.words.size() == 2 || matches(turn.words[2], name)) {
+            found.emplace_back(name);
+        }
+    }
+    turn.out.array(found.size());
+    std::ranges::for_each(found, [&turn](ByteView name) { turn.out.bulk(name); });
+}
+
+void count_subscribers(Turn& turn, Kind kind) {
+    const Channels::Subscribers& all = subscribers_of(turn, kind);
+    turn.out.array(2 * (turn.words.size() - 2));
+    for (const ByteView name : turn.words.subspan(2)) {
+        const auto found = all.find(name);
+        turn.out.bulk(name);
+        turn.out.integer(found == all.end() ? 0 : std::ssize(found->second));
+    }
+}
+
+}  // namespace
+
+Task<void> subscribe(Turn& turn) {
+    return subscribe_to(turn, Kind::kChannel);
+}
+Task<void> psubscribe(Turn& turn) {
+    return subscribe_to(turn, Kind::kPattern);
+}
+Task<void> ssubscribe(Turn& turn) {
+    return subscribe_to(turn, Kind::kShard);
+}
+
+void unsubscribe(Turn& turn) {
+    unsubscribe_from(turn, Kind::kChannel);
+}
+void punsubscribe(Turn& turn) {
+    unsubscribe_from(turn, Kind::kPattern);
+}
+void sunsubscribe(Turn& turn) {
+    unsubscribe_from(turn, Kind::kShard);
+}
+
+void pubsub_channels(Turn& turn) {
+    list_channels(turn, Kind::kChannel);
+}
+void pubsub_shardchannels(Turn& turn) {
+    list_channels(turn, Kind::kShard);
+}
+void pubsub_numsub(Turn& turn) {
+    count_subscribers(turn, Kind::kChannel);
+}
+void pubsub_shardnumsub(Turn& turn) {
+    count_subscribers(turn, Kind::kShard);
+}
+void pubsub_numpat(Turn& turn) {
+    turn.out.integer(std::ssize(subscribers_of(turn, Kind::kPattern)));
+}
+
+// PUBLISH has no key, so all of a keyspace's go through one partition and keep their order.
+base::Result<void> publish(const Turn& turn, Plan& plan) {
+    if (const auto keyspace = keyspace_of(turn); !keyspace) {
+        return refuse(error_text(keyspace.error(), false));
+    }
+    const bool is_sharded = says(turn.words[0], "SPUBLISH");
+    const std::string receivers = std::to_string(
+        turn.service.channels().receivers(*turn.client.keyspace, is_sharded, turn.words[1]));
+    plan.ops.push_back(
+        {.key = base::Bytes(is_sharded ? turn.words[1] : ""),
+         .action = model::Call{.words = {base::Bytes(turn.words[0]), base::Bytes(turn.words[1]),
+                                         base::Bytes(turn.words[2]), receivers},
+                               .writes = true}});
+    plan.say = commands::say::encoded;
+    return {};
+}
+
+}  // namespace distkv::gateway::answer

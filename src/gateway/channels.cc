@@ -1,0 +1,151 @@
+#include "gateway/channels.h"
+
+#include <algorithm>
+
+#include "gateway/database.h"
+#include "gateway/words.h"
+#include "wire/resp_writer.h"
+
+namespace distkv::gateway {
+
+using base::Bytes;
+using base::ByteView;
+using model::KeyspaceId;
+using Kind = Channels::Kind;
+
+namespace {
+
+KeyspaceId space_of(const Keyspace& keyspace) {
+    return database_named(keyspace.name) ? KeyspaceId{} : keyspace.id;
+}
+
+// The push is encoded once; versions differ only in its first byte.
+void push_to(const std::map<std::uint64_t, Connection*>& clients,
+             std::initializer_list<ByteView> words) {
+    Bytes push;
+    wire::RespWriter out(push);
+    out.array(words.size());
+    std::ranges::for_each(words, [&out](ByteView word) { out.bulk(word); });
+    for (const auto& [id, client] : clients) {
+        push[0] = client->version == wire::RespVersion::k3 ? '>' : '*';
+        client->push(push);
+    }
+}
+
+void deliver(const Channels::Subscribers& subscribers, ByteView word, ByteView channel,
+             ByteView message) {
+    if (const auto found = subscribers.find(channel); found != subscribers.end()) {
+        push_to(found->second, {word, channel, message});
+    }
+}
+
+}  // namespace
+
+world::Task<base::Result<void>> Channels::prepare(const Keyspace& keyspace, time::Budget budget) {
+    const KeyspaceId space = space_of(keyspace);
+    if (space != KeyspaceId{}) {
+        heard_[space] = {space, keyspace.name};
+        return feeds_.begun({space}, budget);
+    }
+    std::vector<KeyspaceId> databases;
+    for (std::uint64_t number = 0; number < kDatabases; ++number) {
+        if (const auto database = cluster_.find_keyspace(database_name(number))) {
+            heard_[database->id] = {space, std::to_string(number)};
+            databases.push_back(database->id);
+        }
+    }
+    return feeds_.begun(std::move(databases), budget);
+}
+
+void Channels::subscribe(Connection& client, Kind kind, ByteView name) {
+    if (client.subscribed.empty()) {
+        client.subscribed.space = space_of(*client.keyspace);
+    }
+    if (client.subscribed.names[kind].emplace(name).second) {
+        client.subscribed.bytes += Subscriptions::kBytesOfEach + name.size();
+        spaces_[client.subscribed.space][kind][Bytes(name)].emplace(client.id, &client);
+    }
+}
+
+void Channels::unsubscribe(Connection& client, Kind kind, ByteView name) {
+    const auto own = client.subscribed.names[kind].find(name);
+    if (own == client.subscribed.names[kind].end()) {
+        return;
+    }
+    Subscribers& all = spaces_[client.subscribed.space][kind];
+    const auto found = all.find(name);
+    found->second.erase(client.id);
+    if (found->second.empty()) {
+        all.erase(found);
+    }
+    client.subscribed.bytes -= Subscriptions::kBytesOfEach + name.size();
+    client.subscribed.names[kind].erase(own);
+}
+
+void Channels::unsubscribe_all(Connection& client) {
+    for (const Kind kind : {Kind::kChannel, Kind::kPattern, Kind::kShard}) {
+        while (!client.subscribed.names[kind].empty()) {
+            unsubscribe(client, kind, *client.subscribed.names[kind].begin());
+        }
+    }
+}
+
+const Channels::Subscribers& Channels::subscribers(const Keyspace& keyspace, Kind kind) const {
+    const auto found = spaces_.find(space_of(keyspace));
+    return found == spaces_.end() ? nobody_ : found->second[kind];
+}
+
+std::size_t Channels::receivers(const Keyspace& keyspace, bool is_sharded, ByteView channel) const {
+    const Subscribers& named = subscribers(keyspace, is_sharded ? Kind::kShard : Kind::kChannel);
+    const auto found = named.find(channel);
+    std::size_t count = found == named.end() ? 0 : found->second.size();
+    for (const auto& [pattern, clients] :
+         is_sharded ? nobody_ : subscribers(keyspace, Kind::kPattern)) {
+        count += matches(pattern, channel) ? clients.size() : 0;
+    }
+    return count;
+}
+
+bool Channels::wants(KeyspaceId keyspace) const {
+    const auto found = spaces_.find(heard_.at(keyspace).space);
+    return found != spaces_.end() && !std::ranges::all_of(found->second, &Subscribers::empty);
+}
+
+void Channels::hear(KeyspaceId keyspace, const model::Event& event) {
+    const Heard& from = heard_.at(keyspace);
+    const Space& space = spaces_[from.space];
+    const auto publish = [&space](ByteView channel, ByteView message) {
+        deliver(space[Kind::kChannel], "message", channel, message);
+        for (const auto& [pattern, clients] : space[Kind::kPattern]) {
+            if (matches(pattern, channel)) {
+                push_to(clients, {"pmessage", pattern, channel, message});
+            }
+        }
+    };
+    if (event.kind == model::Event::Kind::kShardPublished) {
+        deliver(space[Kind::kShard], "smessage", event.name, event.text);
+    } else if (event.kind == model::Event::Kind::kPublished) {
+        publish(event.name, event.text);
+    } else {
+        const ByteView wanted = cluster_.settings().text_of(model::kNotifiedSetting);
+        if (wanted.contains('K')) {
+            publish("__keyspace@" + from.label + "__:" + event.name, event.text);
+        }
+        if (wanted.contains('E')) {
+            publish("__keyevent@" + from.label + "__:" + event.text, event.name);
+        }
+    }
+}
+
+// A subscriber that stays connected has missed nothing.
+void Channels::miss(KeyspaceId keyspace, model::SlotRange /*slots*/) {
+    for (const Subscribers& subscribers : spaces_[heard_.at(keyspace).space]) {
+        for (const auto& [name, clients] : subscribers) {
+            for (const auto& [id, client] : clients) {
+                client->hang_up();
+            }
+        }
+    }
+}
+
+}  // namespace distkv::gateway

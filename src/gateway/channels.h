@@ -1,0 +1,56 @@
+// The subscribers of this node. A message is a part of a partition's log, so the node listens to
+// every partition in which one could be published.
+//
+// Databases 0 to 15 share their channels, as in Redis. A keyspace with a name has its own.
+#pragma once
+
+#include <array>
+#include <map>
+#include <set>
+#include <string>
+
+#include "gateway/connection.h"
+#include "gateway/feeds.h"
+
+namespace distkv::gateway {
+
+class Channels final : Feeds::Listener {
+public:
+    using Kind = Subscriptions::Kind;
+    using Subscribers = std::map<base::Bytes, std::map<std::uint64_t, Connection*>, std::less<>>;
+
+    Channels(world::World& world, Cluster& cluster)
+        : cluster_(cluster), feeds_(world, cluster, model::Topic::kMessages, *this) {}
+
+    // Returns when every later message for clients of that keyspace will be heard.
+    world::Task<base::Result<void>> prepare(const Keyspace& keyspace, time::Budget budget);
+
+    // The client has chosen its keyspace, and that is prepared.
+    void subscribe(Connection& client, Kind kind, base::ByteView name);
+    void unsubscribe(Connection& client, Kind kind, base::ByteView name);
+    void unsubscribe_all(Connection& client);
+
+    [[nodiscard]] const Subscribers& subscribers(const Keyspace& keyspace, Kind kind) const;
+    // Returns how many pushes a message would cause on this node.
+    [[nodiscard]] std::size_t receivers(const Keyspace& keyspace, bool is_sharded,
+                                        base::ByteView channel) const;
+
+private:
+    struct Heard {
+        model::KeyspaceId space;
+        std::string label;  // In the channels of notifications: "0", or the keyspace's name.
+    };
+    using Space = std::array<Subscribers, Subscriptions::kKinds>;
+
+    [[nodiscard]] bool wants(model::KeyspaceId keyspace) const override;
+    void hear(model::KeyspaceId keyspace, const model::Event& event) override;
+    void miss(model::KeyspaceId keyspace, model::SlotRange slots) override;
+
+    Cluster& cluster_;
+    std::map<model::KeyspaceId, Heard> heard_;
+    std::map<model::KeyspaceId, Space> spaces_;  // 0 stands for all databases.
+    Subscribers nobody_;
+    Feeds feeds_;
+};
+
+}  // namespace distkv::gateway

@@ -1,0 +1,126 @@
+#include "gateway/feeds.h"
+
+#include <algorithm>
+
+#include "world/deadline.h"
+
+namespace distkv::gateway {
+
+using base::Result;
+using model::KeyspaceId;
+using model::SlotId;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kLinger = 10s;  // Clients that block come back soon.
+constexpr time::Duration kListenAgainAfter = 50ms;
+constexpr time::Duration kUnheardMax = 3s;
+
+}  // namespace
+
+Feeds::Feeds(world::World& world, Cluster& cluster, model::Topic topic, Listener& listener)
+    : world_(world),
+      cluster_(cluster),
+      topic_(topic),
+      listener_(listener),
+      begun_(world.scheduler()),
+      loops_(world.scheduler()) {}
+
+void Feeds::start(KeyspaceId keyspace, model::SlotRange slots) {
+    const auto [place, is_new] = feeds_.try_emplace({keyspace, slots.until}, Feed{.slots = slots});
+    place->second.asked_at = world_.mono_now();
+    if (is_new) {
+        loops_.spawn("feed", run(keyspace, place->second));
+    }
+}
+
+void Feeds::listen(KeyspaceId keyspace) {
+    for (const model::SlotRange slots : cluster_.partitions(keyspace)) {
+        start(keyspace, slots);
+    }
+}
+
+void Feeds::listen(KeyspaceId keyspace, SlotId slot) {
+    if (heard(keyspace, slot) != time::Hlc{}) {
+        feeds_.upper_bound({keyspace, slot})->second.asked_at = world_.mono_now();
+        return;
+    }
+    for (const model::SlotRange slots : cluster_.partitions(keyspace)) {
+        if (slots.from <= slot && slot < slots.until) {
+            start(keyspace, slots);
+        }
+    }
+}
+
+time::Hlc Feeds::heard(KeyspaceId keyspace, SlotId slot) const {
+    const auto found = feeds_.upper_bound({keyspace, slot});
+    const bool runs =
+        found != feeds_.end() && found->first.first == keyspace && found->second.slots.from <= slot;
+    return runs ? found->second.heard : time::Hlc{};
+}
+
+void Feeds::catch_up(model::Context& context, SlotId slot) const {
+    context.seen = std::max(context.seen, heard(context.keyspace, slot));
+    if (context.level == model::Level::kEventual) {
+        context.level = model::Level::kSession;
+    } else if (context.level == model::Level::kBounded) {
+        context.level = model::Level::kStrong;  // No other level keeps both promises.
+    }
+}
+
+Task<Result<void>> Feeds::wait_until_begun(std::vector<KeyspaceId> keyspaces) {
+    const auto is_beginning = [&keyspaces](const auto& each) {
+        return each.second.heard == time::Hlc{} &&
+               std::ranges::count(keyspaces, each.first.first) > 0;
+    };
+    for (;; co_await begun_.wait()) {
+        for (const KeyspaceId keyspace : keyspaces) {
+            listen(keyspace);
+        }
+        if (std::ranges::none_of(feeds_, is_beginning)) {
+            co_return Result<void>();
+        }
+    }
+}
+
+Task<Result<void>> Feeds::begun(std::vector<KeyspaceId> keyspaces, time::Budget budget) {
+    const auto done = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
+                                                    wait_until_begun(std::move(keyspaces)));
+    co_return done ? done : base::fail(base::Errc::kRetry, "a partition does not answer listeners");
+}
+
+Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
+    const bool is_changes = topic_ == model::Topic::kChanges;
+    std::uint64_t epoch = 0;
+    time::MonoTime answered_at = world_.mono_now();
+    while (listener_.wants(keyspace) || world_.mono_now() - feed.asked_at < kLinger) {
+        const Result<model::EventPage> page = co_await cluster_.listen(
+            {.keyspace = keyspace, .slot = feed.slots.from, .topic = topic_, .after = feed.heard});
+        if (!page) {
+            if (is_changes && world_.mono_now() - answered_at > kUnheardMax) {
+                answered_at = world_.mono_now();
+                listener_.miss(keyspace, feed.slots);
+            }
+            co_await world_.sleep_for(kListenAgainAfter);
+            continue;
+        }
+        answered_at = world_.mono_now();
+        const bool begins = std::exchange(feed.heard, page->until) == time::Hlc{};
+        const bool has_moved = std::exchange(epoch, page->epoch) != page->epoch;
+        if (is_changes ? page->has_gap || has_moved : page->has_gap && !begins) {
+            listener_.miss(keyspace, feed.slots);
+        }
+        for (const model::Event& event : page->events) {
+            listener_.hear(keyspace, event);
+        }
+        if (begins) {
+            begun_.wake_all();
+        }
+    }
+    feeds_.erase({keyspace, feed.slots.until});
+    begun_.wake_all();
+}
+
+}  // namespace distkv::gateway

@@ -1,0 +1,66 @@
+// Listens to partitions for the clients of this node: one loop for each partition, however many
+// clients there are. A loop ends a while after its keyspace is no longer wanted.
+#pragma once
+
+#include <map>
+
+#include "gateway/cluster.h"
+#include "world/scope.h"
+#include "world/signal.h"
+#include "world/world.h"
+
+namespace distkv::gateway {
+
+class Feeds {
+public:
+    class Listener {
+    public:
+        Listener() = default;
+        virtual ~Listener() = default;
+        Listener(const Listener&) = delete;
+        Listener& operator=(const Listener&) = delete;
+
+        [[nodiscard]] virtual bool wants(model::KeyspaceId keyspace) const = 0;
+        // Events come once, in the order of their partition's log.
+        virtual void hear(model::KeyspaceId keyspace, const model::Event& event) = 0;
+        // Events of these slots may be missing. Of changes this is also said when a loop begins,
+        // when the home changes, and while the partition does not answer.
+        virtual void miss(model::KeyspaceId keyspace, model::SlotRange slots) = 0;
+    };
+
+    Feeds(world::World& world, Cluster& cluster, model::Topic topic, Listener& listener);
+
+    // Both start what does not run yet.
+    void listen(model::KeyspaceId keyspace);
+    void listen(model::KeyspaceId keyspace, model::SlotId slot);
+
+    // Returns when every loop of these keyspaces has begun: whatever happens later is heard.
+    world::Task<base::Result<void>> begun(std::vector<model::KeyspaceId> keyspaces,
+                                          time::Budget budget);
+
+    // Makes a read of that slot show every change that was heard so far.
+    void catch_up(model::Context& context, model::SlotId slot) const;
+
+private:
+    struct Feed {
+        model::SlotRange slots;
+        time::Hlc heard;
+        time::MonoTime asked_at;
+    };
+    using Place = std::pair<model::KeyspaceId, model::SlotId>;  // Behind the feed's last slot.
+
+    [[nodiscard]] time::Hlc heard(model::KeyspaceId keyspace, model::SlotId slot) const;
+    void start(model::KeyspaceId keyspace, model::SlotRange slots);
+    world::Task<void> run(model::KeyspaceId keyspace, Feed& feed);
+    world::Task<base::Result<void>> wait_until_begun(std::vector<model::KeyspaceId> keyspaces);
+
+    world::World& world_;
+    Cluster& cluster_;
+    model::Topic topic_;
+    Listener& listener_;
+    std::map<Place, Feed> feeds_;
+    world::Signal begun_;
+    world::Scope loops_;
+};
+
+}  // namespace distkv::gateway

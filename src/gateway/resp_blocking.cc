@@ -1,0 +1,119 @@
+// How a connection waits in a blocking command.
+#include <algorithm>
+
+#include "commands/blocking.h"
+#include "gateway/error_text.h"
+#include "gateway/execute.h"
+#include "gateway/handlers.h"
+#include "gateway/resp_session.h"
+#include "gateway/words.h"
+#include "placement/slot.h"
+#include "world/deadline.h"
+
+namespace distkv::gateway {
+
+using Release = Waiters::Waiter::Release;
+using world::Task;
+
+namespace {
+
+constexpr std::uint64_t kForEverMs = std::uint64_t{1} << 40;  // 35 years.
+
+}  // namespace
+
+// The timeout never ends an attempt: that could lose an element that it has taken.
+Task<void> RespSession::block(Turn& turn) {
+    const time::MonoTime began = service_.world().mono_now();
+    model::Op& op = plan_.ops.front();
+    Waiters::Waiter waiter(service_.waiters(), {.client = client_.id,
+                                                .keyspace = client_.keyspace->id,
+                                                .keys = command_->keys.in(turn.words),
+                                                .shares = command_->group == "stream"});
+    world::Scope watching(service_.world().scheduler());
+    for (bool is_first = true;; is_first = false) {
+        service_.tracking().note_reads(client_, plan_.ops);
+        model::Context context = *context_of(turn, plan_.ops);
+        waiter.begin_attempt(context);
+        const auto results = co_await service_.cluster().execute_each(context, plan_.ops);
+        const base::Result<model::Done>& done = results.front();
+        if (!done) {
+            turn.out.error(error_text(done.error(), plan_.writes()));
+            co_return;
+        }
+        learn(client_, op.action, placement::slot_of(op.key), *done);
+        const auto* const answer = std::get_if<model::MaybeBytes>(&done->reply.answer);
+        if (answer != nullptr && *answer && done->reply.did_nothing) {
+            commands::Wait wait =
+                commands::decode_blocked(**answer).value_or(commands::Blocked()).wait;
+            if (!wait.words.empty()) {
+                std::get<model::Call>(op.action).words = std::move(wait.words);
+            }
+            if (is_first) {
+                watching.spawn("watch_client", watch_client(waiter));
+            }
+            const std::uint64_t ms = std::min(wait.timeout_ms - 1, kForEverMs) + 1;
+            if (co_await pause(waiter, began + std::chrono::milliseconds(ms))) {
+                continue;
+            }
+        } else if (answer != nullptr) {
+            waiter.served();
+        }
+        if (answer != nullptr && done->reply.did_nothing &&
+            waiter.released() == Release::kAsError) {
+            turn.out.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
+        } else if (!client_.closing) {
+            plan_.say({.of = {&done->reply, 1}, .at = done->at}, turn.out);
+        }
+        co_return;
+    }
+}
+
+// Returns true if the command is to be tried again.
+Task<bool> RespSession::pause(Waiters::Waiter& waiter, time::MonoTime due) {
+    waiter.found_nothing();
+    stopwatch_.sent(service_.world(), service_.counters());
+    client_.closing = !co_await send() || leaving_ || client_.closing;
+    if (!client_.closing) {
+        become_idle();
+        static_cast<void>(
+            co_await world::with_deadline(service_.world().scheduler(), due, waiter.wait()));
+        idle_ = false;
+        stopwatch_.received(service_.world());
+    }
+    client_.closing = client_.closing || waiter.released() == Release::kClientIsGone;
+    co_return !client_.closing && waiter.released() == Release::kNo &&
+        service_.world().mono_now() < due;
+}
+
+// A client that has gone must not take an element. What it sends meanwhile is kept for later.
+Task<void> RespSession::watch_client(Waiters::Waiter& waiter) {
+    while (early_.size() < kEarlyBytesMax) {
+        const auto received = co_await stream_.read(kReadBytes);
+        if (!received || received->empty()) {
+            waiter.release(Release::kClientIsGone);
+            co_return;
+        }
+        early_ += *received;
+    }
+}
+
+void answer::client_unblock(Turn& turn) {
+    const auto id = integer_in(turn.words[2]);
+    const bool as_error = turn.words.size() == 4 && says(turn.words[3], "ERROR");
+    if (turn.words.size() > 4) {
+        turn.out.error(kSyntaxError);
+    } else if (turn.words.size() == 4 && !as_error && !says(turn.words[3], "TIMEOUT")) {
+        turn.out.error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+    } else if (!id) {
+        turn.out.error(kNotAnInteger);
+    } else {
+        Waiters::Waiter* const waiter =
+            turn.service.waiters().find(static_cast<std::uint64_t>(*id));
+        if (waiter != nullptr) {
+            waiter->release(as_error ? Release::kAsError : Release::kAsTimeout);
+        }
+        turn.out.integer(waiter != nullptr ? 1 : 0);
+    }
+}
+
+}  // namespace distkv::gateway

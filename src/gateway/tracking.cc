@@ -1,0 +1,172 @@
+#include "gateway/tracking.h"
+
+#include <algorithm>
+
+#include "base/mutant.h"
+#include "commands/table.h"
+#include "gateway/resp_session.h"
+#include "placement/slot.h"
+
+namespace distkv::gateway {
+
+using base::ByteView;
+using model::KeyspaceId;
+
+namespace {
+
+// Of one keyspace: about a million short keys. Beyond it keys are invalidated to make room.
+constexpr std::size_t kTrackedBytesMax = std::size_t{128} << 20;
+constexpr std::size_t kBytesOfReader = 128;
+
+}  // namespace
+
+Tracking::Watch& Tracking::join(const Connection& client) {
+    Watch& watch = watches_[client.keyspace->id];
+    if (watch.clients.insert(client.id).second) {
+        feeds_.listen(client.keyspace->id);
+        if (client.tracked->broadcasts) {
+            watch.broadcast.insert(client.id);
+        }
+    }
+    return watch;
+}
+
+void Tracking::start(Connection& client) {
+    clients_.emplace(client.id, &client);
+    client.tracked->own_name =
+        client.peer.substr(0, 40) + " at node " + to_string(cluster_.facts().id);
+    join(client);
+}
+
+void Tracking::stop(Connection& client) {
+    if (!std::exchange(client.tracked, std::nullopt)) {
+        return;
+    }
+    clients_.erase(client.id);
+    for (auto& [keyspace, watch] : watches_) {
+        watch.clients.erase(client.id);
+        watch.broadcast.erase(client.id);
+    }
+    std::erase_if(watches_, [](const auto& each) { return each.second.clients.empty(); });
+}
+
+void Tracking::note_tracked_reads(const Connection& client, std::span<const model::Op> ops) {
+    Watch& watch = join(client);
+    const Tracked& how = *client.tracked;
+    if (how.broadcasts || (how.opt == Tracked::Opt::kIn) != how.is_opted) {
+        return;
+    }
+    for (const model::Op& op : ops) {
+        if (model::writes(op.action)) {
+            continue;
+        }
+        note_read(watch, client.id, op.key);
+        if (model::is_wide(op)) {
+            const std::vector<base::Bytes>& own = std::get<model::Call>(op.action).words;
+            const std::vector<ByteView> words(own.begin(), own.end());
+            for (const ByteView key : commands::row_for(words)->keys.in(words)) {
+                note_read(watch, client.id, key);
+            }
+        }
+    }
+}
+
+void Tracking::note_read(Watch& watch, std::uint64_t client, ByteView key) {
+    if (watch.readers[base::Bytes(key)].insert(client).second) {
+        watch.bytes += kBytesOfReader + key.size();
+    }
+    while (watch.bytes > kTrackedBytesMax) {
+        const auto next = watch.readers.upper_bound(key);
+        forget(watch, next == watch.readers.end() ? watch.readers.begin() : next, {});
+    }
+}
+
+void Tracking::adjust(const Connection& client, std::span<const model::Op> ops,
+                      model::Context& context) const {
+    if (client.tracked->skips_own) {
+        context.client.name = client.tracked->own_name;
+    }
+    for (const model::Op& op : ops) {
+        if (!MUTANT(gateway_tracks_stale_reads)) {
+            feeds_.catch_up(context, placement::slot_of(op.key));
+        }
+    }
+}
+
+bool Tracking::wants(KeyspaceId keyspace) const {
+    return watches_.contains(keyspace);
+}
+
+void Tracking::hear(KeyspaceId keyspace, const model::Event& event) {
+    if (!wants(keyspace)) {
+        return;
+    }
+    Watch& watch = watches_[keyspace];
+    if (const auto found = watch.readers.find(event.name); found != watch.readers.end()) {
+        forget(watch, found, event.text);
+    }
+    for (const std::uint64_t id : watch.broadcast) {
+        const auto& prefixes = clients_.at(id)->tracked->prefixes;
+        if (std::ranges::any_of(prefixes,
+                                [&](ByteView each) { return event.name.starts_with(each); })) {
+            invalidate(id, event.name, event.text);
+        }
+    }
+}
+
+void Tracking::miss(KeyspaceId keyspace, model::SlotRange /*slots*/) {
+    if (wants(keyspace)) {
+        for (const std::uint64_t id : watches_[keyspace].clients) {
+            invalidate(id, std::nullopt, {});
+        }
+    }
+}
+
+void Tracking::forget(Watch& watch, Readers::iterator key, ByteView writer) {
+    for (const std::uint64_t id : key->second) {
+        if (watch.clients.contains(id) && !watch.broadcast.contains(id)) {
+            invalidate(id, key->first, writer);
+        }
+        watch.bytes -= kBytesOfReader + key->first.size();
+    }
+    watch.readers.erase(key);
+}
+
+// Without a key, the client drops all that it has.
+void Tracking::invalidate(std::uint64_t id, std::optional<ByteView> key, ByteView writer) {
+    Connection& client = *clients_.at(id);
+    const Tracked& how = *client.tracked;
+    if (how.skips_own && writer == how.own_name) {
+        return;
+    }
+    RespSession* const other = sessions_.find(how.redirect == 0 ? id : how.redirect);
+    Connection& told = other != nullptr ? other->client() : client;
+    const bool is_resp3 = told.version == wire::RespVersion::k3;
+    if (!is_resp3 && (other == nullptr || how.redirect == 0 || told.subscribed.empty())) {
+        return;
+    }
+    base::Bytes push;
+    wire::RespWriter out(push, told.version);
+    out.push(is_resp3 ? 2 : 3);
+    if (other == nullptr) {
+        out.bulk("tracking-redir-broken");
+        out.integer(static_cast<std::int64_t>(how.redirect));
+        told.push(push);
+        return;
+    }
+    out.bulk(is_resp3 ? "invalidate" : "message");
+    if (!is_resp3) {
+        out.bulk("__redis__:invalidate");
+    }
+    if (key) {
+        out.array(1);
+        out.bulk(*key);
+    } else {
+        out.null();
+    }
+    if (key || !told.pushes.ends_with(push)) {  // Each partition tells of a FLUSHDB.
+        told.push(push);
+    }
+}
+
+}  // namespace distkv::gateway

@@ -1,0 +1,71 @@
+// CLIENT TRACKING: tells clients that cache what they read when a key has changed.
+//
+// A key is noted before it is read, and the read is made to see every change that this node has
+// heard of. So each later change is heard, and its push follows the reply. When changes may have
+// been missed, the clients are told to drop everything.
+#pragma once
+
+#include <map>
+#include <set>
+#include <span>
+
+#include "gateway/connection.h"
+#include "gateway/feeds.h"
+
+namespace distkv::gateway {
+
+struct RespSessions;
+
+class Tracking final : Feeds::Listener {
+public:
+    Tracking(world::World& world, Cluster& cluster, const RespSessions& sessions)
+        : cluster_(cluster),
+          sessions_(sessions),
+          feeds_(world, cluster, model::Topic::kChanges, *this) {}
+
+    world::Task<base::Result<void>> prepare(model::KeyspaceId keyspace, time::Budget budget) {
+        return feeds_.begun({keyspace}, budget);
+    }
+    // The client has its `tracked` and its keyspace.
+    void start(Connection& client);
+    void stop(Connection& client);
+
+    // Call both before the operations are executed.
+    void note_reads(const Connection& client, std::span<const model::Op> ops) {
+        if (client.tracked) {
+            note_tracked_reads(client, ops);
+        }
+    }
+    void adjust(const Connection& client, std::span<const model::Op> ops,
+                model::Context& context) const;
+
+    [[nodiscard]] std::size_t clients() const { return clients_.size(); }
+
+private:
+    // Clients that have stopped stay among the readers until the key changes.
+    using Readers = std::map<base::Bytes, std::set<std::uint64_t>, std::less<>>;
+    struct Watch {
+        std::set<std::uint64_t> clients;
+        std::set<std::uint64_t> broadcast;
+        Readers readers;
+        std::size_t bytes = 0;
+    };
+
+    [[nodiscard]] bool wants(model::KeyspaceId keyspace) const override;
+    void hear(model::KeyspaceId keyspace, const model::Event& event) override;
+    void miss(model::KeyspaceId keyspace, model::SlotRange slots) override;
+
+    Watch& join(const Connection& client);
+    void note_tracked_reads(const Connection& client, std::span<const model::Op> ops);
+    void note_read(Watch& watch, std::uint64_t client, base::ByteView key);
+    void forget(Watch& watch, Readers::iterator key, base::ByteView writer);
+    void invalidate(std::uint64_t id, std::optional<base::ByteView> key, base::ByteView writer);
+
+    Cluster& cluster_;
+    const RespSessions& sessions_;
+    std::map<std::uint64_t, Connection*> clients_;
+    std::map<model::KeyspaceId, Watch> watches_;
+    Feeds feeds_;
+};
+
+}  // namespace distkv::gateway

@@ -1,0 +1,175 @@
+// CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO.
+#include "gateway/error_text.h"
+#include "gateway/execute.h"
+#include "gateway/handlers.h"
+#include "gateway/words.h"
+
+namespace distkv::gateway::answer {
+
+using base::ByteView;
+using base::Result;
+using Opt = Tracked::Opt;
+
+namespace {
+
+// Each change is compared with all of them.
+constexpr std::size_t kPrefixesMax = 256;
+constexpr std::size_t kPrefixBytesMax = 1024;
+
+Result<Tracked> options_in(const Turn& turn) {
+    Tracked wanted;
+    bool has_both = false;
+    for (std::size_t i = 3; i < turn.words.size(); ++i) {
+        const ByteView word = turn.words[i];
+        const bool has_more = i + 1 < turn.words.size();
+        if (says(word, "REDIRECT") && has_more) {
+            if (wanted.redirect != 0) {
+                return refuse("ERR A client can only redirect to a single other client");
+            }
+            wanted.redirect = static_cast<std::uint64_t>(TRY(integer_in(turn.words[++i])));
+            if (turn.service.sessions().find(wanted.redirect) == nullptr) {
+                return refuse("ERR The client ID you want redirect to does not exist");
+            }
+        } else if (says(word, "PREFIX") && has_more) {
+            wanted.prefixes.emplace_back(turn.words[++i]);
+        } else if (says(word, "BCAST")) {
+            wanted.broadcasts = true;
+        } else if (says(word, "NOLOOP")) {
+            wanted.skips_own = true;
+        } else if (says(word, "OPTIN") || says(word, "OPTOUT")) {
+            const Opt opt = says(word, "OPTIN") ? Opt::kIn : Opt::kOut;
+            has_both = has_both || (wanted.opt != Opt::kNo && wanted.opt != opt);
+            wanted.opt = opt;
+        } else {
+            return refuse(kSyntaxError);
+        }
+    }
+    if (has_both && !wanted.broadcasts) {
+        return refuse("ERR You can't use both OPTIN and OPTOUT");
+    }
+    return wanted;
+}
+
+// Returns the prefixes that the client has afterwards.
+Result<std::vector<base::Bytes>> joined(std::vector<base::Bytes> prefixes,
+                                        const std::vector<base::Bytes>& more) {
+    for (const base::Bytes& prefix : more) {
+        if (prefixes.size() >= kPrefixesMax || prefix.size() > kPrefixBytesMax) {
+            return refuse("ERR a client may track " + std::to_string(kPrefixesMax) +
+                          " prefixes of " + std::to_string(kPrefixBytesMax) + " bytes");
+        }
+        for (const base::Bytes& other : prefixes) {
+            if (other.starts_with(prefix) || prefix.starts_with(other)) {
+                return refuse("ERR Prefix " + quoted(prefix) +
+                              " overlaps with an existing prefix " + quoted(other) +
+                              ". Prefixes for a single client must not overlap.");
+            }
+        }
+        prefixes.push_back(prefix);
+    }
+    if (prefixes.empty()) {
+        prefixes.emplace_back();
+    }
+    return prefixes;
+}
+
+Result<void> check_change(const std::optional<Tracked>& now, Tracked& wanted) {
+    constexpr ByteView kFirst =
+        " before disabling tracking for this client, and then re-enabling it with a different "
+        "mode.";
+    if (!wanted.broadcasts && !wanted.prefixes.empty()) {
+        return refuse("ERR PREFIX option requires BCAST mode to be enabled");
+    }
+    if (now && now->broadcasts != wanted.broadcasts) {
+        return refuse("ERR You can't switch BCAST mode on/off" + std::string(kFirst));
+    }
+    if (wanted.broadcasts && wanted.opt != Opt::kNo) {
+        return refuse("ERR OPTIN and OPTOUT are not compatible with BCAST");
+    }
+    if (now && now->opt != Opt::kNo && wanted.opt != Opt::kNo && now->opt != wanted.opt) {
+        return refuse("ERR You can't switch OPTIN/OPTOUT mode" + std::string(kFirst));
+    }
+    if (wanted.broadcasts) {
+        wanted.prefixes = TRY(joined(now.value_or(Tracked()).prefixes, wanted.prefixes));
+    }
+    return {};
+}
+
+Task<Result<void>> switch_tracking(Turn& turn) {
+    Tracked wanted = CO_TRY(options_in(turn));
+    Tracking& tracking = turn.service.tracking();
+    if (says(turn.words[2], "OFF")) {
+        tracking.stop(turn.client);
+        co_return Result<void>();
+    }
+    if (!says(turn.words[2], "ON")) {
+        co_return refuse(kSyntaxError);
+    }
+    CO_TRY(check_change(turn.client.tracked, wanted));
+    const model::KeyspaceId keyspace = CO_TRY(keyspace_of(turn));
+    CO_TRY(co_await tracking.prepare(keyspace, turn.service.budget()));
+    turn.client.tracked = std::move(wanted);
+    tracking.start(turn.client);
+    co_return Result<void>();
+}
+
+}  // namespace
+
+Task<void> client_tracking(Turn& turn) {
+    const Result<void> done = co_await switch_tracking(turn);
+    done ? turn.out.simple("OK") : turn.out.error(error_text(done.error(), false));
+}
+
+void client_caching(Turn& turn) {
+    std::optional<Tracked>& how = turn.client.tracked;
+    const bool yes = says(turn.words[2], "YES");
+    if (!how) {
+        turn.out.error(
+            "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN "
+            "or OPTOUT mode enabled");
+    } else if (!yes && !says(turn.words[2], "NO")) {
+        turn.out.error(kSyntaxError);
+    } else if (how->opt != (yes ? Opt::kIn : Opt::kOut)) {
+        turn.out.error(std::string("ERR CLIENT CACHING ") + (yes ? "YES" : "NO") +
+                       " is only valid when tracking is enabled in " + (yes ? "OPTIN" : "OPTOUT") +
+                       " mode.");
+    } else {
+        how->opts_next = true;
+        turn.out.simple("OK");
+    }
+}
+
+void client_getredir(Turn& turn) {
+    const std::optional<Tracked>& how = turn.client.tracked;
+    turn.out.integer(how ? static_cast<std::int64_t>(how->redirect) : -1);
+}
+
+void client_trackinginfo(Turn& turn) {
+    const Tracked how = turn.client.tracked.value_or(Tracked());
+    const bool is_broken =
+        how.redirect != 0 && turn.service.sessions().find(how.redirect) == nullptr;
+    std::vector<ByteView> flags = {turn.client.tracked ? "on" : "off"};
+    for (const auto& [holds, name] : std::initializer_list<std::pair<bool, ByteView>>{
+             {how.broadcasts, "bcast"},
+             {how.opt == Opt::kIn, "optin"},
+             {how.opt == Opt::kOut, "optout"},
+             {how.is_opted, how.opt == Opt::kIn ? "caching-yes" : "caching-no"},
+             {how.skips_own, "noloop"},
+             {is_broken, "broken_redirect"}}) {
+        if (holds) {
+            flags.push_back(name);
+        }
+    }
+    const auto say = [&turn](ByteView word) { turn.out.bulk(word); };
+    turn.out.map(3);
+    say("flags");
+    turn.out.set(flags.size());
+    std::ranges::for_each(flags, say);
+    say("redirect");
+    client_getredir(turn);
+    say("prefixes");
+    turn.out.array(how.prefixes.size());
+    std::ranges::for_each(how.prefixes, say);
+}
+
+}  // namespace distkv::gateway::answer

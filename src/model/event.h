@@ -1,0 +1,64 @@
+// What happens in a partition, for nodes whose clients wait for it. Events ride on the log: each
+// replica has the same ones under the same stamps, so a listener can go on at any of them.
+// See docs/decisions/0030-events.md.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/codec.h"
+#include "model/key_name.h"
+#include "time/hlc.h"
+
+namespace distkv::model {
+
+struct Event {
+    enum class Kind : std::uint8_t {
+        kChanged,         // The name is a key; the text is the name of the client that wrote it.
+        kNotified,        // The name is a key; the text is that of a keyspace notification.
+        kPublished,       // The name is a channel; the text is the message.
+        kShardPublished,  // The same by SPUBLISH.
+    };
+    Kind kind = Kind::kChanged;
+    base::Bytes name;
+    base::Bytes text;
+
+    bool operator==(const Event&) const = default;
+};
+
+// Changes are the events of kind kChanged; messages are all others.
+enum class Topic : std::uint8_t { kChanges, kMessages };
+
+// Asks for the events of the partition that holds the slot. The answer waits a while for some.
+struct EventQuery {
+    KeyspaceId keyspace;
+    std::uint64_t policy_version = 0;
+    SlotId slot;
+    Topic topic = Topic::kChanges;
+    time::Hlc after;  // Zero: answers at once, with no events, where a listener can begin.
+
+    bool operator==(const EventQuery&) const = default;
+};
+
+struct EventPage {
+    time::Hlc until;          // Never zero. The next query asks for what comes after it.
+    std::uint64_t epoch = 0;  // Of the home. When it changes, writes may have been taken back.
+    bool has_gap = false;     // Events before these are missing.
+    std::vector<Event> events;
+
+    bool operator==(const EventPage&) const = default;
+};
+
+//     varint number of events, then of each: byte kind, bytes name, bytes text
+void encode(const std::vector<Event>& events, base::Encoder& out);
+base::Result<std::vector<Event>> decode_events(base::Decoder& in);
+
+//     byte version, 1; varint keyspace, policy version, slot; byte topic; 8 bytes after
+base::Bytes encode(const EventQuery& query);
+base::Result<EventQuery> decode_event_query(base::ByteView bytes);
+
+//     byte version, 1; 8 bytes until; varint epoch; byte 1 has a gap, else 0; the events
+base::Bytes encode(const EventPage& page);
+base::Result<EventPage> decode_event_page(base::ByteView bytes);
+
+}  // namespace distkv::model

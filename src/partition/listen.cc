@@ -1,0 +1,122 @@
+// Events: kept as entries are applied, and told by the leader to listeners.
+#include <algorithm>
+
+#include "partition/attempt.h"
+#include "partition/staged.h"
+#include "world/deadline.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kListenFor = 500ms;  // Less than a coordinator waits for an attempt.
+constexpr time::Duration kChangesWantedFor = 5s;
+constexpr time::Duration kListenedAgeMax = 2s;  // Listeners leave an older branch for the home.
+
+Task<Result<void>> wait_for_event(RecentEvents& events, time::Hlc after) {
+    while (!events.has_gap(after) && events.next(after) == time::Hlc{}) {
+        co_await events.added().wait();
+    }
+    co_return Result<void>();
+}
+
+}  // namespace
+
+void StoreMachine::note_events(Staged& staged) {
+    const time::Hlc newest = staged.seen.newest();
+    events_.stands_at(now_.seen.newest());
+    if (staged.remembered || staged.takes_back) {  // A copy, or a cut.
+        events_.stands_at(newest);
+        return;
+    }
+    events_.newest = newest;
+    if (staged.messages.empty() && !events_.changes_asked) {
+        return;
+    }
+    const time::MonoTime now = store_.world().mono_now();
+    for (auto& [at, message] : staged.messages) {
+        events_.messages.add(at, now, std::move(message));
+    }
+    if (!events_.changes_asked) {
+        return;
+    }
+    if (staged.clears) {
+        events_.changes.forget_until(newest);
+        return;
+    }
+    for (const Staged::Set& set : staged.sets) {
+        const base::Bytes* last = nullptr;
+        for (const storage::KeyChange& change : set.changes.keys) {
+            if (last == nullptr || *last != change.name.key) {
+                events_.changes.add(set.at, now, {.name = change.name.key, .text = set.writer});
+            }
+            last = &change.name.key;
+        }
+    }
+}
+
+void Partitions::forget_old_events() {
+    const time::MonoTime now = world_.mono_now();
+    for (auto& [group, events] : store_.events()) {
+        events.messages.forget_old(now);
+        events.changes.forget_old(now);
+        if (events.changes_asked && now - *events.changes_asked > kChangesWantedFor) {
+            events.changes_asked.reset();
+        }
+    }
+}
+
+// Silence must mean that nothing happens: so only a leader answers that is known to be recent.
+Task<Result<void>> Partitions::check_recent(GroupId id, const model::EventQuery& query) {
+    static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
+    const Here replica = CO_TRY(here(id));
+    const Record& record = replica.machine.now();
+    CO_TRY(check_route(record.state, query.keyspace, query.policy_version));
+    CO_TRY(check_slot(record.state, query.slot));
+    if (record.state.is_home()) {
+        co_return check_permission(id, replica);
+    }
+    if (!record.is_whole() || age_of(id).value_or(time::Duration::max()) > kListenedAgeMax) {
+        co_return base::fail(Errc::kRedirect, "the branch here lags");
+    }
+    co_return Result<void>();
+}
+
+// Like a read, it shows nothing that the standbys lack.
+Task<Result<model::EventPage>> Partitions::listen(GroupId id, model::EventQuery query) {
+    const time::MonoTime due = world_.mono_now() + kListenFor;
+    CO_TRY(co_await check_recent(id, query));
+    GroupEvents& all = store_.events_of(id);
+    const bool is_changes = query.topic == model::Topic::kChanges;
+    RecentEvents& events = is_changes ? all.changes : all.messages;
+    all.stands_at(CO_TRY(here(id)).machine.now().seen.newest());
+    if (is_changes && !std::exchange(all.changes_asked, world_.mono_now())) {
+        events.forget_until(all.newest);
+    }
+    if (query.after != time::Hlc{} &&
+        co_await world::with_deadline(world_.scheduler(), due,
+                                      wait_for_event(events, query.after)) &&
+        CO_TRY(here(id)).machine.now().state.has_standbys) {
+        static_cast<void>(co_await world::with_deadline(
+            world_.scheduler(), due, await_standbys(id, events.next(query.after))));
+    }
+    Leading& leading = *CO_TRY(lead_now(id));
+    const Record& record = store_.find(id)->now();
+    all.stands_at(record.seen.newest());
+    model::EventPage page = events.page(
+        query.after, record.state.has_standbys ? std::min(acknowledged(leading, record), all.newest)
+                                               : all.newest);
+    if (!is_changes && !record.state.is_home() && page.has_gap && query.after != time::Hlc{}) {
+        co_return base::fail(Errc::kRedirect, "the branch here lacks messages; the home may not");
+    }
+    page.epoch = record.state.epoch;
+    co_return page;
+}
+
+}  // namespace distkv::partition

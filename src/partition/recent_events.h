@@ -1,0 +1,70 @@
+// The events that a replica has applied lately, in memory, for listeners (model/event.h).
+//
+// Messages are always kept, so that a listener can go on here when the leader dies. Changes are
+// kept only while a listener asks for them: their loss costs only a retry, or a flushed cache.
+#pragma once
+
+#include <deque>
+#include <optional>
+
+#include "base/limits.h"
+#include "model/event.h"
+#include "time/instant.h"
+#include "world/signal.h"
+
+namespace distkv::partition {
+
+class RecentEvents {
+public:
+    RecentEvents(world::Scheduler& scheduler, std::size_t bytes_max)
+        : bytes_max_(bytes_max), added_(scheduler) {}
+
+    // Stamps ascend.
+    void add(time::Hlc at, time::MonoTime now, model::Event event);
+    // Events up to that stamp are not all here.
+    void forget_until(time::Hlc stamp);
+    void forget_old(time::MonoTime now);
+
+    [[nodiscard]] bool has_gap(time::Hlc after) const { return after < complete_after_; }
+    // Returns the stamp of the first event after that one; zero if there is none.
+    [[nodiscard]] time::Hlc next(time::Hlc after) const;
+    // Returns a page that ends at `until` or before. It never cuts the events of one stamp.
+    [[nodiscard]] model::EventPage page(time::Hlc after, time::Hlc until) const;
+
+    [[nodiscard]] world::Signal& added() { return added_; }
+
+private:
+    struct Kept {
+        time::Hlc at;
+        time::MonoTime since;
+        model::Event event;
+
+        [[nodiscard]] std::size_t bytes() const {
+            return sizeof(Kept) + event.name.size() + event.text.size();
+        }
+    };
+
+    std::deque<Kept> kept_;
+    std::size_t bytes_ = 0;
+    std::size_t bytes_max_;
+    time::Hlc complete_after_;
+    world::Signal added_;
+};
+
+// Those of one group on this node. They outlive its replica, because listeners wait in them.
+struct GroupEvents {
+    explicit GroupEvents(world::Scheduler& scheduler)
+        : changes(scheduler, std::size_t{2} << 20),
+          messages(scheduler, 2 * base::limits::kValueBytesMax) {}
+
+    // Call it with the replica's newest stamp. If that has changed by another way than add(), such
+    // as a start or a snapshot, the events between are missing.
+    void stands_at(time::Hlc stamp);
+
+    RecentEvents changes;
+    RecentEvents messages;
+    time::Hlc newest;
+    std::optional<time::MonoTime> changes_asked;  // When last; nullopt: none are kept.
+};
+
+}  // namespace distkv::partition
