@@ -22,7 +22,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr SpanRange kSlower{.min = 0ms, .max = 10s};
-constexpr SpanRange kAhead{.min = 0ms, .max = 24h};
+constexpr SpanRange kSkew{.min = 0ms, .max = 24h};
 constexpr std::size_t kFaultBytesMax = 1024;
 
 // How many regions each fault has, and how it is written.
@@ -99,11 +99,14 @@ Result<DevFaults::Wanted> DevFaults::understand(const Json& wanted) {
                                               " would be right");
     }
     if (name == "slow" || name == "skew") {
-        const auto by = parse_span(text_in(wanted, "by"), name == "slow" ? kSlower : kAhead);
+        const std::string text = text_in(wanted, "by");
+        const bool is_behind = name == "skew" && text.starts_with('-');
+        const auto by =
+            parse_span(text.substr(is_behind ? 1 : 0), name == "slow" ? kSlower : kSkew);
         if (!by) {
             return base::fail(Errc::kInvalid, "by: " + by.error().detail);
         }
-        understood.by = *by;
+        understood.by = is_behind ? -*by : *by;
     }
     return understood;
 }

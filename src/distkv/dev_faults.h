@@ -1,5 +1,5 @@
 // Faults that people make on a planet of `distkv dev` while it runs: links between its regions that
-// are cut or slow, clocks that are ahead, and regions that are dead. Its nodes look at them from
+// are cut or slow, clocks that are wrong, and regions that are dead. Its nodes look at them from
 // threads of their own.
 #pragma once
 
@@ -32,7 +32,7 @@ public:
 
     // {"fault":"cut","regions":["us-east","eu-west"]}, or of one region from all others;
     // {"fault":"slow","regions":["us-east","eu-west"],"by":"300ms"}, there and back;
-    // {"fault":"skew","regions":["us-east"],"by":"2s"}, so much are its clocks ahead;
+    // {"fault":"skew","regions":["us-east"],"by":"2s"}, its clocks are ahead; "-2s": behind;
     // {"fault":"kill","regions":["us-east"]}, and "revive";
     // {"fault":"heal"}, everything, or what concerns {"regions":[...]}.
     // kInvalid: it is none of these, or would kill the last region. kRedirect: it would kill the

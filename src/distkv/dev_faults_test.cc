@@ -83,6 +83,13 @@ TEST_F(Faults, WaysGrowAndClocksRunAhead) {
     EXPECT_EQ(clock(), 0s);
 }
 
+TEST_F(Faults, ClocksAreSetBack) {
+    take(R"({"fault":"skew","regions":["eu-west"],"by":"-1m30s"})");
+    EXPECT_EQ(faults_.clock_of(plan_.nodes[1])(), -90s);
+    refused(R"({"fault":"skew","regions":["eu-west"],"by":"-25h"})", "is too long");
+    refused(R"({"fault":"slow","regions":["eu-west","us-east"],"by":"-1s"})", "not a duration");
+}
+
 TEST_F(Faults, RegionsDieOnceAndOneStays) {
     refused(R"({"fault":"kill","regions":["tokyo"]})", "cannot answer after its own death");
     take(R"({"fault":"revive","regions":["us-east"]})");

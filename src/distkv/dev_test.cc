@@ -275,6 +275,7 @@ TEST(Dev, IsThreeRegionsAndSaysWhere) {
     EXPECT_EQ(process.fault("cut tokyo us-east"), "us-east and asia-pac do not hear each other.\n");
     EXPECT_TRUE(process.fault("cut mars").contains("there is no region 'mars' here"));
     EXPECT_EQ(process.fault("heal"), "There are no faults.\n");
+    EXPECT_EQ(process.fault("skew eu-west -100ms"), "eu-west: clocks are 100ms behind.\n");
     const std::string& id = *cluster->find("cluster")->find("id")->text();
     expect_lag(far, {std::stoull(id)});
 }

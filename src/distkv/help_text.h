@@ -44,7 +44,7 @@ inline constexpr std::string_view kPlanetExamples =
   distkv planet cut us-east eu-west         they do not hear each other
   distkv planet cut asia-pac                it hears nobody
   distkv planet slow us-east asia-pac 300ms so much longer takes the way there and back
-  distkv planet skew eu-west 2s             its clocks are 2 s ahead
+  distkv planet skew eu-west 2s             its clocks are 2 s ahead; -2s: behind
   distkv planet kill us-east                its nodes crash
   distkv planet revive us-east              they start again, with their data
   distkv planet heal)";

@@ -46,10 +46,11 @@ void tell(const Json& answer, const Output& output) {
             regions += (regions.empty() ? "" : " and ") + text(&region);
         }
         output.out << regions
-                   << (kind == "cut"    ? " do not hear each other"
-                       : kind == "kill" ? " is dead"
-                       : kind == "slow" ? " are " + by + " farther apart, there and back"
-                                        : ": clocks are " + by + " ahead")
+                   << (kind == "cut"         ? " do not hear each other"
+                       : kind == "kill"      ? " is dead"
+                       : kind == "slow"      ? " are " + by + " farther apart, there and back"
+                       : by.starts_with('-') ? ": clocks are " + by.substr(1) + " behind"
+                                             : ": clocks are " + by + " ahead")
                    << ".\n";
     }
 }

@@ -133,9 +133,9 @@ void ServerVerbs::add_planet(CLI::App& program, Actions& actions) {
     slow.add_option("by", planet_.by, "How much longer there and back takes; 0ms: as before")
         ->type_name("TIME")
         ->required();
-    CLI::App& skew = add("skew", "The clocks of a region are ahead");
+    CLI::App& skew = add("skew", "The clocks of a region are ahead or behind");
     region(skew, "region", planet_.region, "Which one")->required();
-    skew.add_option("by", planet_.by, "How far")->type_name("TIME")->required();
+    skew.add_option("by", planet_.by, "How far ahead; -2s: behind")->type_name("TIME")->required();
     CLI::App& kill = add("kill", "The nodes of a region crash");
     region(kill, "region", planet_.region, "Which one")->required();
     CLI::App& revive = add("revive", "The nodes of a dead region start again, with their data");
