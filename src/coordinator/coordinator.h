@@ -44,6 +44,8 @@ public:
         partition::Partitions& partitions;
         clock::DurableClock& clock;
         std::function<const directory::State&()> directory;
+        // Regions are this share of their distance apart. Below 1 on a planet in one process.
+        double distance_share = 1;
     };
     explicit Coordinator(Parts parts);
 

@@ -26,9 +26,10 @@ namespace {
 constexpr time::Duration kAroundTheWorld = std::chrono::milliseconds(201);
 
 // Refuses at once what no cable is short enough for.
-Result<void> check_deadline(const directory::State& directory, base::NodeId node, GroupId group,
-                            const Request& request, time::Duration left) {
-    const directory::Member* const here = directory.find(node);
+Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, const Request& request,
+                            time::Duration left) {
+    const directory::State& directory = parts.directory();
+    const directory::Member* const here = directory.find(parts.world.node());
     const directory::Partition* const home = directory.find(group);
     const auto& regions = directory.cluster().regions;
     const bool needs_home = request.writes() || request.context.level == model::Level::kStrong;
@@ -38,12 +39,14 @@ Result<void> check_deadline(const directory::State& directory, base::NodeId node
     }
     const directory::Region& there = regions.at(home->region);
     const auto way = directory::light_floor(regions.at(here->region), there);
-    if (!way || 2 * *way <= left) {
+    const auto needed = std::chrono::duration_cast<time::Duration>(
+        2 * way.value_or(time::Duration()) * parts.distance_share);
+    if (needed == time::Duration::zero() || needed <= left) {
         return {};
     }
     return base::fail(Errc::kInvalid,
                       "the deadline cannot be met: " + time::to_text(left) +
-                          " are left, and light needs " + time::to_text(2 * *way) + " to " +
+                          " are left, and light needs " + time::to_text(needed) + " to " +
                           there.name + " and back; more time would be right" +
                           (request.writes() ? "" : ", or a level that a region nearby can answer"));
 }
@@ -114,7 +117,7 @@ Task<Result<Reply>> Coordinator::execute_there(model::SlotId slot, Request reque
     const time::Duration left = request.context.budget.left(parts_.world.mono_now());
     if (left < kAroundTheWorld) {
         const GroupId home = CO_TRY(route(request.context.keyspace, slot)).group;
-        CO_TRY(check_deadline(parts_.directory(), parts_.world.node(), home, request, left));
+        CO_TRY(check_deadline(parts_, home, request, left));
     }
     if (request.context.as_of) {
         CO_TRY(check_knows_the_past());

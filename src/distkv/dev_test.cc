@@ -300,6 +300,22 @@ TEST(Dev, GoesOnWithoutItsFounderAndRevivesIt) {
               "x");
 }
 
+TEST(Dev, HoldsDeadlinesAgainstTheDistancesThatItHas) {
+    // Light needs 109 ms from Tokyo to Virginia and back.
+    const auto answer_with = [](const char* wan) {
+        const Folder folder;
+        const Planet planet(folder, {"--wan", wan});
+        const node::HttpQuestion read{.endpoint = planet.node(2, "http"),
+                                      .target = "/read/a?level=strong",
+                                      .fields = {{"X-DistKV-Timeout", "10ms"}}};
+        // After this write the node in Tokyo knows where the home is.
+        written(read.endpoint);
+        return ask(read).body;
+    };
+    EXPECT_FALSE(answer_with("none").contains("light needs"));
+    EXPECT_TRUE(answer_with("0.1").contains("light needs 10.89"));
+}
+
 TEST(Dev, LeavesItsKeyspaceAloneWhenItStartsAgain) {
     const Folder folder;
     const auto keyspace = [](const Planet& planet) {

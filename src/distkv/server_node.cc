@@ -285,6 +285,7 @@ private:
         assembly.resp.farewell = assembly.http.farewell = assembly.cluster.farewell =
             std::min<time::Duration>(2s, options_.farewell);
         assembly.farewell = options_.farewell;
+        assembly.distance_share = options_.distance_share;
         assembly.advertised = [settings, peer = node_->port({0})](node::Ports ports) {
             ports.peer = peer;
             return node::advertised(settings, ports);

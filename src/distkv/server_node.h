@@ -28,6 +28,7 @@ struct ServerOptions {
     std::function<void()> start_again = nullptr;  // See node::AssemblyOptions.
     std::size_t memtable_bytes = std::size_t{64} << 20;
     time::Duration farewell = std::chrono::seconds(5);  // See node::AssemblyOptions.
+    double distance_share = 1;                          // Likewise.
     // See os::NetworkOptions and os::NodeOptions.
     std::function<std::optional<time::Duration>(const os::Endpoint&)> one_way_more = nullptr;
     std::function<time::Duration()> wall_ahead = nullptr;

@@ -87,6 +87,18 @@ struct Ground {
             .fell_silent = [this](world::Address there) { calls.give_up(there); }};
     }
 
+    coordinator::Coordinator::Parts coordinator_parts(Host& host, partition::Partitions& partitions,
+                                                      clock::DurableClock& clock,
+                                                      double distance_share) {
+        return {.world = world,
+                .calls = calls,
+                .host = host,
+                .partitions = partitions,
+                .clock = clock,
+                .directory = [this]() -> const directory::State& { return copy.state(); },
+                .distance_share = distance_share};
+    }
+
     partition::PartitionOptions partition_options() {
         return {.latest_from = [this](NodeId node) { return latest_from(node); },
                 .feature_level = [this] { return std::min(level_known, copy.feature_level()); },
@@ -387,12 +399,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     control::Auditor auditor(world, *host, ground.calls, partitions, directory,
                              options.audit_every);
     coordinator::Coordinator coordinator(
-        {.world = world,
-         .calls = ground.calls,
-         .host = *host,
-         .partitions = partitions,
-         .clock = clock,
-         .directory = [&ground]() -> const directory::State& { return ground.copy.state(); }});
+        ground.coordinator_parts(*host, partitions, clock, options.distance_share));
 
     RegionWatch watch(ground.watch_parts(*host, partitions, streams, failovers));
     ServedCluster served(world, clock, coordinator, directory, hails,

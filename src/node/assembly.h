@@ -44,6 +44,8 @@ struct AssemblyOptions {
     // Forward jumps of the wall up to this are believed at once.
     time::Duration leap_believed = std::chrono::milliseconds(500);
 
+    double distance_share = 1;  // See coordinator::Coordinator::Parts.
+
     // No endpoint: not served.
     gateway::Server::Options resp;
     gateway::Server::Options http;
