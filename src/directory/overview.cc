@@ -1,5 +1,6 @@
 #include "directory/overview.h"
 
+#include <algorithm>
 #include <array>
 
 #include "directory/partition.h"
@@ -25,12 +26,19 @@ ChangeOverview describe_change(GroupId group, const Partition& partition, bool d
     return view;
 }
 
-void count(const State& state, const Partition& partition, bool dropping, KeyspaceOverview& view) {
+void count(const State& state, const std::vector<const Partition*>& branches,
+           KeyspaceOverview& view) {
+    const auto one_if_any = [&](auto is) {
+        return std::ranges::any_of(branches, [&](const Partition* each) { return is(*each); }) ? 1
+                                                                                               : 0;
+    };
     ++view.partitions;
-    view.founding += partition.reported_change == 0 ? 1 : 0;
-    view.changing += is_changing(partition) ? 1 : 0;
-    view.short_of += wanted_voters(partition) < state.replicas_wanted(partition) ? 1 : 0;
-    view.lost_majority += !dropping && has_lost_majority(partition) ? 1 : 0;
+    view.founding += one_if_any([](const Partition& each) { return each.reported_change == 0; });
+    view.changing += one_if_any(is_changing);
+    view.short_of += one_if_any(
+        [&](const Partition& each) { return wanted_voters(each) < state.replicas_wanted(each); });
+    view.lost_majority +=
+        view.state == KeyspaceState::kDropping ? 0 : one_if_any(has_lost_majority);
 }
 
 void count(const Partition& partition, std::map<NodeId, NodeOverview>& nodes) {
@@ -68,14 +76,17 @@ Overview describe(const State& state, std::size_t changes_max) {
                          .state = keyspace.state,
                          .replication_factor = keyspace.replication_factor};
     }
+    std::map<std::pair<KeyspaceId, model::SlotId>, std::vector<const Partition*>> by_slots;
     for (const auto& [group, partition] : contents.partitions) {
-        KeyspaceOverview& keyspace = keyspaces[partition.keyspace];
-        const bool dropping = keyspace.state == KeyspaceState::kDropping;
-        count(state, partition, dropping, keyspace);
+        const bool dropping = keyspaces[partition.keyspace].state == KeyspaceState::kDropping;
+        by_slots[{partition.keyspace, partition.slots.from}].push_back(&partition);
         count(partition, nodes);
         if (is_changing(partition) && view.changes_in_all++ < changes_max) {
             view.changes.push_back(describe_change(group, partition, dropping));
         }
+    }
+    for (const auto& [where, branches] : by_slots) {
+        count(state, branches, keyspaces[where.first]);
     }
     for (auto& [node, counted] : nodes) {
         view.nodes.push_back(std::move(counted));

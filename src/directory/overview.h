@@ -21,6 +21,7 @@ struct NodeOverview {
     std::size_t preferred = 0;  // Partitions that it should lead.
 };
 
+// A partition counts once, however many of its branches are in that state.
 struct KeyspaceOverview {
     KeyspaceId keyspace;
     std::string name;

@@ -60,6 +60,7 @@ Cell disk_cell(const Json& node) {
 void print_nodes(const Json& status, const Output& output) {
     Table table({{"node", Align::kRight},
                  {"state"},
+                 {"region"},
                  {"replicas", Align::kRight},
                  {"coming", Align::kRight},
                  {"leaving", Align::kRight},
@@ -72,7 +73,7 @@ void print_nodes(const Json& status, const Output& output) {
                  {"directory"},
                  {"clock"}});
     for (const Json& node : items_of(status, "nodes")) {
-        table.row({text_of(node, "node"), state_cell(node),
+        table.row({text_of(node, "node"), state_cell(node), printable(text_of(node, "region")),
                    text_of(node, "weight") == "0" ? "no data" : text_of(node, "replicas"),
                    text_of(node, "coming"), text_of(node, "leaving"), text_of(node, "leads"),
                    last_heard(node), disk_cell(node), printable(text_of(node, "resp")),
@@ -85,6 +86,7 @@ void print_nodes(const Json& status, const Output& output) {
 
 void print_keyspaces(const Json& status, const Output& output) {
     Table table({{"keyspace"},
+                 {"regions"},
                  {"partitions", Align::kRight},
                  {"replication", Align::kRight},
                  {"history", Align::kRight},
@@ -96,9 +98,10 @@ void print_keyspaces(const Json& status, const Output& output) {
             return Cell(text_of(keyspace, name),
                         number_of(keyspace, name) > 0 ? Tone::kBad : Tone::kPlain);
         };
-        table.row({printable(text_of(keyspace, "name")), text_of(keyspace, "partitions"),
-                   text_of(keyspace, "replication"), text_of(keyspace, "history"),
-                   text_of(keyspace, "changing"), bad("short_of_replicas"), bad("lost_majority")});
+        table.row({printable(text_of(keyspace, "name")), printable(list_of(keyspace, "regions")),
+                   text_of(keyspace, "partitions"), text_of(keyspace, "replication"),
+                   text_of(keyspace, "history"), text_of(keyspace, "changing"),
+                   bad("short_of_replicas"), bad("lost_majority")});
     }
     table.print(output.out, output.out_colours);
 }

@@ -67,6 +67,8 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     const Planet planet;
     planet.says("region status", "Dublin, Ireland");
     planet.says("region status --json", R"("region":"asia-pac","state":"following","age_ms":)");
+    planet.says("cluster status", "active  asia-pac");
+    planet.says("cluster status", "default   us-east, eu-west, asia-pac          64");
     planet.says("region pause tokyo", "is sent nothing; ");
     planet.says("region pause ASIA-PAC", "is sent nothing already");
     planet.says("region status --json", R"("region":"asia-pac","state":"paused")");
@@ -106,6 +108,10 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("keyspace drop shop", "add --yes if that is meant");
     planet.says("keyspace drop shop --yes", "shop is gone");
     planet.says("keyspace describe shpo", "there is no keyspace 'shpo'");
+
+    // Only branches are without a leader then, and every key can be written.
+    planet.says("planet kill asia-pac", "is dead");
+    planet.says("cluster status", "Node 3 is silent. Start it again");
 }
 
 }  // namespace

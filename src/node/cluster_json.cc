@@ -86,6 +86,10 @@ Json node_json(const Sight& sight, const control::Hails& hails, const directory:
 }
 
 Json keyspace_json(const directory::State& directory, const directory::KeyspaceOverview& keyspace) {
+    Json::Array regions;
+    for (const directory::RegionId region : directory.find(keyspace.keyspace)->regions) {
+        regions.emplace_back(directory.cluster().regions.at(region).name);
+    }
     return Json::Object{{"keyspace", keyspace.keyspace.value},
                         {"name", keyspace.name},
                         {"state", directory::name_of(keyspace.state)},
@@ -93,6 +97,7 @@ Json keyspace_json(const directory::State& directory, const directory::KeyspaceO
                         {"replication", keyspace.replication_factor},
                         {"history", history_text(directory.find(keyspace.keyspace)->history_ms)},
                         {"level", model::name_of(directory.find(keyspace.keyspace)->level)},
+                        {"regions", std::move(regions)},
                         {"changing", std::uint64_t{keyspace.changing}},
                         {"short_of_replicas", std::uint64_t{keyspace.short_of}},
                         {"lost_majority", std::uint64_t{keyspace.lost_majority}}};
@@ -145,7 +150,7 @@ Json cluster_json(const directory::State& directory, const control::Hails& hails
                                                  {"feature_level", cluster.feature_level},
                                                  {"held_back_by", std::move(held_back_by)},
                                                  {"revision", cluster.revision},
-                                                 {"leaderless", leads[NodeId{}]}}},
+                                                 {"leaderless", std::uint64_t{sight.leaderless}}}},
                         {"nodes", std::move(nodes)},
                         {"keyspaces", std::move(keyspaces)},
                         {"hot", std::move(hot)},

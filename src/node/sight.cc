@@ -198,7 +198,9 @@ Sight look(const directory::State& directory, const control::Hails& hails) {
         seen.clock_is_off = hails.clocks().off().contains(node);
     }
     for (const auto& [group, partition] : directory.contents().partitions) {
-        sight.leaderless += hails.leader_of(group) == NodeId{} ? 1 : 0;
+        if (hails.leader_of(group) == NodeId{}) {
+            ++(partition.is_home() ? sight.leaderless : sight.leaderless_branches);
+        }
     }
     return sight;
 }
@@ -239,11 +241,19 @@ Verdict judge(const Sight& sight) {
                         (sight.leaderless == 1 ? " has" : " have") +
                         " no leader just now: an election takes a second or two."};
     }
-    const std::string moving = overview.changes_in_all == 0
-                                   ? std::string()
-                                   : "; " + many(overview.changes_in_all, "partition") +
-                                         (overview.changes_in_all == 1 ? " is" : " are") +
-                                         " moving";
+    if (sight.leaderless_branches > 0) {
+        return {.healthy = false,
+                .text =
+                    "Some copies in other regions have no leader just now: an election takes a "
+                    "second or two."};
+    }
+    std::size_t changing = 0;
+    for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {
+        changing += keyspace.changing;
+    }
+    const std::string moving = changing == 0 ? std::string()
+                                             : "; " + many(changing, "partition") +
+                                                   (changing == 1 ? " is" : " are") + " moving";
     return {.healthy = true,
             .text = "Healthy: " + many(sight.nodes.size(), "node") + " up" + moving + "."};
 }

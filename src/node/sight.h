@@ -23,7 +23,8 @@ struct Sight {
     const directory::State& directory;
     base::NodeId here;                        // Who looks.
     std::map<base::NodeId, NodeSight> nodes;  // All members; `hears` of those who are up alone.
-    std::size_t leaderless = 0;               // Partitions whose leader is not known.
+    std::size_t leaderless = 0;               // Partitions whose home has no known leader.
+    std::size_t leaderless_branches = 0;      // Branches that follow a home and have none.
 
     // Somebody hears it.
     [[nodiscard]] bool is_up(base::NodeId node) const;

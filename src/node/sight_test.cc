@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "node/small_planet_test.h"
+
 namespace distkv::node {
 namespace {
 
@@ -74,6 +76,14 @@ TEST(Sight, HealthyIsWhoLacksNothing) {
     const Verdict verdict = judge(sight_of(state));
     EXPECT_TRUE(verdict.healthy);
     EXPECT_TRUE(verdict.text.starts_with("Healthy: 3 nodes up")) << verdict.text;
+}
+
+TEST(Sight, BranchesAreNoPartitions) {
+    const State state = test::planet();
+    Sight sight = sight_of(state);
+    EXPECT_EQ(judge(sight).text, "Healthy: 3 nodes up; 2 partitions are moving.");
+    sight.leaderless_branches = 4;
+    EXPECT_FALSE(judge(sight).healthy);
 }
 
 TEST(Sight, WhoIsSilentIsNamedWithWhatToDo) {
