@@ -140,7 +140,7 @@ Exit run_region_add(const RegionQuestion& question, const Output& output) {
     return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
         Json::Object body{{"name", question.region}};
         if (!question.place.empty()) {
-            body.emplace_back("at", question.place);
+            body.emplace_back("place", question.place);
         }
         const Json done =
             CO_TRY(co_await asker.ask("POST", "/v1/regions", Json(std::move(body)).line()));

@@ -82,7 +82,8 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("region status --json", R"("region":"asia-pac","state":"following")");
     planet.says("region pause us-east", "no keyspace has a home elsewhere and a copy there");
     planet.says("region pause eu-wets", "did you mean 'eu-west'?");
-    planet.says("region add mars", "nobody knows where 'mars' is");
+    planet.says("region add mars", "place: nobody knows where 'mars' is");
+    planet.says("region add mars --place 91,0", "place: 91,0 is no place");
     planet.says("region add mars --place 1.5,2.5", "is known");
     planet.says("region status --json", R"("name":"mars","place":null,"latitude":1.5)");
     planet.says("region status", "1.5,2.5");

@@ -22,9 +22,9 @@ namespace {
 
 constexpr std::size_t kRegionSegment = 2;  // /v1/regions/{region}/pause
 
-// {"name":"fra","at":"50.11,8.68"}; `at` may be left out where the gazetteer knows the name.
+// {"name":"fra","place":"50.11,8.68"}; `place` may be left out where the gazetteer knows the name.
 Result<directory::Command> add(const State& state, const Json& body) {
-    TRY(check_names(body, {"name", "at"}));
+    TRY(check_names(body, {"name", "place"}));
     const std::string name = directory::region_name(TRY(text_in(body, "name")));
     if (name.empty()) {
         return fail(Errc::kInvalid,
@@ -33,17 +33,17 @@ Result<directory::Command> add(const State& state, const Json& body) {
     const auto known = directory::find_region(state, name);
     const directory::Region region =
         known ? state.cluster().regions.at(*known) : directory::Region{.name = name};
-    if (body.find("at") == nullptr) {
+    if (body.find("place") == nullptr) {
         if (!directory::place_of(region).at) {
-            return fail(Errc::kInvalid, "at: nobody knows where '" + name +
+            return fail(Errc::kInvalid, "place: nobody knows where '" + name +
                                             "' is; latitude and longitude like 50.11,8.68 are "
                                             "needed");
         }
         return directory::AddRegion{region.name, region.at};
     }
-    const auto at = time::locate(TRY(text_in(body, "at")));
+    const auto at = time::locate(TRY(text_in(body, "place")));
     if (!at) {
-        return fail(Errc::kInvalid, "at: " + at.error().detail);
+        return fail(Errc::kInvalid, "place: " + at.error().detail);
     }
     return directory::AddRegion{region.name, to_string(*at)};
 }
@@ -103,7 +103,7 @@ std::vector<gateway::HttpRoute> region_routes(const ClusterChange& change, Regio
              .answer = change.as_told(
                  [change](const HttpTurn&, const Json& body) { return add(change.state(), body); }),
              .body_bytes_max = kChangeBytesMax,
-             .json = R"({"name":"fra","at":"50.11,8.68"})"},
+             .json = R"({"name":"fra","place":"50.11,8.68"})"},
             {.method = "POST",
              .path = "/v1/regions/{region}/pause",
              .what = "Sends a region nothing more, until it is resumed; ?keyspace= of one alone.",
