@@ -65,6 +65,9 @@ RegionPlace place_of(const Region& region) {
         }
     }
     if (const auto at = time::parse_coordinates(region.at)) {
+        if (found.at != *at) {
+            found.city = {};
+        }
         found.at = *at;
     }
     return found;

@@ -87,6 +87,8 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("region add mars --place 1.5,2.5", "is known");
     planet.says("region status --json", R"("name":"mars","place":null,"latitude":1.5)");
     planet.says("region status", "1.5,2.5");
+    planet.says("region add frankfurt --place 3.5,4.5", "is known");
+    planet.says("region status", "3.5,4.5");
 
     planet.says("keyspace create shop regions=ireland,us-east partitions=2", "shop is there");
     planet.says("keyspace describe shop", "home         eu-west");
