@@ -112,13 +112,12 @@ void print_report(const Json::Array& failovers, bool as_json, const Output& outp
              word("cause") == "planned" ? "-" : span_of(each, "silent_ms"),
              is_finished ? span_of(each, "took_ms")
                          : word("state") + ", " + word("settled") + " of " + word("partitions"),
-             word("kept_until").starts_with("1970-")
+             number_of(each, "lossy") == 0 ? Cell(is_finished ? "nothing" : "-")
+             : word("kept_until").empty()
                  ? Cell("at most writes after its creation", Tone::kWarn)
-             : number_of(each, "lossy") > 0
-                 ? Cell((word("cut") == "true" ? "all writes after " : "at most writes after ") +
+                 : Cell((word("cut") == "true" ? "all writes after " : "at most writes after ") +
                             word("kept_until"),
-                        Tone::kWarn)
-                 : Cell(is_finished ? "nothing" : "-")});
+                        Tone::kWarn)});
     }
     table.print(output.out, output.out_colours);
 }

@@ -123,6 +123,8 @@ Json failover_json(const State& state, KeyspaceId id, const directory::Failover&
     const bool is_finished = one.is_finished() && one.settled > 0;
     const std::uint64_t took_us =
         std::max(one.finished, one.decided).micros() - one.decided.micros();
+    // A branch that has never heard its home keeps nothing, and has no stamp.
+    const bool has_stamp = one.lossy > 0 && one.kept_until != time::Hlc{};
     return Json::Object{
         {"id", one.id},
         {"keyspace", state.find(id)->name},
@@ -139,7 +141,7 @@ Json failover_json(const State& state, KeyspaceId id, const directory::Failover&
         {"settled", one.settled},
         {"lossy", one.lossy},
         {"cut", one.is_cut},
-        {"kept_until", one.lossy == 0 ? Json() : Json(time::to_string(one.kept_until.physical()))}};
+        {"kept_until", has_stamp ? Json(time::to_string(one.kept_until.physical())) : Json()}};
 }
 
 }  // namespace

@@ -53,6 +53,16 @@ TEST_F(FailoverPlanTest, OnlyHomesWithoutAnAnsweringStandbyAreForced) {
         << report;
 }
 
+TEST_F(FailoverPlanTest, ASuccessorThatHasNothingKeepsUntilNoTime) {
+    test::apply(state, commands_for(state, plan({2})).at(0));
+    test::apply(state, directory::MoveHome{.group = homes[0],
+                                           .to = state.partitions_in(test::kDefault, {2}).at(0),
+                                           .epoch = state.find(homes[0])->epoch,
+                                           .lossy = true});
+    const std::string report = failovers_json(state).line();
+    EXPECT_TRUE(report.contains(R"("lossy":1,"cut":false,"kept_until":null)")) << report;
+}
+
 TEST_F(FailoverPlanTest, ASilentVoterDoesNotCountForTheMajority) {
     test::apply(state, directory::SetDirectoryVoter{{2}, true});
     test::apply(state, directory::SetDirectoryVoter{{3}, true});

@@ -23,8 +23,9 @@ function failoverRow(failover) {
   const clock = (moment) => new Date(moment).toLocaleTimeString('en-GB');
   const why = cause === 'planned' ? 'An operator asked for it.'
     : `${from} was silent for ${span(failover.silent_ms)}.`;
-  const loss = lossy > 0 ? `Writes after ${clock(failover.kept_until)} may be lost.`
-    : 'Nothing was lost.';
+  const loss = lossy === 0 ? 'Nothing was lost.'
+    : failover.kept_until === null ? 'Any write may be lost.'
+    : `Writes after ${clock(failover.kept_until)} may be lost.`;
   const outcome = state === 'finished' ? `The failover took ${span(failover.took_ms)}. ${loss}`
     : `It is ${state}: ${settled} of ${partitions} partitions have moved.`;
   return {tone: state !== 'finished' ? '' : lossy > 0 ? 'bad' : 'good',
