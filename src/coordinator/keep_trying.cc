@@ -28,6 +28,30 @@ constexpr int kRoundTrips = 5;
 // The pause between two questions to a branch that has not caught up.
 constexpr time::Duration kLook = std::chrono::milliseconds(20);
 
+// Adds up the failed attempts at each node, and the pauses before them.
+class TimeUsed {
+public:
+    explicit TimeUsed(time::MonoTime start) : since_(start) {}
+
+    void by(NodeId node, time::MonoTime until) {
+        used_[node] += until - std::exchange(since_, until);
+    }
+
+    // Names the node that used most.
+    [[nodiscard]] std::string text() const {
+        const auto most =
+            std::ranges::max_element(used_, {}, [](const auto& one) { return one.second; });
+        return most == used_.end()
+                   ? ""
+                   : "; of the time that there was, " + time::to_text(most->second) +
+                         " went by with node " + to_string(most->first);
+    }
+
+private:
+    time::MonoTime since_;
+    std::map<NodeId, time::Duration> used_;
+};
+
 bool writes(const Asked& asked) {
     const auto* request = std::get_if<model::Request>(&asked);
     return request != nullptr && request->writes();
@@ -108,7 +132,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     Backoff backoff(parts_.world.rng());
     bool may_have_happened = false;
     base::Error last{Errc::kRetry, "there was no time for it"};
-    std::pair<time::Duration, NodeId> longest;  // Who used up the time.
+    TimeUsed used(parts_.world.mono_now());
     for (int n = 0; !budget.spent(parts_.world.mono_now()); ++n) {
         // Anew each time: the directory may say something else by now.
         const Route home = CO_TRY(route(keyspace, slot));
@@ -131,7 +155,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
             co_return answer;
         }
         last = std::move(answer).error();
-        longest = std::max(longest, {took, node});
+        used.by(node, parts_.world.mono_now());
         if (last.code == Errc::kInvalid || last.code == Errc::kFull) {
             break;
         }
@@ -159,9 +183,8 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         const time::MonoTime again = parts_.world.mono_now() + backoff.next(retries_);
         co_await parts_.world.sleep_until(std::min(again, budget.deadline()));
     }
-    if (budget.spent(parts_.world.mono_now()) && longest.second != NodeId{}) {
-        last.detail += "; of the time that there was, " + time::to_text(longest.first) +
-                       " went by with node " + to_string(longest.second);
+    if (budget.spent(parts_.world.mono_now())) {
+        last.detail += used.text();
     }
     if (may_have_happened) {
         ++counts_.unknown;

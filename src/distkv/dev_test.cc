@@ -154,6 +154,16 @@ void expect_lag(const std::string& far, base::ClusterId cluster) {
     EXPECT_EQ(level(read("&on_lag=wait", ahead)), "session asia-pac");
 }
 
+// A read that waits in vain asks again and again. Its error counts all of that time.
+void expect_time_used(const std::string& far) {
+    const std::string said = ask({.endpoint = far,
+                                  .target = "/read/a?level=bounded&max_staleness=1ms&on_lag=wait",
+                                  .fields = {{"X-DistKV-Timeout", "1500ms"}}})
+                                 .body;
+    EXPECT_TRUE(said.contains("of the time that there was, 1.")) << said;
+    EXPECT_TRUE(said.contains("s went by with node 3")) << said;
+}
+
 // What a client with that address hears until the other side ends, or begins to wait.
 std::string heard_from(const std::string& address, const std::string& endpoint,
                        const std::string& words) {
@@ -278,6 +288,7 @@ TEST(Dev, IsThreeRegionsAndSaysWhere) {
     EXPECT_EQ(process.fault("skew eu-west -100ms"), "eu-west: clocks are 100ms behind.\n");
     const std::string& id = *cluster->find("cluster")->find("id")->text();
     expect_lag(far, {std::stoull(id)});
+    expect_time_used(far);
 }
 
 TEST(Dev, GoesOnWithoutItsFounderAndRevivesIt) {
