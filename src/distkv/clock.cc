@@ -17,8 +17,8 @@ constexpr std::string_view kAdvice =
   run ClockBound's daemon beside chrony: it keeps a bound that is sound
   run chrony (apt install chrony): `chronyc tracking` should show a leap status of Normal
   answer for a bound yourself: distkv clock --declared 50ms, if you know what disciplines the clock
-Until then commit-wait, primary leases and staleness bounds in milliseconds are off. Everything else
-goes on: data flows, and read leases rest on the monotonic clock.
+Until then commit-wait is off. Everything else goes on: data flows, and leases and bounded reads
+rest on the monotonic clock.
 )";
 
 struct Answer {
