@@ -107,9 +107,10 @@ private:
     // route.cc
     [[nodiscard]] base::Result<Route> route(model::KeyspaceId keyspace, model::SlotId slot) const;
     // The branch in the client's region, or if that is not known in this node's, where there is
-    // one; else as route().
+    // one; else the nearest.
     [[nodiscard]] base::Result<Route> route_nearby(const model::Context& context,
                                                    model::SlotId slot) const;
+    [[nodiscard]] base::GroupId nearest_branch(base::GroupId home) const;
     // Of the first key; all others must be in its partition.
     [[nodiscard]] base::Result<model::SlotId> common_slot(
         model::KeyspaceId keyspace, std::span<const model::Op> ops,

@@ -30,8 +30,37 @@ Result<Coordinator::Route> Coordinator::route_nearby(const model::Context& conte
     const model::RegionId region = context.client.region != model::RegionId{} || here == nullptr
                                        ? context.client.region
                                        : here->region;
-    route.group = directory.partition_of(context.keyspace, slot, region).value_or(route.group);
+    const auto there = directory.partition_of(context.keyspace, slot, region);
+    route.group = there ? *there : nearest_branch(route.group);
     return route;
+}
+
+// The answer passes through this node, so the round trips from here count.
+GroupId Coordinator::nearest_branch(GroupId home) const {
+    const directory::State& directory = parts_.directory();
+    const directory::Keyspace& keyspace = *directory.find(directory.find(home)->keyspace);
+    if (keyspace.regions.size() < 2) {
+        return home;
+    }
+    std::vector<GroupId> branches = {home};
+    std::ranges::copy(directory.followers_of(home), std::back_inserter(branches));
+    GroupId best = home;
+    time::Duration shortest = time::Duration::max();
+    for (const GroupId group : branches) {
+        const directory::Partition& branch = *directory.find(group);
+        for (const auto& [id, replica] : branch.replicas) {
+            const world::Address at{replica.node, {0}};
+            const auto way = replica.node == parts_.world.node()
+                                 ? time::Duration::zero()
+                                 : parts_.host.measured_round_trip(at);
+            if (way && *way < shortest && replica.is_wanted() && !parts_.host.is_silent(at) &&
+                !std::ranges::binary_search(keyspace.paused, branch.region)) {
+                best = group;
+                shortest = *way;
+            }
+        }
+    }
+    return best;
 }
 
 void Coordinator::certify(const model::Context& context, NodeId node,

@@ -86,8 +86,8 @@ TEST(Channels, ASubscriberThatMayHaveMissedSomethingIsSentAway) {
 TEST(Channels, ASubscriberThatDoesNotReadIsSentAway) {
     with_two_clients([](Stage& stage, Client& listener, Client& writer) -> Task<void> {
         static_cast<void>(co_await listener.ask("SUBSCRIBE c"));
-        const std::string publish = "*3\r\n$7\r\nPUBLISH\r\n$1\r\nc\r\n$8000000\r\n" +
-                                    std::string(8'000'000, 'm') + "\r\n";
+        const std::string publish =
+            "*3\r\n$7\r\nPUBLISH\r\n$1\r\nc\r\n$8000000\r\n" + std::string(8'000'000, 'm') + "\r\n";
         std::string receivers;
         for (int i = 0; i < 10; ++i) {
             co_await writer.send(publish);

@@ -83,5 +83,28 @@ TEST(Sessions, GoOnWithWhatListsAndThePastHaveShown) {
     EXPECT_GT(journeys.lagged, 0U) << "else this shows nothing";
 }
 
+Task<void> ask_who_answers(World& world, std::string& region) {
+    RespClient client(world);
+    EXPECT_TRUE((co_await client.connect("node-2:6379", kPatience)).has_value());
+    std::vector<std::string> words = {"WITH", "eventual", "CERTIFICATE", "GET", "k"};
+    const auto reply = co_await client.ask(std::move(words), kPatience);
+    region = reply ? reply->items.at(1).items.at(5).text : reply.error().detail;
+}
+
+TEST(Sessions, ARegionWithoutACopyReadsFromTheNearestOne) {
+    ThreeNodes planet(1, kBegin + 30s, {"asia-pac", "eu-west", "us-east"}, true);
+    planet.keep_data_out_of("eu-west");
+    std::optional<world::Scope> scope;
+    std::string region;
+    planet.at(kBegin, [&](ThreeNodes& its) {
+        World& ireland = its.running(2)->world;
+        scope.emplace(ireland.scheduler());
+        scope->spawn("ask", ask_who_answers(ireland, region));
+    });
+    planet.at(kBegin + 9s, [&](ThreeNodes&) { scope.reset(); });
+    planet.run();
+    EXPECT_EQ(region, "us-east");
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test

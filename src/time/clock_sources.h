@@ -12,8 +12,8 @@
 // was there last.
 //
 // Without a trustworthy bound, or with one over the limit, the answer is an error that says why and
-// what can be done: promises about wall time (commit-wait, primary leases, staleness in ms) stop.
-// Read leases rest on monotonic drift and go on.
+// what can be done: promises about wall time (commit-wait) stop. Leases and bounded reads rest on
+// monotonic drift and go on.
 #pragma once
 
 #include <optional>
