@@ -114,7 +114,7 @@ TEST(Connections, WhatRedisHasAndIsNotHereIsSaid) {
         {"OBJECT ENCODING a", "(error) ERR 'OBJECT'" + is_not},
         {"CLIENT KILL ID 1", "(error) ERR 'client|kill'" + is_not},
         {"MULTI", "OK"},
-        {"HGET h f", "(error) ERR 'HGET'" + is_not},
+        {"SWAPDB 1 2", "(error) ERR 'SWAPDB'" + is_not},
         {"EXEC", "(error) EXECABORT Transaction discarded because of previous errors."},
     });
 }

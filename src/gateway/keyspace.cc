@@ -1,10 +1,10 @@
 // Commands about many keys that cannot be said as operations on each: MSETNX, SCAN, KEYS, DBSIZE,
 // FLUSHDB.
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "base/limits.h"
+#include "commands/scan.h"
 #include "gateway/error_text.h"
 #include "gateway/execute.h"
 #include "gateway/handlers.h"
@@ -21,46 +21,18 @@ namespace {
 // What SCAN was asked.
 struct ScanWords {
     ScanFrom from;
-    std::optional<ByteView> pattern;
-    std::optional<std::string> type;
+    commands::ScanOptions options;
 };
-
-// Cursors use all 64 bits, so these are not RESP's integers.
-Result<std::uint64_t> cursor_in(ByteView word) {
-    std::uint64_t cursor = 0;
-    const auto [end, problem] = std::from_chars(word.data(), word.data() + word.size(), cursor);
-    if (problem != std::errc() || end != word.data() + word.size()) {
-        return refuse("ERR invalid cursor");
-    }
-    return cursor;
-}
 
 Result<ScanWords> scan_words(wire::RespArguments words) {
     ScanWords scan;
-    scan.from.cursor = TRY(cursor_in(words[1]));
-    for (std::size_t i = 2; i < words.size(); i += 2) {
-        if (i + 1 == words.size()) {
-            return refuse(kSyntaxError);
-        }
-        if (says(words[i], "COUNT")) {
-            const std::int64_t count = TRY(integer_in(words[i + 1]));
-            if (count < 1) {
-                return refuse(kSyntaxError);
-            }
-            scan.from.keys_max = static_cast<std::size_t>(
-                std::min(count, static_cast<std::int64_t>(base::limits::kCommandElementsMax)));
-        } else if (says(words[i], "MATCH")) {
-            scan.pattern = words[i + 1];
-        } else if (says(words[i], "TYPE")) {
-            scan.type = lower_case(words[i + 1]);
-        } else {
-            return refuse(kSyntaxError);
-        }
-    }
+    scan.from.cursor = TRY(commands::cursor_in(words[1]));
+    scan.options = TRY(commands::scan_options_in(words.subspan(2), true));
+    scan.from.keys_max = scan.options.count.value_or(scan.from.keys_max);
     return scan;
 }
 
-bool fits(const ScanWords& scan, const ScannedKey& key) {
+bool fits(const commands::ScanOptions& scan, const ScannedKey& key) {
     return (!scan.pattern || matches(*scan.pattern, key.key)) &&
            (!scan.type || commands::type_name(key.type) == *scan.type);
 }
@@ -168,10 +140,10 @@ Task<void> scan(Turn& turn) {
     note_seen(turn, page->at);
     turn.out.array(2);
     turn.out.bulk(std::to_string(page->next));
-    turn.out.array(
-        std::ranges::count_if(page->keys, [&](const auto& each) { return fits(*scan, each); }));
+    turn.out.array(std::ranges::count_if(
+        page->keys, [&](const auto& each) { return fits(scan->options, each); }));
     for (const ScannedKey& each : page->keys) {
-        if (fits(*scan, each)) {
+        if (fits(scan->options, each)) {
             turn.out.bulk(each.key);
         }
     }

@@ -1,0 +1,23 @@
+// Random elements of a collection, for HRANDFIELD, SRANDMEMBER and SPOP. All elements are equally
+// likely, and each pick takes logarithmic time.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "commands/table.h"
+#include "crdt/field.h"
+
+namespace distkv::commands {
+
+// Reads the count of HRANDFIELD or SRANDMEMBER.
+base::Result<std::int64_t> pick_count_in(base::ByteView word);
+
+// Picks from the key of the command. A positive count asks for different elements, as far as there
+// are so many. A negative count asks for exactly so many, which may repeat.
+base::Result<std::vector<base::Bytes>> pick(Invocation& call, crdt::Type type, std::int64_t count);
+
+// Answers one element of the command's key, or null.
+base::Result<void> say_one_pick(Invocation& call, crdt::Type type);
+
+}  // namespace distkv::commands

@@ -1,0 +1,18 @@
+// Writes replies with many items. A few words can ask for one large value a million times, so the
+// length of a reply is checked while it grows.
+#pragma once
+
+#include <span>
+
+#include "base/result.h"
+#include "model/op.h"
+#include "wire/resp_writer.h"
+
+namespace distkv::commands {
+
+// These return kInvalid when the reply has become too long.
+base::Result<void> say_bulk(wire::RespWriter& out, base::ByteView bytes);
+base::Result<void> say_bulk_or_null(wire::RespWriter& out, const model::MaybeBytes& bytes);
+base::Result<void> say_bulks(wire::RespWriter& out, std::span<const base::Bytes> items);
+
+}  // namespace distkv::commands

@@ -1,0 +1,115 @@
+#include "commands/scan.h"
+
+#include <charconv>
+
+#include "base/limits.h"
+#include "commands/collection.h"
+#include "commands/replies.h"
+#include "commands/words.h"
+
+namespace distkv::commands {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+constexpr std::uint64_t kCountByDefault = 10;  // As Redis.
+// Matching may take the product of both lengths. So many steps count as one element.
+constexpr std::uint64_t kMatchStepsOfElement = 4096;
+
+struct Page {
+    std::vector<Item> items;
+    std::uint64_t next = 0;
+};
+
+Result<std::uint64_t> rank_of(Collection& collection, std::uint64_t cursor) {
+    if (cursor > UINT32_MAX) {
+        return collection.size();
+    }
+    return collection.rank(hash_prefix(static_cast<std::uint32_t>(cursor)));
+}
+
+Result<Page> page_at(Collection& collection, std::uint64_t cursor, const ScanOptions& options) {
+    const std::uint64_t from = TRY(rank_of(collection, cursor));
+    std::uint64_t end = from + options.count.value_or(kCountByDefault);
+    std::uint64_t next = 0;
+    if (end < collection.size()) {
+        const std::vector<Item> last = TRY(collection.elements(end - 1, 1));
+        next = std::uint64_t{hash_of_element(last.front().element)} + 1;
+        end = TRY(rank_of(collection, next));
+    }
+    return Page{.items = TRY(collection.items(from, end - from)),
+                .next = end < collection.size() ? next : 0};
+}
+
+Result<void> keep_matching(Workspace& keys, ByteView pattern, std::vector<Item>& items) {
+    std::uint64_t bytes = 0;
+    for (const Item& item : items) {
+        bytes += item.element.size() + 1;
+    }
+    TRY(keys.count_walked(bytes * pattern.size() / kMatchStepsOfElement));
+    std::erase_if(items, [&](const Item& item) { return !matches(pattern, item.element); });
+    return {};
+}
+
+}  // namespace
+
+Result<std::uint64_t> cursor_in(ByteView word) {
+    std::uint64_t cursor = 0;
+    const auto [end, problem] = std::from_chars(word.data(), word.data() + word.size(), cursor);
+    if (problem != std::errc() || end != word.data() + word.size()) {
+        return refuse("ERR invalid cursor");
+    }
+    return cursor;
+}
+
+Result<ScanOptions> scan_options_in(wire::RespArguments words, bool takes_type) {
+    ScanOptions options;
+    for (std::size_t i = 0; i < words.size(); i += 2) {
+        if (i + 1 == words.size()) {
+            return refuse(kSyntaxError);
+        }
+        if (says(words[i], "COUNT")) {
+            const std::int64_t count = TRY(integer_in(words[i + 1]));
+            if (count < 1) {
+                return refuse(kSyntaxError);
+            }
+            options.count =
+                std::min(static_cast<std::size_t>(count), base::limits::kCommandElementsMax);
+        } else if (says(words[i], "MATCH")) {
+            options.pattern = words[i + 1];
+        } else if (takes_type && says(words[i], "TYPE")) {
+            options.type = lower_case(words[i + 1]);
+        } else {
+            return refuse(kSyntaxError);
+        }
+    }
+    return options;
+}
+
+Result<void> scan_collection(Invocation& call, crdt::Type type) {
+    const std::uint64_t cursor = TRY(cursor_in(call.words[2]));
+    Collection collection = TRY(Collection::open(call.keys, call.words[1], type));
+    Page page;
+    if (!collection.empty()) {  // Redis reads no options for a missing key.
+        const ScanOptions options = TRY(scan_options_in(call.words.subspan(3), false));
+        page = TRY(page_at(collection, cursor, options));
+        if (options.pattern) {
+            TRY(keep_matching(call.keys, *options.pattern, page.items));
+        }
+    }
+    const bool with_values = type == crdt::Type::kMap;
+    call.out.array(2);
+    call.out.bulk(std::to_string(page.next));
+    call.out.array(page.items.size() * (with_values ? 2 : 1));
+    for (const Item& item : page.items) {
+        TRY(say_bulk(call.out, item.element));
+        if (with_values) {
+            TRY(say_bulk(call.out, item.value));
+        }
+    }
+    return {};
+}
+
+}  // namespace distkv::commands

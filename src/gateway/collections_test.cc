@@ -1,0 +1,109 @@
+// What a comparison with Redis cannot judge of hashes and sets: cursors, chance and limits.
+#include <map>
+#include <set>
+
+#include <gtest/gtest.h>
+
+#include "commands/collection.h"
+#include "gateway/conversation_test.h"
+
+namespace distkv::gateway {
+namespace {
+
+using wire::RespValue;
+using world::Task;
+
+Task<RespValue> value_of(Client& client, std::string line) {
+    co_await client.send(line + "\r\n");
+    co_return co_await client.value();
+}
+
+// " f0 v f1 v ..."
+std::string numbered(const std::string& stem, int count, const std::string& behind = "") {
+    std::string words;
+    for (int i = 0; i < count; ++i) {
+        words += " " + stem + std::to_string(i) + behind;
+    }
+    return words;
+}
+
+const std::string kTooMany =
+    "(error) ERR the request walks over more than 250000 elements; ask for a range, or scan";
+
+TEST(Hashes, AScanShowsWhatStaysOnceWhileOtherFieldsComeAndGo) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        co_await client.ask("HSET h" + numbered("stays", 500, " v") + numbered("goes", 500, " v"));
+        std::multiset<std::string> seen;
+        std::string cursor = "0";
+        int pages = 0;
+        do {
+            const RespValue page = co_await value_of(client, "HSCAN h " + cursor + " MATCH s*");
+            cursor = page.items.at(0).text;
+            for (const RespValue& item : page.items.at(1).items) {
+                seen.insert(item.text);
+            }
+            const std::string round = std::to_string(++pages);
+            co_await client.ask("HDEL h" + numbered("goes" + round, 10));
+            co_await client.ask("HSET h" + numbered("new" + round + "-", 5, " v"));
+        } while (cursor != "0");
+        EXPECT_GT(pages, 50);
+        EXPECT_EQ(seen.count("v"), 500U);
+        EXPECT_EQ(seen.size(), 1000U);
+        EXPECT_EQ(std::set(seen.begin(), seen.end()).size(), 501U);
+    });
+}
+
+TEST(Hashes, APageDoesNotEndBetweenEqualHashes) {
+    std::map<std::uint32_t, std::string> names;
+    std::string name = "0";
+    for (int i = 1; names.emplace(commands::hash_of_element(name), name).second; ++i) {
+        name = std::to_string(i);
+    }
+    const auto [one, other] = std::minmax(name, names.at(commands::hash_of_element(name)));
+    expect_dialogue({
+        {"HSET h " + one + " a " + other + " b", "2"},
+        {"HSCAN h 0 COUNT 1", R"(["0", [")" + one + R"(", "a", ")" + other + R"(", "b"]])"},
+        {"HSCAN h 18446744073709551615", R"(["0", []])"},
+    });
+}
+
+TEST(Hashes, RandomFieldsAreEquallyLikely) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        co_await client.ask("HSET h" + numbered("a-field-with-a-long-name-", 50, " v"));
+        for (const std::string count : {"20", "-20"}) {
+            std::map<std::string, int> times;
+            bool repeated = false;
+            for (int i = 0; i < 500; ++i) {
+                const RespValue picks = co_await value_of(client, "HRANDFIELD h " + count);
+                std::set<std::string> different;
+                for (const RespValue& field : picks.items) {
+                    ++times[field.text];
+                    repeated = !different.insert(field.text).second || repeated;
+                }
+            }
+            EXPECT_EQ(repeated, count == "-20");
+            EXPECT_EQ(times.size(), 50U);
+            for (const auto& [field, picked] : times) {
+                EXPECT_NEAR(picked, 200, 70) << field;
+            }
+        }
+    });
+}
+
+TEST(Hashes, AFewWordsCannotAskForEndlessWork) {
+    const std::string large(60'000, 'x');
+    expect_dialogue({
+        {"HSET h f " + large, "1"},
+        {"HSET long " + large + " v", "1"},
+        {"HRANDFIELD h -9223372036854775807", kTooMany},
+        {"HRANDFIELD long -200000", "(error) ERR the reply is too long"},
+        {"HSCAN long 0 MATCH *" + large.substr(30'000) + "y", kTooMany},
+        {"HRANDFIELD h -200000 WITHVALUES",
+         "(error) ERR the reply is longer than 16777216 bytes; ask for a range, or scan"},
+    });
+}
+
+}  // namespace
+}  // namespace distkv::gateway
