@@ -18,6 +18,7 @@ std::vector<Command> rows_of_all_families() {
     add(channel_commands());
     add(plan_commands());
     add(hash_commands());
+    add(set_commands());
     return rows;
 }
 

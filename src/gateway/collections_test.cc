@@ -105,5 +105,37 @@ TEST(Hashes, AFewWordsCannotAskForEndlessWork) {
     });
 }
 
+TEST(Sets, PopsTakeEachMemberOnce) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        co_await client.ask("SADD s" + numbered("member", 400));
+        std::set<std::string> popped;
+        for (int i = 0; i < 50; ++i) {
+            popped.insert((co_await value_of(client, "SPOP s")).text);
+            const RespValue several = co_await value_of(client, "SPOP s 7");
+            for (const RespValue& member : several.items) {
+                popped.insert(member.text);
+            }
+        }
+        EXPECT_EQ(popped.size(), 400U);
+        EXPECT_EQ(co_await client.ask("EXISTS s"), "0");
+    });
+}
+
+// Thirty walks over the large set would pass the limit of a request.
+TEST(Sets, AnIntersectionWalksNoMoreThanItNeeds) {
+    std::string thirty_times;
+    for (int i = 0; i < 30; ++i) {
+        thirty_times += " {t}large";
+    }
+    expect_dialogue({
+        {"SADD {t}large" + numbered("", 10'000), "10000"},
+        {"SADD {t}small 7 x", "2"},
+        {"SINTER" + thirty_times + " {t}small", R"(["7"])"},
+        {"SINTERCARD 30" + thirty_times + " LIMIT 5", "5"},
+        {"SINTERCARD 30" + thirty_times, kTooMany},
+    });
+}
+
 }  // namespace
 }  // namespace distkv::gateway

@@ -1,0 +1,22 @@
+// Combines sets, which are named by their keys; at least one. A missing key is an empty set, and a
+// key of another type is kInvalid (WRONGTYPE).
+#pragma once
+
+#include <vector>
+
+#include "commands/table.h"
+
+namespace distkv::commands {
+
+using Members = std::vector<base::Bytes>;
+
+base::Result<Members> union_of(Workspace& keys, wire::RespArguments names);
+// Walks the first set, and looks its members up in the others.
+base::Result<Members> difference_of(Workspace& keys, wire::RespArguments names);
+// Walks the smallest set, and looks its members up in the others.
+base::Result<Members> intersection_of(Workspace& keys, wire::RespArguments names);
+// Stops when it has found `most` members.
+base::Result<Members> part_of_intersection(Workspace& keys, wire::RespArguments names,
+                                           std::uint64_t most);
+
+}  // namespace distkv::commands
