@@ -48,12 +48,18 @@ model::Dot MemoryCluster::next_dot() {
 
 void MemoryCluster::make_hash(const Bytes& key, KeyspaceId keyspace) {
     const Op op{key, model::Call{.words = {"HSET", key, "f", "v"}, .writes = true}};
-    EXPECT_TRUE(carry_out(keyspaces_[keyspace], {&op, 1}).has_value());
+    EXPECT_TRUE(run(keyspace, {&op, 1}).has_value());
 }
 
 // Keeps only the newest version of each cell.
-Result<std::vector<OpReply>> MemoryCluster::carry_out(Keys& keys, std::span<const Op> ops) {
-    commands::WholeKeys source([&keys](base::ByteView key) { return &keys[Bytes(key)]; });
+Result<std::vector<OpReply>> MemoryCluster::run(KeyspaceId keyspace, std::span<const Op> ops) {
+    Keys& keys = keyspaces_[keyspace];
+    commands::WholeKeys source([&](base::ByteView key) -> Result<const crdt::KeyState*> {
+        if (partition_of(keyspace, Bytes(key)) != partition_of(keyspace, ops.front().key)) {
+            return base::fail(Errc::kInvalid, Bytes(model::kCrossSlot));
+        }
+        return &keys[Bytes(key)];
+    });
     commands::Workspace workspace(source);
     const bool writes =
         std::ranges::any_of(ops, [](const Op& op) { return model::writes(op.action); });
@@ -124,7 +130,7 @@ Result<Reply> MemoryCluster::carry_out(KeyspaceId keyspace, std::span<const Op> 
             return reply;
         }
     }
-    reply.answers = TRY(carry_out(keys, ops));
+    reply.answers = TRY(run(keyspace, ops));
     reply.at = now();
     return reply;
 }

@@ -88,7 +88,8 @@ private:
     model::Dot next_dot();
     base::Result<model::Reply> carry_out(model::KeyspaceId keyspace, std::span<const model::Op> ops,
                                          std::span<const model::Watched> watched);
-    base::Result<std::vector<model::OpReply>> carry_out(Keys& keys, std::span<const model::Op> ops);
+    base::Result<std::vector<model::OpReply>> run(model::KeyspaceId keyspace,
+                                                  std::span<const model::Op> ops);
     bool is_as_it_was(Keys& keys, const model::Watched& watched);
     std::vector<ScannedKey> living(model::KeyspaceId keyspace);
 
