@@ -5,6 +5,7 @@
 #include "commands/replies.h"
 #include "commands/scan.h"
 #include "commands/set_algebra.h"
+#include "commands/whole_value.h"
 #include "commands/words.h"
 
 namespace distkv::commands {
@@ -148,21 +149,11 @@ Result<void> say_combined(Invocation& call) {
 
 template <auto kCombine>
 Result<void> store_combined(Invocation& call) {
-    const ByteView key = call.words[1];
-    const std::vector<Bytes> members = TRY(kCombine(call.keys, call.words.subspan(2)));
-    const bool existed = TRY(call.keys.type_of(key)) != crdt::Type::kNone;
-    static_cast<void>(TRY(call.keys.act(key, model::Remove{})));
-    Collection set = TRY(open_set(call));
-    for (const Bytes& member : members) {
-        static_cast<void>(TRY(set.put(member)));
+    WholeValue result{.type = kSet};
+    for (Bytes& member : TRY(kCombine(call.keys, call.words.subspan(2)))) {
+        result.items.push_back({.element = std::move(member)});
     }
-    if (!members.empty()) {
-        call.keys.notify('s', lower_case(call.words[0]), key);
-    } else if (existed) {
-        call.keys.notify('g', "del", key);
-    }
-    call.out.integer(std::ssize(members));
-    return {};
+    return store_result(call, call.words[1], result, 's', lower_case(call.words[0]));
 }
 
 Result<void> sintercard(Invocation& call) {

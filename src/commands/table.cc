@@ -19,6 +19,7 @@ std::vector<Command> rows_of_all_families() {
     add(plan_commands());
     add(hash_commands());
     add(set_commands());
+    add(key_commands());
     return rows;
 }
 

@@ -17,7 +17,6 @@ namespace {
 
 using commands::kManyKeys;
 using commands::kNoKeys;
-using commands::kPairs;
 
 using Row = commands::Row<How>;
 
@@ -105,8 +104,6 @@ constexpr Row kCommands[] = {
      "Tells about this node.", answer::info},
     {"keys", 2, kReadonly | kNoMulti, kNoKeys, "generic", "1.0.0",
      "Answers the keys that fit a pattern, if they are not too many.", answer::keys},
-    {"msetnx", -3, kWrite | kDenyOom | kNoMulti, kPairs, "string", "1.0.1",
-     "Sets several strings of one partition if none of the keys exists.", answer::msetnx},
     {"multi", 1, kFast | kEndsOrSteers, kNoKeys, "transactions", "1.2.0",
      "Begins a transaction.", answer::multi},
     {"ping", -1, kFast, kNoKeys, "connection", "1.0.0",

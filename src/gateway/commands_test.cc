@@ -253,11 +253,11 @@ TEST(Commands, WhatTheClusterCannotDoIsSaid) {
             Client client = co_await stage.connect();
             stage.cluster.fails = base::Error{code, "why"};
             for (const std::string line :
-                 {"SET a 1", "INCR a", "DEL a b c", "MSET a 1 b 2", "FLUSHDB"}) {
+                 {"SET a 1", "INCR a", "DEL a b c", "MSET a 1 b 2", "MSETNX a 1", "FLUSHDB"}) {
                 EXPECT_EQ(co_await client.ask(line), "(error) " + write) << line;
             }
-            for (const std::string line : {"GET a", "MGET a b c", "TTL a", "DBSIZE", "SCAN 0",
-                                           "KEYS *", "WATCH a", "MSETNX a 1"}) {
+            for (const std::string line :
+                 {"GET a", "MGET a b c", "TTL a", "DBSIZE", "SCAN 0", "KEYS *", "WATCH a"}) {
                 EXPECT_EQ(co_await client.ask(line), "(error) " + read) << line;
             }
             EXPECT_EQ(co_await client.ask("PING"), "PONG");

@@ -111,7 +111,6 @@ TEST(Connections, WhatRedisHasAndIsNotHereIsSaid) {
         {"LOLWUT", "(error) ERR 'LOLWUT'" + is_not},
         {"swapdb 0 1", "(error) ERR 'swapdb'" + is_not},
         {"MOVE a 1", "(error) ERR 'MOVE'" + is_not},
-        {"OBJECT ENCODING a", "(error) ERR 'OBJECT'" + is_not},
         {"CLIENT KILL ID 1", "(error) ERR 'client|kill'" + is_not},
         {"MULTI", "OK"},
         {"SWAPDB 1 2", "(error) ERR 'SWAPDB'" + is_not},

@@ -9,7 +9,6 @@ namespace answer {
 using world::Task;
 
 // keyspace.cc
-Task<void> msetnx(Turn& turn);
 Task<void> scan(Turn& turn);
 Task<void> keys(Turn& turn);
 Task<void> dbsize(Turn& turn);

@@ -1,5 +1,4 @@
-// Commands about many keys that cannot be said as operations on each: MSETNX, SCAN, KEYS, DBSIZE,
-// FLUSHDB.
+// Commands about many keys that cannot be said as operations on each: SCAN, KEYS, DBSIZE, FLUSHDB.
 #include <algorithm>
 #include <utility>
 
@@ -51,75 +50,7 @@ bool said_error(Turn& turn, const Result<T>& keyspace) {
     return !keyspace;
 }
 
-// Sets all keys if they are as they were; nothing: one was there, or one has come meanwhile.
-struct SetIfAbsent {
-    std::vector<model::Op> looks;
-    std::vector<model::Op> sets;
-};
-
-SetIfAbsent set_if_absent(wire::RespArguments words) {
-    SetIfAbsent both;
-    for (std::size_t i = 1; i < words.size(); i += 2) {
-        both.looks.push_back({Bytes(words[i]), model::Look{}});
-        both.sets.push_back({Bytes(words[i]), model::Set{.value = Bytes(words[i + 1])}});
-    }
-    return both;
-}
-
 }  // namespace
-
-// Looks at the keys, and sets them on the condition that none has changed since. Who loses against
-// somebody else looks again: then there is most likely a key, and the answer is 0.
-Task<void> msetnx(Turn& turn) {
-    constexpr int kTriesMax = 10;
-    if (turn.words.size() % 2 == 0) {
-        turn.out.error("ERR wrong number of arguments for 'msetnx' command");
-        co_return;
-    }
-    auto context = context_of(turn);
-    if (said_error(turn, context)) {
-        co_return;
-    }
-    context->level = model::Level::kStrong;
-    time::Hlc& last = turn.client.seen;
-    Cluster& cluster = turn.service.cluster();
-    for (int i = 0; i < kTriesMax; ++i) {
-        SetIfAbsent both = set_if_absent(turn.words);
-        const auto seen = co_await cluster.execute(*context, both.looks, {});
-        if (!seen) {
-            turn.out.error(error_text(seen.error(), false));
-            co_return;
-        }
-        last = std::max(last, seen->at);
-        std::map<Bytes, model::Version> versions;  // A key may be named twice.
-        bool exists = false;
-        for (std::size_t k = 0; k < seen->answers.size(); ++k) {
-            versions.emplace(both.looks[k].key, seen->answers[k].version);
-            exists = exists || std::get<model::KeyInfo>(seen->answers[k].answer).type != 0;
-        }
-        if (exists) {
-            turn.out.integer(0);
-            co_return;
-        }
-        std::vector<model::Watched> watched;
-        for (const auto& [key, version] : versions) {
-            watched.push_back({.key = key, .version = version});
-        }
-        const auto done =
-            co_await cluster.execute(*context, std::move(both.sets), std::move(watched));
-        if (!done) {
-            turn.out.error(error_text(done.error(), true));
-            co_return;
-        }
-        last = std::max(last, done->at);
-        if (!done->watched_changed) {
-            turn.out.integer(1);
-            co_return;
-        }
-    }
-    turn.out.error(
-        error_text({.code = base::Errc::kRetry, .detail = "the keys change all the time"}, true));
-}
 
 Task<void> scan(Turn& turn) {
     const auto scan = scan_words(turn.words);
