@@ -20,6 +20,7 @@ std::vector<Command> rows_of_all_families() {
     add(hash_commands());
     add(set_commands());
     add(key_commands());
+    add(bit_commands());
     return rows;
 }
 
