@@ -21,6 +21,7 @@ std::vector<Command> rows_of_all_families() {
     add(set_commands());
     add(key_commands());
     add(bit_commands());
+    add(hyperloglog_commands());
     return rows;
 }
 

@@ -31,6 +31,7 @@ TEST(AnyType, ARestoredKeyReadsAsTheDumpedOne) {
         {"INCRBY {t}a 7", "GET"},
         {"HSET {t}a f 1 g 2", "HGETALL"},
         {"SADD {t}a x y", "SMEMBERS"},
+        {"PFADD {t}a x y", "PFCOUNT"},
         {"SORT {t}numbers GET # GET # STORE {t}a", "SORT"},
     };
     play([&](Stage& stage) -> Task<void> {

@@ -1,0 +1,91 @@
+// The commands on HyperLogLogs. Their cells are those of crdt/hyperloglog.h, so what several
+// regions count adds up. That is why a HyperLogLog is no string here, though TYPE calls it one.
+#include "commands/families.h"
+#include "commands/step.h"
+#include "commands/words.h"
+#include "commands/workspace.h"
+#include "crdt/hyperloglog.h"
+
+namespace distkv::commands {
+
+using base::ByteView;
+using base::Result;
+using crdt::Sketch;
+using crdt::Type;
+using namespace flag;
+
+namespace {
+
+constexpr std::uint64_t kElementsOfSketch = 25;  // Reading one takes about as long.
+
+Result<OpenKey*> open_sketch(Workspace& keys, ByteView key) {
+    const Type type = TRY(keys.type_of(key));
+    if (type == Type::kString) {
+        return refuse("WRONGTYPE Key is not a valid HyperLogLog string value.");
+    }
+    if (type != Type::kNone && type != Type::kHyperLogLog) {
+        return refuse(kWrongType);
+    }
+    return keys.open(key);
+}
+
+Result<Sketch> union_of_named(Invocation& call) {
+    Sketch all;
+    TRY(call.keys.count_walked((call.words.size() - 2) * kElementsOfSketch));
+    for (const ByteView key : call.words.subspan(1)) {
+        all.join(TRY(crdt::sketch_of(TRY(open_sketch(call.keys, key))->core, call.keys.now())));
+    }
+    return all;
+}
+
+// Returns whether the first key is new, or a register of it has risen.
+Result<bool> raise_by(Invocation& call, const Sketch& sketch) {
+    OpenKey& key = *TRY(open_sketch(call.keys, call.words[1]));
+    crdt::Outcome<bool> raised = TRY(crdt::sketch_merge(key.core, sketch, call.keys.next_writer()));
+    TRY(call.keys.merge(key, std::move(raised.effects)));
+    return raised.reply;
+}
+
+Result<void> pfadd(Invocation& call) {
+    Sketch added;
+    for (const ByteView element : call.words.subspan(2)) {
+        added.add(element);
+    }
+    const bool changed = TRY(raise_by(call, added));
+    if (changed) {
+        call.keys.notify('$', "pfadd", call.words[1]);
+    }
+    call.out.integer(changed ? 1 : 0);
+    return {};
+}
+
+Result<void> pfcount(Invocation& call) {
+    call.out.integer(static_cast<std::int64_t>(TRY(union_of_named(call)).estimate()));
+    return {};
+}
+
+Result<void> pfmerge(Invocation& call) {
+    static_cast<void>(TRY(raise_by(call, TRY(union_of_named(call)))));
+    call.keys.notify('$', "pfadd", call.words[1]);
+    call.out.simple("OK");
+    return {};
+}
+
+// clang-format off: a table is read by its columns.
+constexpr Command kHyperLogLogCommands[] = {
+    {"pfadd", -2, kWrite | kDenyOom | kFast, kOneKey, "hyperloglog", "2.8.9",
+     "Adds elements to a HyperLogLog; answers whether it has changed.", pfadd},
+    {"pfcount", -2, kReadonly, kManyKeys, "hyperloglog", "2.8.9",
+     "Estimates how many different elements were added to the keys.", pfcount},
+    {"pfmerge", -2, kWrite | kDenyOom, kManyKeys, "hyperloglog", "2.8.9",
+     "Adds to the first HyperLogLog what the others have counted.", pfmerge},
+};
+// clang-format on
+
+}  // namespace
+
+std::span<const Command> hyperloglog_commands() {
+    return kHyperLogLogCommands;
+}
+
+}  // namespace distkv::commands

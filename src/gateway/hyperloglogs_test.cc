@@ -1,0 +1,48 @@
+// What a comparison with Redis cannot judge of HyperLogLogs: large counts, time, and what differs.
+#include <gtest/gtest.h>
+
+#include "gateway/conversation_test.h"
+
+namespace distkv::gateway {
+namespace {
+
+using world::Task;
+using namespace std::chrono_literals;
+
+TEST(HyperLogLogs, OverlappingCountsMergeWithinTheirError) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        for (int thousand = 0; thousand < 60; ++thousand) {
+            std::string elements;
+            for (int i = 0; i < 1000; ++i) {
+                elements += " " + std::to_string((thousand * 1000) + i);
+            }
+            co_await client.ask((thousand < 40 ? "PFADD {t}a" : "PFADD {t}b") + elements);
+            co_await client.ask((thousand < 20 ? "PFADD {t}a" : "PFADD {t}b") + elements);
+        }
+        EXPECT_NEAR(std::stoi(co_await client.ask("PFCOUNT {t}a")), 40'000, 1000);
+        const std::string both = co_await client.ask("PFCOUNT {t}a {t}b");
+        EXPECT_NEAR(std::stoi(both), 60'000, 1500);
+        co_await speak(client, {{"PFMERGE {t}a {t}b", "OK"}, {"PFCOUNT {t}a", both}});
+    });
+}
+
+TEST(HyperLogLogs, AnExpiredOneBeginsAnew) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        co_await speak(client, {{"PFADD a x y", "1"}, {"EXPIRE a 1", "1"}});
+        co_await stage.world.sleep_for(2s);
+        co_await speak(client, {{"PFADD a x", "1"}, {"PFCOUNT a", "1"}, {"TTL a", "-1"}});
+    });
+}
+
+TEST(HyperLogLogs, OneIsCalledAStringButCannotBeReadAsOne) {
+    expect_dialogue({
+        {"PFADD a x", "1"},
+        {"TYPE a", "string"},
+        {"GET a", "(error) WRONGTYPE Operation against a key holding the wrong kind of value"},
+    });
+}
+
+}  // namespace
+}  // namespace distkv::gateway
