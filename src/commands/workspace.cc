@@ -63,7 +63,7 @@ crdt::Writer Workspace::next_writer() {
 }
 
 base::Rng& Workspace::rng() {
-    return rng_ ? *rng_ : rng_.emplace(now_.word + first_.word);
+    return rng_ ? *rng_ : rng_.emplace(seed_.value_or(now_.word + first_.word));
 }
 
 void Workspace::notify(char kind, ByteView event, ByteView key) {

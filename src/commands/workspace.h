@@ -66,6 +66,10 @@ public:
     // What a client did wrong is in the reply. An error means that the workspace is spoiled.
     base::Result<model::OpReply> run(const model::Op& op);
 
+    // Give all attempts of a request the same seed. Otherwise each draws other elements, and finds
+    // those missing from memory in turn. Without a seed, the time is taken.
+    void set_seed(std::uint64_t seed) { seed_ = seed; }
+
     [[nodiscard]] bool has_changes() const { return steps_ > 0; }
     // Afterwards keys() are as the store will have them, and writer() has the last stamp.
     base::Result<Written> finish();
@@ -127,6 +131,7 @@ private:
     Written written_;
     std::optional<base::Error> spoiled_;
     std::optional<base::Rng> rng_;
+    std::optional<std::uint64_t> seed_;
     std::uint64_t steps_ = 0;  // That wrote something.
     std::uint64_t walked_ = 0;
     std::size_t bytes_ = 0;  // About what the changes take in an entry.

@@ -96,6 +96,24 @@ TEST(Collections, ElementsComeFromTheDisk) {
     EXPECT_EQ(added_to_what_is_on_disk(), 1);
 }
 
+// If every attempt drew anew, each would miss other nodes of the index.
+TEST(Collections, RandomPicksComeFromTheDisk) {
+    on_one_node([](World& world) -> Task<void> {
+        co_await lead(world, [](Leader& leader) -> Task<void> {
+            std::string line = "SADD s";
+            for (int i = 0; i < 4000; ++i) {
+                line += " " + std::to_string(i) + std::string(500, 'm');
+            }
+            EXPECT_EQ((co_await say(leader, line)).integer, 4000);
+        });
+        const auto again = [](Leader& leader) -> Task<void> {
+            EXPECT_EQ((co_await say(leader, "SRANDMEMBER s 20")).items.size(), 20U);
+            EXPECT_EQ((co_await say(leader, "SPOP s 20")).items.size(), 20U);
+        };
+        co_await lead(world, again, {.would_block_ppm = 1'000'000});
+    });
+}
+
 TEST(Collections, ASweepLeavesWhatWasWrittenAgain) {
     EXPECT_EQ(left_after_a_sweep(), 1000U);
 }

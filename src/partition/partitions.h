@@ -282,7 +282,7 @@ private:
     world::Task<base::Result<model::Reply>> read(base::GroupId group,
                                                  const model::Request& request);
     base::Result<Attempt> try_read(base::GroupId group, const Here& here,
-                                   const model::Request& request, bool strong);
+                                   const model::Request& request, bool strong, std::uint64_t seed);
     // A home with permission answers every level but the eventual one strongly: that costs no more.
     [[nodiscard]] bool is_strong(base::GroupId group, const Here& here,
                                  const model::Request& request);
@@ -362,6 +362,7 @@ private:
     Store& store_;
     clock::DurableClock& clock_;
     PartitionOptions options_;
+    std::uint64_t next_seed_ = world_.rng().fork("reads").next();  // For random picks.
     base::IdMap<base::GroupId, Leading> leading_;
     std::multimap<std::pair<base::GroupId, time::Hlc>, world::Signal*> waiting_;  // For standbys.
     world::Signal followed_;  // Some branch here has come further.

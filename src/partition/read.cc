@@ -36,17 +36,20 @@ std::optional<Result<Reply>> Partitions::read_now(GroupId id, const Request& req
     if (strong && !host_.read_now(id)) {
         return std::nullopt;
     }
-    Result<Attempt> attempt = try_read(id, *replica, request, strong);
+    Result<Attempt> attempt = try_read(id, *replica, request, strong, next_seed_);
     if (!attempt) {
         return std::unexpected(std::move(attempt).error());
     }
     if (auto* answered = std::get_if<Answered>(&attempt->came_to)) {
+        ++next_seed_;  // Otherwise read() goes on with it, so that what is in memory is no
+                       // likelier.
         return std::move(answered->reply);
     }
     return std::nullopt;
 }
 
 Task<Result<Reply>> Partitions::read(GroupId id, const Request& request) {
+    const std::uint64_t seed = next_seed_++;
     for (int n = 0; n < kAttemptsMax; ++n) {
         const bool strong = is_strong(id, CO_TRY(here(id)), request);
         const time::MonoTime began = world_.mono_now();
@@ -57,7 +60,7 @@ Task<Result<Reply>> Partitions::read(GroupId id, const Request& request) {
             CO_TRY(co_await await_session(id, request));
             explain(id, request, began, "had what the client has seen");
         }
-        Attempt attempt = CO_TRY(try_read(id, CO_TRY(here(id)), request, strong));
+        Attempt attempt = CO_TRY(try_read(id, CO_TRY(here(id)), request, strong, seed));
         if (auto* answered = std::get_if<Answered>(&attempt.came_to)) {
             explain(id, request, began, "read what is applied here", answered->reply.at);
             co_return std::move(answered->reply);
@@ -221,7 +224,8 @@ void explain_layer(const Request& request, base::NodeId node, bool was_in_memory
 // Keys come and go by time, and two replicas' clocks differ; so only the leader says what has gone,
 // and only if every later one will say so too. A key found alive needs no such care.
 Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
-                                                 const Request& request, bool strong) {
+                                                 const Request& request, bool strong,
+                                                 std::uint64_t seed) {
     TRY(check_route(here.machine.now().state, request));
     if (strong) {
         TRY(check_permission(id, here));
@@ -254,6 +258,7 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
     const LastWrites none;
     Evaluation evaluation(store_, state, nullptr);
     evaluation.workspace().begin(now);
+    evaluation.workspace().set_seed(seed);
     if (!TRY(evaluation.open_keys(request)) ||
         !TRY(evaluation.run(request, leading ? (*leading)->gone : none, reply))) {
         return Attempt{BringIn{evaluation.missing()}};

@@ -273,6 +273,7 @@ Result<Partitions::Attempt> Partitions::evaluate(GroupId id, Leading& leading, c
     if (auto first = TRY(take_stamps(leading, here, stamps_for(request), reply.at))) {
         return *std::move(first);
     }
+    evaluation.workspace().set_seed(request.id.sequence);
     evaluation.workspace().begin(leading.looked, {reply.at, state.origin}, leading.seen);
     evaluation.workspace().set_notified(options_.notified());
     if (!TRY(evaluation.run(request, leading.gone, reply))) {
