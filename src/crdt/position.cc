@@ -1,7 +1,9 @@
 #include "crdt/position.h"
 
+#include <algorithm>
 #include <limits>
 #include <optional>
+#include <utility>
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -200,6 +202,15 @@ Position at_top(std::int64_t rank, const model::Dot& writer) {
     return {{{.rank = rank, .run = writer}}};
 }
 
+// Begins a run behind (direction 1) or before (-1) the step that `of` has at that depth. A command
+// moves a rank by one, so ranks do not overflow.
+Position next_in_rank(Position of, std::size_t depth, int direction, const model::Dot& writer) {
+    of.steps.resize(depth + 1);
+    Step& last = of.steps.back();
+    last = {.gap = last.gap, .rank = last.rank + direction, .run = writer};
+    return of;
+}
+
 }  // namespace
 
 Position position_between(const Position* left, const Position* right, const model::Dot& writer) {
@@ -228,6 +239,36 @@ Position position_between(const Position* left, const Position* right, const mod
         return in_gap(*right, Gap::kLeft, writer);
     }
     return in_gap(*left, Gap::kRight, writer);
+}
+
+Position fresh_position_between(const Position* left, const Position* right,
+                                const model::Dot& writer) {
+    if (left == nullptr || right == nullptr) {
+        return left != nullptr    ? next_in_rank(*left, 0, 1, writer)
+               : right != nullptr ? next_in_rank(*right, 0, -1, writer)
+                                  : at_top(0, writer);
+    }
+    const base::Bytes low = encode_position(*left);
+    const base::Bytes high = encode_position(*right);
+    const auto fits = [&](const Position& position) {
+        const base::Bytes bytes = encode_position(position);
+        return low < bytes && bytes < high;
+    };
+    // Above the step in which the two differ there is no room between them.
+    const std::size_t shared =
+        std::ranges::mismatch(left->steps, right->steps).in1 - left->steps.begin();
+    for (const std::size_t depth : {shared, shared + 1}) {
+        for (const auto& [near, direction] : {std::pair(left, 1), std::pair(right, -1)}) {
+            if (depth >= near->steps.size()) {
+                continue;
+            }
+            if (Position next = next_in_rank(*near, depth, direction, writer); fits(next)) {
+                return next;
+            }
+        }
+    }
+    const Position inner = in_gap(*left, Gap::kRight, writer);
+    return fits(inner) ? inner : in_gap(*right, Gap::kLeft, writer);
 }
 
 }  // namespace distkv::crdt

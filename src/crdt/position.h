@@ -74,4 +74,11 @@ base::Result<Position> decode_position(base::ByteView bytes);
 // Null: there is none on that side.
 Position position_between(const Position* left, const Position* right, const model::Dot& writer);
 
+// The same, but it always begins a run, so it is never the position of an element that was removed.
+// A dot may be used for it once. The run stands as near to the top as it can, with the next rank:
+// at the ends of a list a position has one step for ever. What several origins insert at one place
+// may interleave, run by run.
+Position fresh_position_between(const Position* left, const Position* right,
+                                const model::Dot& writer);
+
 }  // namespace distkv::crdt

@@ -1,6 +1,9 @@
 #include "crdt/position.h"
 
+#include <algorithm>
+#include <functional>
 #include <limits>
+#include <set>
 
 #include <gtest/gtest.h>
 
@@ -168,6 +171,38 @@ TEST(Position, LastRankHasNoNext) {
               encode_position(position_between(&last, nullptr, dot_of(5, 2))));
     EXPECT_GT(encode_position(first),
               encode_position(position_between(nullptr, &first, dot_of(5, 2))));
+}
+
+// Inserts 3,000 times where `place` says, and removes now and then. Returns the greatest depth.
+std::size_t depth_of_fresh_positions(const std::function<std::size_t(std::size_t size)>& place) {
+    base::Rng rng(1);
+    std::vector<Position> list;
+    std::set<base::Bytes> made;
+    std::size_t depth = 0;
+    for (std::uint64_t stamp = 1; stamp <= 3000; ++stamp) {
+        const auto at = list.begin() + std::ptrdiff_t(std::min(place(list.size()), list.size()));
+        const Position* const left = at == list.begin() ? nullptr : &at[-1];
+        const Position* const right = at == list.end() ? nullptr : &*at;
+        const Position fresh = fresh_position_between(left, right, dot_of(stamp, 1 + rng.below(3)));
+        const base::Bytes bytes = encode_position(fresh);
+        EXPECT_TRUE(left == nullptr || encode_position(*left) < bytes);
+        EXPECT_TRUE(right == nullptr || bytes < encode_position(*right));
+        EXPECT_TRUE(made.insert(bytes).second);
+        depth = std::max(depth, fresh.steps.size());
+        const auto inserted = list.insert(at, fresh);
+        if (rng.below(3) == 0) {
+            list.erase(inserted);
+        }
+    }
+    return depth;
+}
+
+TEST(Position, FreshOnesAreInOrderShortAndNeverMadeTwice) {
+    base::Rng rng(2);
+    EXPECT_EQ(depth_of_fresh_positions([&](std::size_t size) { return rng.below(2) * size; }), 1U);
+    EXPECT_LE(depth_of_fresh_positions([](std::size_t) { return 1; }), 2U);
+    EXPECT_LE(depth_of_fresh_positions([](std::size_t size) { return size - 1; }), 2U);
+    EXPECT_LE(depth_of_fresh_positions([&](std::size_t size) { return rng.below(size + 1); }), 16U);
 }
 
 }  // namespace
