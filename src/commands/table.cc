@@ -22,6 +22,7 @@ std::vector<Command> rows_of_all_families() {
     add(key_commands());
     add(bit_commands());
     add(hyperloglog_commands());
+    add(list_commands());
     return rows;
 }
 
