@@ -180,6 +180,8 @@ TEST(RespWriter, GoldenBytes) {
         {written([](auto& to) { to.boolean(true); }), ":1\r\n", "#t\r\n"},
         {written([](auto& to) { to.boolean(false); }), ":0\r\n", "#f\r\n"},
         {written([](auto& to) { to.real(1.5); }), "$3\r\n1.5\r\n", ",1.5\r\n"},
+        {written([](auto& to) { to.real(1.7e15); }), "$16\r\n1700000000000000\r\n",
+         ",1700000000000000\r\n"},
         {written([](auto& to) { to.real(-kInfinity); }), "$4\r\n-inf\r\n", ",-inf\r\n"},
         {written([](auto& to) { to.real(-std::numeric_limits<double>::quiet_NaN()); }),
          "$3\r\nnan\r\n", ",nan\r\n"},

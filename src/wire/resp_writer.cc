@@ -94,7 +94,9 @@ void RespWriter::real(double value) {
     char digits[32];
     base::ByteView text = "nan";  // Without the sign that a machine may give it.
     if (!std::isnan(value)) {
-        const char* end = std::to_chars(digits, digits + sizeof digits, value).ptr;
+        const char* end =
+            std::to_chars(digits, digits + sizeof digits, value, std::chars_format::general, 17)
+                .ptr;
         text = {digits, static_cast<std::size_t>(end - digits)};
     }
     version_ == RespVersion::k3 ? line(',', text) : bulk(text);

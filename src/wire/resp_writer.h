@@ -43,7 +43,7 @@ public:
     void null();
     void null_array();  // Of an EXEC that did not happen: version 2 has a null of its own for it.
     void boolean(bool value);
-    // The shortest text that reads back as the same number; "inf", "-inf", "nan".
+    // As "%.17g", like Redis 7.0: integers below 1e17 have no exponent. "inf", "-inf", "nan".
     void real(double value);
     void big_number(base::ByteView digits);
     // `format` has three letters, "txt" or "mkd".
