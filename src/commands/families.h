@@ -9,6 +9,8 @@ std::span<const Command> plan_commands();
 std::span<const Command> hash_commands();
 std::span<const Command> set_commands();
 std::span<const Command> sorted_set_commands();
+std::span<const Command> sorted_set_range_commands();
+std::span<const Command> sorted_set_algebra_commands();
 std::span<const Command> geo_commands();
 std::span<const Command> key_commands();
 std::span<const Command> list_commands();

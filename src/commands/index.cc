@@ -209,6 +209,24 @@ Result<std::uint64_t> Index::rank(ByteView sort_key) {
     return lower;
 }
 
+Result<Index::Leaf> Index::leaf_at(std::uint64_t rank) {
+    Leaf leaf;
+    Node node = TRY(read(kRoot));
+    for (std::size_t at = 0; node.height > 0;) {
+        if (at == node.entries.size()) {
+            return broken_index();
+        }
+        if (leaf.end + node.entries[at].count <= rank) {
+            leaf.end += node.entries[at++].count;
+            continue;
+        }
+        leaf.number = node.entries[at].child;
+        node = TRY(read_child(node, std::exchange(at, 0)));
+    }
+    leaf.end += node.entries.size();
+    return leaf;
+}
+
 // Goes on past a node that is not in memory, so that all of them are brought in together.
 Result<void> Index::collect(const Node& node, std::uint64_t from, std::uint64_t count,
                             std::vector<ByteView>& found) {

@@ -42,6 +42,13 @@ public:
     // Returns the sort keys of these ranks, which must exist. They hold until the next change.
     base::Result<std::vector<base::ByteView>> range(std::uint64_t from, std::uint64_t count);
 
+    struct Leaf {
+        std::uint64_t number = kRoot;
+        std::uint64_t end = 0;  // The rank behind its last sort key.
+    };
+    // Returns the leaf that holds this rank, which must exist.
+    base::Result<Leaf> leaf_at(std::uint64_t rank);
+
     // A node without entries is one that does not exist.
     base::Result<Node> read(std::uint64_t number);
     base::Result<void> write(std::uint64_t number, const Node& node);

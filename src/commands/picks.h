@@ -1,5 +1,5 @@
-// Random elements of a collection, for HRANDFIELD, SRANDMEMBER and SPOP. All elements are equally
-// likely, and each pick takes logarithmic time.
+// Random elements of a collection, for HRANDFIELD, SRANDMEMBER, ZRANDMEMBER and SPOP. All elements
+// are equally likely, and each pick takes logarithmic time.
 #pragma once
 
 #include <cstdint>

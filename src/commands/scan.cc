@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "commands/collection.h"
+#include "commands/index.h"
 #include "commands/replies.h"
 #include "commands/words.h"
 
@@ -41,6 +42,27 @@ Result<Page> page_at(Collection& collection, std::uint64_t cursor, const ScanOpt
     }
     return Page{.items = TRY(collection.items(from, end - from)),
                 .next = end < collection.size() ? next : 0};
+}
+
+Result<Page> page_of_leaves(Invocation& call, Collection& set, std::uint64_t cursor,
+                            const ScanOptions& options) {
+    Index index(call.keys, *TRY(call.keys.open(call.words[1])));
+    const Index::Node first = TRY(index.read(cursor));
+    const bool goes_on = first.height == 0 && !first.entries.empty();
+    const std::uint64_t from = goes_on ? TRY(set.rank(first.entries.front().sort_key)) : 0;
+    const std::uint64_t least =
+        std::min(from + options.count.value_or(kCountByDefault), set.size());
+    const std::uint64_t end = TRY(index.leaf_at(least - 1)).end;
+    return Page{.items = TRY(set.items(from, end - from)),
+                .next = end < set.size() ? TRY(index.leaf_at(end)).number : 0};
+}
+
+// A scan answers scores as strings, also in RESP3.
+void say_score_as_string(wire::RespWriter& out, double score) {
+    const wire::RespVersion version = out.version();
+    out.set_version(wire::RespVersion::k2);
+    out.real(score);
+    out.set_version(version);
 }
 
 Result<void> keep_matching(Workspace& keys, ByteView pattern, std::vector<Item>& items) {
@@ -91,10 +113,12 @@ Result<ScanOptions> scan_options_in(wire::RespArguments words, bool takes_type) 
 Result<void> scan_collection(Invocation& call, crdt::Type type) {
     const std::uint64_t cursor = TRY(cursor_in(call.words[2]));
     Collection collection = TRY(Collection::open(call.keys, call.words[1], type));
+    const bool with_scores = type == crdt::Type::kSortedSet;
     Page page;
     if (!collection.empty()) {  // Redis reads no options for a missing key.
         const ScanOptions options = TRY(scan_options_in(call.words.subspan(3), false));
-        page = TRY(page_at(collection, cursor, options));
+        page = TRY(with_scores ? page_of_leaves(call, collection, cursor, options)
+                               : page_at(collection, cursor, options));
         if (options.pattern) {
             TRY(keep_matching(call.keys, *options.pattern, page.items));
         }
@@ -102,11 +126,13 @@ Result<void> scan_collection(Invocation& call, crdt::Type type) {
     const bool with_values = type == crdt::Type::kMap;
     call.out.array(2);
     call.out.bulk(std::to_string(page.next));
-    call.out.array(page.items.size() * (with_values ? 2 : 1));
+    call.out.array(page.items.size() * (with_values || with_scores ? 2 : 1));
     for (const Item& item : page.items) {
         TRY(say_bulk(call.out, item.element));
         if (with_values) {
             TRY(say_bulk(call.out, item.value));
+        } else if (with_scores) {
+            say_score_as_string(call.out, item.score);
         }
     }
     return {};

@@ -1,8 +1,12 @@
-// The words of SCAN and its relatives, and the pages of HSCAN and SSCAN.
+// The words of SCAN and its relatives, and the pages of HSCAN, SSCAN and ZSCAN.
 //
 // Hashes and sets are ordered by a hash of each element, and a cursor is the hash at which to go
 // on. A page never ends between equal hashes. So an element that is there from the first page to
 // the last comes exactly once, whatever else is written meanwhile.
+//
+// A score and a member do not fit into a cursor. So the cursor of a sorted set is the number of the
+// leaf of its index at which to go on. A leaf that splits keeps its lower half, and the scan begins
+// anew if the leaf is gone. So a member that keeps its score all the time comes at least once.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +29,7 @@ struct ScanOptions {
 // Reads the words behind the cursor. Only the scan of a keyspace takes TYPE.
 base::Result<ScanOptions> scan_options_in(wire::RespArguments words, bool takes_type);
 
-// Answers "HSCAN key cursor ..." or "SSCAN key cursor ...".
+// Answers "HSCAN key cursor ...", or the same of SSCAN or ZSCAN.
 base::Result<void> scan_collection(Invocation& call, crdt::Type type);
 
 }  // namespace distkv::commands

@@ -23,6 +23,9 @@ std::vector<Command> rows_of_all_families() {
     add(bit_commands());
     add(hyperloglog_commands());
     add(list_commands());
+    add(sorted_set_commands());
+    add(sorted_set_range_commands());
+    add(sorted_set_algebra_commands());
     return rows;
 }
 

@@ -1,0 +1,79 @@
+// What the comparison with Redis cannot judge of sorted sets: cursors, chance and our differences.
+#include <set>
+
+#include <gtest/gtest.h>
+
+#include "gateway/conversation_test.h"
+
+namespace distkv::gateway {
+namespace {
+
+using wire::RespValue;
+using world::Task;
+
+// All scores are equal, so a score could not be the cursor.
+std::string adding(const std::string& suffix, int first, int step) {
+    std::string line = "ZADD z";
+    for (int i = first; i < 2000; i += step) {
+        line += " 0 member-" + std::to_string(i) + suffix;
+    }
+    return line;
+}
+
+// Scans for the members that end in "stays". `meanwhile` gives a command for after each page.
+Task<std::multiset<std::string>> scan(Client& client, std::string (*meanwhile)(int page)) {
+    std::multiset<std::string> seen;
+    std::string cursor = "0";
+    int pages = 0;
+    do {
+        co_await client.send("ZSCAN z " + cursor + " MATCH *stays\r\n");
+        const RespValue page = co_await client.value();
+        cursor = page.items.at(0).text;
+        for (std::size_t i = 0; i < page.items.at(1).items.size(); i += 2) {
+            seen.insert(page.items[1].items[i].text);
+        }
+        co_await client.ask(meanwhile(++pages));
+    } while (cursor != "0");
+    EXPECT_GT(pages, 10);
+    co_return seen;
+}
+
+TEST(SortedSets, AScanShowsWhatStaysOnceWhileLeavesSplit) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        co_await client.ask(adding("stays", 1000, 2));
+        const auto seen = co_await scan(client, [](int page) {
+            return page < 10 ? adding("new", 1000 + page, 10) : "ZREM z member-1001new";
+        });
+        EXPECT_EQ(seen.size(), 500U);
+        EXPECT_EQ(std::set(seen.begin(), seen.end()).size(), 500U);
+    });
+}
+
+TEST(SortedSets, AScanBeginsAnewWhenItsLeafIsGone) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        co_await client.ask(adding("goes", 1000, 1));
+        co_await client.ask(adding("stays", 1500, 1) + " 0 it-stays");
+        const auto seen = co_await scan(client, [](int page) -> std::string {
+            return page == 3 ? "ZREMRANGEBYLEX z [member (member-1500" : "PING";
+        });
+        EXPECT_EQ(seen.count("it-stays"), 2U);
+        EXPECT_EQ(seen.size(), 502U);
+    });
+}
+
+TEST(SortedSets, RandomMembersComeWithTheirScores) {
+    expect_dialogue({{"ZADD z 2.5 a", "1"},
+                     {"ZRANDMEMBER z 3 WITHSCORES", R"(["a", "2.5"])"},
+                     {"ZRANDMEMBER z -2 WITHSCORES", R"(["a", "2.5", "a", "2.5"])"}});
+}
+
+TEST(SortedSets, NamesAreLookedForAmongTheLowestScore) {
+    expect_dialogue({{"ZADD z 1 b 1 d 2 a 2 c", "4"},
+                     {"ZRANGEBYLEX z [a [c", R"(["b"])"},
+                     {"ZRANGEBYLEX z [c +", R"(["d", "a", "c"])"}});
+}
+
+}  // namespace
+}  // namespace distkv::gateway
