@@ -26,6 +26,7 @@ std::vector<Command> rows_of_all_families() {
     add(sorted_set_commands());
     add(sorted_set_range_commands());
     add(sorted_set_algebra_commands());
+    add(geo_commands());
     return rows;
 }
 
