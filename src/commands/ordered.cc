@@ -10,6 +10,22 @@ using base::ByteView;
 using base::Result;
 using wire::RespArguments;
 
+namespace {
+
+// Removing costs far more than loading, so it begins only when all of them are in memory.
+Result<void> remove_items(Workspace& keys, Collection& collection, const std::vector<Item>& items) {
+    for (const Item& item : items) {
+        collection.want(item.element);
+    }
+    TRY(keys.check_unspoiled());
+    for (const Item& item : items) {
+        static_cast<void>(TRY(collection.remove(item.element)));
+    }
+    return {};
+}
+
+}  // namespace
+
 Ranks Ranks::take(End end, std::uint64_t most) {
     const std::uint64_t taken = std::min(most, count);
     count -= taken;
@@ -41,7 +57,7 @@ Result<std::vector<Item>> read_from(End end, Collection& collection, Ranks ranks
 }
 
 Result<std::vector<Item>> Walk::next_page() {
-    constexpr std::uint64_t kPageSizeMax = 1024;
+    constexpr std::uint64_t kPageSizeMax = 4096;
     const Ranks page = rest_.take(from_, page_size_);
     page_size_ = std::min(2 * page_size_, kPageSizeMax);
     return read_from(from_, collection_, page);
@@ -85,10 +101,7 @@ Result<void> Ordered::remove(Invocation& call, ByteView key, Ranks ranks) const 
         static_cast<void>(TRY(call.keys.act(key, model::Remove{})));
         return {};
     }
-    for (const Item& item : TRY(collection.elements(ranks.from, ranks.count))) {
-        static_cast<void>(TRY(collection.remove(item.element)));
-    }
-    return {};
+    return remove_items(call.keys, collection, TRY(collection.elements(ranks.from, ranks.count)));
 }
 
 Result<Popped> Ordered::pop(Invocation& call, RespArguments keys, End end,
@@ -100,9 +113,7 @@ Result<Popped> Ordered::pop(Invocation& call, RespArguments keys, End end,
             continue;
         }
         Popped popped{.key = key, .items = TRY(read_from(end, collection, ranks))};
-        for (const Item& item : popped.items) {
-            static_cast<void>(TRY(collection.remove(item.element)));
-        }
+        TRY(remove_items(call.keys, collection, popped.items));
         TRY(notify_of_removal(call, pop_events[std::to_underlying(end)], key));
         return popped;
     }
