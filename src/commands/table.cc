@@ -27,6 +27,7 @@ std::vector<Command> rows_of_all_families() {
     add(sorted_set_range_commands());
     add(sorted_set_algebra_commands());
     add(geo_commands());
+    add(stream_commands());
     return rows;
 }
 

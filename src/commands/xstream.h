@@ -1,0 +1,125 @@
+// The stream of Redis (XADD), as the elements of one collection. The module `stream` is something
+// else: replication between regions.
+//
+//     element      value, after a version byte (1)
+//     'm'          id last; id highest that XDEL took; varint entries that were removed
+//     'x' id       bytes of each field and each value
+//
+// An id is its two numbers, each in eight bytes, big-endian. xstream_group.h has further elements,
+// which sort before the entries.
+//
+// XADD writes only its entry: the last id is that of the last entry, unless 'm' has a higher one.
+// 'm' is written when entries go, so an empty stream still has an element. RESTORE can bring any
+// bytes; what does not fit this layout is an error for the client.
+#pragma once
+
+#include <compare>
+
+#include "base/codec.h"
+#include "commands/collection.h"
+
+namespace distkv::commands {
+
+struct EntryId {
+    std::uint64_t ms = 0;
+    std::uint64_t sequence = 0;
+
+    auto operator<=>(const EntryId&) const = default;
+    // These wrap around at the ends.
+    [[nodiscard]] EntryId next() const {
+        return {ms + (sequence == UINT64_MAX ? 1 : 0), sequence + 1};
+    }
+    [[nodiscard]] EntryId previous() const { return {ms - (sequence == 0 ? 1 : 0), sequence - 1}; }
+    [[nodiscard]] std::string text() const;
+    [[nodiscard]] base::Bytes bytes() const;
+};
+inline constexpr EntryId kLowestId{};
+inline constexpr EntryId kHighestId{UINT64_MAX, UINT64_MAX};
+
+// Both ends belong to it.
+struct IdRange {
+    EntryId first = kLowestId;
+    EntryId last = kHighestId;
+};
+
+// Elements that follow each other in a collection.
+struct Ranks {
+    std::uint64_t from = 0;
+    std::uint64_t count = 0;
+
+    [[nodiscard]] Ranks first(std::uint64_t most) const { return {from, std::min(count, most)}; }
+    [[nodiscard]] Ranks last(std::uint64_t most) const {
+        return {from + count - std::min(count, most), std::min(count, most)};
+    }
+};
+
+struct StreamEntry {
+    EntryId id;
+    model::MaybeBytes stored;  // Nothing: it was deleted.
+};
+
+struct StreamFacts {
+    EntryId last_id;
+    EntryId deleted_id_max;
+    std::uint64_t removed = 0;  // With the length, it tells how many entries were ever added.
+};
+
+// For all that is stored in a stream. Each value begins with the version byte.
+std::unexpected<base::Error> damaged_stream();
+base::Encoder begin_stream_value();
+// Reads a value. After a mistake it returns zeros, and finish() says so.
+class StreamValue {
+public:
+    explicit StreamValue(base::ByteView stored);
+
+    std::uint64_t number();
+    base::ByteView bytes();
+    EntryId id();
+    [[nodiscard]] bool has_more() const { return is_sound_ && !in_.rest().empty(); }
+    [[nodiscard]] base::Result<void> finish() const;
+
+private:
+    template <class T>
+    T checked(base::Result<T> read);
+
+    base::Decoder in_;
+    bool is_sound_ = true;
+};
+// Returns the id with which an element ends.
+base::Result<EntryId> id_at_end_of(base::ByteView element);
+base::Result<std::vector<base::ByteView>> fields_and_values_in(base::ByteView stored);
+
+// It holds no state, as a collection does not.
+class XStream {
+public:
+    static base::Result<XStream> open(Workspace& keys, base::ByteView key);
+
+    [[nodiscard]] bool exists() const { return !all_.empty(); }
+    [[nodiscard]] Collection& all() { return all_; }
+    // Return where the elements are that begin so; and those that go on with an id of that range.
+    base::Result<Ranks> ranks_of(base::ByteView prefix);
+    base::Result<Ranks> ranks_of(const base::Bytes& prefix, IdRange range);
+
+    base::Result<StreamFacts> facts();
+    base::Result<void> put(const StreamFacts& facts);
+
+    // Return where all entries are, and those of a range.
+    base::Result<Ranks> entries();
+    base::Result<Ranks> entries(IdRange range);
+    base::Result<std::vector<EntryId>> ids(Ranks ranks);
+    base::Result<std::vector<StreamEntry>> read(Ranks ranks);
+    base::Result<StreamEntry> read(EntryId id);
+    void want(EntryId id);
+
+    // The id is above the last one.
+    base::Result<void> add(EntryId id, wire::RespArguments fields_and_values);
+    // The caller counts it in the facts. Returns whether it was there.
+    base::Result<bool> remove(EntryId id);
+
+private:
+    explicit XStream(Collection all) : all_(all) {}
+
+    Collection all_;
+};
+
+}  // namespace distkv::commands
