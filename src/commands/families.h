@@ -15,6 +15,8 @@ std::span<const Command> geo_commands();
 std::span<const Command> key_commands();
 std::span<const Command> list_commands();
 std::span<const Command> stream_commands();
+std::span<const Command> stream_delivery_commands();
+std::span<const Command> stream_admin_commands();
 std::span<const Command> bit_commands();
 std::span<const Command> hyperloglog_commands();
 std::span<const Command> script_commands();

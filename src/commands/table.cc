@@ -28,6 +28,8 @@ std::vector<Command> rows_of_all_families() {
     add(sorted_set_algebra_commands());
     add(geo_commands());
     add(stream_commands());
+    add(stream_delivery_commands());
+    add(stream_admin_commands());
     return rows;
 }
 

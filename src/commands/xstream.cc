@@ -150,6 +150,11 @@ Result<Ranks> XStream::entries(IdRange range) {
     return ranks_of(kEntry, range);
 }
 
+Result<Ranks> XStream::entries_after(EntryId id) {
+    const std::uint64_t from = TRY(all_.rank(kEntry + id.bytes() + '\0'));
+    return Ranks{from, all_.size() - from};
+}
+
 Result<std::vector<EntryId>> XStream::ids(Ranks ranks) {
     std::vector<EntryId> found;
     for (const Item& item : TRY(all_.elements(ranks.from, ranks.count))) {

@@ -106,6 +106,7 @@ public:
     // Return where all entries are, and those of a range.
     base::Result<Ranks> entries();
     base::Result<Ranks> entries(IdRange range);
+    base::Result<Ranks> entries_after(EntryId id);
     base::Result<std::vector<EntryId>> ids(Ranks ranks);
     base::Result<std::vector<StreamEntry>> read(Ranks ranks);
     base::Result<StreamEntry> read(EntryId id);

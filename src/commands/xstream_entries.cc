@@ -256,7 +256,7 @@ Result<void> xsetid(Invocation& call) {
         return refuse(kNoSuchStream);
     }
     const std::uint64_t length = TRY(stream.entries()).count;
-    if (TRY(stream.entries({.last = setting.last_id})).count < length) {
+    if (TRY(stream.entries_after(setting.last_id)).count > 0) {
         return refuse("ERR The ID specified in XSETID is smaller than the target stream top item");
     }
     if (setting.added.value_or(length) < length) {
@@ -322,7 +322,7 @@ Result<void> xread(Invocation& call) {
         const EntryId seen =
             reading.ids[i] == "$" ? TRY(stream.facts()).last_id : TRY(id_in(reading.ids[i]));
         again.push_back(seen.text());
-        const Ranks later = seen == kHighestId ? Ranks{} : TRY(stream.entries({seen.next()}));
+        const Ranks later = TRY(stream.entries_after(seen));
         if (later.count > 0) {
             found.push_back({reading.keys[i], TRY(stream.read(later.first(reading.count)))});
         }

@@ -54,6 +54,22 @@ void put_in_order(RespValue& value, std::ptrdiff_t together) {
     }
 }
 
+// Idle times are made large, so that `near` takes them for times.
+void blur_stream_facts(RespValue& value) {
+    constexpr std::int64_t kLarge = 1'000'000;
+    std::vector<RespValue>& items = value.items;
+    for (std::size_t i = 0; i < items.size(); ++i) {
+        const bool is_of_pending =
+            items.size() == 4 && i == 2 && items[i].kind == RespValue::Kind::kInteger;
+        if (is_of_pending || (i > 0 && items[i - 1].text == "idle")) {
+            items[i].integer += kLarge;
+        } else if (i > 0 && items[i - 1].text.starts_with("radix-tree-")) {
+            items[i].integer = 0;
+        }
+        blur_stream_facts(items[i]);
+    }
+}
+
 bool are_near(double one, double other) {
     return one == other || std::abs(one - other) <= 1e-12 * std::abs(one);
 }
@@ -163,6 +179,11 @@ Line Grammar::any_line(base::Rng& rng) const {
 }
 
 bool are_alike(RespValue one, RespValue other, const std::set<std::string>& marks) {
+    if (marks.contains("stream")) {
+        blur_stream_facts(one);
+        blur_stream_facts(other);
+        return are_alike_in_order(one, other, {"near"});
+    }
     if (marks.contains("sorted") || marks.contains("pairs")) {
         put_in_order(one, marks.contains("pairs") ? 2 : 1);
         put_in_order(other, marks.contains("pairs") ? 2 : 1);

@@ -12,6 +12,7 @@
 //     sorted   the items of the reply, or of a scan's page, come in any order
 //     pairs    the same for pairs of items
 //     near     large integers tell of time, and may differ by 2,000
+//     stream   as near, also for the idle times of XPENDING and XINFO; radix trees are ignored
 //     reals    texts that are numbers are compared as numbers, to twelve digits
 //     shape    only the kind of the reply and the number of its items are compared
 #pragma once
