@@ -1,5 +1,7 @@
 #include "storage_rocksdb/bring_in.h"
 
+#include <deque>
+
 #include <rocksdb/db.h>
 
 #include "storage_rocksdb/key_filter.h"
@@ -24,8 +26,7 @@ Result<std::size_t> walk(rocksdb::Iterator& at, const storage::Range& range,
     std::size_t bytes = 0;
     for (at.Seek(range.from); at.Valid(); at.Next()) {
         bytes += at.key().size() + at.value().size();
-        const bool beyond = !range.until.empty() && at.key().compare(range.until) >= 0;
-        if (beyond || bytes >= bytes_max) {
+        if (bytes >= bytes_max) {
             return bytes;
         }
     }
@@ -58,7 +59,8 @@ Result<Pins> bring_keys(const StateRef& state, const std::vector<Bytes>& keys) {
 Result<Pins> bring_ranges(const StateRef& state, const std::vector<storage::Range>& ranges,
                           std::size_t bytes_max) {
     struct Found {
-        StateRef state;  // Goes last.
+        StateRef state;                                       // Goes last.
+        std::deque<std::pair<Bytes, rocksdb::Slice>> bounds;  // The walks point to them.
         std::vector<std::unique_ptr<rocksdb::Iterator>> walks;
     };
     auto found = std::make_shared<Found>(state);
@@ -67,6 +69,11 @@ Result<Pins> bring_ranges(const StateRef& state, const std::vector<storage::Rang
         rocksdb::ReadOptions how = walking(is_of_one_key(range.from, range.until));
         how.snapshot = state->at();
         how.pin_data = true;
+        if (!range.until.empty()) {  // Else it steps over all removed rows that follow.
+            auto& [until, bound] = found->bounds.emplace_back(range.until, rocksdb::Slice());
+            bound = until;
+            how.iterate_upper_bound = &bound;
+        }
         found->walks.emplace_back(state->store().db().NewIterator(how));
         bytes += TRY(walk(*found->walks.back(), range, bytes_max));
         if (bytes >= storage::kPrefetchBytesMax) {

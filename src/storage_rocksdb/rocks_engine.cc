@@ -163,7 +163,7 @@ public:
     }
 
     Result<storage::First> first(ByteView from, ByteView until) override {
-        const rocksdb::Status status = find_first(from, is_of_one_key(from, until));
+        const rocksdb::Status status = find_first(from, until);
         if (status.IsIncomplete()) {
             return storage::First{.presence = Presence::kWouldBlock};
         }
@@ -173,11 +173,7 @@ public:
         if (!walk_->Valid()) {
             return storage::First{};
         }
-        const ByteView key(walk_->key().data(), walk_->key().size());
-        if (key >= until) {
-            return storage::First{};
-        }
-        return storage::First{Presence::kFound, key,
+        return storage::First{Presence::kFound, ByteView(walk_->key().data(), walk_->key().size()),
                               ByteView(walk_->value().data(), walk_->value().size())};
     }
 
@@ -275,10 +271,15 @@ private:
         brought_->clear();
     }
 
-    // An iterator that is kept: to make one costs more than to seek with it.
-    rocksdb::Status find_first(ByteView from, bool of_one_key) {
+    // An iterator that is kept: to make one costs more than to seek with it. Without the bound it
+    // would step over all removed rows that follow the range.
+    rocksdb::Status find_first(ByteView from, ByteView until) {
+        const bool of_one_key = is_of_one_key(from, until);
+        walks_until_ = until_bytes_.assign(until);
         if (!walk_ || walks_in_key_ != of_one_key) {
-            walk_.reset(store_->db().NewIterator(from_memory(nullptr, of_one_key)));
+            rocksdb::ReadOptions how = from_memory(nullptr, of_one_key);
+            how.iterate_upper_bound = &walks_until_;
+            walk_.reset(store_->db().NewIterator(how));
             walks_in_key_ = of_one_key;
         } else if (const rocksdb::Status fresh = walk_->Refresh(); !fresh.ok()) {
             walk_.reset();
@@ -336,8 +337,10 @@ private:
     StoreRef store_;
     std::uint64_t applied_;
     std::shared_ptr<Brought> brought_ = std::make_shared<Brought>(store_);
-    std::unique_ptr<rocksdb::Iterator> walk_;             // Goes before the store does.
-    bool walks_in_key_ = false;                           // Filters let it see one key at a time.
+    Bytes until_bytes_;
+    rocksdb::Slice walks_until_;               // Points into them; walk_ reads it at each seek.
+    std::unique_ptr<rocksdb::Iterator> walk_;  // Goes before the store does.
+    bool walks_in_key_ = false;                // Filters let it see one key at a time.
     rocksdb::ReadOptions lookup_ = from_memory(nullptr);  // Costs more to make than to keep.
     bool heals_ = false;
     world::Scope healing_;  // Ends first.

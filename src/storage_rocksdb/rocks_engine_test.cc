@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
+#include <rocksdb/perf_context.h>
 
 #include "os/node.h"
 #include "storage_rocksdb/rocks_stores_test.h"
@@ -88,6 +89,26 @@ TEST(RocksEngine, AHeldDatabaseIsNotDamaged) {
         EXPECT_TRUE(first.has_value());
         const auto second = co_await open(world, small_options(root.path() + "/store"));
         EXPECT_EQ(second.error().code, Errc::kRetry) << second.error().detail;
+    });
+}
+
+TEST(RocksEngine, NobodyStepsOverRemovedRowsBehindTheRange) {
+    const TemporaryDirectory root;
+    on_one_node([&](World& world) -> Task<void> {
+        auto engine = co_await open(world, small_options(root.path() + "/store"));
+        Batch batch = put(key(100), "stays");
+        for (int i = 1; i < 100; ++i) {
+            batch.remove(key(i));
+        }
+        EXPECT_TRUE((*engine)->apply(batch).has_value());
+        rocksdb::SetPerfLevel(rocksdb::kEnableCount);
+        rocksdb::get_perf_context()->Reset();
+        EXPECT_EQ((*engine)->first(key(0), key(2))->presence, Presence::kAbsent);
+        EXPECT_EQ(rocksdb::get_perf_context()->internal_delete_skipped_count, 1U);
+        std::vector<storage::Range> ranges{{key(0), key(2)}};
+        EXPECT_TRUE((co_await (*engine)->prefetch_ranges(ranges, 1000, nullptr)).has_value());
+        EXPECT_EQ(rocksdb::get_perf_context()->internal_delete_skipped_count, 2U);
+        EXPECT_EQ((*engine)->first(key(0), key(101))->value, "stays");
     });
 }
 
