@@ -16,7 +16,7 @@ COLUMNS_MAX = 100
 
 # Mechanisms are functions of (state, input, now): nothing in them may wait.
 MECHANISMS = {"time", "metrics", "wire", "model", "raft", "crdt", "directory", "storage", "commands",
-              "placement", "consistency", "txn"}
+              "lua", "placement", "consistency", "txn"}
 NOWHERE = set()
 # Benchmarks measure the real machine, so they may use what `os` uses.
 REAL_WORLD = {"os", "storage_rocksdb", "bench"}
@@ -59,6 +59,7 @@ LIBRARIES = [
     (r"google/protobuf/|.*\.pb\.h$", {"wire"}, NOWHERE),
     (r"spdlog/", NOWHERE, NOWHERE),
     (r"fmt/(?!core\.h)", {"distkv", "scenario"}, NOWHERE),
+    (r"lua5\.1/", {"lua"}, {"lua"}),
     (r"GeographicLib/", {"time"}, NOWHERE),
     (r"gtest/|benchmark/", {"test", "bench"}, {"test"}),
 ]

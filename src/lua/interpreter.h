@@ -1,0 +1,96 @@
+// Runs the scripts of clients: Lua 5.1 with the libraries that Redis offers. This is the only
+// header of the module that others include. docs/decisions/0028-scripts.md has the reasons.
+//
+// A run leaves nothing behind but its compiled code, so a script can be run again from the start.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "time/instant.h"
+#include "wire/resp_request.h"
+#include "wire/resp_writer.h"
+
+namespace distkv::lua {
+
+// What a script or a function says about itself. The name at place n stands for bit n.
+inline constexpr std::array<base::ByteView, 5> kFlagNames = {
+    "no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"};
+inline constexpr unsigned kNoWrites = 1;
+inline constexpr unsigned kAllowOom = 2;
+// Returns 0 if there is none of that name.
+unsigned flag_named(base::ByteView name);
+
+// For libraries and functions. kInvalid: as Redis says it.
+base::Result<void> check_name(base::ByteView name);
+
+// A function that a library has registered.
+struct Function {
+    base::Bytes name;
+    std::optional<base::Bytes> description;
+    unsigned flags = 0;
+};
+
+struct Script {
+    base::ByteView sha;       // Of the code. It is trusted: the compiled code is found by it.
+    base::ByteView code;      // A first line that begins with #! is skipped.
+    base::ByteView function;  // If not empty, the code is a library, and this function is called.
+    wire::RespArguments keys;
+    wire::RespArguments arguments;
+    std::uint64_t seed = 0;  // Of math.random.
+};
+
+// What redis.call reaches.
+class Commands {
+public:
+    Commands() = default;
+    virtual ~Commands() = default;
+    Commands(const Commands&) = delete;
+    Commands& operator=(const Commands&) = delete;
+
+    // Writes one reply, which may be an error, into the empty `reply`. An error that is returned
+    // ends the script, which cannot catch it.
+    virtual base::Result<void> run(wire::RespArguments words, wire::RespVersion version,
+                                   base::Bytes& reply) = 0;
+    [[nodiscard]] virtual bool knows(wire::RespArguments words) const = 0;
+};
+
+// What the scripts of one request have taken. They share one bound.
+struct Spent {
+    std::uint64_t work = 0;
+    time::Duration time{};
+};
+
+// It costs next to nothing until it is used.
+class Interpreter {
+public:
+    // The clock only ends scripts whose single instructions are slow (state.h).
+    using Clock = std::function<time::MonoTime()>;
+    explicit Interpreter(Clock clock = {});
+    ~Interpreter();
+    Interpreter(const Interpreter&) = delete;
+    Interpreter& operator=(const Interpreter&) = delete;
+
+    // Writes the script's reply, or the error that it raised. Returns an error if `commands` did,
+    // or kInvalid if a bound was passed: then the caller must drop the reply and all writes.
+    base::Result<void> run(const Script& script, Commands& commands, Spent& spent,
+                           wire::RespWriter& out);
+
+    // kInvalid: it does not compile.
+    base::Result<void> check(base::ByteView code);
+    // Runs the top level of a library. kInvalid: that fails.
+    base::Result<std::vector<Function>> functions_of(base::ByteView code);
+
+    struct State;
+
+private:
+    std::unique_ptr<State> state_;
+};
+
+}  // namespace distkv::lua

@@ -1,0 +1,252 @@
+// cmsgpack: MessagePack without the types bin and ext, which Redis does not read either.
+#include <algorithm>
+
+#include "lua/integers.h"
+#include "lua/state.h"
+
+namespace distkv::lua {
+
+using base::Bytes;
+using base::ByteView;
+
+namespace {
+
+constexpr std::uint64_t kWorkOfItem = 6;
+
+// First bytes. The wider forms of a type follow the one that is named here.
+enum Marker : std::uint8_t {
+    kShortMap = 0x80,
+    kShortArray = 0x90,
+    kShortText = 0xa0,
+    kNil = 0xc0,
+    kFalse = 0xc2,
+    kTrue = 0xc3,
+    kFloat = 0xca,
+    kDouble = 0xcb,
+    kUnsigned8 = 0xcc,
+    kSigned8 = 0xd0,
+    kText8 = 0xd9,
+    kArray16 = 0xdc,
+    kMap16 = 0xde,
+    kShortNegative = 0xe0,
+};
+
+// ---- Packing
+
+// Chooses the narrowest form that has so many bits. `first` is the marker of that with `bytes`.
+void append_marked(Bytes& out, int first, std::size_t bytes, int bits, std::uint64_t value) {
+    for (; std::cmp_greater(bits, 8 * bytes); bytes *= 2) {
+        ++first;
+    }
+    out += static_cast<char>(first);
+    Width{bytes}.append(value, out);
+}
+
+void append_number(Bytes& out, double number) {
+    const std::int64_t integer = whole(number);
+    const auto bits = static_cast<std::uint64_t>(integer);
+    if (static_cast<double>(integer) != number) {
+        const bool is_float = static_cast<double>(static_cast<float>(number)) == number;
+        out += static_cast<char>(is_float ? kFloat : kDouble);
+        Width{is_float ? 4U : 8U}.append_real(number, out);
+    } else if (integer >= -32 && integer < 128) {
+        out += static_cast<char>(integer);
+    } else if (integer > 0) {
+        append_marked(out, kUnsigned8, 1, 64 - std::countl_zero(bits), bits);
+    } else {
+        append_marked(out, kSigned8, 1, 65 - std::countl_one(bits), bits);
+    }
+}
+
+void append_size(Bytes& out, Marker short_form, Marker long_form, std::uint64_t size) {
+    const bool is_text = short_form == kShortText;
+    if (size < (is_text ? 32 : 16)) {
+        out += static_cast<char>(short_form + size);
+    } else {
+        append_marked(out, long_form, is_text ? 1 : 2, 64 - std::countl_zero(size), size);
+    }
+}
+
+void append_value(lua_State* lua, Run& run, int depth);
+
+// A table whose keys are 1 to n is an array.
+void append_table(lua_State* lua, Run& run, int depth) {
+    luaL_checkstack(lua, 3, "nested too deeply");
+    int count = 0;
+    std::int64_t last = 0;
+    for (lua_pushnil(lua); lua_next(lua, -2) != 0; lua_pop(lua, 1)) {
+        const double key = lua_type(lua, -2) == LUA_TNUMBER ? lua_tonumber(lua, -2) : 0;
+        const bool is_index = key >= 1 && static_cast<double>(whole(key)) == key;
+        last = std::max(last, is_index ? whole(key) : INT64_MAX);
+        ++count;
+    }
+    if (last == count) {
+        append_size(run.scratch, kShortArray, kArray16, count);
+        for (int i = 1; i <= count; ++i) {
+            lua_rawgeti(lua, -1, i);
+            append_value(lua, run, depth + 1);
+        }
+        return;
+    }
+    append_size(run.scratch, kShortMap, kMap16, count);
+    for (lua_pushnil(lua); lua_next(lua, -2) != 0;) {
+        lua_pushvalue(lua, -2);
+        append_value(lua, run, depth + 1);
+        append_value(lua, run, depth + 1);
+    }
+}
+
+// Pops it. As in Redis, functions and tables below the sixteenth level become nil.
+void append_value(lua_State* lua, Run& run, int depth) {
+    constexpr int kLevels = 16;
+    spend(lua, run, kWorkOfItem);
+    const int type = lua_type(lua, -1);
+    if (type == LUA_TSTRING) {
+        const ByteView text = text_at(lua, -1);
+        spend(lua, run, text.size() / 4);
+        append_size(run.scratch, kShortText, kText8, text.size());
+        run.scratch += text;
+    } else if (type == LUA_TNUMBER) {
+        append_number(run.scratch, lua_tonumber(lua, -1));
+    } else if (type == LUA_TBOOLEAN) {
+        run.scratch += static_cast<char>(lua_toboolean(lua, -1) != 0 ? kTrue : kFalse);
+    } else if (type == LUA_TTABLE && depth < kLevels) {
+        append_table(lua, run, depth);
+    } else {
+        run.scratch += static_cast<char>(kNil);
+    }
+    lua_pop(lua, 1);
+}
+
+int pack_values(lua_State* lua) {
+    luaL_argcheck(lua, lua_gettop(lua) > 0, 0, "MessagePack pack needs input.");
+    Run& run = state_of(lua).run;
+    run.scratch.clear();
+    for (int i = 1; i <= lua_gettop(lua); ++i) {
+        lua_pushvalue(lua, i);
+        append_value(lua, run, 0);
+    }
+    push(lua, run.scratch);
+    return 1;
+}
+
+// ---- Unpacking
+
+struct Unpacker {
+    lua_State* lua;
+    ByteView left;
+    int depth = 0;
+
+    ByteView take(std::size_t bytes) {
+        if (bytes > left.size()) {
+            luaL_error(lua, "Missing bytes in input.");
+        }
+        spend(lua, 1 + (bytes / 32));
+        const ByteView taken = left.substr(0, bytes);
+        left.remove_prefix(bytes);
+        return taken;
+    }
+    std::uint64_t take_unsigned(std::size_t bytes) { return Width{bytes}.read(take(bytes)); }
+
+    // The count is a stranger's word, so the table grows as items come.
+    void push_table(std::uint64_t count, bool is_map) {
+        if (++depth > kDepthMax) {
+            luaL_error(lua, "The input is nested too deeply.");
+        }
+        lua_newtable(lua);
+        for (std::uint64_t i = 1; i <= count; ++i) {
+            is_map ? push_value() : lua_pushnumber(lua, static_cast<double>(i));
+            push_value();
+            lua_rawset(lua, -3);
+        }
+        --depth;
+    }
+
+    void push_value() {
+        spend(lua, kWorkOfItem);
+        luaL_checkstack(lua, 2, "too many values at once; use unpack_one or unpack_limit");
+        const auto marker = static_cast<unsigned char>(take(1)[0]);
+        const auto is_of = [marker](int first, int forms) {
+            return marker >= first && marker < first + forms;
+        };
+        if (marker < kShortMap || marker >= kShortNegative) {
+            lua_pushinteger(lua, static_cast<std::int8_t>(marker));
+        } else if (marker < kShortText) {
+            push_table(marker % 16, marker < kShortArray);
+        } else if (marker < kNil) {
+            push(lua, take(marker % 32));
+        } else if (marker == kNil) {
+            lua_pushnil(lua);
+        } else if (is_of(kFalse, 2)) {
+            lua_pushboolean(lua, marker - kFalse);
+        } else if (is_of(kFloat, 2)) {
+            const Width width{4U << (marker - kFloat)};
+            lua_pushnumber(lua, width.read_real(take(width.bytes)));
+        } else if (is_of(kUnsigned8, 4)) {  // As in Redis, 2^63 and more comes out negative.
+            lua_pushinteger(lua, static_cast<lua_Integer>(take_unsigned(1U << (marker % 4))));
+        } else if (is_of(kSigned8, 4)) {
+            const Width width{1U << (marker - kSigned8)};
+            lua_pushinteger(lua, width.read_signed(take(width.bytes)));
+        } else if (is_of(kText8, 3)) {
+            push(lua, take(take_unsigned(1U << (marker - kText8))));
+        } else if (is_of(kArray16, 4)) {
+            push_table(take_unsigned(2U << (marker % 2)), marker >= kMap16);
+        } else {
+            luaL_error(lua, "Bad data format in input.");
+        }
+    }
+};
+
+// Returns all values if both numbers are 0. Otherwise it returns the next offset, or -1 at the end,
+// and then the values.
+int unpack_from(lua_State* lua, int offset, int limit) {
+    const ByteView all = text_argument(lua, 1);
+    const auto size = static_cast<int>(all.size());
+    if (offset < 0 || limit < 0) {
+        return luaL_error(lua, "Invalid request to unpack with offset of %d and limit of %d.",
+                          offset, size);
+    }
+    if (offset > size) {
+        return luaL_error(lua, "Start offset %d greater than input length %d.", offset, size);
+    }
+    const bool wants_all = offset == 0 && limit == 0;
+    Unpacker unpacker{lua, all.substr(offset)};
+    int count = 0;
+    for (; !unpacker.left.empty() && (wants_all || count < limit); ++count) {
+        unpacker.push_value();
+    }
+    if (wants_all) {
+        return count;
+    }
+    lua_pushinteger(lua, unpacker.left.empty() ? -1 : unpacker.left.data() - all.data());
+    lua_insert(lua, -count - 1);
+    return count + 1;
+}
+
+int unpack_all(lua_State* lua) {
+    return unpack_from(lua, 0, 0);
+}
+
+int unpack_one(lua_State* lua) {
+    return unpack_from(lua, luaL_optint(lua, 2, 0), 1);
+}
+
+int unpack_limit(lua_State* lua) {
+    const int limit = luaL_checkint(lua, 2);
+    return unpack_from(lua, luaL_optint(lua, 3, 0), limit);
+}
+
+}  // namespace
+
+int push_msgpack(lua_State* lua) {
+    constexpr luaL_Reg kFunctions[] = {{"pack", pack_values},
+                                       {"unpack", unpack_all},
+                                       {"unpack_one", unpack_one},
+                                       {"unpack_limit", unpack_limit},
+                                       {}};
+    lua_newtable(lua);
+    luaL_register(lua, nullptr, kFunctions);
+    return 1;
+}
+
+}  // namespace distkv::lua
