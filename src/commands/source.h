@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "crdt/key_state.h"
+#include "lua/interpreter.h"
 #include "model/key_name.h"
 
 namespace distkv::commands {
@@ -22,20 +23,25 @@ public:
     // Returns the cells of one element: what was set under that tag, and what was added.
     virtual base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
                                                  base::ByteView element) = 0;
+    // For scripts. The longer it lives, the fewer are compiled again.
+    virtual lua::Interpreter& interpreter() = 0;
 };
 
 // A source of keys that are in memory with all their cells.
 class WholeKeys final : public Source {
 public:
     using Find = std::function<base::Result<const crdt::KeyState*>(base::ByteView key)>;
-    explicit WholeKeys(Find find) : find_(std::move(find)) {}
+    explicit WholeKeys(Find find, lua::Interpreter::Clock clock = {})
+        : find_(std::move(find)), interpreter_(std::move(clock)) {}
 
     base::Result<crdt::KeyState> core(model::KeyName& name) override;
     base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
                                          base::ByteView element) override;
+    lua::Interpreter& interpreter() override { return interpreter_; }
 
 private:
     Find find_;
+    lua::Interpreter interpreter_;
 };
 
 }  // namespace distkv::commands

@@ -94,6 +94,7 @@ public:
     [[nodiscard]] std::uint64_t now_ms() const { return now_.micros() / 1000; }
     base::Rng& rng();
     [[nodiscard]] Source& source() { return source_; }
+    [[nodiscard]] lua::Spent& spent_by_scripts() { return spent_by_scripts_; }
 
     // Notes a keyspace notification. `kind` is its letter in notify-keyspace-events.
     void notify(char kind, base::ByteView event, base::ByteView key);
@@ -132,6 +133,7 @@ private:
     std::optional<base::Error> spoiled_;
     std::optional<base::Rng> rng_;
     std::optional<std::uint64_t> seed_;
+    lua::Spent spent_by_scripts_;
     std::uint64_t steps_ = 0;  // That wrote something.
     std::uint64_t walked_ = 0;
     std::size_t bytes_ = 0;  // About what the changes take in an entry.

@@ -85,9 +85,11 @@ Task<Result<KeyspaceId>> Databases::find_or_make(KeyspaceId chosen, time::Budget
 
 std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,
                                              std::span<const model::Watched> watched,
-                                             time::WallTime now) {
+                                             world::World& world) {
+    const time::WallTime now = world.wall_now();
     const crdt::KeyState nothing;
-    commands::WholeKeys source([&nothing](base::ByteView) { return &nothing; });
+    commands::WholeKeys source([&nothing](base::ByteView) { return &nothing; },
+                               [&world] { return world.mono_now(); });
     commands::Workspace keys(source);
     keys.begin(time::Hlc::at(now), {time::Hlc::at(now), {}}, {});
     model::Reply reply{.at = kBeginning};

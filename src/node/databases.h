@@ -49,6 +49,6 @@ private:
 // What is answered where nothing has ever been written; nothing: the operations would write.
 std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,
                                              std::span<const model::Watched> watched,
-                                             time::WallTime now);
+                                             world::World& world);
 
 }  // namespace distkv::node

@@ -67,7 +67,7 @@ Task<Result<Reply>> ServedCluster::execute(model::Context context, std::vector<O
         keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     }
     if (!keyspace) {
-        if (auto reply = reply_of_nothing(ops, watched, world_.wall_now())) {
+        if (auto reply = reply_of_nothing(ops, watched, world_)) {
             co_return *std::move(reply);
         }
         keyspace = CO_TRY(co_await databases_.find_or_make(context.keyspace, context.budget));
@@ -118,7 +118,7 @@ Task<std::vector<Result<model::Done>>> ServedCluster::execute_each_in_new(model:
         keyspace = co_await databases_.find(context.keyspace, context.budget);
     }
     if (keyspace && !*keyspace) {
-        if (auto reply = reply_of_nothing(ops, {}, world_.wall_now())) {
+        if (auto reply = reply_of_nothing(ops, {}, world_)) {
             std::vector<Result<model::Done>> done;
             for (model::OpReply& each : reply->answers) {
                 done.emplace_back(model::Done{std::move(each), reply->at, {}});

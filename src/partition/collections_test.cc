@@ -2,7 +2,7 @@
 #include <ranges>
 
 #include "base/mutant.h"
-#include "commands/table.h"
+#include "commands/scripts.h"
 #include "partition/leader_test.h"
 #include "wire/resp_reply.h"
 
@@ -111,6 +111,24 @@ TEST(Collections, RandomPicksComeFromTheDisk) {
             EXPECT_EQ((co_await say(leader, "SPOP s 20")).items.size(), 20U);
         };
         co_await lead(world, again, {.would_block_ppm = 1'000'000});
+    });
+}
+
+TEST(Collections, AScriptThatWaitsForTheDiskTakesEffectOnce) {
+    constexpr base::ByteView kCode = R"(
+        local runs = redis.call('incr', 'runs')
+        local _, added = pcall(redis.call, 'hset', 'h', 'field-250', 1, 'new', 1)
+        return {runs, added})";
+    on_one_node([&](World& world) -> Task<void> {
+        co_await lead(world, [](Leader& leader) -> Task<void> {
+            static_cast<void>(co_await say(leader, many_fields(300, std::string(20'000, 'v'))));
+        });
+        const auto again = [&](Leader& leader) -> Task<void> {
+            const model::Op op = commands::call_of({.code = kCode}, 0, wire::RespVersion::k2);
+            const auto reply = co_await leader.partitions.execute(kGroup, request_of({op}));
+            EXPECT_EQ(to_string(value_of(reply)), "[1, 1]");
+        };
+        co_await lead(world, again, {.would_block_ppm = 1'000'000}, std::size_t{10} << 20);
     });
 }
 

@@ -39,6 +39,7 @@ private:
     base::Result<crdt::KeyState> core(model::KeyName& name) override;
     base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
                                          base::ByteView element) override;
+    lua::Interpreter& interpreter() override { return store_.interpreter(); }
     base::Result<crdt::KeyState> take(storage::Load load);
     [[nodiscard]] base::Result<void> check_room() const;
 

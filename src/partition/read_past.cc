@@ -79,7 +79,7 @@ Result<Partitions::Attempt> Partitions::try_read_past(GroupId id, const Request&
     }
     std::map<base::Bytes, crdt::KeyState, std::less<>> loaded;
     std::vector<storage::Range> missing;
-    commands::WholeKeys source([&](base::ByteView key) -> Result<const crdt::KeyState*> {
+    const auto find = [&](base::ByteView key) -> Result<const crdt::KeyState*> {
         if (const auto found = loaded.find(key); found != loaded.end()) {
             return &found->second;
         }
@@ -93,7 +93,8 @@ Result<Partitions::Attempt> Partitions::try_read_past(GroupId id, const Request&
             return base::fail(Errc::kRetry, "not in memory");
         }
         return &(loaded[name.key] = *std::move(load.state));
-    });
+    };
+    commands::WholeKeys source(find, [this] { return world_.mono_now(); });
     commands::Workspace keys(source);
     keys.begin(as_of);
     Reply reply{.answers = {}, .at = as_of};

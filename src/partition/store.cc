@@ -27,6 +27,7 @@ Store::Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::
     : world_(world),
       engine_(std::move(engine)),
       tier_(tier_bytes),
+      interpreter_([&world] { return world.mono_now(); }),
       feature_level_known_(feature_level_known),
       flushed_(world.scheduler()),
       applied_(world.scheduler()) {}

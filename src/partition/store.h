@@ -17,6 +17,7 @@
 
 #include "base/id_map.h"
 #include "base/result.h"
+#include "lua/interpreter.h"
 #include "model/feature_level.h"
 #include "partition/recent_events.h"
 #include "storage/key_load.h"
@@ -40,6 +41,7 @@ public:
     [[nodiscard]] world::World& world() { return world_; }
     [[nodiscard]] storage::Engine& engine() { return *engine_; }
     [[nodiscard]] storage::MemoryTier& tier() { return tier_; }
+    [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }
 
     // Entries that need more are refused.
     [[nodiscard]] std::uint64_t feature_level_known() const { return feature_level_known_; }
@@ -83,6 +85,7 @@ private:
     world::World& world_;
     std::unique_ptr<storage::Engine> engine_;
     storage::MemoryTier tier_;
+    lua::Interpreter interpreter_;
     std::uint64_t feature_level_known_;
     base::IdMap<storage::GroupId, StoreMachine*> machines_;
     std::set<storage::GroupId> going_;

@@ -1,0 +1,146 @@
+// Scripts at their partition, and the commands without keys that they may call.
+#include "commands/scripts.h"
+
+#include "commands/families.h"
+#include "commands/words.h"
+#include "commands/workspace.h"
+
+namespace distkv::commands {
+
+using base::ByteView;
+using base::Result;
+using wire::RespArguments;
+using namespace flag;
+
+namespace {
+
+constexpr KeyWords kScriptKeys{.find = keys_counted_by_second};
+
+class ScriptCommands final : public lua::Commands {
+public:
+    ScriptCommands(Workspace& keys, bool may_write) : keys_(keys), may_write_(may_write) {}
+
+    Result<void> run(RespArguments words, wire::RespVersion version, base::Bytes& reply) override {
+        wire::RespWriter out(reply, version);
+        Invocation call{keys_, words, out};
+        if (const Result<void> ran = run_row(call); !ran) {
+            reply.clear();
+            out.error(ran.error().detail);
+        }
+        return keys_.check_unspoiled();
+    }
+
+    [[nodiscard]] bool knows(RespArguments words) const override {
+        return row_for(words) != nullptr;
+    }
+
+private:
+    Result<void> run_row(Invocation& call) {
+        const Command* const row = row_for(call.words);
+        if (row == nullptr) {
+            return refuse("ERR Unknown Redis command called from script");
+        }
+        if (!row->takes(call.words.size())) {
+            return refuse("ERR Wrong number of args calling Redis command from script");
+        }
+        if ((row->flags & kNoScript) != 0) {
+            return refuse("ERR This Redis command is not allowed from script");
+        }
+        if ((row->flags & kWrite) != 0 && !may_write_) {
+            return refuse("ERR Write commands are not allowed from read-only scripts.");
+        }
+        return keys_.run(*row, call);
+    }
+
+    Workspace& keys_;
+    bool may_write_;
+};
+
+// An error that the script raises is its reply, and its writes stay. A passed bound spoils the
+// workspace.
+template <bool kIsFunction, bool kMayWrite>
+Result<void> run_script(Invocation& call) {
+    const RespArguments words = call.words.first(call.words.size() - (kIsFunction ? 2 : 1));
+    const RespArguments keys = keys_counted_by_second(words);
+    const lua::Script script{.sha = call.words[kIsFunction ? words.size() : 1],
+                             .code = call.words.back(),
+                             .function = kIsFunction ? words[1] : "",
+                             .keys = keys,
+                             .arguments = words.subspan(3 + keys.size()),
+                             .seed = call.keys.rng().next()};
+    ScriptCommands commands(call.keys, kMayWrite);
+    auto ran = call.keys.source().interpreter().run(script, commands, call.keys.spent_by_scripts(),
+                                                    call.out);
+    return ran ? Result<void>() : call.keys.spoil(std::move(ran).error());
+}
+
+Result<void> script_echo(Invocation& call) {
+    call.out.bulk(call.words[1]);
+    return {};
+}
+
+Result<void> script_ping(Invocation& call) {
+    if (call.words.size() > 2) {
+        return wrong_arity(call.words[0]);
+    }
+    call.words.size() == 2 ? call.out.bulk(call.words[1]) : call.out.simple("PONG");
+    return {};
+}
+
+Result<void> script_time(Invocation& call) {
+    const std::uint64_t micros = call.keys.now().micros();
+    call.out.array(2);
+    call.out.bulk(std::to_string(micros / 1'000'000));
+    call.out.bulk(std::to_string(micros % 1'000'000));
+    return {};
+}
+
+// For clients, rows of the gateway take the place of all these.
+// clang-format off: a table is read by its columns.
+constexpr Command kScriptCommands[] = {
+    {"echo", 2, kFast, kNoKeys, "connection", "1.0.0",
+     "Answers what it is given.", script_echo},
+    {"eval", -4, kWrite | kNoScript | kAnyKeys, kScriptKeys, "scripting", "2.6.0",
+     "Runs a script.", run_script<false, true>},
+    {"eval_ro", -4, kReadonly | kNoScript | kAnyKeys, kScriptKeys, "scripting", "7.0.0",
+     "Runs a script that only reads.", run_script<false, false>},
+    {"fcall", -5, kWrite | kNoScript | kAnyKeys, kScriptKeys, "scripting", "7.0.0",
+     "Calls a function.", run_script<true, true>},
+    {"fcall_ro", -5, kReadonly | kNoScript | kAnyKeys, kScriptKeys, "scripting", "7.0.0",
+     "Calls a function that only reads.", run_script<true, false>},
+    {"ping", -1, kFast, kNoKeys, "connection", "1.0.0",
+     "Answers PONG, or what it is given.", script_ping},
+    {"time", 1, kFast, kNoKeys, "server", "2.6.0",
+     "Answers the time by which the keys of the request live.", script_time},
+};
+// clang-format on
+
+}  // namespace
+
+model::Op call_of(const lua::Script& script, unsigned flags, wire::RespVersion version) {
+    const bool writes = (flags & lua::kNoWrites) == 0;
+    const bool is_function = !script.function.empty();
+    model::Call call{.writes = writes,
+                     .needs_room = writes && (flags & lua::kAllowOom) == 0,
+                     .is_wide = true,
+                     .speaks_resp3 = version == wire::RespVersion::k3};
+    std::vector<base::Bytes>& words = call.words;
+    words.reserve(5 + script.keys.size() + script.arguments.size());
+    words.emplace_back(is_function ? "fcall" : "eval").append(writes ? "" : "_ro");
+    words.emplace_back(is_function ? script.function : script.sha);
+    words.push_back(std::to_string(script.keys.size()));
+    words.insert(words.end(), script.keys.begin(), script.keys.end());
+    words.insert(words.end(), script.arguments.begin(), script.arguments.end());
+    if (is_function) {
+        words.emplace_back(script.sha);
+    }
+    words.emplace_back(script.code);
+    return {.key = base::Bytes(script.keys.empty() ? ByteView() : script.keys.front()),
+            .action = std::move(call)};
+}
+
+std::span<const Command> script_commands() {
+    return kScriptCommands;
+}
+
+}  // namespace distkv::commands
