@@ -33,6 +33,25 @@ void unwatch(Turn& turn);
 Task<void> exec(Turn& turn);
 Task<void> watch(Turn& turn);
 
+// scripts.cc
+base::Result<void> eval(const Turn& turn, Plan& plan);
+base::Result<void> evalsha(const Turn& turn, Plan& plan);
+base::Result<void> fcall(const Turn& turn, Plan& plan);
+void script_load(Turn& turn);
+void script_exists(Turn& turn);
+void script_flush(Turn& turn);
+void script_kill(Turn& turn);
+void script_help(Turn& turn);
+
+// functions.cc
+Task<void> function_load(Turn& turn);
+Task<void> function_delete(Turn& turn);
+Task<void> function_flush(Turn& turn);
+Task<void> function_restore(Turn& turn);
+void function_dump(Turn& turn);
+void function_list(Turn& turn);
+void function_stats(Turn& turn);
+
 // greeting.cc
 void ping(Turn& turn);
 void echo(Turn& turn);

@@ -7,6 +7,8 @@
 #include "gateway/cluster.h"
 #include "gateway/counters.h"
 #include "gateway/departure.h"
+#include "gateway/libraries.h"
+#include "gateway/script_cache.h"
 #include "gateway/tracking.h"
 #include "gateway/waiters.h"
 #include "time/budget.h"
@@ -36,6 +38,7 @@ public:
           patience_(patience),
           since_(world.mono_now()),
           departure_(world.scheduler()),
+          interpreter_([&world] { return world.mono_now(); }),
           waiters_(world, cluster),
           channels_(world, cluster),
           tracking_(world, cluster, sessions_) {}
@@ -45,6 +48,13 @@ public:
     [[nodiscard]] Counters& counters() { return counters_; }  // Of RESP.
     [[nodiscard]] HttpCounters& http_counters() { return http_counters_; }
     [[nodiscard]] Departure& departure() { return departure_; }
+    [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }  // It only checks code.
+    [[nodiscard]] ScriptCache& scripts() { return scripts_; }
+    // As this node's copy of the settings has them. They hold until the caller waits.
+    [[nodiscard]] const Libraries& libraries() {
+        libraries_.follow(cluster_.settings(), interpreter_);
+        return libraries_;
+    }
     [[nodiscard]] RespSessions& sessions() { return sessions_; }
     [[nodiscard]] Waiters& waiters() { return waiters_; }
     [[nodiscard]] Channels& channels() { return channels_; }
@@ -64,6 +74,9 @@ private:
     Counters counters_;
     HttpCounters http_counters_;
     Departure departure_;
+    lua::Interpreter interpreter_;
+    ScriptCache scripts_;
+    Libraries libraries_;
     RespSessions sessions_;
     Waiters waiters_;
     Channels channels_;

@@ -1,0 +1,99 @@
+#include "gateway/script_cache.h"
+
+#include <utility>
+
+#include "gateway/words.h"
+#include "wire/digest.h"
+#include "wire/inline_words.h"
+
+namespace distkv::gateway {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+constexpr std::size_t kRecentBytesMax = 16 * kScriptBytesMax;
+constexpr std::size_t kBesideCodeBytes = 256;
+
+// "#!lua flags=no-writes,allow-oom"
+Result<unsigned> flags_of_shebang(ByteView code) {
+    const std::vector<Bytes> words = words_of_first_line(code);
+    if (words.empty()) {
+        return refuse(code.contains('\n') ? "ERR Invalid engine in script shebang"
+                                          : "ERR Invalid script shebang");
+    }
+    if (words[0] != "#!lua") {
+        return refuse("ERR Unexpected engine in script shebang: " + words[0]);
+    }
+    constexpr ByteView kOption = "flags=";
+    unsigned flags = 0;
+    for (const Bytes& word : std::span(words).subspan(1)) {
+        if (!word.starts_with(kOption)) {
+            return refuse("ERR Unknown lua shebang option: " + word);
+        }
+        for (std::size_t at = kOption.size(); at < word.size();) {
+            const Bytes name = word.substr(at, word.find(',', at) - at);
+            if (lua::flag_named(name) == 0) {
+                return refuse("ERR Unexpected flag in script shebang: " + name);
+            }
+            flags |= lua::flag_named(name);
+            at += name.size() + 1;
+        }
+    }
+    return flags;
+}
+
+}  // namespace
+
+std::vector<Bytes> words_of_first_line(ByteView code) {
+    using Found = wire::InlineWords::Found;
+    Bytes line(code.contains('\n') ? code.substr(0, code.find('\n')) : "");
+    wire::InlineWords splitter(line);
+    std::vector<Bytes> words;
+    for (ByteView word;;) {
+        const Found found = splitter.next(word);
+        if (found != Found::kWord) {
+            return found == Found::kEnd ? words : std::vector<Bytes>();
+        }
+        words.emplace_back(word);
+    }
+}
+
+const KnownScript* ScriptCache::find(ByteView sha) {
+    if (const auto found = recent_.find(sha); found != recent_.end()) {
+        return &found->second;
+    }
+    const auto found = older_.find(sha);
+    return found == older_.end() ? nullptr : keep(std::move(older_.extract(found).mapped()));
+}
+
+Result<const KnownScript*> ScriptCache::load(ByteView code, lua::Interpreter& interpreter) {
+    if (code.size() > kScriptBytesMax) {
+        return refuse("ERR a script has at most " + std::to_string(kScriptBytesMax) + " bytes");
+    }
+    KnownScript script{.sha = wire::sha1_hex(code)};
+    if (const KnownScript* const known = find(script.sha)) {
+        return known;
+    }
+    if (code.starts_with("#!")) {
+        script.flags = TRY(flags_of_shebang(code));
+    }
+    TRY(interpreter.check(code));
+    script.code = code;
+    return keep(std::move(script));
+}
+
+const KnownScript* ScriptCache::keep(KnownScript script) {
+    if (recent_bytes_ >= kRecentBytesMax) {
+        older_ = std::exchange(recent_, {});
+        recent_bytes_ = 0;
+    }
+    recent_bytes_ += kBesideCodeBytes + script.code.size();
+    KnownScript& place = recent_[script.sha];
+    place = std::move(script);
+    return &place;
+}
+
+}  // namespace distkv::gateway

@@ -1,0 +1,128 @@
+// EVAL, EVALSHA, FCALL and SCRIPT. The gateway finds the code, and sends it to the partition.
+#include "commands/scripts.h"
+
+#include "gateway/command_table.h"
+#include "gateway/handlers.h"
+#include "gateway/words.h"
+
+namespace distkv::gateway::answer {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+constexpr ByteView kNoSuchScript = "NOSCRIPT No matching script. Please use EVAL.";
+constexpr std::size_t kShaBytes = 40;
+
+// Returns a script that has only its keys and arguments.
+Result<lua::Script> keys_and_arguments(wire::RespArguments words) {
+    const std::int64_t count = TRY(integer_in(words[2]));
+    const wire::RespArguments rest = words.subspan(3);
+    if (count < 0) {
+        return refuse("ERR Number of keys can't be negative");
+    }
+    if (std::cmp_greater(count, rest.size())) {
+        return refuse("ERR Number of keys can't be greater than number of args");
+    }
+    return lua::Script{.keys = rest.first(count), .arguments = rest.subspan(count)};
+}
+
+// Code that declares no flags may be run by the _RO commands, and fails if it writes.
+Result<void> plan_script(const Turn& turn, const lua::Script& script,
+                         std::optional<unsigned> declared, Plan& plan) {
+    const bool only_reads = (find_command(turn.words[0])->flags & flag::kReadonly) != 0;
+    const unsigned flags = declared.value_or(only_reads ? lua::kNoWrites : 0);
+    if (only_reads && (flags & lua::kNoWrites) == 0) {
+        return refuse("ERR Can not execute a script with write flag using *_ro command.");
+    }
+    plan.ops.push_back(commands::call_of(script, flags, turn.client.version));
+    plan.say = commands::say::encoded;
+    return {};
+}
+
+Result<void> plan_known(const Turn& turn, lua::Script script, const KnownScript* known,
+                        Plan& plan) {
+    if (known == nullptr) {
+        return refuse(kNoSuchScript);
+    }
+    script.sha = known->sha;
+    script.code = known->code;
+    return plan_script(turn, script, known->flags, plan);
+}
+
+const KnownScript* find_script(const Turn& turn, ByteView sha) {
+    return sha.size() == kShaBytes ? turn.service.scripts().find(lower_case(sha)) : nullptr;
+}
+
+Result<const KnownScript*> load_script(const Turn& turn, ByteView code) {
+    return turn.service.scripts().load(code, turn.service.interpreter());
+}
+
+}  // namespace
+
+Result<void> eval(const Turn& turn, Plan& plan) {
+    const lua::Script script = TRY(keys_and_arguments(turn.words));
+    return plan_known(turn, script, TRY(load_script(turn, turn.words[1])), plan);
+}
+
+Result<void> evalsha(const Turn& turn, Plan& plan) {
+    if (turn.words[1].size() != kShaBytes) {
+        return refuse(kNoSuchScript);
+    }
+    const lua::Script script = TRY(keys_and_arguments(turn.words));
+    return plan_known(turn, script, find_script(turn, turn.words[1]), plan);
+}
+
+Result<void> fcall(const Turn& turn, Plan& plan) {
+    const auto found = turn.service.libraries().find_function(turn.words[1]);
+    if (!found) {
+        return refuse("ERR Function not found");
+    }
+    if (!integer_in(turn.words[2])) {
+        return refuse("ERR Bad number of keys provided");
+    }
+    lua::Script script = TRY(keys_and_arguments(turn.words));
+    script.sha = found->library->sha;
+    script.code = found->library->code;
+    script.function = found->function->name;
+    return plan_script(turn, script, found->function->flags, plan);
+}
+
+void script_load(Turn& turn) {
+    const auto known = load_script(turn, turn.words[2]);
+    known ? turn.out.bulk((*known)->sha) : turn.out.error(known.error().detail);
+}
+
+void script_exists(Turn& turn) {
+    turn.out.array(turn.words.size() - 2);
+    for (const ByteView sha : turn.words.subspan(2)) {
+        turn.out.integer(find_script(turn, sha) != nullptr ? 1 : 0);
+    }
+}
+
+void script_flush(Turn& turn) {
+    const ByteView how = turn.words.size() == 2 ? "SYNC" : turn.words[2];
+    if (turn.words.size() > 3 || !(says(how, "SYNC") || says(how, "ASYNC"))) {
+        turn.out.error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+        return;
+    }
+    turn.service.scripts() = {};
+    turn.out.simple("OK");
+}
+
+// A node answers nobody while a script runs.
+void script_kill(Turn& turn) {
+    turn.out.error("NOTBUSY No scripts in execution right now.");
+}
+
+void script_help(Turn& turn) {
+    const auto parts = subcommands_of(*find_command(turn.words[0]));
+    turn.out.array(parts.size());
+    for (const Command& part : parts) {
+        turn.out.simple(std::string(part.name.substr(part.name.find('|') + 1)) + ": " +
+                        std::string(part.summary));
+    }
+}
+
+}  // namespace distkv::gateway::answer

@@ -1,0 +1,103 @@
+// What a comparison with Redis cannot judge: bounds, caches, dumps. See testdata/redis/scripts.txt.
+#include <gtest/gtest.h>
+
+#include "gateway/conversation_test.h"
+#include "wire/digest.h"
+
+namespace distkv::gateway {
+namespace {
+
+using world::Task;
+
+std::string load_of(const std::string& library, const std::string& function) {
+    return "FUNCTION LOAD \"#!lua name=" + library + "\\nredis.register_function('" + function +
+           "', function() return 7 end)\"";
+}
+
+TEST(Scripts, ThatPassABoundChangeNothing) {
+    const std::string endless = "EVAL \"redis.call('set', 'a', 2) while true do end\" 1 a";
+    const std::string ended =
+        "(error) ERR the script does too much work; it was ended, and has changed nothing";
+    expect_dialogue({{"SET a 1", "OK"},
+                     {endless, ended},
+                     {"MULTI", "OK"},
+                     {"INCR a", "QUEUED"},
+                     {endless, "QUEUED"},
+                     {"EXEC", ended},
+                     {"GET a", "\"1\""}});
+}
+
+TEST(Scripts, AreKnownToTheRestOfTheirPipeline) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        const std::string code = "return redis.call('incr', 'n')";
+        const std::string by_sha = "EVALSHA " + wire::sha1_hex(code) + " 0\r\n";
+        co_await client.send("EVAL \"" + code + "\" 0\r\n" + by_sha + "GET n\r\nSCRIPT FLUSH\r\n" +
+                             by_sha);
+        for (const char* reply :
+             {"1", "2", "\"2\"", "OK", "(error) NOSCRIPT No matching script. Please use EVAL."}) {
+            EXPECT_EQ(co_await client.reply(), reply);
+        }
+    });
+}
+
+TEST(Scripts, WithoutKeysAreNotSentElsewhere) {
+    play(
+        [](Stage& stage) -> Task<void> {
+            std::swap(stage.cluster.served[0].members[0], stage.cluster.served[0].members[1]);
+            Client client = co_await stage.connect();
+            co_await speak(client, {{"EVAL 'return 1' 0", "1"},
+                                    {"EVAL 'return 1' 1 bar", "(error) MOVED 5061 10.0.0.2:7001"}});
+        },
+        {}, Clients::kWhoChooseNodes);
+}
+
+TEST(ScriptCache, ForgetsWhatIsNotUsed) {
+    lua::Interpreter interpreter;
+    ScriptCache cache;
+    const base::Bytes used = (*cache.load("return 1", interpreter))->sha;
+    const base::Bytes unused = (*cache.load("return 2", interpreter))->sha;
+    for (std::size_t i = 0; i < 40; ++i) {
+        EXPECT_TRUE(cache.load(std::string(kScriptBytesMax - i, ' '), interpreter).has_value());
+        EXPECT_NE(cache.find(used), nullptr);
+    }
+    EXPECT_EQ(cache.find(unused), nullptr);
+    EXPECT_FALSE(cache.load(std::string(kScriptBytesMax + 1, ' '), interpreter).has_value());
+}
+
+TEST(Functions, ComeFromTheSettingsOfTheCluster) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        co_await speak(client, {{load_of("one", "f"), "\"one\""}, {"FCALL f 0", "7"}});
+        std::vector<model::SettingChange> elsewhere = {
+            {"library:one",
+             "#!lua name=one\nredis.register_function('f', function() return 8 end)"},
+            {"other", "stays"}};
+        EXPECT_TRUE(co_await stage.cluster.change_settings(elsewhere, stage.service.budget()));
+        co_await speak(client, {{"FCALL f 0", "8"}, {"FUNCTION FLUSH", "OK"}});
+        EXPECT_EQ(stage.cluster.settings().texts.size(), 1U);
+    });
+}
+
+TEST(Functions, AreRestoredFromADump) {
+    const std::string dump =
+        "\"\\x01\\x44#!lua name=one\\nredis.register_function('f', function() return 7 end)"
+        "\\x8d\\x1a\\xc9\\x13\"";
+    play([&](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        co_await speak(client, {{"FUNCTION RESTORE " + dump, "OK"}, {"FCALL f 0", "7"}});
+        EXPECT_TRUE((co_await client.ask("FUNCTION DUMP")).ends_with("end)\x8d\x1a\xc9\x13\""));
+        co_await speak(
+            client,
+            {{"FUNCTION RESTORE " + dump, "(error) ERR Library one already exists"},
+             {"FUNCTION RESTORE " + dump + " REPLACE", "OK"},
+             {"FUNCTION DELETE one", "OK"},
+             {load_of("two", "f"), "\"two\""},
+             {"FUNCTION RESTORE " + dump + " REPLACE", "(error) ERR Function f already exists"},
+             {"FUNCTION RESTORE " + dump + " FLUSH", "OK"},
+             {"FUNCTION DELETE two", "(error) ERR Library not found"}});
+    });
+}
+
+}  // namespace
+}  // namespace distkv::gateway
