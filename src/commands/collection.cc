@@ -52,6 +52,14 @@ Result<void> check_length(ByteView what, ByteView bytes, std::size_t most) {
     return {};
 }
 
+std::uint64_t bytes_of(const Part& part, ByteView element) {
+    std::uint64_t bytes = element.size();
+    for (const crdt::Effect& each : part.cells.all()) {
+        bytes += each.cell.value.size();
+    }
+    return bytes;
+}
+
 Result<bool> unless_missing(Result<bool> changed) {
     return !changed && changed.error().code == base::Errc::kRetry ? false : std::move(changed);
 }
@@ -194,12 +202,16 @@ Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
     if (effects.empty()) {
         return false;
     }
+    const std::uint64_t bytes_before = before ? bytes_of(part, element) : 0;
     for (crdt::Effect& effect : effects) {
         TRY(keys_->write(*key_, part, std::move(effect)));
     }
     const MaybeBytes after = sort_key_in(part, element);
     crdt::Summary& summary = key_->core.summary;
     summary.live[static_cast<std::size_t>(type_)] += (after ? 1 : 0) - (before ? 1 : 0);
+    summary.bytes -=
+        summary.nothing_lives() ? summary.bytes : std::min(summary.bytes, bytes_before);
+    summary.bytes += after ? bytes_of(part, element) : 0;
     summary.written.raise(writer.dot);
     key_->written = writer.dot.hlc;
     Index index(*keys_, *key_);

@@ -76,6 +76,9 @@ Task<Result<model::KeyCount>> Coordinator::count_keys(model::KeyspaceId keyspace
     const auto add = [&](model::SlotRange slots) -> Task<Result<void>> {
         const ScanPage page = CO_TRY(co_await scan(keyspace, ScanPlace::at(slots.from), 0, budget));
         count.keys += page.keys_there;
+        count.usage.expiring += page.usage.expiring;
+        count.usage.bytes += page.usage.bytes;
+        count.usage.evicted += page.usage.evicted;
         count.at = std::max(count.at, page.at);
         co_return Result<void>();
     };

@@ -152,6 +152,16 @@ Type type_at(const KeyState& state, const Header& header, time::Hlc now) {
     return string_shows(state, header) ? Type::kString : Type::kNone;
 }
 
+std::uint64_t value_bytes(const KeyState& state, const Header& header) {
+    if (!state.summary.nothing_lives()) {
+        return state.summary.bytes;
+    }
+    if (const Effect* const set = winner(state.group(Tag::kRegister), header)) {
+        return set->cell.value.size();
+    }
+    return sizeof(std::int64_t);
+}
+
 Summary summarize(const KeyState& state) {
     CHECK(state.whole);
     Summary summary;

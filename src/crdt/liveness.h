@@ -47,6 +47,9 @@ bool has_debris(const KeyState& state);
 Type type_at(const KeyState& state, time::Hlc now);
 Type type_at(const KeyState& state, const Header& header, time::Hlc now);  // header_of(state)
 
+// Of a key that exists: a string's length, 8 for a counter, or the bytes of all elements.
+std::uint64_t value_bytes(const KeyState& state, const Header& header);
+
 // Counts the living elements of a whole state.
 Summary summarize(const KeyState& state);
 

@@ -228,6 +228,7 @@ Merged merge_header(KeyState& state, const Effect& effect) {
         state.summary.live = summarize(state).live;
     } else if (changed && clears) {
         state.summary.live = {};
+        state.summary.bytes = 0;
     }
     return {.changed = changed};
 }

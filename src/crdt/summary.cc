@@ -8,12 +8,15 @@ namespace distkv::crdt {
 
 namespace {
 constexpr std::uint8_t kVersion = 1;
-}
+constexpr std::uint8_t kUncounted = 1;
+constexpr std::uint8_t kHasBytes = 2;
+}  // namespace
 
 base::Bytes encode_summary(const Summary& summary) {
     base::Encoder out;
     out.fixed(kVersion);
-    out.fixed(static_cast<std::uint8_t>(summary.uncounted ? 1 : 0));
+    out.fixed(static_cast<std::uint8_t>((summary.uncounted ? kUncounted : 0) |
+                                        (summary.bytes > 0 ? kHasBytes : 0)));
     out.varint(kTypes - static_cast<std::size_t>(std::ranges::count(summary.live, 0U)));
     for (std::uint8_t type = 0; type < kTypes; ++type) {
         if (summary.live[type] > 0) {
@@ -22,6 +25,9 @@ base::Bytes encode_summary(const Summary& summary) {
         }
     }
     summary.written.encode(out);
+    if (summary.bytes > 0) {
+        out.varint(summary.bytes);
+    }
     return std::move(out).take();
 }
 
@@ -29,11 +35,11 @@ base::Result<Summary> decode_summary(base::ByteView bytes) {
     base::Decoder in(bytes);
     Summary summary;
     static_cast<void>(TRY(in.version(kVersion)));
-    const std::uint8_t uncounted = TRY(in.fixed<std::uint8_t>());
-    if (uncounted > 1) {
+    const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
+    if (flags > (kUncounted | kHasBytes)) {
         return base::fail(base::Errc::kCorrupt, "a summary with an unknown flag");
     }
-    summary.uncounted = uncounted == 1;
+    summary.uncounted = (flags & kUncounted) != 0;
     const std::uint64_t count = TRY(in.varint());
     int last = -1;
     for (std::uint64_t i = 0; i < count; ++i) {
@@ -46,6 +52,12 @@ base::Result<Summary> decode_summary(base::ByteView bytes) {
         last = type;
     }
     summary.written = TRY(model::VersionVector::decode(in));
+    if ((flags & kHasBytes) != 0) {
+        summary.bytes = TRY(in.varint());
+        if (summary.bytes == 0) {
+            return base::fail(base::Errc::kCorrupt, "a summary that ends with 0 bytes");
+        }
+    }
     TRY(in.finish());
     return summary;
 }

@@ -3,9 +3,10 @@
 // key that has none is a plain register, or nothing.
 //
 //     byte    version, 1
-//     byte    1: there are cells that are not counted, else 0
+//     byte    1: there are cells that are not counted; + 2: it ends with bytes
 //     varint  how many types follow, then of each, types ascending: byte type, varint live elements
 //     version vector of what was written
+//     varint  bytes, unless they are 0
 #pragma once
 
 #include <array>
@@ -21,7 +22,8 @@ namespace distkv::crdt {
 struct Summary {
     std::array<std::uint64_t, kTypes> live{};  // Elements that show. Strings are not counted.
     model::VersionVector written;              // Covers the dot of every cell that is counted.
-    bool uncounted = false;  // There are cells of a header, or amounts of a string.
+    bool uncounted = false;   // There are cells of a header, or amounts of a string.
+    std::uint64_t bytes = 0;  // Of the elements that show, as commands::Collection counts them.
 
     [[nodiscard]] std::uint64_t of(Type type) const { return live[static_cast<std::size_t>(type)]; }
     [[nodiscard]] bool nothing_lives() const { return live == decltype(live){}; }

@@ -68,6 +68,9 @@ base::Bytes encode(const ScanPage& page) {
     }
     if (says_when) {
         page.at.encode(out);
+        out.varint(page.usage.expiring);
+        out.varint(page.usage.bytes);
+        out.varint(page.usage.evicted);
     }
     return std::move(out).take();
 }
@@ -90,6 +93,9 @@ Result<ScanPage> decode_scan_page(base::ByteView bytes) {
         if (page.at == time::Hlc{}) {
             return base::fail(Errc::kCorrupt, "at: a page that does not say it has version 1");
         }
+        page.usage.expiring = TRY(in.varint("expiring"));
+        page.usage.bytes = TRY(in.varint("bytes"));
+        page.usage.evicted = TRY(in.varint("evicted"));
     }
     TRY(decoder.finish());
     return page;

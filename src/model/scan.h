@@ -9,7 +9,7 @@
 //     question: byte version, 1; varint keyspace, policy version, place, keys wanted at least
 //     answer:   byte version: 2 if it says as of when it is, else 1; varint keys in the partition;
 //               flag, of 1: varint place; varint count, then of each: bytes key, byte type;
-//               8 bytes stamp, only in version 2
+//               only in version 2: 8 bytes stamp; varint expiring, bytes, evicted
 #pragma once
 
 #include <cstdint>
@@ -55,11 +55,19 @@ struct ScannedKey {
     std::uint8_t type = 0;  // crdt::Type
     bool operator==(const ScannedKey&) const = default;
 };
+// What partitions count beside their keys, from feature level 2 on.
+struct Usage {
+    std::uint64_t expiring = 0;  // Keys with an expiry, and deleted ones that are being swept.
+    std::uint64_t bytes = 0;     // Of keys and values.
+    std::uint64_t evicted = 0;   // Keys, ever.
+    bool operator==(const Usage&) const = default;
+};
 struct ScanPage {
     std::uint64_t keys_there = 0;   // Expired ones count until they are reaped.
     std::optional<ScanPlace> next;  // Nothing: the partition ends here.
     std::vector<ScannedKey> keys;
     time::Hlc at;  // It shows nothing that was written later. 0: not known.
+    Usage usage = {};
     bool operator==(const ScanPage&) const = default;
 };
 
@@ -67,6 +75,7 @@ struct ScanPage {
 struct KeyCount {
     std::uint64_t keys = 0;  // Expired ones count until they are reaped.
     time::Hlc at;            // As a ScanPage's.
+    Usage usage = {};
 };
 
 // All keys of a page, and how many; beyond it a page ends within a slot.

@@ -150,6 +150,22 @@ TEST(Collections, ADeletedOrExpiredOneGivesAllItsRoomBack) {
     }
 }
 
+TEST(Collections, TheSizeIsThatOfKeysAndValues) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        const std::pair<std::string, std::int64_t> steps[] = {
+            {"SET key value", 8},  {"APPEND key s", 9},
+            {"INCR n", 18},        {"DEL key n", 0},
+            {"HSET h ab cde", 6},  {"HSET h ab c x yz", 7},
+            {"PEXPIRE h 9000", 7}, {"SET h text", 5},
+            {"DEL h", 0},          {many_fields(3000), 43'891},
+            {"DEL h", 0},          {"HSET h field-999 v", 11}};
+        for (const auto& [line, bytes] : steps) {
+            static_cast<void>(co_await say(leader, line));
+            EXPECT_EQ(leader.store.find(kGroup)->now().counts.bytes, bytes) << line.substr(0, 30);
+        }
+    });
+}
+
 TEST(Collections, AnOperationThatIsRefusedLeavesTheOthersOfItsRequest) {
     on_a_leader([](Leader& leader) -> Task<void> {
         const auto reply = co_await leader.partitions.execute(

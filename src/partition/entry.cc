@@ -46,6 +46,7 @@ void encode(const Outcome& outcome, base::Encoder& out) {
     out.varint(outcome.client.region.value);
     out.bytes(outcome.answer);
     outcome.adds.encode(out);
+    outcome.adds.encode_size(out);
     out.bytes(storage::encode_change_set(outcome.set));
 }
 
@@ -66,6 +67,7 @@ Result<Outcome> decode_outcome(base::Decoder& in, model::SpaceId space) {
     outcome.client.region.value = TRY(in.varint());
     outcome.answer = base::Bytes(TRY(in.bytes(base::limits::kFrameBytesMax)));
     outcome.adds = TRY(KeyCounts::decode(in));
+    TRY(outcome.adds.decode_size(in));
     outcome.set = TRY(
         decode_set(TRY(in.bytes(base::limits::kFrameBytesMax)), storage::kChangeSetVersion, space));
     return outcome;

@@ -19,7 +19,7 @@
 //         bytes name of the client, varint its region
 //         bytes answer: a reply (model/request.h), or byte 0, byte code, bytes text: a failure;
 //             none: too long to be remembered
-//         what it adds to the counts of keys (key_counts.h), bytes change set
+//         what it adds to the counts of keys and to their size (key_counts.h), bytes change set
 //         (storage/change_set.h)
 //       then, if any request has hints or messages, of each: byte 1 skips the standbys + 2 is
 //         strong + 4 has messages; varint number of increments, of each: varint place, signed

@@ -42,6 +42,7 @@ Entry changes_of_two() {
     Entry entry = changes(2);
     Outcome second = outcome();
     second.request.sequence = 301;
+    second.adds += {.bytes = -3, .evicted = 1};
     second.client = {"shop", {2}};
     std::get<Changes>(entry.what).outcomes.push_back(std::move(second));
     return entry;
@@ -96,8 +97,9 @@ TEST(PartitionEntry, GoldenBytes) {
                          storage::encode_change_set(one_register(), 1)},
         {changes_of_two(),
          Bytes("\x01\x02\x16\0\x10\0\0\0\0\0\0\x01\x03\x05\x05\x02", 16) +
-             Bytes("\x07\x02\xac\x02\xab\x02\0\0\x03yes\x02\x01", 14) + set_with_length() +
-             Bytes("\x07\x02\xad\x02\xab\x02\x04shop\x02\x03yes\x02\x01", 18) + set_with_length()},
+             Bytes("\x07\x02\xac\x02\xab\x02\0\0\x03yes\x02\x01\0\0", 16) + set_with_length() +
+             Bytes("\x07\x02\xad\x02\xab\x02\x04shop\x02\x03yes\x02\x01\x05\x02", 20) +
+             set_with_length()},
         {configure(), Bytes("\x01\x01\0\x02\x01\x01\0\0\0\0\x01\0", 12)},
         {joined(), Bytes("\x01\x02\0\x08\x04\x05\x01\0\0\0\x01", 11)},
         {clear(), Bytes("\x01\x01\0\x03\x09\x01\x61", 7)},

@@ -55,7 +55,7 @@ Result<KeyState> Evaluation::core(model::KeyName& name) {
     rests_on_overlay_ = rests_on_overlay_ || pending != nullptr;
     Result<KeyState> state = pending != nullptr ? *pending : take(TRY(store_.load(name)));
     if (state) {
-        counted_before_ += counted(*state);
+        counted_before_ += counted(name.key, *state);
     }
     return state;
 }
@@ -131,7 +131,7 @@ time::Hlc Evaluation::gone_since() {
 KeyCounts Evaluation::adds() {
     KeyCounts sum;
     for (const auto& [name, key] : keys_.keys()) {
-        sum += counted(key.core);
+        sum += counted(name, key.core);
     }
     sum -= counted_before_;
     return sum;

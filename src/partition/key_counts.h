@@ -1,7 +1,9 @@
-// How many keys a partition has, so that nobody has to read them to know. The leader counts what a
-// request changes, because only there the keys are at hand; everybody adds it up.
+// How many keys a partition has, and how large they are, so that nobody has to read them to know.
+// The leader counts what a request changes, because only there the keys are at hand; everybody adds
+// it up.
 //
 // A key whose time has come counts until it has been reaped, as Redis does it.
+// Entries of feature level 1 count no bytes, so `bytes` is too low by what they have left.
 #pragma once
 
 #include <cstdint>
@@ -15,27 +17,40 @@ namespace distkv::partition {
 struct KeyCounts {
     std::int64_t keys = 0;
     std::int64_t expiring = 0;  // Keys that need the reaper: they have an expiry, or debris.
+    std::int64_t bytes = 0;     // Of keys and values.
+    std::int64_t evicted = 0;   // Keys, ever.
 
     bool operator==(const KeyCounts&) const = default;
 
     KeyCounts& operator+=(const KeyCounts& other) {
         keys += other.keys;
         expiring += other.expiring;
+        bytes += other.bytes;
+        evicted += other.evicted;
         return *this;
     }
     KeyCounts& operator-=(const KeyCounts& other) {
         keys -= other.keys;
         expiring -= other.expiring;
+        bytes -= other.bytes;
+        evicted -= other.evicted;
         return *this;
+    }
+    [[nodiscard]] std::uint64_t size() const {
+        return bytes < 0 ? 0 : static_cast<std::uint64_t>(bytes);
     }
     [[nodiscard]] bool is_possible() const { return expiring >= 0 && keys >= 0; }
 
     //     signed varint keys, signed varint expiring
     void encode(base::Encoder& out) const;
     static base::Result<KeyCounts> decode(base::Decoder& in);
+    //     signed varint bytes, signed varint evicted: from feature level 2 on
+    void encode_size(base::Encoder& out) const;
+    base::Result<void> decode_size(base::Decoder& in);
+    [[nodiscard]] bool has_size() const { return bytes != 0 || evicted != 0; }
 };
 
 // Of one key: one or none.
-KeyCounts counted(const crdt::KeyState& state);
+KeyCounts counted(base::ByteView key, const crdt::KeyState& state);
 
 }  // namespace distkv::partition

@@ -150,7 +150,7 @@ void StoreMachine::stage(Clear clear, const Entry& entry, Staged& staged) const 
     remove(rows_of(staged.state.value_or(now_.state)), staged.batch);
     staged.sets.clear();
     staged.clears = true;
-    staged.counts = {};
+    staged.counts = {.evicted = staged.counts.evicted};
     staged.past_from = time::Hlc{};
     if (entry.keeps_the_past()) {
         begin_past_at(entry.header.hlc, staged);

@@ -82,12 +82,12 @@ private:
         crdt::KeyState& state = states_[name];
         std::vector<crdt::Dropped> dropped;
         KeyCounts adds;
-        adds -= counted(state);
+        adds -= counted(name.key, state);
         crdt::Effects effects = command(state, {dot, seen_});
         seen_.raise(dot);
         storage::ChangeSet set{
             {storage::merge_and_trim(state, name, std::move(effects), seen_, dropped)}};
-        adds += counted(state);
+        adds += counted(name.key, state);
         Outcome outcome{.request = {1, 1, sequence},
                         .needs_from = 0,
                         .client = {},

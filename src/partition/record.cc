@@ -5,12 +5,17 @@ namespace distkv::partition {
 namespace {
 
 constexpr std::uint8_t kVersion = 5;
+constexpr char kBeginsWithSize = 6;
 constexpr std::size_t kMarkBytesMax = std::size_t{1} << 20;
 
 }  // namespace
 
 base::Bytes encode(const Record& record) {
     base::Encoder out;
+    if (record.counts.has_size()) {
+        out.fixed(std::uint8_t{kBeginsWithSize});
+        record.counts.encode_size(out);
+    }
     const bool moved = record.reigns != Reigns{};
     const bool copies = moved || record.copying != Record::Copying{};
     const bool follows = copies || record.followed != Record::Cursor{};
@@ -45,12 +50,19 @@ base::Bytes encode(const Record& record) {
 
 base::Result<Record> decode_record(base::ByteView bytes) {
     base::Decoder in(bytes);
-    const std::uint8_t version = TRY(in.version(kVersion));
     Record record;
+    if (bytes.starts_with(kBeginsWithSize)) {
+        static_cast<void>(in.fixed<std::uint8_t>());
+        TRY(record.counts.decode_size(in));
+        if (!record.counts.has_size()) {
+            return base::fail(base::Errc::kCorrupt, "a record begins with an empty size");
+        }
+    }
+    const std::uint8_t version = TRY(in.version(kVersion));
     record.mark = TRY(shard::decode_mark(TRY(in.bytes(kMarkBytesMax))));
     record.seen = TRY(model::VersionVector::decode(in));
     record.state = TRY(GroupState::decode(in));
-    record.counts = TRY(KeyCounts::decode(in));
+    record.counts += TRY(KeyCounts::decode(in));
     if (!record.counts.is_possible()) {
         return base::fail(base::Errc::kCorrupt, "a partition with less than no keys");
     }

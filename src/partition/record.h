@@ -1,6 +1,7 @@
 // Everything that a partition's entries have come to beside the rows of its keys: one row of the
 // engine, and the beginning of a saved state.
 //
+//     byte    6, then the size of the keys (key_counts.h): only if they have one
 //     byte    version: 5 with retries, 4 once the home has moved, 3 while a branch is copied,
 //             2 of one that has followed another, else 1
 //     bytes   mark (shard/machine.h)

@@ -49,6 +49,10 @@ TEST(Record, GoldenBytes) {
         EXPECT_EQ(encode(record), bytes);
         EXPECT_EQ(decode_record(bytes).value(), record);
     }
+    Record sized = example();
+    sized.counts += {.bytes = 5, .evicted = 1};
+    EXPECT_EQ(encode(sized), "\x06\x0a\x02" + encode(example()));
+    EXPECT_EQ(decode_record(encode(sized)).value(), sized);
 }
 
 TEST(Record, TruncationsAndTailsAreCorrupt) {

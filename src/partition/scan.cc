@@ -50,6 +50,9 @@ Result<Partitions::Attempt> Partitions::try_scan(GroupId id, const model::Scan& 
     walk.page.keys_there = static_cast<std::uint64_t>(record.counts.keys);
     if (options_.feature_level() >= 2) {  // A former program could not read it.
         walk.page.at = record.seen.newest();
+        walk.page.usage = {.expiring = static_cast<std::uint64_t>(record.counts.expiring),
+                           .bytes = record.counts.size(),
+                           .evicted = static_cast<std::uint64_t>(record.counts.evicted)};
     }
     if (scan.keys_min == 0) {
         return Attempt{Scanned{}};
