@@ -73,6 +73,7 @@
     X(partition_forgets_where_the_past_begins, "the past is read where versions are gone")        \
     X(partition_past_goes_out_of_order, "names of the past are written without their record")     \
     X(partition_past_stays_open, "a leader stamps below a moment that was read as the past")      \
+    X(partition_evicts_as_sampled, "a key is evicted whatever was written since it was sampled")  \
     X(partition_forgets_gone_keys, "a watched key may come and go without being noticed")         \
     X(control_moves_a_home_too_early, "a home moves before the next one has all of it")           \
     X(control_promotes_too_early, "a branch takes over while the old home has permission")        \

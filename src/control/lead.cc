@@ -152,6 +152,10 @@ Task<Result<void>> Steward::configure(GroupId group) {
     next.epoch = partition->epoch;
     next.slots = partition->slots;
     next.history_ms = keyspace.history_ms;
+    next.limit = keyspace.limit;
+    if (next.limit.is_set()) {
+        next.limit.bytes = std::max<std::uint64_t>(1, next.limit.bytes / keyspace.partitions);
+    }
     next.follows = partition->follows;
     next.after = partition->after;
     next.sealed = (is_known && now.sealed) || partition->deposed != directory::Deposed::kNo;

@@ -162,6 +162,14 @@ std::uint64_t value_bytes(const KeyState& state, const Header& header) {
     return sizeof(std::int64_t);
 }
 
+time::Hlc last_written(const KeyState& state) {
+    time::Hlc last = state.summary.written.newest();
+    for (const Effect& each : state.all()) {
+        last = std::max(last, each.cell.dot.hlc);
+    }
+    return last;
+}
+
 Summary summarize(const KeyState& state) {
     CHECK(state.whole);
     Summary summary;

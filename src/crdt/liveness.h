@@ -50,6 +50,9 @@ Type type_at(const KeyState& state, const Header& header, time::Hlc now);  // he
 // Of a key that exists: a string's length, 8 for a counter, or the bytes of all elements.
 std::uint64_t value_bytes(const KeyState& state, const Header& header);
 
+// The newest stamp of the key, of its elements too.
+time::Hlc last_written(const KeyState& state);
+
 // Counts the living elements of a whole state.
 Summary summarize(const KeyState& state);
 

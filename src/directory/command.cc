@@ -91,6 +91,7 @@ void fields(Fields& f, T& command) {
             [](auto& f, auto& regions) { f.list(regions, kRegionsMax, kEachId); });
     f.since(2, command.level, model::Level::kStrong, kLevel);
     f.since(2, command.protection, {}, kProtection);
+    f.since(2, command.limit, {}, kLimit);
 }
 
 template <class Fields, Like<DropKeyspace> T>
@@ -173,6 +174,13 @@ void fields(Fields& f, T& command) {
     f.id(command.keyspace);
     f.number(command.expected_version);
     kProtection(f, command.protection);
+}
+
+template <class Fields, Like<SetLimit> T>
+void fields(Fields& f, T& command) {
+    f.id(command.keyspace);
+    f.number(command.expected_version);
+    kLimit(f, command.limit);
 }
 
 template <class Fields, Like<FailOver> T>
@@ -264,7 +272,8 @@ std::string_view name_of(const Command& command) {
         "set protection",
         "fail over",
         "give up cut",
-        "change settings"};
+        "change settings",
+        "set limit"};
     return kNames[command.index()];
 }
 

@@ -98,6 +98,7 @@ struct CreateKeyspace {
     std::vector<RegionId> regions = {};
     model::Level level = model::Level::kStrong;
     Protection protection = {};
+    model::MemoryLimit limit = {};
     bool operator==(const CreateKeyspace&) const = default;
 };
 struct DropKeyspace {
@@ -169,6 +170,14 @@ struct SetProtection {
     std::uint64_t expected_version = 0;
     Protection protection;
     bool operator==(const SetProtection&) const = default;
+};
+
+// Answers the new policy version, too.
+struct SetLimit {
+    KeyspaceId keyspace;
+    std::uint64_t expected_version = 0;
+    model::MemoryLimit limit;
+    bool operator==(const SetLimit&) const = default;
 };
 
 // ---- Homes --------------------------------------------------------------------------------------
@@ -270,7 +279,7 @@ using Command =
                  SetDirectoryVoter, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
                  ReportMembers, ReplicaGone, ReplicaLost, SetHistory, SetRegions, OpenBranches,
                  SetLevel, AddRegion, PauseRegion, MoveHome, SetStandbys, SetProtection, FailOver,
-                 GiveUpCut, ChangeSettings>;
+                 GiveUpCut, ChangeSettings, SetLimit>;
 
 std::string_view name_of(const Command& command);  // "join": for people.
 

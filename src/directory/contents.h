@@ -30,6 +30,7 @@
 #include "model/feature_level.h"
 #include "model/key_name.h"
 #include "model/level.h"
+#include "model/memory_limit.h"
 #include "model/origin.h"
 #include "model/shared_settings.h"
 #include "raft/membership.h"
@@ -187,6 +188,7 @@ struct Keyspace {
     std::vector<RegionId> paused;
     Protection protection;
     std::vector<Failover> failovers;  // Oldest first.
+    model::MemoryLimit limit = {};    // Each partition has an equal share.
 
     bool operator==(const Keyspace&) const = default;
 };

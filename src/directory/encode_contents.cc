@@ -79,6 +79,7 @@ void fields(Fields& f, T& keyspace) {
     f.since(2, keyspace.failovers, {}, [](auto& f, auto& failovers) {
         f.list(failovers, kFailoversMax, [](auto& f, auto& one) { fields(f, one); });
     });
+    f.since(2, keyspace.limit, {}, kLimit);
 }
 
 template <class Fields, Like<Replica> T>

@@ -123,6 +123,7 @@ TEST(DirectoryBytes, OfEachCommand) {
         {GiveUpCut{KeyspaceId{2}, {3}}, "021c020300000000000000"},
         {ChangeSettings{7, {{"a", "x"}, {"b", {}, model::SettingChange::Only::kIfPresent}}},
          "021d070201610101780001620002"},
+        {SetLimit{KeyspaceId{2}, 3, {300, model::Eviction::kAllkeysLru}}, "021e0203ac0204"},
     };
     static_assert(std::size(cases) == std::variant_size_v<Command>);
     for (const auto& [command, bytes] : cases) {
@@ -138,9 +139,9 @@ constexpr std::string_view kFullContentsOfLevel2 =
     "0172c801017603010010000000000000010102aa0000000000000000000000000000020103613a310003623a3200"
     "0172c801017603010020000000000000030003aa0000000000000000000000000000030103613a310003623a3200"
     "0172c801017603030030000000000000000002010764656661756c74010202001000000000000000ac0200000000"
-    "000000000000020178020101009000000000000001000000000000000000000003020100808001010202ac020202"
-    "01010102000005020102010000010205000000000000000003020080400102000001060202020200000106000000"
-    "000000000000040280408080010102000001070102020200000107000000000000000000000000";
+    "00000000000000070201780201010090000000000000010000000000000000000000000703020100808001010202"
+    "ac020202010101020000050201020100000102050000000000000000030200804001020000010602020202000001"
+    "06000000000000000000040280408080010102000001070102020200000107000000000000000000000000";
 
 TEST(DirectoryBytes, WhatCameWithAFeatureLevelIsWrittenFromThenOn) {
     State state = State::decode(full_contents().encode()).value();
@@ -161,7 +162,7 @@ TEST(DirectoryBytes, WhatCameWithAFeatureLevelIsWrittenFromThenOn) {
     CreateKeyspace with_history = plain;
     with_history.history_ms = 5;
     EXPECT_EQ(hex(encode(with_history)),
-              "02" + hex(encode(plain)).substr(2) + "050000000000000000");
+              "02" + hex(encode(plain)).substr(2) + "0500000000000000000007");
     EXPECT_EQ(decode_command(encode(with_history)).value(), Command(with_history));
     EXPECT_FALSE(decode_command(encode(with_history), 1).has_value());
 }

@@ -231,6 +231,10 @@ inline constexpr auto kNumber = [](auto& f, auto& number) { f.number(number); };
 inline constexpr auto kLevel = [](auto& f, auto& level) {
     f.choice(level, model::Level::kStrong, model::Level::kSession);
 };
+inline constexpr auto kLimit = [](auto& f, auto& limit) {
+    f.number(limit.bytes);
+    f.choice(limit.eviction, model::Eviction::kVolatileLru, model::Eviction::kNone);
+};
 inline constexpr auto kProtection = [](auto& f, auto& protection) {
     f.choice(protection.acknowledge, Acknowledge::kAsync, Acknowledge::kSync);
     f.id(protection.standby);

@@ -123,7 +123,8 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
                                .history_ms = command.history_ms,
                                .regions = command.regions,
                                .level = command.level,
-                               .protection = command.protection};
+                               .protection = command.protection,
+                               .limit = command.limit};
     const RegionId home = command.regions.empty() ? RegionId{} : command.regions.front();
     const std::uint64_t width = model::kSlots / partitions;
     for (std::uint64_t i = 0; i < partitions; ++i) {
@@ -212,6 +213,10 @@ base::Result<Answer> State::run(const SetProtection& command) {
 base::Result<Answer> State::run(const SetLevel& command) {
     TRY(check_level(command.level));
     return set(command.keyspace, command.expected_version, &Keyspace::level, command.level);
+}
+
+base::Result<Answer> State::run(const SetLimit& command) {
+    return set(command.keyspace, command.expected_version, &Keyspace::limit, command.limit);
 }
 
 base::Result<Keyspace*> State::keyspace_at(KeyspaceId id) {

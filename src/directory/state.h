@@ -104,6 +104,7 @@ private:
     base::Result<Answer> run(const SetHistory& command);
     base::Result<Answer> run(const SetLevel& command);
     base::Result<Answer> run(const SetProtection& command);
+    base::Result<Answer> run(const SetLimit& command);
     [[nodiscard]] base::Result<void> check_standby(const Protection& protection,
                                                    const std::vector<RegionId>& regions) const;
     base::Result<Keyspace*> keyspace_at(KeyspaceId keyspace);

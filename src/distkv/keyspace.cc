@@ -29,18 +29,21 @@ struct Setting {
     bool changes;  // Also of a keyspace that is there.
     const char* example;
 };
-constexpr Setting kSettings[] = {{"history", Kind::kText, true, "history=24h"},
-                                 {"level", Kind::kText, true, "level=session"},
-                                 {"regions", Kind::kList, true, "regions=us-east,eu-west"},
-                                 {"replication", Kind::kNumber, true, "replication=3"},
-                                 {"home", Kind::kText, true, "home=us-east"},
-                                 {"acknowledge", Kind::kText, true, "acknowledge=semi-sync"},
-                                 {"standby", Kind::kText, true, "standby=nearest"},
-                                 {"failover", Kind::kText, true, "failover=lossless"},
-                                 {"failback", Kind::kText, true, "failback=true"},
-                                 {"orphans", Kind::kText, true, "orphans=review"},
-                                 {"mode", Kind::kText, false, "mode=primary"},
-                                 {"partitions", Kind::kNumber, false, "partitions=64"}};
+constexpr Setting kSettings[] = {
+    {"history", Kind::kText, true, "history=24h"},
+    {"level", Kind::kText, true, "level=session"},
+    {"regions", Kind::kList, true, "regions=us-east,eu-west"},
+    {"replication", Kind::kNumber, true, "replication=3"},
+    {"home", Kind::kText, true, "home=us-east"},
+    {"acknowledge", Kind::kText, true, "acknowledge=semi-sync"},
+    {"standby", Kind::kText, true, "standby=nearest"},
+    {"failover", Kind::kText, true, "failover=lossless"},
+    {"failback", Kind::kText, true, "failback=true"},
+    {"orphans", Kind::kText, true, "orphans=review"},
+    {"maxmemory", Kind::kText, true, "maxmemory=1gb"},
+    {"maxmemory-policy", Kind::kText, true, "maxmemory-policy=allkeys-lru"},
+    {"mode", Kind::kText, false, "mode=primary"},
+    {"partitions", Kind::kNumber, false, "partitions=64"}};
 
 Json list_in(const std::string& text) {
     Json::Array items;

@@ -37,7 +37,9 @@ std::string error_text(const base::Error& error, bool writes) {
                            : "TRYAGAIN the read was not answered: ") +
                    error.detail;
         case Errc::kFull:
-            return "OOM nothing happened, there is no room for writes: " + error.detail;
+            return begins_with_code(error.detail)
+                       ? error.detail
+                       : "OOM nothing happened, there is no room for writes: " + error.detail;
         case Errc::kCorrupt:
             break;
     }

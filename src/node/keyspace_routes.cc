@@ -89,7 +89,9 @@ Json::Object keyspace_json(const Safety& safety, KeyspaceId id, const RegionRepo
         {"partitions", keyspace.partitions},
         {"replication", keyspace.replication_factor},
         {"history", history_text(keyspace.history_ms)},
-        {"level", model::name_of(keyspace.level)}};
+        {"level", model::name_of(keyspace.level)},
+        {"maxmemory", keyspace.limit.bytes},
+        {"maxmemory-policy", model::name_of(keyspace.limit.eviction)}};
     std::ranges::move(protection_json(state, keyspace.protection), std::back_inserter(told));
     const std::vector<directory::GroupId> homes = state.partitions_in(id);
     told.emplace_back("quorums", quorums_of(state, homes));
@@ -120,6 +122,8 @@ Task<HttpReply> describe(const KeyspaceRouteParts& parts, const HttpTurn& turn) 
     }
     Json::Object told = keyspace_json(parts.watch.safety(), *id, reports);
     told.emplace_back("keys", keys ? Json(keys->keys) : Json());
+    told.emplace_back("bytes", keys ? Json(keys->usage.bytes) : Json());
+    told.emplace_back("evicted", keys ? Json(keys->usage.evicted) : Json());
     co_return say(std::move(told));
 }
 
@@ -171,10 +175,33 @@ Result<void> check_mode(const Json& body) {
             "; there is 'primary': one region takes the writes, the others follow");
 }
 
+// {"maxmemory":"1gb","maxmemory-policy":"allkeys-lru"}; what is not said stays as it is.
+Result<model::MemoryLimit> limit_in(const Json& body, model::MemoryLimit limit) {
+    const Json* const size = body.find("maxmemory");
+    if (size != nullptr && size->text() != nullptr) {
+        const auto bytes = model::parse_memory(*size->text());
+        if (!bytes) {
+            return fail(Errc::kInvalid, "maxmemory: a size like 100mb or 2gb is needed, or 0");
+        }
+        limit.bytes = *bytes;
+    } else {
+        limit.bytes = TRY(number_in(body, "maxmemory", limit.bytes));
+    }
+    if (body.find("maxmemory-policy") != nullptr) {
+        const auto eviction = model::parse_eviction(TRY(text_in(body, "maxmemory-policy")));
+        if (!eviction) {
+            return fail(Errc::kInvalid, "maxmemory-policy: " + eviction.error().detail);
+        }
+        limit.eviction = *eviction;
+    }
+    return limit;
+}
+
 // {"name":"shop","partitions":64,"replication":3,"history":"24h","regions":["us-east"]}
 Result<Command> create(const KeyspaceRouteParts& parts, const Json& body) {
-    std::vector<std::string> names{"name",  "partitions", "replication", "history",
-                                   "level", "regions",    "home",        "mode"};
+    std::vector<std::string> names{"name",      "partitions",      "replication", "history",
+                                   "level",     "regions",         "home",        "mode",
+                                   "maxmemory", "maxmemory-policy"};
     std::ranges::transform(kProtectionSettings, std::back_inserter(names),
                            &ProtectionSetting::name);
     TRY(check_names(body, names));
@@ -204,6 +231,7 @@ Result<Command> create(const KeyspaceRouteParts& parts, const Json& body) {
     directory::CreateKeyspace command =
         TRY(planned(std::move(wanted), parts.clock, parts.directory.state(), parts.hails));
     command.protection = TRY(protection_in(parts.directory.state(), body, {}));
+    command.limit = TRY(limit_in(body, {}));
     TRY(check_sync(command.protection, command.regions.size()));
     return command;
 }
@@ -288,6 +316,19 @@ std::vector<HttpRoute> settings(const ClusterChange& change) {
                 })};
 }
 
+HttpRoute limit_setting(const ClusterChange& change, const std::string& name, base::Bytes what,
+                        const char* example) {
+    return setting(change, name, std::move(what), example,
+                   [=](KeyspaceId id, std::uint64_t version, const Json& body) -> Result<Command> {
+                       if (body.find(name) == nullptr) {
+                           return fail(Errc::kInvalid,
+                                       name + ": a value like " + example + " is needed");
+                       }
+                       return directory::SetLimit{
+                           id, version, TRY(limit_in(body, change.state().find(id)->limit))};
+                   });
+}
+
 HttpRoute protection_setting(const ClusterChange& change, const ProtectionSetting& one) {
     return setting(
         change, one.name, one.what, one.example,
@@ -338,6 +379,12 @@ std::vector<HttpRoute> keyspace_routes(const ClusterChange& change,
          .answer = change.as_named(
              [change](const HttpTurn& turn) { return drop(change.state(), turn); })}};
     std::ranges::move(settings(change), std::back_inserter(all));
+    all.push_back(limit_setting(change, "maxmemory",
+                                "Says how many bytes of keys and values a keyspace may have.",
+                                R"("1gb")"));
+    all.push_back(limit_setting(change, "maxmemory-policy",
+                                "Says which keys are evicted when a keyspace is full.",
+                                R"("allkeys-lru")"));
     for (const ProtectionSetting& one : kProtectionSettings) {
         all.push_back(protection_setting(change, one));
     }

@@ -1,6 +1,4 @@
 // Collections at a leader: elements on their way, on the disk, and swept away.
-#include <ranges>
-
 #include "base/mutant.h"
 #include "commands/scripts.h"
 #include "partition/leader_test.h"
@@ -10,15 +8,6 @@ namespace distkv::partition {
 namespace {
 
 using namespace test;
-
-model::Op op_of(const std::string& line) {
-    std::vector<base::ByteView> words;
-    for (const auto word : std::views::split(line, ' ')) {
-        words.emplace_back(word.begin(), word.end());
-    }
-    const commands::Command& row = *commands::row_for(words);
-    return commands::call_of(words, row.flags, row.keys, wire::RespVersion::k2);
-}
 
 wire::RespValue value_of(const Result<Reply>& reply) {
     const auto* const bytes = reply ? std::get_if<MaybeBytes>(&reply->answers[0].answer) : nullptr;

@@ -128,8 +128,14 @@ time::Hlc Evaluation::gone_since() {
     return last;
 }
 
+Result<model::OpReply> Evaluation::evict(base::ByteView key) {
+    ++evicted_;
+    keys_.notify('e', "evicted", key);
+    return keys_.act(key, model::Remove{});
+}
+
 KeyCounts Evaluation::adds() {
-    KeyCounts sum;
+    KeyCounts sum{.evicted = evicted_};
     for (const auto& [name, key] : keys_.keys()) {
         sum += counted(name, key.core);
     }

@@ -28,12 +28,16 @@ public:
                            model::Reply& reply);
     [[nodiscard]] std::vector<storage::Range> missing() { return std::move(missing_); }
 
+    // Removes a key that exists, and counts it as evicted.
+    base::Result<model::OpReply> evict(base::ByteView key);
+
     // Whether it has read something that is not applied yet.
     [[nodiscard]] bool rests_on_overlay() const { return rests_on_overlay_; }
     // Since when all keys that it found expired have been so; zero if there are none.
     [[nodiscard]] time::Hlc gone_since();
     // What the changes add to the counts of the partition.
     [[nodiscard]] KeyCounts adds();
+    [[nodiscard]] const GroupState& state() const { return state_; }
 
 private:
     base::Result<crdt::KeyState> core(model::KeyName& name) override;
@@ -49,6 +53,7 @@ private:
     commands::Workspace keys_;
     std::vector<storage::Range> missing_;
     KeyCounts counted_before_;
+    std::int64_t evicted_ = 0;
     std::size_t loaded_bytes_ = 0;
     bool rests_on_overlay_ = false;
 };

@@ -9,7 +9,7 @@ using base::Result;
 
 namespace {
 
-constexpr std::uint8_t kVersion = 3;
+constexpr std::uint8_t kVersion = 4;
 constexpr std::uint8_t kHasBranches = 1;
 constexpr std::uint8_t kHasStandbys = 2;
 constexpr std::uint8_t kNeedsStandby = 4;
@@ -61,7 +61,11 @@ bool GroupState::says_more() const {
 }
 
 void GroupState::encode(base::Encoder& out) const {
-    out.fixed(knows_other_homes() ? kVersion : static_cast<std::uint8_t>(says_more() ? 2 : 1));
+    const std::uint8_t version = limit != model::MemoryLimit{} ? kVersion
+                                 : knows_other_homes()         ? 3
+                                 : says_more()                 ? 2
+                                                               : 1;
+    out.fixed(version);
     out.varint(keyspace.value);
     out.varint(policy_version);
     out.varint(lineage);
@@ -69,13 +73,13 @@ void GroupState::encode(base::Encoder& out) const {
     out.varint(slots.from.value);
     out.varint(slots.until.value);
     out.fixed(static_cast<std::uint8_t>(sealed ? 1 : 0));
-    if (says_more()) {
+    if (version >= 2) {
         out.varint(own_space.value);
         origin.encode(out);
         out.varint(history_ms);
         out.varint(follows.value);
     }
-    if (knows_other_homes()) {
+    if (version >= 3) {
         out.varint(after.word);
         out.varint(home_since);
         out.fixed(static_cast<std::uint8_t>((has_branches ? kHasBranches : 0) |
@@ -86,6 +90,10 @@ void GroupState::encode(base::Encoder& out) const {
         for (const base::GroupId standby : standbys) {
             out.varint(standby.value);
         }
+    }
+    if (version >= 4) {
+        out.varint(limit.bytes);
+        out.fixed(static_cast<std::uint8_t>(limit.eviction));
     }
 }
 
@@ -124,9 +132,17 @@ Result<GroupState> GroupState::decode(base::Decoder& in) {
         for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
             state.standbys.push_back({TRY(in.varint())});
         }
-        if (flags > (kHasBranches | kHasStandbys | kNeedsStandby) || !state.knows_other_homes()) {
+        if (flags > (kHasBranches | kHasStandbys | kNeedsStandby) ||
+            (version == 3 && !state.knows_other_homes())) {
             return base::fail(Errc::kCorrupt,
                               "a group's state has unknown flags, or the wrong version");
+        }
+    }
+    if (version >= 4) {
+        state.limit.bytes = TRY(in.varint());
+        state.limit.eviction = static_cast<model::Eviction>(TRY(in.fixed<std::uint8_t>()));
+        if (state.limit.eviction > model::Eviction::kNone || state.limit == model::MemoryLimit{}) {
+            return base::fail(Errc::kCorrupt, "a group's state has no proper memory limit");
         }
     }
     return state;

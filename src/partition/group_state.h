@@ -1,7 +1,7 @@
 // What a partition's group knows about itself, as its own log has decided it. The directory only
 // proposes; every request is checked against this.
 //
-//     byte    version, 3
+//     byte    version, 4
 //     varint  keyspace, policy version, lineage, epoch
 //     varint  first slot, slot behind the last
 //     byte    1 sealed, else 0
@@ -9,8 +9,9 @@
 //     varint  stamp above which it writes, position from which on it is the home; byte 1 has
 //             branches + 2 has standbys + 4 needs one; varint version of the standbys, their
 //             number, each group
+//     varint  memory limit in bytes; byte its policy
 //
-// The last item is not there in version 2, nor the one before it in version 1. Each is written
+// Each version before lacks one more item at the end. Each is written
 // while more would say nothing: so programs that know only version 1 can read it until a cluster
 // uses what is new.
 #pragma once
@@ -21,6 +22,7 @@
 #include "base/codec.h"
 #include "base/result.h"
 #include "model/key_name.h"
+#include "model/memory_limit.h"
 #include "time/hlc.h"
 
 namespace distkv::partition {
@@ -51,6 +53,7 @@ struct GroupState {
     // Of a home: the branches that must have a write before it is acknowledged.
     std::uint64_t standbys_version = 0;
     std::vector<base::GroupId> standbys;
+    model::MemoryLimit limit = {};  // This partition's share.
 
     bool operator==(const GroupState&) const = default;
 

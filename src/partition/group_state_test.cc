@@ -67,6 +67,10 @@ TEST(GroupState, GoldenBytes) {
         EXPECT_EQ(encoded(state), bytes);
         EXPECT_EQ(decoded(bytes).value(), state);
     }
+    GroupState limited = taken_over();
+    limited.limit = {300, model::Eviction::kAllkeysLru};
+    EXPECT_EQ(encoded(limited), "\x04" + encoded(taken_over()).substr(1) + "\xac\x02\x04");
+    EXPECT_EQ(decoded(encoded(limited)).value(), limited);
 }
 
 TEST(GroupState, WhatNoGroupIsInIsRefused) {

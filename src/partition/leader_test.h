@@ -3,9 +3,11 @@
 
 #include <functional>
 #include <map>
+#include <ranges>
 #include <vector>
 
 #include "clock/ceiling_file.h"
+#include "commands/table.h"
 #include "partition/machine_story_test.h"
 #include "partition/partitions.h"
 #include "world/scope.h"
@@ -124,6 +126,16 @@ inline Request request_of(std::vector<model::Op> ops, std::uint64_t sequence = 0
             .id = {1, 1, sequence},
             .watched = {},
             .ops = std::move(ops)};
+}
+
+// A command as a person types it.
+inline model::Op op_of(const std::string& line) {
+    std::vector<base::ByteView> words;
+    for (const auto word : std::views::split(line, ' ')) {
+        words.emplace_back(word.begin(), word.end());
+    }
+    const commands::Command& row = *commands::row_for(words);
+    return commands::call_of(words, row.flags, row.keys, wire::RespVersion::k2);
 }
 
 inline Task<void> ask(Leader& leader, Request request, std::vector<Result<Reply>>& replies) {

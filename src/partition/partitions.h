@@ -29,6 +29,7 @@
 #include "model/past.h"
 #include "model/request.h"
 #include "model/scan.h"
+#include "partition/cache.h"
 #include "partition/entry.h"
 #include "partition/following.h"
 #include "partition/gone_keys.h"
@@ -102,7 +103,7 @@ public:
     void set_room(std::function<bool(base::GroupId)> has_room) { has_room_ = std::move(has_room); }
 
     // Until it is ended: takes away keys whose time has come, where this node leads. Nobody sees
-    // them any more; what is won is room.
+    // them any more; what is won is room. Also evicts where a partition is above its memory limit.
     world::Task<void> reap();
 
     // Until it is ended: removes versions that the present needs no more, and that are older than
@@ -227,6 +228,8 @@ private:
         // No key is to go before that, as far as reap() knows. 0: it has not looked yet.
         std::uint64_t next_expiry_ms = 0;
         time::MonoTime reap_again{};
+
+        Cache cache;  // Only used under a memory limit.
     };
     // A replica that may answer.
     struct Here {
@@ -324,6 +327,17 @@ private:
     world::Task<base::Result<void>> reap(base::GroupId group);
     world::Task<base::Result<void>> take_away(base::GroupId group, GroupState state,
                                               std::vector<base::Bytes> keys);
+
+    // evict.cc
+    base::Result<std::optional<Attempt>> make_room(base::GroupId group, Leading& leading,
+                                                   const Here& here, const GroupState& state);
+    base::Result<std::optional<Attempt>> sample(Leading& leading, const GroupState& state);
+    base::Result<Attempt> evict(base::GroupId group, Leading& leading, const Here& here,
+                                const GroupState& state, std::uint64_t bytes);
+    world::Task<void> shrink(base::GroupId group);
+    void note_read(Leading& leading, const Record& record, base::ByteView key);
+    void note_read(Leading& leading, const Record& record, Evaluation& evaluation);
+    void note_written(Leading& leading, const Record& record, Evaluation& evaluation);
 
     // audit.cc
     world::Task<void> sum_up(base::GroupId group);

@@ -247,6 +247,9 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
                                                          : std::max(reply.at, host_.closed(id));
     }
     if (auto answer = read_lone_value(request, state, store_.tier())) {
+        if (state.limit.is_set() && leading) {
+            note_read(**leading, here.machine.now(), request.ops[0].key);
+        }
         reply.answers.push_back(*std::move(answer));
         return show(id, here, request, std::move(reply));
     }
@@ -272,6 +275,9 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
     if (strong && gone != time::Hlc{} && !MUTANT(partition_expires_beyond_ceiling) &&
         !stays_gone(id, here, **leading, gone)) {
         return Attempt{AwaitCeiling{gone}};
+    }
+    if (state.limit.is_set() && leading) {
+        note_read(**leading, here.machine.now(), evaluation);
     }
     explain_layer(request, world_.node(), store_.tier().counts().misses == misses);
     return show(id, here, request, std::move(reply));

@@ -36,6 +36,7 @@ Task<void> Partitions::reap() {
             if (Leading* const leading = leading_.find(group); leading != nullptr && !is_done) {
                 leading->next_expiry_ms = 0;  // The next walk finds it again.
             }
+            co_await shrink(group);
         }
     }
 }

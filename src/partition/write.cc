@@ -34,6 +34,8 @@ bool needs_room(const Request& request) {
         }
         return model::writes(op.action) && !std::holds_alternative<model::Remove>(op.action) &&
                !std::holds_alternative<model::GetAndRemove>(op.action) &&
+               !std::holds_alternative<model::Expire>(op.action) &&
+               !std::holds_alternative<model::GetAndExpire>(op.action) &&
                !std::holds_alternative<model::Reap>(op.action);
     });
 }
@@ -176,6 +178,11 @@ Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& req
     }
     if (leading->clear_index > replica.machine.now().mark.at.index) {
         return Attempt{AwaitApplied{{leading->clear_index, leading->term}}};
+    }
+    if (state.limit.is_set() && !request.clears && (request.ops.empty() || needs_room(request))) {
+        if (auto waits = TRY(make_room(id, *leading, replica, state))) {
+            return *std::move(waits);
+        }
     }
     if (!MUTANT(partition_ignores_what_writers_saw)) {
         const time::Hlc credible = time::Hlc::at(clock_.stamping_wall()).ahead_by(kStampedAheadMax);
@@ -324,6 +331,9 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
         hints.is_strong = is_strong;
     }
     const std::uint64_t index = TRY(append(id, leading, entry, request));
+    if (evaluation.state().limit.is_set()) {
+        note_written(leading, record, evaluation);
+    }
     note_pending(leading, index, evaluation);
     return Attempt{Appended{{index, leading.term}, std::move(reply)}};
 }

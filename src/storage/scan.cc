@@ -58,8 +58,9 @@ Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc
         if (type != crdt::Type::kNone || crdt::has_debris(state)) {
             const crdt::Header header = crdt::header_of(state);
             const bool expired = type == crdt::Type::kNone || header.expired(now);
-            page.items.push_back(
-                {name.name, type, expired, header.expires_ms, crdt::has_debris(state)});
+            page.items.push_back({name.name, type, expired, header.expires_ms,
+                                  crdt::has_debris(state), crdt::last_written(state),
+                                  name.name.key.size() + crdt::value_bytes(state, header)});
         }
         key = behind(prefix);
         if (place != Place::kEnd && walk.raw_key().starts_with(prefix)) {

@@ -29,6 +29,8 @@ struct ScannedKey {
     bool expired = false;                     // It does not show any more, and waits to be deleted.
     std::optional<std::uint64_t> expires_ms;  // Since 1970.
     bool has_debris = false;                  // If it has nothing else, it counts as expired.
+    time::Hlc written = {};
+    std::uint64_t bytes = 0;  // Of its name and value.
 };
 
 struct PageLimit {

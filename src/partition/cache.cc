@@ -1,0 +1,137 @@
+#include "partition/cache.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "model/scan.h"
+
+namespace distkv::partition {
+
+using model::Eviction;
+
+namespace {
+
+constexpr std::size_t kWays = 4;
+constexpr std::int64_t kPlacesMin = 64;
+constexpr std::int64_t kPlacesMax = 32'768;  // 512 KiB.
+
+constexpr std::int64_t kSamplesOfOne = 5;  // For each key that goes, as Redis.
+constexpr std::size_t kAtOnce = 100;
+constexpr std::uint64_t kBytesAtOnce = std::uint64_t{4} << 20;  // They are loaded.
+
+std::uint32_t hash_of(base::ByteView key) {
+    return static_cast<std::uint32_t>(model::scan_hash(key));
+}
+
+Uses::Worth worth_of(const Cache::Candidate& one, const Uses& uses, Eviction by, time::Hlc now) {
+    if (one.key.expired) {
+        return {0, 0};
+    }
+    if (by == Eviction::kVolatileTtl) {
+        return {1, one.key.expires_ms.value_or(UINT64_MAX)};
+    }
+    if (!model::goes_by_use(by)) {
+        return {1, one.lot};
+    }
+    const auto [count, at] = uses.worth_of(one.hash, by, now);
+    return {1 + count, std::max(at, one.key.written.word)};
+}
+
+}  // namespace
+
+// ---- Uses
+
+std::uint32_t Uses::Use::count_at(time::Hlc now) const {
+    constexpr std::uint64_t kMinuteUs = 60'000'000;
+    const std::uint64_t minutes =
+        (std::max(now, at).micros() / kMinuteUs) - (at.micros() / kMinuteUs);
+    return minutes >= 32 ? 0 : count >> minutes;
+}
+
+Uses::Worth Uses::Use::worth(Eviction by, time::Hlc now) const {
+    return {model::goes_by_frequency(by) ? count_at(now) : 0, at.word};
+}
+
+Uses::Use& Uses::place_for(std::uint32_t hash, Eviction by, time::Hlc now) {
+    const auto ways = std::span(places_).subspan(hash * kWays % places_.size(), kWays);
+    if (const auto found = std::ranges::find(ways, hash, &Use::hash); found != ways.end()) {
+        return *found;
+    }
+    const auto worth = [&](const Use& use) { return use.worth(by, now); };
+    return *std::ranges::min_element(ways, {}, worth) = Use{.hash = hash};
+}
+
+void Uses::note(base::ByteView key, Eviction by, time::Hlc now, std::int64_t keys) {
+    const auto wanted = static_cast<std::size_t>(std::clamp(2 * keys, kPlacesMin, kPlacesMax));
+    if (places_.size() < wanted) {
+        const auto before = std::exchange(places_, std::vector<Use>(std::bit_ceil(wanted)));
+        for (const Use& use : before) {
+            if (use.count > 0) {
+                place_for(use.hash, by, now) = use;
+            }
+        }
+    }
+    Use& use = place_for(hash_of(key), by, now);
+    use.count = std::min(use.count_at(now), UINT32_MAX - 1) + 1;
+    use.at = now;
+}
+
+Uses::Worth Uses::worth_of(std::uint32_t hash, Eviction by, time::Hlc now) const {
+    if (places_.empty()) {
+        return {};
+    }
+    const auto ways = std::span(places_).subspan(hash * kWays % places_.size(), kWays);
+    const auto found = std::ranges::find(ways, hash, &Use::hash);
+    return found == ways.end() ? Worth() : found->worth(by, now);
+}
+
+// ---- The size
+
+void Cache::note_appended(std::uint64_t index, const KeyCounts& adds) {
+    appended_.emplace_back(index, adds);
+    pending_ += adds;
+}
+
+void Cache::note_applied(std::uint64_t index) {
+    for (; !appended_.empty() && appended_.front().first <= index; appended_.pop_front()) {
+        pending_ -= appended_.front().second;
+    }
+}
+
+// ---- Candidates
+
+void Cache::add_sample(storage::ScannedKey key, base::Rng& rng) {
+    const std::uint32_t hash = hash_of(key.name.key);
+    std::erase_if(candidates_, [hash](const Candidate& each) { return each.hash == hash; });
+    candidates_.push_back({.key = std::move(key), .hash = hash, .lot = rng.next()});
+    --samples_owed_;
+    lap_is_barren = false;
+}
+
+std::span<const Cache::Candidate> Cache::choose(std::uint64_t bytes, Eviction by, time::Hlc now) {
+    for (Candidate& each : candidates_) {
+        each.worth = worth_of(each, uses, by, now);
+    }
+    std::ranges::sort(candidates_, {},
+                      [](const Candidate& each) { return std::pair(each.worth, each.lot); });
+    candidates_.resize(std::min(candidates_.size(), kCandidatesMax));
+    std::size_t count = 0;
+    // In a small partition, all keys are candidates. Most of them stay for another look.
+    const std::size_t most = std::min(kAtOnce, (candidates_.size() + 2) / 3);
+    for (std::uint64_t freed = 0; count < most && freed < std::min(bytes, kBytesAtOnce);) {
+        const storage::ScannedKey& key = candidates_[count++].key;
+        freed += key.bytes;
+        if (key.type != crdt::Type::kString) {
+            break;  // Two collections with long members may be too much for one entry.
+        }
+    }
+    return std::span(candidates_).first(count);
+}
+
+void Cache::drop(std::size_t count) {
+    candidates_.erase(candidates_.begin(),
+                      candidates_.begin() + static_cast<std::ptrdiff_t>(count));
+    samples_owed_ += kSamplesOfOne * static_cast<std::int64_t>(count);
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,81 @@
+// What the leader of a partition with a memory limit knows for evicting: how large the partition is
+// about to be, which keys were used lately, and which have been sampled. It is bounded, and ends
+// with the leader's term. See docs/decisions/0031-eviction.md.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "base/rng.h"
+#include "model/memory_limit.h"
+#include "partition/key_counts.h"
+#include "storage/scan.h"
+
+namespace distkv::partition {
+
+// When keys were used last, and how often. A new key takes the place of the least worthy of four.
+class Uses {
+public:
+    using Worth = std::pair<std::uint64_t, std::uint64_t>;  // The least goes first.
+
+    // `keys` is how many the partition has; the table grows with it.
+    void note(base::ByteView key, model::Eviction by, time::Hlc now, std::int64_t keys);
+    // The count of uses, if they matter, and the stamp of the last. Zeros if it is not known.
+    [[nodiscard]] Worth worth_of(std::uint32_t hash, model::Eviction by, time::Hlc now) const;
+
+private:
+    struct Use {
+        std::uint32_t hash = 0;
+        std::uint32_t count = 0;  // As of `at`. It halves every minute.
+        time::Hlc at;
+
+        [[nodiscard]] std::uint32_t count_at(time::Hlc now) const;
+        [[nodiscard]] Worth worth(model::Eviction by, time::Hlc now) const;
+    };
+    Use& place_for(std::uint32_t hash, model::Eviction by, time::Hlc now);
+
+    std::vector<Use> places_;
+};
+
+class Cache {
+public:
+    struct Candidate {
+        storage::ScannedKey key;
+        std::uint32_t hash = 0;
+        std::uint64_t lot = 0;  // Drawn at random.
+        Uses::Worth worth = {};
+    };
+
+    // An entry is on its way that adds this to the counts.
+    void note_appended(std::uint64_t index, const KeyCounts& adds);
+    void note_applied(std::uint64_t index);
+    // What the entries on their way will add.
+    [[nodiscard]] const KeyCounts& pending() const { return pending_; }
+
+    [[nodiscard]] bool wants_samples() const { return samples_owed_ > 0 || candidates_.empty(); }
+    [[nodiscard]] bool has_candidates() const { return !candidates_.empty(); }
+    void add_sample(storage::ScannedKey key, base::Rng& rng);
+    void forgive_samples() { samples_owed_ = 0; }
+
+    // Returns the candidates that should go first, as many as free so many bytes or fit one entry.
+    std::span<const Candidate> choose(std::uint64_t bytes, model::Eviction by, time::Hlc now);
+    // Forgets the first of those that were chosen.
+    void drop(std::size_t count);
+
+    Uses uses;
+    base::Bytes cursor;         // Where sampling goes on. Empty: at the first key.
+    bool lap_is_barren = true;  // No key since the first could be evicted.
+
+private:
+    static constexpr std::size_t kCandidatesMax = 256;
+
+    std::deque<std::pair<std::uint64_t, KeyCounts>> appended_;
+    KeyCounts pending_;
+    std::vector<Candidate> candidates_;
+    std::int64_t samples_owed_ = kCandidatesMax;
+};
+
+}  // namespace distkv::partition

@@ -1,0 +1,185 @@
+// Keeps a partition within its memory limit, at the leader. A write that finds it full evicts
+// first, in the same step. Removals count as soon as they are appended, so it need not wait for
+// them.
+#include <algorithm>
+#include <utility>
+
+#include "base/mutant.h"
+#include "crdt/liveness.h"
+#include "partition/attempt.h"
+#include "partition/evaluation.h"
+
+namespace distkv::partition {
+
+using base::GroupId;
+using base::Result;
+using world::Task;
+
+namespace {
+
+constexpr storage::PageLimit kPage{.items = 64, .looked_at = 256};
+constexpr int kPagesAtOnce = 32;
+
+// So much of the limit is freed beyond what is needed, so that one entry serves many writes.
+constexpr std::uint64_t kSpareShare = 64;
+
+std::unexpected<base::Error> out_of_memory() {
+    return base::fail(base::Errc::kFull, "OOM command not allowed when used memory > 'maxmemory'.");
+}
+
+// As they will be when all that is on the way has been applied.
+KeyCounts counts_ahead(Cache& cache, const Record& record) {
+    cache.note_applied(record.mark.at.index);
+    KeyCounts counts = cache.pending();
+    return counts += record.counts;
+}
+
+bool may_go(const commands::OpenKey& key, time::Hlc sampled, const model::MemoryLimit& limit) {
+    return MUTANT(partition_evicts_as_sampled) ||
+           (crdt::last_written(key.core) <= sampled &&
+            limit.may_evict(key.header.expires_ms.has_value()));
+}
+
+}  // namespace
+
+// Returns nullopt if there is room, else what to wait for.
+Result<std::optional<Partitions::Attempt>> Partitions::make_room(GroupId id, Leading& leading,
+                                                                 const Here& here,
+                                                                 const GroupState& state) {
+    const model::MemoryLimit& limit = state.limit;
+    const KeyCounts counts = counts_ahead(leading.cache, here.machine.now());
+    if (counts.size() <= limit.bytes) {
+        return std::nullopt;
+    }
+    if (!limit.may_evict(counts.expiring > 0)) {
+        return out_of_memory();
+    }
+    if (auto waits = TRY(sample(leading, state))) {
+        return waits;
+    }
+    const std::uint64_t excess = counts.size() - limit.bytes + (limit.bytes / kSpareShare);
+    Attempt evicted = TRY(evict(id, leading, here, state, excess));
+    const auto* const appended = std::get_if<Appended>(&evicted.came_to);
+    if (appended == nullptr) {
+        return evicted;
+    }
+    if (counts_ahead(leading.cache, here.machine.now()).size() > limit.bytes) {
+        return Attempt{AwaitApplied{appended->at}};
+    }
+    return std::nullopt;
+}
+
+// Goes round and round through the keys. They stand in the order of their slots, which is as good
+// as a random one. Returns nullopt if there are candidates.
+Result<std::optional<Partitions::Attempt>> Partitions::sample(Leading& leading,
+                                                              const GroupState& state) {
+    Cache& cache = leading.cache;
+    for (int n = 0; n < kPagesAtOnce && cache.wants_samples(); ++n) {
+        storage::Range rows = storage::slots(state.space(), state.slots);
+        if (cache.cursor.empty()) {
+            cache.lap_is_barren = true;
+        } else {
+            rows.from = cache.cursor;
+        }
+        auto page =
+            TRY(storage::scan_keys(store_.engine(), rows, time_of(leading), kPage, nullptr));
+        for (storage::ScannedKey& key : page.items) {
+            if (key.type != crdt::Type::kNone &&
+                state.limit.may_evict(key.expires_ms.has_value()) &&
+                leading.overlay.find(storage::key_prefix(key.name)) == nullptr) {
+                cache.add_sample(std::move(key), world_.rng());
+            }
+        }
+        cache.cursor = page.next.value_or(base::Bytes());
+        if (!page.missing.from.empty()) {
+            return Attempt{BringIn{{std::move(page.missing)}}};
+        }
+        if (!page.next && cache.has_candidates()) {
+            cache.forgive_samples();
+        } else if (!page.next && cache.lap_is_barren) {
+            if (leading.overlay.empty()) {
+                return out_of_memory();
+            }
+            return Attempt{AwaitApplied{{leading.last_index, leading.term}}};
+        }
+    }
+    return cache.has_candidates() ? std::nullopt : std::optional(Attempt{GoOn{}});
+}
+
+// A key stays if it was written since it was sampled. One that has expired is reaped instead.
+Result<Partitions::Attempt> Partitions::evict(GroupId id, Leading& leading, const Here& here,
+                                              const GroupState& state, std::uint64_t bytes) {
+    const auto chosen = leading.cache.choose(bytes, state.limit.eviction, time_of(leading));
+    model::Request request{.context = {.keyspace = state.keyspace}};
+    for (const Cache::Candidate& each : chosen) {
+        request.ops.push_back({.key = each.key.name.key, .action = model::Reap{}});
+    }
+    Evaluation evaluation(store_, state, &leading.overlay);
+    if (!TRY(evaluation.open_keys(request))) {
+        return Attempt{BringIn{evaluation.missing()}};
+    }
+    model::Reply reply;
+    if (auto first = TRY(take_stamps(leading, here, chosen.size(), reply.at))) {
+        return *std::move(first);
+    }
+    commands::Workspace& keys = evaluation.workspace();
+    keys.begin(leading.looked, {reply.at, state.origin}, leading.seen);
+    keys.set_notified(options_.notified());
+    for (const Cache::Candidate& each : chosen) {
+        const base::Bytes& key = each.key.name.key;
+        const bool goes = TRY(keys.type_of(key)) != crdt::Type::kNone &&
+                          may_go(*TRY(keys.open(key)), each.key.written, state.limit);
+        const Result<model::OpReply> done =
+            goes ? evaluation.evict(key) : keys.act(key, model::Reap{});
+        if (auto missing = evaluation.missing(); !missing.empty()) {
+            return Attempt{BringIn{std::move(missing)}};
+        }
+        static_cast<void>(TRY(done));
+    }
+    leading.cache.drop(chosen.size());
+    if (!keys.has_changes()) {
+        return Attempt{GoOn{}};
+    }
+    return finish(id, leading, header_of(leading, state, {}), request, evaluation,
+                  std::move(reply));
+}
+
+// A limit may have been lowered while nobody writes. A request without operations only makes room.
+Task<void> Partitions::shrink(GroupId id) {
+    const StoreMachine* const machine = store_.find(id);
+    if (machine == nullptr) {
+        co_return;
+    }
+    const Record& record = machine->now();
+    if (record.state.limit.is_set() && record.counts.size() > record.state.limit.bytes) {
+        const model::Request request{.context = {.keyspace = record.state.keyspace},
+                                     .policy_version = record.state.policy_version};
+        static_cast<void>(co_await write(id, request));
+    }
+}
+
+void Partitions::note_read(Leading& leading, const Record& record, base::ByteView key) {
+    const model::Eviction by = record.state.limit.eviction;
+    if (model::goes_by_use(by)) {
+        leading.cache.uses.note(key, by, time_of(leading), record.counts.keys);
+    }
+}
+
+// The stamp of a key says when it was written, so only LFU needs a place in the table for that.
+void Partitions::note_read(Leading& leading, const Record& record, Evaluation& evaluation) {
+    const bool counts_writes = model::goes_by_frequency(record.state.limit.eviction);
+    for (const auto& [name, key] : evaluation.workspace().keys()) {
+        if ((counts_writes || !key.changed) &&
+            crdt::type_at(key.core, key.header, {}) != crdt::Type::kNone) {
+            note_read(leading, record, name);
+        }
+    }
+}
+
+void Partitions::note_written(Leading& leading, const Record& record, Evaluation& evaluation) {
+    leading.cache.note_applied(record.mark.at.index);
+    leading.cache.note_appended(leading.last_index, evaluation.adds());
+    note_read(leading, record, evaluation);
+}
+
+}  // namespace distkv::partition
