@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/version.h"
+#include "distkv/process_facts.h"
 #include "distkv/read_file.h"
 #include "node/assembly.h"
 #include "node/identity.h"
@@ -295,6 +296,7 @@ private:
             assembly.more_routes = options_.more_routes(its_world);
         }
         assembly.client_networks = settings.client_networks;
+        assembly.process = ask_process;
         return assembly;
     }
 

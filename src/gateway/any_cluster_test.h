@@ -172,6 +172,12 @@ public:
         }
         return Keyspace{.id = {1}, .name = Bytes(name)};
     }
+    model::MemoryLimit limit_of(model::KeyspaceId /*keyspace*/) override { return {}; }
+    Task<Result<void>> set_limit(model::KeyspaceId /*keyspace*/, LimitChange /*change*/,
+                                 time::Budget /*budget*/) override {
+        co_return Result<void>();
+    }
+    std::uint64_t copies_certain(model::KeyspaceId /*keyspace*/) override { return 1; }
     Result<std::vector<ServedSlots>> topology(model::KeyspaceId /*keyspace*/) override {
         return std::vector<ServedSlots>{{.slots = {.from = {0}, .until = {16384}},
                                          .members = {{.id = {1}, .host = "host", .port = 1}},

@@ -23,6 +23,7 @@
 #include "gateway/losses.h"
 #include "model/event.h"
 #include "model/key_name.h"
+#include "model/memory_limit.h"
 #include "model/past.h"
 #include "model/request.h"
 #include "model/scan.h"
@@ -46,6 +47,7 @@ struct Keyspace {
 struct ScanFrom {
     std::uint64_t cursor = 0;  // 0: the beginning. A stranger may send any other number.
     std::size_t keys_max = 10;
+    bool is_anywhere = false;  // It begins at a random place instead.
 };
 struct ScannedKey {
     base::Bytes key;
@@ -81,6 +83,16 @@ struct NodeFacts {
     std::string version;
     std::uint64_t members = 0;
     std::vector<std::uint64_t> databases;  // Those of database.h that have a keyspace; ascending.
+};
+
+// What is not given stays as it is.
+struct LimitChange {
+    std::optional<std::uint64_t> bytes;
+    std::optional<model::Eviction> eviction;
+
+    [[nodiscard]] model::MemoryLimit of(model::MemoryLimit limit) const {
+        return {bytes.value_or(limit.bytes), eviction.value_or(limit.eviction)};
+    }
 };
 
 class Cluster {
@@ -129,6 +141,14 @@ public:
     // kNotFound, or kRetry while that is not known. A database (database.h) is always found: the
     // id stands for its keyspace also when there is none yet.
     virtual base::Result<Keyspace> find_keyspace(base::ByteView name) = 0;
+
+    // As this node knows it.
+    virtual model::MemoryLimit limit_of(model::KeyspaceId keyspace) = 0;
+    // On success, limit_of() shows the change or a later one.
+    virtual world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
+                                                      LimitChange change, time::Budget budget) = 0;
+    // How many replicas are certain to have each acknowledged write; at least 1.
+    virtual std::uint64_t copies_certain(model::KeyspaceId keyspace) = 0;
 
     // As this node knows it: in order of slots, without gaps or overlaps.
     virtual base::Result<std::vector<ServedSlots>> topology(model::KeyspaceId keyspace) = 0;

@@ -140,6 +140,22 @@ void command(Turn& turn) {
     }
 }
 
+// Of any command that has subcommands.
+void help(Turn& turn) {
+    const auto subcommands = subcommands_of(*find_command(turn.words[0]));
+    turn.out.array(2 * subcommands.size());
+    for (const Command& each : subcommands) {
+        std::string name(each.name);
+        for (char& letter : name) {
+            letter = letter == '|'   ? ' '
+                     : letter >= 'a' ? static_cast<char>(letter - 'a' + 'A')
+                                     : letter;
+        }
+        turn.out.simple(name);
+        turn.out.simple("    " + std::string(each.summary));
+    }
+}
+
 void command_count(Turn& turn) {
     turn.out.integer(std::ranges::count_if(all_commands(), is_listed));
 }

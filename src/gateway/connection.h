@@ -82,10 +82,11 @@ struct Connection {
     std::string name;
     std::string library;
     std::string library_version;
-    std::optional<Keyspace> keyspace;  // None: the default one, as soon as it is asked for.
-    Consistency consistency;           // Of its reads; what it does not say, the keyspace says.
-    time::Hlc seen;                    // The latest that its answers have told it of.
-    OwnWrites written;                 // By commands whose answers tell nothing of others' writes.
+    std::optional<Keyspace> keyspace;      // None: the default one, as soon as it is asked for.
+    std::set<model::KeyspaceId> selected;  // Ever.
+    Consistency consistency;               // Of its reads; what it does not say, the keyspace says.
+    time::Hlc seen;                        // The latest that its answers have told it of.
+    OwnWrites written;             // By commands whose answers tell nothing of others' writes.
     std::optional<Region> region;  // Where it is. None: as its address says, once that is asked.
 
     std::uint64_t checked = 0;  // As in model::SessionToken.

@@ -90,7 +90,7 @@ TEST(Connections, Client) {
         co_await speak(client, {{"CLIENT SETNAME me", "OK"}, {"SELECT other", "OK"}});
         const std::string info = co_await client.ask("CLIENT INFO");
         EXPECT_TRUE(info.starts_with("\"id=1 addr=node-1")) << info;
-        EXPECT_TRUE(info.contains(" name=me age=0 db=other multi=-1 watch=0 resp=2 ")) << info;
+        EXPECT_TRUE(info.contains(" name=me age=0 idle=0 flags=N db=other sub=0 ")) << info;
     });
 }
 
@@ -111,7 +111,7 @@ TEST(Connections, WhatRedisHasAndIsNotHereIsSaid) {
         {"LOLWUT", "(error) ERR 'LOLWUT'" + is_not},
         {"swapdb 0 1", "(error) ERR 'swapdb'" + is_not},
         {"MOVE a 1", "(error) ERR 'MOVE'" + is_not},
-        {"CLIENT KILL ID 1", "(error) ERR 'client|kill'" + is_not},
+        {"CLIENT PAUSE 1", "(error) ERR 'client|pause'" + is_not},
         {"MULTI", "OK"},
         {"SWAPDB 1 2", "(error) ERR 'SWAPDB'" + is_not},
         {"EXEC", "(error) EXECABORT Transaction discarded because of previous errors."},
@@ -173,12 +173,9 @@ TEST(Connections, TheNode) {
         const auto now = time::to_micros(stage.world.wall_now().time_since_epoch());
         EXPECT_LE(now / 1'000'000 - std::stoll(time.items.at(0).text), 1);
         EXPECT_LT(std::stoll(time.items.at(1).text), 1'000'000);
-        co_await speak(client,
-                       {{"CONFIG GET maxmemory* appendonly",
-                         "[\"appendonly\", \"yes\", \"maxmemory\", \"0\", "
-                         "\"maxmemory-policy\", \"noeviction\"]"},
-                        {"CONFIG SET save 60",
-                         "(error) ERR 'config|set' is not built yet. COMMAND LIST has what is."}});
+        co_await speak(client, {{"CONFIG GET maxmemory* appendonly",
+                                 "[\"appendonly\", \"yes\", \"maxmemory\", \"0\", "
+                                 "\"maxmemory-policy\", \"noeviction\"]"}});
     });
 }
 

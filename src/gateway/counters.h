@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "metrics/histogram.h"
@@ -25,6 +26,10 @@ struct Counters {
     std::uint64_t errors = 0;            // Answers that are an error.
     metrics::Histogram reads;
     metrics::Histogram writes;
+
+    // What its servers allow.
+    std::uint64_t connections_max = 0;
+    time::Duration silence_max{};
 };
 
 struct HttpCounters : Counters {
@@ -47,13 +52,15 @@ public:
         reads_ += what == Measured::kRead ? 1 : 0;
         writes_ += what == Measured::kWrite ? 1 : 0;
     }
-    void sent(world::World& world, Counters& counters) {
+    // Returns the time, if it has looked at the clock.
+    std::optional<time::MonoTime> sent(world::World& world, Counters& counters) {
         if (reads_ + writes_ == 0) {
-            return;
+            return std::nullopt;
         }
         const time::Duration took = world.mono_now() - since_;
         counters.reads.record(took, std::exchange(reads_, 0));
         counters.writes.record(took, std::exchange(writes_, 0));
+        return since_ + took;
     }
 
 private:

@@ -186,6 +186,7 @@ void select(Turn& turn) {
         turn.out.error("ERR SELECT of another database while keys are watched: UNWATCH first");
         return;
     }
+    turn.client.selected.insert(found->id);
     turn.client.keyspace = *std::move(found);
     turn.out.simple("OK");
 }
@@ -241,24 +242,6 @@ void client_setinfo(Turn& turn) {
     }
     (is_name_of_it ? turn.client.library : turn.client.library_version) = turn.words[3];
     turn.out.simple("OK");
-}
-
-void client_info(Turn& turn) {
-    const Connection& client = turn.client;
-    const auto age = turn.service.world().mono_now() - client.since;
-    const std::string keyspace(client.keyspace ? ByteView(client.keyspace->name)
-                                               : kDefaultKeyspace);
-    const auto database = database_named(keyspace);
-    const std::string queued =
-        client.transaction ? std::to_string(client.transaction->queue.size()) : "-1";
-    turn.out.verbatim(
-        "txt", "id=" + std::to_string(client.id) + " addr=" + client.peer + " name=" + client.name +
-                   " age=" +
-                   std::to_string(std::chrono::duration_cast<std::chrono::seconds>(age).count()) +
-                   " db=" + (database ? std::to_string(*database) : keyspace) + " multi=" + queued +
-                   " watch=" + std::to_string(client.watched.size()) +
-                   " resp=" + std::to_string(static_cast<int>(client.version)) +
-                   " lib-name=" + client.library + " lib-ver=" + client.library_version + "\n");
 }
 
 void client_maint_notifications(Turn& turn) {

@@ -13,6 +13,8 @@ Task<void> scan(Turn& turn);
 Task<void> keys(Turn& turn);
 Task<void> dbsize(Turn& turn);
 Task<void> flushdb(Turn& turn);
+Task<void> flushall(Turn& turn);
+Task<void> randomkey(Turn& turn);
 
 // prefixes.cc
 Task<void> asof(Turn& turn);
@@ -65,7 +67,6 @@ void client_id(Turn& turn);
 void client_getname(Turn& turn);
 void client_setname(Turn& turn);
 void client_setinfo(Turn& turn);
-void client_info(Turn& turn);
 void client_maint_notifications(Turn& turn);
 void client_on_or_off(Turn& turn);
 
@@ -92,10 +93,27 @@ void client_trackinginfo(Turn& turn);
 // resp_blocking.cc
 void client_unblock(Turn& turn);
 
-// server_facts.cc
-Task<void> info(Turn& turn);
-void time(Turn& turn);
+// clients.cc
+void client_info(Turn& turn);
+void client_list(Turn& turn);
+void client_kill(Turn& turn);
+
+// config.cc
 void config_get(Turn& turn);
+Task<void> config_set(Turn& turn);
+void config_resetstat(Turn& turn);
+
+// info.cc
+Task<void> info(Turn& turn);
+
+// server_facts.cc
+void time(Turn& turn);
+void role(Turn& turn);
+void lastsave(Turn& turn);
+void wait(Turn& turn);
+void slowlog_get(Turn& turn);
+void slowlog_len(Turn& turn);
+void slowlog_reset(Turn& turn);
 
 // command_facts.cc
 void command(Turn& turn);
@@ -104,6 +122,7 @@ void command_info(Turn& turn);
 void command_docs(Turn& turn);
 void command_list(Turn& turn);
 void command_getkeys(Turn& turn);
+void help(Turn& turn);
 
 // cluster_facts.cc
 void cluster_slots(Turn& turn);

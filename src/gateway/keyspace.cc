@@ -1,9 +1,11 @@
-// Commands about many keys that cannot be said as operations on each: SCAN, KEYS, DBSIZE, FLUSHDB.
+// Commands about many keys that cannot be said as operations on each: SCAN, KEYS, DBSIZE,
+// RANDOMKEY, FLUSHDB, FLUSHALL.
 #include <algorithm>
 #include <utility>
 
 #include "base/limits.h"
 #include "commands/scan.h"
+#include "gateway/database.h"
 #include "gateway/error_text.h"
 #include "gateway/execute.h"
 #include "gateway/handlers.h"
@@ -48,6 +50,46 @@ bool said_error(Turn& turn, const Result<T>& keyspace) {
         turn.out.error(error_text(keyspace.error(), false));
     }
     return !keyspace;
+}
+
+Task<Result<void>> flush_selected(Turn& turn, model::Context context) {
+    note_seen(turn, CO_TRY(co_await turn.service.cluster().flush(std::move(context))));
+    co_return Result<void>();
+}
+
+Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
+    Cluster& cluster = turn.service.cluster();
+    // Another node may have made a database just now.
+    CO_TRY(co_await cluster.change_settings({}, context.budget));
+    const std::vector<std::uint64_t> databases = cluster.facts().databases;
+    for (const std::uint64_t number : databases) {
+        context.keyspace = CO_TRY(cluster.find_keyspace(database_name(number))).id;
+        const Result<void> done = co_await flush_selected(turn, context);
+        if (!done && number != databases.front()) {
+            co_return base::fail(base::Errc::kUnknown,
+                                 "some keys have gone; " + done.error().detail);
+        }
+        CO_TRY(done);
+    }
+    co_return Result<void>();
+}
+
+Task<void> flush(Turn& turn, Task<Result<void>> (*what)(Turn&, model::Context)) {
+    const auto options = turn.words.subspan(1);
+    if (options.size() > 1 ||
+        (options.size() == 1 && !says(options[0], "SYNC") && !says(options[0], "ASYNC"))) {
+        turn.out.error(kSyntaxError);
+        co_return;
+    }
+    auto context = context_of(turn);
+    if (said_error(turn, context)) {
+        co_return;
+    }
+    if (const Result<void> done = co_await what(turn, *std::move(context))) {
+        turn.out.simple("OK");
+    } else {
+        turn.out.error(error_text(done.error(), true));
+    }
 }
 
 }  // namespace
@@ -133,24 +175,37 @@ Task<void> dbsize(Turn& turn) {
     }
 }
 
+// From a random place to the end, and then from the beginning.
+Task<void> randomkey(Turn& turn) {
+    const auto keyspace = keyspace_of(turn);
+    if (said_error(turn, keyspace)) {
+        co_return;
+    }
+    const distkv::time::Budget budget = turn.service.budget();
+    ScanFrom from{.keys_max = 16, .is_anywhere = true};
+    for (int ends = 0; ends < 2;) {
+        const auto page = co_await turn.service.cluster().scan(*keyspace, from, budget);
+        if (said_error(turn, page)) {
+            co_return;
+        }
+        note_seen(turn, page->at);
+        if (!page->keys.empty()) {
+            turn.out.bulk(page->keys[turn.service.world().rng().below(page->keys.size())].key);
+            co_return;
+        }
+        from.cursor = page->next;
+        from.is_anywhere = false;
+        ends += page->next == 0 ? 1 : 0;
+    }
+    turn.out.null();
+}
+
 Task<void> flushdb(Turn& turn) {
-    const auto options = turn.words.subspan(1);
-    if (options.size() > 1 ||
-        (options.size() == 1 && !says(options[0], "SYNC") && !says(options[0], "ASYNC"))) {
-        turn.out.error(kSyntaxError);
-        co_return;
-    }
-    auto context = context_of(turn);
-    if (said_error(turn, context)) {
-        co_return;
-    }
-    const auto done = co_await turn.service.cluster().flush(*std::move(context));
-    if (done) {
-        note_seen(turn, *done);
-        turn.out.simple("OK");
-    } else {
-        turn.out.error(error_text(done.error(), true));
-    }
+    return flush(turn, flush_selected);
+}
+
+Task<void> flushall(Turn& turn) {
+    return flush(turn, flush_databases);
 }
 
 }  // namespace distkv::gateway::answer

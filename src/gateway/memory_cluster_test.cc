@@ -30,6 +30,7 @@ constexpr model::RegionId kUs{2};
 MemoryCluster::MemoryCluster(world::World& world) : world_(world), happened_(world.scheduler()) {
     keyspaces_[{1}];
     keyspaces_[{2}];
+    keyspaces_[{3}];
     keyspaces_[kNothingYet];
     const Member one{.id = {1}, .host = "10.0.0.1", .port = 7001};
     const Member two{.id = {2}, .host = "10.0.0.2", .port = 7001};
@@ -283,6 +284,9 @@ Task<Result<ScanPage>> MemoryCluster::scan(KeyspaceId keyspace, ScanFrom from,
     if (fails) {
         co_return std::unexpected(*fails);
     }
+    if (from.is_anywhere) {
+        from.cursor = world_.rng().below(all.size() + 1);
+    }
     if (from.cursor > all.size()) {
         co_return base::fail(Errc::kInvalid, "ERR invalid cursor");
     }
@@ -323,12 +327,18 @@ Task<Result<void>> MemoryCluster::change_settings(std::vector<model::SettingChan
     co_return settings_.change(changes);
 }
 
+Task<Result<void>> MemoryCluster::set_limit(KeyspaceId keyspace, LimitChange change,
+                                            time::Budget /*budget*/) {
+    limits_[keyspace] = change.of(limits_[keyspace]);
+    co_return Result<void>();
+}
+
 Result<Keyspace> MemoryCluster::find_keyspace(base::ByteView name) {
     if (name == kDefaultKeyspace) {
         return Keyspace{.id = {1}, .name = "default"};
     }
     if (name == "other" || name == "db1") {
-        return Keyspace{.id = {2}, .name = Bytes(name)};
+        return Keyspace{.id = {name == "db1" ? 2U : 3U}, .name = Bytes(name)};
     }
     return base::fail(Errc::kNotFound, "no such keyspace");
 }

@@ -57,10 +57,16 @@ public:
     std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
     world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
     base::Result<Keyspace> find_keyspace(base::ByteView name) override;
+    model::MemoryLimit limit_of(model::KeyspaceId keyspace) override { return limits_[keyspace]; }
+    world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace, LimitChange change,
+                                              time::Budget budget) override;
+    std::uint64_t copies_certain(model::KeyspaceId keyspace) override {
+        return keyspace.value == 3 ? 1 : 2;
+    }
     base::Result<std::vector<ServedSlots>> topology(model::KeyspaceId keyspace) override;
     std::optional<Member> led_elsewhere(model::KeyspaceId keyspace, model::SlotId slot) override;
     NodeFacts facts() override {
-        return {.id = {1}, .version = "test", .members = 3, .databases = {0}};
+        return {.id = {1}, .version = "test", .members = 3, .databases = {0, 1}};
     }
     const model::SharedSettings& settings() override { return settings_; }
     world::Task<base::Result<void>> change_settings(std::vector<model::SettingChange> changes,
@@ -109,6 +115,7 @@ private:
     std::vector<Happened> events_;
     world::Signal happened_;
     base::Bytes writer_;
+    std::map<model::KeyspaceId, model::MemoryLimit> limits_;  // Nothing keeps them.
 };
 
 }  // namespace distkv::gateway

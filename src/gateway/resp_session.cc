@@ -162,7 +162,7 @@ Task<bool> RespSession::answer_all() {
             }
             co_await wait_for(turn);
         }
-        service_.counters().errors += out.errors();
+        service_.count_errors(out);
         if (client_.closing) {
             co_return false;
         }
@@ -188,6 +188,7 @@ RespSession::Begun RespSession::begin(Turn& turn) {
                        "allowed in this context");
         return Begun::kAnswered;
     }
+    watch_.begin(command, turn.words);
     if (client_.transaction && (command.flags & flag::kEndsOrSteers) == 0) {
         queue(turn, command);
         return Begun::kAnswered;
@@ -249,10 +250,11 @@ bool RespSession::join_run(RespArguments words) {
     stopwatch_.count(measured(**found));
     begin_command();
     service_.tracking().note_reads(client_, plan_.ops);
+    watch_.begin(**found, words);
     if (run_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_)) {
         run_.add(plan_);
     }
-    service_.counters().errors += out.errors();
+    service_.count_errors(out);
     return true;
 }
 
@@ -273,7 +275,7 @@ Task<bool> RespSession::answer_run() {
         }
         before = replies_.size();
     }
-    service_.counters().errors += out.errors();
+    service_.count_errors(out);
     co_return true;
 }
 
@@ -299,7 +301,7 @@ Task<bool> RespSession::send() {
     if (replies_.empty()) {
         co_return true;
     }
-    stopwatch_.sent(service_.world(), service_.counters());
+    watch_.sent(client_, stopwatch_.sent(service_.world(), service_.counters()));
     begin_waiting();
     while (writing_) {
         co_await written_.wait();

@@ -33,6 +33,7 @@ public:
     ~RespSession() override;
 
     [[nodiscard]] Connection& client() { return client_; }
+    [[nodiscard]] const CommandWatch& watch() const { return watch_; }
 
     world::Task<void> run() override;
     [[nodiscard]] bool is_idle() const override { return idle_; }
@@ -70,6 +71,7 @@ private:
     Plan plan_;
     CommandRun run_;
     Stopwatch stopwatch_;
+    CommandWatch watch_{service_.world(), service_.statistics()};
     const Command* command_ = nullptr;  // The one that is waited for.
     bool idle_ = false;
     bool leaving_ = false;

@@ -42,6 +42,8 @@ Task<Result<void>> Server::start() {
     }
     listener_ = CO_TRY(co_await world_.streams().listen(options_.endpoint));
     port_ = listener_->port();
+    protocol_.counters.connections_max = options_.connections_max;
+    protocol_.counters.silence_max = options_.silence_max;
     accepting_.spawn("accept_clients", accept_all());
     if (options_.silence_max > time::Duration()) {
         accepting_.spawn("watch_silence", watch_silence());

@@ -47,7 +47,9 @@ public:
     world::Task<void> stop();
 
     // Counts for those who come from now on.
-    void set_connections_max(std::size_t most) { options_.connections_max = most; }
+    void set_connections_max(std::size_t most) {
+        protocol_.counters.connections_max = options_.connections_max = most;
+    }
 
     [[nodiscard]] std::uint16_t port() const { return port_; }
     [[nodiscard]] std::size_t connections() const { return sessions_.size(); }

@@ -1,7 +1,9 @@
 // What all connections of a node share.
 #pragma once
 
+#include <functional>
 #include <map>
+#include <optional>
 
 #include "gateway/channels.h"
 #include "gateway/cluster.h"
@@ -9,9 +11,11 @@
 #include "gateway/departure.h"
 #include "gateway/libraries.h"
 #include "gateway/script_cache.h"
+#include "gateway/statistics.h"
 #include "gateway/tracking.h"
 #include "gateway/waiters.h"
 #include "time/budget.h"
+#include "wire/resp_writer.h"
 #include "world/world.h"
 
 namespace distkv::gateway {
@@ -29,6 +33,15 @@ struct RespSessions {
         return found == by_id.end() ? nullptr : found->second;
     }
 };
+
+struct ProcessFacts {
+    std::int64_t id = 0;
+    std::uint64_t resident_bytes = 0;
+    time::Duration user_time{};
+    time::Duration system_time{};
+};
+// Returns nullopt if there is no process to ask.
+using AskProcess = std::function<std::optional<ProcessFacts>()>;
 
 class Service {
 public:
@@ -60,6 +73,19 @@ public:
     [[nodiscard]] Channels& channels() { return channels_; }
     [[nodiscard]] Tracking& tracking() { return tracking_; }
     [[nodiscard]] time::Duration up_for() { return world_.mono_now() - since_; }
+    [[nodiscard]] Statistics& statistics() { return statistics_; }
+
+    void set_process(AskProcess ask) { process_ = std::move(ask); }
+    [[nodiscard]] std::optional<ProcessFacts> process() {
+        return process_ ? process_() : std::nullopt;
+    }
+
+    void count_errors(const wire::RespWriter& out) {
+        for (const base::Bytes& code : out.error_codes()) {
+            ++counters_.errors;
+            statistics_.count_error(code);
+        }
+    }
 
     // Of a request that begins now.
     [[nodiscard]] time::Budget budget() {
@@ -81,6 +107,8 @@ private:
     Waiters waiters_;
     Channels channels_;
     Tracking tracking_;
+    Statistics statistics_;
+    AskProcess process_;
 };
 
 }  // namespace distkv::gateway

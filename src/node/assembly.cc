@@ -239,6 +239,7 @@ public:
                      }},
                 routes(running, regions_, watch, options)) {
         running.served.set_networks(options.client_networks);
+        running.service.set_process(options.process);
     }
 
     Task<Result<void>> start() {

@@ -52,6 +52,7 @@ struct AssemblyOptions {
     gateway::Server::Options cluster;
     std::vector<gateway::HttpRoute> more_routes;  // Beside those of every node.
     ClientNetworks client_networks;
+    gateway::AskProcess process;  // For INFO.
     // Where others find this node, once it listens (`peer` is not known here). Left out: as
     // `enrolment` says.
     std::function<directory::Endpoints(Ports)> advertised;

@@ -58,6 +58,19 @@ gateway::Losses losses_in(const directory::State& directory) {
     return losses;
 }
 
+// A majority of the voters has each write. Those on their way out may have been among them.
+std::uint64_t copies_in(const directory::Partition& partition) {
+    std::int64_t voters = 0;
+    std::int64_t leaving = 0;
+    for (const auto& [id, replica] : partition.replicas) {
+        if (replica.role == directory::Role::kVoter || replica.role == directory::Role::kOutgoing) {
+            ++voters;
+            leaving += replica.is_wanted() ? 0 : 1;
+        }
+    }
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(1, (voters / 2) + 1 - leaving));
+}
+
 }  // namespace
 
 Task<Result<Reply>> ServedCluster::execute(model::Context context, std::vector<Op> ops,
@@ -140,6 +153,9 @@ Task<Result<gateway::ScanPage>> ServedCluster::scan(KeyspaceId chosen, gateway::
     if (!keyspace) {
         co_return gateway::ScanPage{};
     }
+    if (from.is_anywhere) {
+        from.cursor = model::ScanPlace::at({world_.rng().below(model::kSlots)}).word;
+    }
     model::ScanPage found =
         CO_TRY(co_await coordinator_.scan(*keyspace, {from.cursor}, from.keys_max, budget));
     gateway::ScanPage page{
@@ -200,6 +216,38 @@ Result<gateway::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
     }
     return gateway::Keyspace{
         .id = *found, .name = std::string(name), .level = directory.find(*found)->level};
+}
+
+model::MemoryLimit ServedCluster::limit_of(KeyspaceId chosen) {
+    const auto* const keyspace =
+        copy_.state().find(databases_.known(chosen).value_or(KeyspaceId()));
+    return keyspace == nullptr ? model::MemoryLimit() : keyspace->limit;
+}
+
+Task<Result<void>> ServedCluster::set_limit(KeyspaceId chosen, gateway::LimitChange change,
+                                            time::Budget budget) {
+    const KeyspaceId id = CO_TRY(co_await databases_.find_or_make(chosen, budget));
+    CO_TRY(co_await catch_up(budget));
+    const directory::Keyspace* const keyspace = copy_.state().find(id);
+    if (keyspace == nullptr) {
+        co_return base::fail(Errc::kNotFound, "the keyspace has been dropped");
+    }
+    const directory::SetLimit command{id, keyspace->policy_version, change.of(keyspace->limit)};
+    CO_TRY(co_await submit(command, budget));
+    co_return co_await catch_up(budget);
+}
+
+// A node that does not hear the directory cannot know whether replicas have been taken away.
+std::uint64_t ServedCluster::copies_certain(KeyspaceId chosen) {
+    if (hails_.leader_of(directory::kDirectoryGroup) == NodeId()) {
+        return 1;
+    }
+    std::uint64_t copies = directory::kReplicationFactorMax;
+    const KeyspaceId keyspace = databases_.known(chosen).value_or(KeyspaceId());
+    for (const base::GroupId group : copy_.state().partitions_in(keyspace)) {
+        copies = std::min(copies, copies_in(*copy_.state().find(group)));
+    }
+    return copies;
 }
 
 // Who serves no clients is left out: nobody could ask it.

@@ -47,6 +47,11 @@ public:
     world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
 
     base::Result<gateway::Keyspace> find_keyspace(base::ByteView name) override;
+    model::MemoryLimit limit_of(model::KeyspaceId keyspace) override;
+    world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
+                                              gateway::LimitChange change,
+                                              time::Budget budget) override;
+    std::uint64_t copies_certain(model::KeyspaceId keyspace) override;
     base::Result<std::vector<gateway::ServedSlots>> topology(model::KeyspaceId keyspace) override;
     std::optional<gateway::Member> led_elsewhere(model::KeyspaceId keyspace,
                                                  model::SlotId slot) override;

@@ -75,7 +75,7 @@ TEST(GroupState, GoldenBytes) {
 
 TEST(GroupState, WhatNoGroupIsInIsRefused) {
     for (const Bytes& bytes : {
-             Bytes("\x04\0\0\0\0\0\0\0", 8),                      // A newer version.
+             Bytes("\x05\0\0\0\0\0\0\0", 8),                      // A newer version.
              Bytes("\x01\x01\0\0\0\0\x01\x02", 8),                // Sealed twice.
              Bytes("\x01\x01\0\0\0\x02\x01\0", 8),                // Ends before it begins.
              Bytes("\x01\x01\0\0\0\0\x81\x80\x01\0", 10),         // More slots than there are.

@@ -115,6 +115,42 @@ void play(const std::function<Task<void>(Stage)>& story) {
     EXPECT_TRUE(played) << "it did not come to an end";
 }
 
+TEST(Databases, SettingsAndLimitsAreTheSameOnEveryNode) {
+    play([](Stage stage) -> Task<void> {
+        RespClient one = co_await stage.client(1, "0");
+        RespClient other = co_await stage.client(2, "0");
+        const std::vector<std::string> set{"CONFIG",
+                                           "SET",
+                                           "maxmemory",
+                                           "8000",
+                                           "maxmemory-policy",
+                                           "allkeys-lru",
+                                           "notify-keyspace-events",
+                                           "xE"};
+        EXPECT_EQ(co_await Stage::say(one, set), "OK");
+        EXPECT_EQ(stage.directory(1).contents().settings.texts.at("notify-keyspace-events"), "xE");
+        for (int i = 1000; i < 1300; ++i) {
+            EXPECT_EQ(co_await Stage::say(one, {"SET", std::to_string(i), std::string(96, 'v')}),
+                      "OK");
+        }
+        EXPECT_EQ(co_await Stage::say(one, {"WAIT", "2", "0"}), "1");
+        const int keys = std::stoi(co_await Stage::say(other, {"DBSIZE"}));
+        EXPECT_GE(keys, 4 * 20);
+        EXPECT_LE(keys, 4 * 21);
+        const std::string info = co_await Stage::say(other, {"INFO"});
+        EXPECT_TRUE(info.contains("used_memory:" + std::to_string(100 * keys) + "\r")) << info;
+        EXPECT_TRUE(info.contains("evicted_keys:" + std::to_string(300 - keys) + "\r")) << info;
+        EXPECT_TRUE(info.contains("maxmemory:8000\r")) << info;
+
+        RespClient third = co_await stage.client(0, "5");
+        EXPECT_EQ(co_await Stage::say(third, {"SET", "only", "1"}), "OK");
+        EXPECT_EQ(co_await Stage::say(third, {"RANDOMKEY"}), "\"only\"");
+        EXPECT_EQ(co_await Stage::say(other, {"FLUSHALL"}), "OK");
+        EXPECT_EQ(co_await Stage::say(third, {"RANDOMKEY"}), "(nil)");
+        EXPECT_EQ(co_await Stage::say(one, {"DBSIZE"}), "0");
+    });
+}
+
 TEST(Databases, FirstWritesOnAllNodesMakeOneKeyspace) {
     play([](Stage stage) -> Task<void> {
         world::Scope all(stage.world.scheduler());

@@ -59,8 +59,16 @@ void RespWriter::simple(base::ByteView text) {
     line('+', text);
 }
 
+// Scripts may send errors without a code. Those count as ERR.
+void RespWriter::note_error(base::ByteView code_and_text) {
+    constexpr std::size_t kCodeBytesMax = 32;
+    const std::size_t end = code_and_text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    const bool has_code = end > 0 && end <= kCodeBytesMax && code_and_text[end] == ' ';
+    codes_.emplace_back(has_code ? code_and_text.substr(0, end) : "ERR");
+}
+
 void RespWriter::error(base::ByteView code_and_text) {
-    ++errors_;
+    note_error(code_and_text);
     line('-', code_and_text);
 }
 

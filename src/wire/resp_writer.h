@@ -17,6 +17,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "base/bytes.h"
 #include "wire/resp.h"
@@ -36,7 +37,8 @@ public:
     void simple(base::ByteView text);
     // "ERR what is wrong": a code in capitals that clients tell errors apart by, then text.
     void error(base::ByteView code_and_text);
-    [[nodiscard]] std::size_t errors() const { return errors_; }  // Written so far.
+    [[nodiscard]] std::size_t errors() const { return codes_.size(); }  // Written so far.
+    [[nodiscard]] const std::vector<base::Bytes>& error_codes() const { return codes_; }
 
     void integer(std::int64_t value);
     void bulk(base::ByteView bytes);
@@ -51,7 +53,9 @@ public:
 
     // A whole reply that another writer of the same version has made.
     void encoded(base::ByteView reply) {
-        errors_ += reply.starts_with('-') ? 1 : 0;
+        if (reply.starts_with('-')) {
+            note_error(reply.substr(1));
+        }
         out_ += reply;
     }
     [[nodiscard]] std::size_t bytes() const { return out_.size(); }
@@ -65,12 +69,13 @@ public:
     [[nodiscard]] bool attribute(std::size_t pairs);
 
 private:
+    void note_error(base::ByteView code_and_text);
     void header(char type, std::uint64_t count);
     void line(char type, base::ByteView text);
 
     base::Bytes& out_;
     RespVersion version_;
-    std::size_t errors_ = 0;
+    std::vector<base::Bytes> codes_;
 };
 
 }  // namespace distkv::wire

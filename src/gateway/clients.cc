@@ -1,0 +1,182 @@
+// Commands about the RESP connections of this node: CLIENT INFO, LIST, KILL.
+#include <algorithm>
+#include <set>
+
+#include "gateway/database.h"
+#include "gateway/handlers.h"
+#include "gateway/resp_session.h"
+#include "gateway/words.h"
+
+namespace distkv::gateway::answer {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+std::string seconds_since(distkv::time::MonoTime then, distkv::time::MonoTime now) {
+    return std::to_string(std::chrono::duration_cast<std::chrono::seconds>(now - then).count());
+}
+
+std::string flags_of(Service& service, const Connection& client) {
+    const std::string flags =
+        std::string(client.subscribed.empty() ? "" : "P") + (client.transaction ? "x" : "") +
+        (service.waiters().find(client.id) == nullptr ? "" : "b") + (client.tracked ? "t" : "");
+    return flags.empty() ? "N" : flags;
+}
+
+std::string line_of(Service& service, RespSession& session, distkv::time::MonoTime now) {
+    const Connection& client = session.client();
+    const std::string keyspace(client.keyspace ? ByteView(client.keyspace->name)
+                                               : kDefaultKeyspace);
+    const auto database = database_named(keyspace);
+    const Command* const last = session.watch().last();
+    const auto count = [&client](Subscriptions::Kind kind) {
+        return std::to_string(client.subscribed.names.at(kind).size());
+    };
+    return "id=" + std::to_string(client.id) + " addr=" + client.peer + " name=" + client.name +
+           " age=" + seconds_since(client.since, now) +
+           " idle=" + seconds_since(session.watch().last_began(), now) +
+           " flags=" + flags_of(service, client) +
+           " db=" + (database ? std::to_string(*database) : keyspace) +
+           " sub=" + count(Subscriptions::kChannel) + " psub=" + count(Subscriptions::kPattern) +
+           " ssub=" + count(Subscriptions::kShard) + " multi=" +
+           (client.transaction ? std::to_string(client.transaction->queue.size()) : "-1") +
+           " watch=" + std::to_string(client.watched.size()) +
+           " cmd=" + std::string(last == nullptr ? "NULL" : last->name) +
+           " user=default resp=" + std::to_string(static_cast<int>(client.version)) +
+           " lib-name=" + client.library + " lib-ver=" + client.library_version + "\n";
+}
+
+// A connection fits if it meets every condition that was given.
+struct Filter {
+    std::set<std::uint64_t> ids;
+    std::optional<ByteView> address;
+    std::optional<std::string> type;
+    bool skips_caller = false;
+
+    [[nodiscard]] std::vector<RespSession*> sessions(const Turn& turn) const {
+        std::vector<RespSession*> found;
+        for (const auto& [id, session] : turn.service.sessions().by_id) {
+            if ((ids.empty() || ids.contains(id)) &&
+                (!address || *address == session->client().peer) &&
+                (!type || *type == (session->client().subscribed.empty() ? "normal" : "pubsub")) &&
+                (!skips_caller || id != turn.client.id)) {
+                found.push_back(session);
+            }
+        }
+        return found;
+    }
+};
+
+Result<std::string> type_in(ByteView word) {
+    constexpr ByteView kTypes[] = {"NORMAL", "PUBSUB", "MASTER", "REPLICA", "SLAVE"};
+    if (std::ranges::none_of(kTypes, [word](ByteView type) { return says(word, type); })) {
+        return refuse("ERR Unknown client type " + quoted(word));
+    }
+    return lower_case(word);
+}
+
+Result<Filter> filter_of_list(wire::RespArguments words) {
+    Filter filter;
+    if (words.size() == 2 && says(words[0], "TYPE")) {
+        filter.type = TRY(type_in(words[1]));
+    } else if (words.size() > 1 && says(words[0], "ID")) {
+        for (const ByteView word : words.subspan(1)) {
+            const auto id = integer_in(word);
+            if (!id) {
+                return refuse("ERR Invalid client ID");
+            }
+            filter.ids.insert(static_cast<std::uint64_t>(*id));
+        }
+    } else if (!words.empty()) {
+        return refuse(kSyntaxError);
+    }
+    return filter;
+}
+
+Result<void> add_condition(ByteView name, ByteView value, Filter& filter) {
+    if (says(name, "ID")) {
+        const std::int64_t id = integer_in(value).value_or(0);
+        if (id < 1) {
+            return refuse("ERR client-id should be greater than 0");
+        }
+        filter.ids = {static_cast<std::uint64_t>(id)};
+    } else if (says(name, "TYPE")) {
+        filter.type = TRY(type_in(value));
+    } else if (says(name, "ADDR")) {
+        filter.address = value;
+    } else if (says(name, "SKIPME") && (says(value, "YES") || says(value, "NO"))) {
+        filter.skips_caller = says(value, "YES");
+    } else if (says(name, "LADDR")) {
+        return refuse("ERR the local addresses of connections are not known; use ADDR or ID");
+    } else if (!says(name, "USER")) {
+        return refuse(kSyntaxError);
+    } else if (value != "default") {
+        return refuse("ERR No such user " + quoted(value));
+    }
+    return {};
+}
+
+Result<Filter> filter_of_kill(wire::RespArguments words) {
+    if (words.size() == 1) {
+        return Filter{.address = words[0]};
+    }
+    Filter filter{.skips_caller = true};
+    for (std::size_t i = 0; i < words.size(); i += 2) {
+        if (i + 1 == words.size()) {
+            return refuse(kSyntaxError);
+        }
+        TRY(add_condition(words[i], words[i + 1], filter));
+    }
+    return filter;
+}
+
+void say_lines(Turn& turn, const Filter& filter) {
+    const auto now = turn.service.world().mono_now();
+    std::string text;
+    for (RespSession* const session : filter.sessions(turn)) {
+        text += line_of(turn.service, *session, now);
+    }
+    turn.out.verbatim("txt", text);
+}
+
+}  // namespace
+
+void client_info(Turn& turn) {
+    say_lines(turn, {.ids = {turn.client.id}});
+}
+
+void client_list(Turn& turn) {
+    if (const auto filter = filter_of_list(turn.words.subspan(2))) {
+        say_lines(turn, *filter);
+    } else {
+        turn.out.error(filter.error().detail);
+    }
+}
+
+void client_kill(Turn& turn) {
+    const auto filter = filter_of_kill(turn.words.subspan(2));
+    if (!filter) {
+        turn.out.error(filter.error().detail);
+        return;
+    }
+    const std::vector<RespSession*> sessions = filter->sessions(turn);
+    for (RespSession* const session : sessions) {
+        if (session->client().id == turn.client.id) {
+            turn.client.closing = true;
+        } else {
+            turn.service.sessions().by_id.erase(session->client().id);
+            session->cancel();
+        }
+    }
+    if (turn.words.size() > 3) {
+        turn.out.integer(static_cast<std::int64_t>(sessions.size()));
+    } else if (sessions.empty()) {
+        turn.out.error("ERR No such client");
+    } else {
+        turn.out.simple("OK");
+    }
+}
+
+}  // namespace distkv::gateway::answer

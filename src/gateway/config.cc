@@ -1,0 +1,196 @@
+// CONFIG GET, SET, RESETSTAT. A setting belongs to the cluster, to the selected keyspace, or to
+// this node; those that cannot be set say why.
+#include <algorithm>
+
+#include "base/limits.h"
+#include "gateway/database.h"
+#include "gateway/error_text.h"
+#include "gateway/execute.h"
+#include "gateway/handlers.h"
+#include "gateway/words.h"
+
+namespace distkv::gateway::answer {
+
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+// What one CONFIG SET asks for. Nothing is done unless all its words are right.
+struct Changes {
+    std::optional<std::string> events;
+    LimitChange limit;
+    std::optional<std::int64_t> slower_than_us;
+    std::optional<std::int64_t> slow_entries_max;
+};
+
+struct Setting {
+    ByteView name;
+    std::string value;
+    Result<void> (*parse)(ByteView value, Changes& changes) = nullptr;
+    ByteView why_fixed = {};
+};
+
+// In the order in which Redis prints them.
+Result<void> parse_events(ByteView value, Changes& changes) {
+    constexpr ByteView kInAll = "g$lshzxetd";
+    if (value.find_first_not_of("Ag$lshzxeKEtmdn") != ByteView::npos) {
+        return refuse("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.");
+    }
+    const auto is_said = [value](char letter) { return value.contains(letter); };
+    std::string& events = changes.events.emplace();
+    if (is_said('A') || std::ranges::all_of(kInAll, is_said)) {
+        events = "A";
+    } else {
+        std::ranges::copy_if(kInAll, std::back_inserter(events), is_said);
+    }
+    std::ranges::copy_if(ByteView("nKEm"), std::back_inserter(events), is_said);
+    return {};
+}
+
+Result<void> parse_bytes(ByteView value, Changes& changes) {
+    changes.limit.bytes = TRY(model::parse_memory(value));
+    return {};
+}
+
+Result<void> parse_policy(ByteView value, Changes& changes) {
+    changes.limit.eviction = TRY(model::parse_eviction(value));
+    return {};
+}
+
+template <auto Member, std::int64_t Least, std::int64_t Most>
+Result<void> parse_number(ByteView value, Changes& changes) {
+    const auto number = integer_in(value);
+    if (!number) {
+        return refuse("argument couldn't be parsed into an integer");
+    }
+    if (*number < Least || *number > Most) {
+        return refuse("argument must be between " + std::to_string(Least) + " and " +
+                      std::to_string(Most) + " inclusive");
+    }
+    changes.*Member = *number;
+    return {};
+}
+
+std::vector<Setting> settings_of(Turn& turn) {
+    Cluster& cluster = turn.service.cluster();
+    const auto keyspace = keyspace_of(turn);
+    const model::MemoryLimit limit = keyspace ? cluster.limit_of(*keyspace) : model::MemoryLimit();
+    const std::string events(cluster.settings().text_of(model::kNotifiedSetting));
+    const SlowLog& slow = turn.service.statistics().slow;
+    const Counters& counters = turn.service.counters();
+    constexpr ByteView kLogged = "every write is on disk before it is acknowledged";
+    constexpr ByteView kBuiltIn = "it is built in";
+    return {
+        {"appendfsync", "always", nullptr, kLogged},
+        {"appendonly", "yes", nullptr, kLogged},
+        {"databases", std::to_string(kDatabases), nullptr,
+         "make more with `distkv keyspace create`"},
+        {"maxclients", std::to_string(counters.connections_max), nullptr,
+         "it is limits.connections in the node's settings file"},
+        {"maxmemory", std::to_string(limit.bytes), parse_bytes},
+        {"maxmemory-policy", std::string(model::name_of(limit.eviction)), parse_policy},
+        {model::kNotifiedSetting, events, parse_events},
+        {"proto-max-bulk-len", std::to_string(base::limits::kValueBytesMax), nullptr, kBuiltIn},
+        {"save", "", nullptr, kLogged},
+        {"slowlog-log-slower-than", std::to_string(slow.slower_than_us),
+         parse_number<&Changes::slower_than_us, -1, INT64_MAX>},
+        {"slowlog-max-len", std::to_string(slow.entries_max),
+         parse_number<&Changes::slow_entries_max, 0, SlowLog::kEntriesMax>},
+        {"timeout", std::to_string(counters.silence_max / std::chrono::seconds(1)), nullptr,
+         "it is limits.idle_seconds in the node's settings file"},
+    };
+}
+
+std::unexpected<base::Error> failed(ByteView name, ByteView why) {
+    return refuse("ERR CONFIG SET failed (possibly related to argument " + quoted(name) + ") - " +
+                  std::string(why));
+}
+
+// A fixed setting may be set to what it is.
+Result<Changes> changes_in(wire::RespArguments words, const std::vector<Setting>& settings) {
+    if (words.size() % 2 != 0) {
+        return refuse(kSyntaxError);
+    }
+    std::vector<const Setting*> named;
+    for (std::size_t i = 0; i < words.size(); i += 2) {
+        const auto setting = std::ranges::find(settings, lower_case(words[i]), &Setting::name);
+        if (setting == settings.end()) {
+            return refuse("ERR Unknown option or number of arguments for CONFIG SET - " +
+                          quoted(words[i]) +
+                          ". CONFIG GET * lists what there is; a node's own settings are in its "
+                          "file, a keyspace's are set with `distkv keyspace set`");
+        }
+        if (std::ranges::find(named, &*setting) != named.end()) {
+            return failed(words[i], "duplicate parameter");
+        }
+        named.push_back(&*setting);
+    }
+    Changes changes;
+    for (std::size_t i = 0; i < named.size(); ++i) {
+        const auto& [name, value, parse, why_fixed] = *named[i];
+        const ByteView wanted = words[(2 * i) + 1];
+        if (parse == nullptr && wanted != value) {
+            return failed(name, "can't set immutable config: " + std::string(why_fixed));
+        }
+        if (const auto parsed = parse == nullptr ? Result<void>() : parse(wanted, changes);
+            !parsed) {
+            return failed(name, parsed.error().detail);
+        }
+    }
+    return changes;
+}
+
+Task<Result<void>> carry_out(Turn& turn) {
+    const Changes changes = CO_TRY(changes_in(turn.words.subspan(2), settings_of(turn)));
+    Cluster& cluster = turn.service.cluster();
+    const distkv::time::Budget budget = turn.service.budget();
+    if (changes.limit.bytes || changes.limit.eviction) {
+        const model::KeyspaceId keyspace = CO_TRY(keyspace_of(turn));
+        CO_TRY(co_await cluster.set_limit(keyspace, changes.limit, budget));
+    }
+    if (changes.events) {
+        std::vector<model::SettingChange> one{
+            {std::string(model::kNotifiedSetting), changes.events}};
+        CO_TRY(co_await cluster.change_settings(std::move(one), budget));
+    }
+    SlowLog& slow = turn.service.statistics().slow;
+    slow.slower_than_us = changes.slower_than_us.value_or(slow.slower_than_us);
+    slow.entries_max = changes.slow_entries_max.value_or(slow.entries_max);
+    slow.trim();
+    co_return Result<void>();
+}
+
+}  // namespace
+
+void config_get(Turn& turn) {
+    std::vector<Setting> settings = settings_of(turn);
+    std::erase_if(settings, [&](const Setting& setting) {
+        return std::ranges::none_of(turn.words.subspan(2), [&](ByteView pattern) {
+            return matches(lower_case(pattern), setting.name);
+        });
+    });
+    turn.out.map(settings.size());
+    for (const Setting& setting : settings) {
+        turn.out.bulk(setting.name);
+        turn.out.bulk(setting.value);
+    }
+}
+
+Task<void> config_set(Turn& turn) {
+    if (const Result<void> done = co_await carry_out(turn)) {
+        turn.out.simple("OK");
+    } else {
+        turn.out.error(error_text(done.error(), true));
+    }
+}
+
+void config_resetstat(Turn& turn) {
+    Statistics& statistics = turn.service.statistics();
+    std::ranges::fill(statistics.calls, Statistics::Calls());
+    statistics.errors.clear();
+    statistics.at_reset = turn.service.counters();
+    turn.out.simple("OK");
+}
+
+}  // namespace distkv::gateway::answer

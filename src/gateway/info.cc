@@ -1,0 +1,240 @@
+// INFO. A figure that is not known is left out. The size of the keys and what was evicted are those
+// of the selected keyspace in the whole cluster; the rest is about this node.
+#include <algorithm>
+#include <vector>
+
+#include "gateway/command_table.h"
+#include "gateway/database.h"
+#include "gateway/execute.h"
+#include "gateway/handlers.h"
+#include "gateway/resp_session.h"
+#include "gateway/server_facts.h"
+#include "gateway/words.h"
+
+namespace distkv::gateway::answer {
+
+using base::ByteView;
+using distkv::time::Duration;
+using namespace std::chrono_literals;
+
+namespace {
+
+// Clients ask when they connect, and must not hang while keys cannot be counted.
+constexpr Duration kPatience = 500ms;
+
+// What is found out once for all sections.
+struct Facts {
+    Turn& turn;
+    NodeFacts node;
+    std::optional<ProcessFacts> process;
+    std::optional<model::KeyCount> selected = {};
+    std::map<std::uint64_t, model::KeyCount> databases = {};
+};
+
+std::string line(ByteView name, ByteView value) {
+    return std::string(name) + ":" + std::string(value) + "\r\n";
+}
+std::string line(ByteView name, std::integral auto value) {
+    return line(name, std::to_string(value));
+}
+
+// 150 hundredths are "1.50". `one` is a power of ten.
+std::string decimal(std::uint64_t parts, std::uint64_t one) {
+    return std::to_string(parts / one) + "." + std::to_string(one + (parts % one)).substr(1);
+}
+
+// "maxmemory:1536" and "maxmemory_human:1.50K".
+std::string size_lines(const std::string& name, std::uint64_t bytes) {
+    std::string human = std::to_string(bytes) + "B";
+    std::uint64_t rest = bytes;
+    for (const char unit : ByteView("KMGTP")) {
+        if (rest >= 1024) {
+            human = decimal((rest / 1024 * 100) + (rest % 1024 * 100 / 1024), 100) + unit;
+        }
+        rest /= 1024;
+    }
+    return line(name, bytes) + line(name + "_human", human);
+}
+
+std::string server(const Facts& facts) {
+    Service& service = facts.turn.service;
+    return line("redis_version", kRedisVersion) +
+           line("redis_mode", facts.turn.client.chooses_nodes ? "cluster" : "standalone") +
+           line("distkv_version", facts.node.version) + line("node_id", facts.node.id.value) +
+           line("availability_zone", service.cluster().region_of(facts.node.id)) +
+           line("arch_bits", 8 * sizeof(void*)) +
+           (facts.process ? line("process_id", facts.process->id) : "") +
+           line("uptime_in_seconds", service.up_for() / 1s) +
+           line("uptime_in_days", service.up_for() / 24h);
+}
+
+std::string clients(const Facts& facts) {
+    Service& service = facts.turn.service;
+    std::uint64_t blocked = 0;
+    std::uint64_t subscribed = 0;
+    std::uint64_t tracked = 0;
+    for (const auto& [id, session] : service.sessions().by_id) {
+        blocked += service.waiters().find(id) == nullptr ? 0 : 1;
+        subscribed += session->client().subscribed.empty() ? 0 : 1;
+        tracked += session->client().tracked ? 1 : 0;
+    }
+    const Counters& counters = service.counters();
+    return line("connected_clients", counters.connections_open) +
+           line("maxclients", counters.connections_max) + line("blocked_clients", blocked) +
+           line("pubsub_clients", subscribed) + line("tracking_clients", tracked);
+}
+
+std::string memory(const Facts& facts) {
+    std::string text = facts.selected ? size_lines("used_memory", facts.selected->usage.bytes) : "";
+    if (facts.process) {
+        text += size_lines("used_memory_rss", facts.process->resident_bytes);
+    }
+    if (const auto keyspace = keyspace_of(facts.turn)) {
+        const model::MemoryLimit limit = facts.turn.service.cluster().limit_of(*keyspace);
+        text += size_lines("maxmemory", limit.bytes) +
+                line("maxmemory_policy", model::name_of(limit.eviction));
+    }
+    return text;
+}
+
+// Clients wait until a server that is loading has its data.
+std::string persistence(const Facts& facts) {
+    const auto found = facts.turn.service.cluster().find_keyspace(kDefaultKeyspace);
+    return line("loading", !found && found.error().code == base::Errc::kRetry ? 1 : 0) +
+           line("rdb_bgsave_in_progress", 0) + line("aof_enabled", 1) +
+           line("aof_rewrite_in_progress", 0);
+}
+
+std::string stats(const Facts& facts) {
+    Service& service = facts.turn.service;
+    const auto since_reset = [&](ByteView name, std::uint64_t Counters::* what) {
+        return line(name, service.counters().*what - service.statistics().at_reset.*what);
+    };
+    return since_reset("total_connections_received", &Counters::connections_accepted) +
+           since_reset("rejected_connections", &Counters::connections_refused) +
+           since_reset("total_commands_processed", &Counters::commands) +
+           since_reset("total_error_replies", &Counters::errors) +
+           since_reset("protocol_errors", &Counters::protocol_errors) +
+           (facts.selected ? line("evicted_keys", facts.selected->usage.evicted) : "");
+}
+
+// Any node takes writes; what replicas there are is not for clients to follow.
+std::string replication(const Facts& /*facts*/) {
+    return line("role", "master") + line("connected_slaves", 0) + line("master_repl_offset", 0);
+}
+
+std::string cpu(const Facts& facts) {
+    const auto seconds = [](Duration span) {
+        return decimal(static_cast<std::uint64_t>(span / 1us), 1'000'000);
+    };
+    return !facts.process ? ""
+                          : line("used_cpu_sys", seconds(facts.process->system_time)) +
+                                line("used_cpu_user", seconds(facts.process->user_time));
+}
+
+std::string commandstats(const Facts& facts) {
+    std::string text;
+    for (std::size_t i = 0; i < all_commands().size(); ++i) {
+        const auto& [count, took] = facts.turn.service.statistics().calls[i];
+        const auto micros = static_cast<std::uint64_t>(took / 1us);
+        if (count > 0) {
+            text += line("cmdstat_" + std::string(all_commands()[i].name),
+                         "calls=" + std::to_string(count) + ",usec=" + std::to_string(micros) +
+                             ",usec_per_call=" + decimal(micros * 100 / count, 100));
+        }
+    }
+    return text;
+}
+
+std::string errorstats(const Facts& facts) {
+    std::string text;
+    for (const auto& [code, count] : facts.turn.service.statistics().errors) {
+        text += line("errorstat_" + code, "count=" + std::to_string(count));
+    }
+    return text;
+}
+
+// Clients that choose the node they ask have a port of their own; to all others this is one server.
+std::string cluster(const Facts& facts) {
+    return line("cluster_enabled", facts.turn.client.chooses_nodes ? 1 : 0) +
+           line("cluster_known_nodes", facts.node.members);
+}
+
+// Clients need avg_ttl to be there. Redis says 0, too, when it has no estimate.
+std::string keyspace(const Facts& facts) {
+    std::string text;
+    for (const auto& [number, count] : facts.databases) {
+        if (count.keys > 0) {
+            text +=
+                line("db" + std::to_string(number),
+                     "keys=" + std::to_string(count.keys) + ",expires=" +
+                         std::to_string(std::min(count.keys, count.usage.expiring)) + ",avg_ttl=0");
+        }
+    }
+    return text;
+}
+
+struct Section {
+    ByteView name;
+    std::string (*text)(const Facts& facts);
+};
+constexpr Section kSections[] = {{"Server", server},
+                                 {"Clients", clients},
+                                 {"Memory", memory},
+                                 {"Persistence", persistence},
+                                 {"Stats", stats},
+                                 {"Replication", replication},
+                                 {"CPU", cpu},
+                                 {"Commandstats", commandstats},
+                                 {"Errorstats", errorstats},
+                                 {"Cluster", cluster},
+                                 {"Keyspace", keyspace}};
+
+bool is_wanted(const Turn& turn, ByteView section) {
+    const bool is_default = section != "Commandstats";
+    const auto words = turn.words.subspan(1);
+    return (words.empty() && is_default) || std::ranges::any_of(words, [&](ByteView word) {
+               return says(word, section) || says(word, "ALL") || says(word, "EVERYTHING") ||
+                      (is_default && says(word, "DEFAULT"));
+           });
+}
+
+Task<void> count_keys(Facts& facts) {
+    Turn& turn = facts.turn;
+    Cluster& all = turn.service.cluster();
+    const auto budget = distkv::time::Budget::starting(turn.service.world().mono_now(), kPatience);
+    const auto selected = keyspace_of(turn);
+    if (selected && (is_wanted(turn, "Memory") || is_wanted(turn, "Stats"))) {
+        if (const auto count = co_await all.count_keys(*selected, budget)) {
+            facts.selected = *count;
+        }
+    }
+    for (const std::uint64_t number : facts.node.databases) {
+        const auto database = all.find_keyspace(database_name(number));
+        if (!database || !is_wanted(turn, "Keyspace")) {
+            continue;
+        }
+        if (facts.selected && database->id == *selected) {
+            facts.databases[number] = *facts.selected;
+        } else if (const auto count = co_await all.count_keys(database->id, budget)) {
+            facts.databases[number] = *count;
+        }
+    }
+}
+
+}  // namespace
+
+Task<void> info(Turn& turn) {
+    Facts facts{turn, turn.service.cluster().facts(), turn.service.process()};
+    co_await count_keys(facts);
+    std::string text;
+    for (const Section& section : kSections) {
+        if (is_wanted(turn, section.name)) {
+            text += (text.empty() ? "# " : "\r\n# ") + std::string(section.name) + "\r\n" +
+                    section.text(facts);
+        }
+    }
+    turn.out.verbatim("txt", text);
+}
+
+}  // namespace distkv::gateway::answer

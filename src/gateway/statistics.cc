@@ -1,0 +1,94 @@
+#include "gateway/statistics.h"
+
+#include <algorithm>
+
+#include "gateway/command_table.h"
+
+namespace distkv::gateway {
+
+namespace {
+
+constexpr std::size_t kWordsMax = 32;  // As Redis.
+constexpr std::size_t kWordBytesMax = 128;
+constexpr std::size_t kErrorCodesMax = 128;  // Scripts make up their own.
+
+std::string more(std::size_t count, const char* what) {
+    return "... (" + std::to_string(count) + " more " + what + ")";
+}
+
+}  // namespace
+
+void SlowLog::trim() {
+    entries.resize(std::min(entries.size(), static_cast<std::size_t>(entries_max)));
+}
+
+Statistics::Statistics() : calls(all_commands().size()) {}
+
+void Statistics::count_error(base::ByteView code) {
+    const std::string name(code);
+    if (errors.size() < kErrorCodesMax || errors.contains(name)) {
+        ++errors[name];
+    }
+}
+
+CommandWatch::CommandWatch(world::World& world, Statistics& statistics)
+    : world_(world), statistics_(statistics), since_(world.mono_now()) {}
+
+void CommandWatch::begin(const Command& command, wire::RespArguments words) {
+    if (batch_.empty()) {
+        since_ = world_.pass_began();
+        may_block_ = false;
+        const bool has_password = command.name == "auth" || command.name == "hello";
+        word_count_ = has_password ? 1 : words.size();
+        words_.resize(std::max(words_.size(), std::min(word_count_, kWordsMax)));
+        for (std::size_t i = 0; i < std::min(word_count_, kWordsMax); ++i) {
+            words_[i].beginning = words[i].substr(0, kWordBytesMax);
+            words_[i].bytes = words[i].size();
+        }
+    }
+    last_ = &command;
+    may_block_ = may_block_ || (command.flags & flag::kBlocking) != 0;
+    batch_.push_back(
+        &statistics_.calls[static_cast<std::size_t>(&command - all_commands().data())]);
+    ++batch_.back()->count;
+}
+
+// A client that has asked to wait was not served slowly.
+void CommandWatch::sent(const Connection& client, std::optional<time::MonoTime> now) {
+    if (!batch_.empty() && !may_block_) {
+        const time::Duration took = (now ? *now : world_.mono_now()) - since_;
+        const time::Duration share = took / static_cast<std::int64_t>(batch_.size());
+        for (Statistics::Calls* const calls : batch_) {
+            calls->took += share;
+        }
+        SlowLog& log = statistics_.slow;
+        if (log.slower_than_us >= 0 && time::to_micros(took) >= log.slower_than_us) {
+            log.entries.push_front({.id = log.next_id++,
+                                    .at = world_.wall_now(),
+                                    .took = took,
+                                    .words = words_for_log(),
+                                    .peer = client.peer,
+                                    .name = client.name});
+            log.trim();
+        }
+    }
+    batch_.clear();
+}
+
+std::vector<std::string> CommandWatch::words_for_log() const {
+    std::vector<std::string> words;
+    for (const auto& [beginning, bytes] :
+         std::span(words_).first(std::min(word_count_, kWordsMax))) {
+        words.push_back(beginning +
+                        (bytes > kWordBytesMax ? more(bytes - kWordBytesMax, "bytes") : ""));
+    }
+    if (word_count_ > kWordsMax) {
+        words.back() = more(word_count_ - kWordsMax + 1, "arguments");
+    }
+    if (batch_.size() > 1) {
+        words.push_back(more(batch_.size() - 1, "commands"));
+    }
+    return words;
+}
+
+}  // namespace distkv::gateway

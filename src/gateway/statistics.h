@@ -1,0 +1,83 @@
+// What INFO and SLOWLOG tell about the commands that this node has answered over RESP.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "gateway/counters.h"
+#include "wire/resp_request.h"
+
+namespace distkv::gateway {
+
+struct Command;
+struct Connection;
+
+struct SlowLog {
+    static constexpr std::int64_t kEntriesMax = 10'000;  // Each takes 5 KiB at most.
+
+    struct Entry {
+        std::int64_t id = 0;
+        time::WallTime at;
+        time::Duration took{};
+        std::vector<std::string> words;
+        std::string peer;
+        std::string name;
+    };
+    std::deque<Entry> entries;  // Newest first.
+    std::int64_t next_id = 0;
+    std::int64_t slower_than_us = 10'000;  // Negative: nothing is noted.
+    std::int64_t entries_max = 128;
+
+    void trim();
+};
+
+struct Statistics {
+    struct Calls {
+        std::uint64_t count = 0;
+        time::Duration took{};
+    };
+    Statistics();
+
+    void count_error(base::ByteView code);
+
+    std::vector<Calls> calls;  // As all_commands() has them.
+    std::map<std::string, std::uint64_t> errors;
+    Counters at_reset;  // CONFIG RESETSTAT leaves what Prometheus reads.
+    SlowLog slow;
+};
+
+// Takes the time of one connection's commands. Like Stopwatch, it looks at the clock once for all
+// that are answered together. They share that time, and the first stands for them in the slow log.
+class CommandWatch {
+public:
+    CommandWatch(world::World& world, Statistics& statistics);
+
+    void begin(const Command& command, wire::RespArguments words);
+    // `now`, if the caller knows it already.
+    void sent(const Connection& client, std::optional<time::MonoTime> now);
+
+    [[nodiscard]] const Command* last() const { return last_; }  // Null before the first.
+    [[nodiscard]] time::MonoTime last_began() const { return since_; }
+
+private:
+    struct Word {
+        std::string beginning;
+        std::size_t bytes = 0;
+    };
+    [[nodiscard]] std::vector<std::string> words_for_log() const;
+
+    world::World& world_;
+    Statistics& statistics_;
+    const Command* last_ = nullptr;
+    time::MonoTime since_;
+    std::vector<Statistics::Calls*> batch_;
+    bool may_block_ = false;
+    std::vector<Word> words_;  // Of the first command. Their room is used again.
+    std::size_t word_count_ = 0;
+};
+
+}  // namespace distkv::gateway
