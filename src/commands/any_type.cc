@@ -196,8 +196,6 @@ constexpr Command kKeyCommands[] = {
      "Answers Redis's name for the form of a value.", object_encoding},
     {"object|freq", 3, kReadonly, kKeyOfSubcommand, "generic", "4.0.0",
      "Refused, as by a Redis that does not count accesses.", object_freq},
-    {"object|help", 2, 0, kNoKeys, "generic", "6.2.0",
-     "Names the subcommands of OBJECT.", object_help},
     {"object|idletime", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
      "Answers the seconds since a key was written.", object_idletime},
     {"object|refcount", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",

@@ -12,7 +12,6 @@ wire::RespArguments key_stored_by_sort(wire::RespArguments words);
 // object.cc
 base::Result<void> object_encoding(Invocation& call);
 base::Result<void> object_freq(Invocation& call);
-base::Result<void> object_help(Invocation& call);
 base::Result<void> object_idletime(Invocation& call);
 base::Result<void> object_refcount(Invocation& call);
 base::Result<void> memory_usage(Invocation& call);

@@ -93,17 +93,6 @@ Result<void> object_freq(Invocation& call) {
     return {};
 }
 
-Result<void> object_help(Invocation& call) {
-    const auto is_subcommand = [](const Command& row) { return row.name.starts_with("object|"); };
-    call.out.array(std::ranges::count_if(table().all(), is_subcommand));
-    for (const Command& row : table().all()) {
-        if (is_subcommand(row)) {
-            call.out.simple(base::Bytes(row.name) + ": " + base::Bytes(row.summary));
-        }
-    }
-    return {};
-}
-
 Result<void> object_idletime(Invocation& call) {
     if (TRY(type_or_say_null(call)) != Type::kNone) {
         const time::Hlc now = call.keys.now();

@@ -10,12 +10,19 @@ namespace distkv::commands {
 
 enum class End : std::uint8_t { kFirst, kLast };
 
+// Elements that follow each other in a collection.
 struct Ranks {
     std::uint64_t from = 0;
     std::uint64_t count = 0;
 
     // Cuts up to `most` ranks off at that end, and returns them.
     Ranks take(End end, std::uint64_t most);
+    [[nodiscard]] Ranks first(std::uint64_t most) const {
+        return Ranks(*this).take(End::kFirst, most);
+    }
+    [[nodiscard]] Ranks last(std::uint64_t most) const {
+        return Ranks(*this).take(End::kLast, most);
+    }
 };
 
 // A range as a client writes it: both ends are included, and -1 is the last element.

@@ -71,6 +71,14 @@ bool says(ByteView word, ByteView name) {
     return std::ranges::equal(word, name, [](char a, char b) { return lower(a) == lower(b); });
 }
 
+std::string upper_case(ByteView word) {
+    std::string capitals(word);
+    for (char& each : capitals) {
+        each = each >= 'a' && each <= 'z' ? static_cast<char>(each - 'a' + 'A') : each;
+    }
+    return capitals;
+}
+
 std::string lower_case(ByteView word) {
     std::string text(word);
     std::ranges::transform(text, text.begin(), lower);

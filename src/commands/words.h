@@ -20,6 +20,7 @@ inline std::unexpected<base::Error> refuse(base::ByteView text) {
 // In any case: `word` as a client wrote it, `name` in capitals.
 bool says(base::ByteView word, base::ByteView name);
 std::string lower_case(base::ByteView word);
+std::string upper_case(base::ByteView word);
 
 // The only form of a number: no plus, no blanks, no leading zeros.
 base::Result<std::int64_t> integer_in(base::ByteView word);

@@ -16,7 +16,7 @@
 #include <compare>
 
 #include "base/codec.h"
-#include "commands/collection.h"
+#include "commands/ordered.h"
 
 namespace distkv::commands {
 
@@ -40,17 +40,6 @@ inline constexpr EntryId kHighestId{UINT64_MAX, UINT64_MAX};
 struct IdRange {
     EntryId first = kLowestId;
     EntryId last = kHighestId;
-};
-
-// Elements that follow each other in a collection.
-struct Ranks {
-    std::uint64_t from = 0;
-    std::uint64_t count = 0;
-
-    [[nodiscard]] Ranks first(std::uint64_t most) const { return {from, std::min(count, most)}; }
-    [[nodiscard]] Ranks last(std::uint64_t most) const {
-        return {from + count - std::min(count, most), std::min(count, most)};
-    }
 };
 
 struct StreamEntry {

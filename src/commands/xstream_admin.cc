@@ -19,23 +19,6 @@ std::unexpected<base::Error> wrong_words(RespArguments words, const std::string&
                   ". Try " + command + " HELP.");
 }
 
-// The summaries of the table are the help.
-Result<void> help(Invocation& call) {
-    const std::string prefix = lower_case(call.words[0]) + "|";
-    std::vector<std::string> lines;
-    for (const Command& row : table().all()) {
-        if (row.name.starts_with(prefix)) {
-            lines.push_back(
-                std::string(row.name.substr(prefix.size())).append(": ").append(row.summary));
-        }
-    }
-    call.out.array(lines.size());
-    for (const std::string& line : lines) {
-        call.out.simple(line);
-    }
-    return {};
-}
-
 // ---- XGROUP
 
 struct GroupOptions {
@@ -302,8 +285,6 @@ constexpr Command kAdminCommands[] = {
      "Removes a consumer; answers how many pending entries went with it.", xgroup_delconsumer},
     {"xgroup|destroy", 4, kWrite, kKeyOfSubcommand, "stream", "5.0.0",
      "Removes a group.", xgroup_destroy},
-    {"xgroup|help", 2, 0, kNoKeys, "stream", "5.0.0",
-     "Tells what the subcommands do.", help},
     {"xgroup|setid", -5, kWrite, kKeyOfSubcommand, "stream", "5.0.0",
      "Sets the id after which a group reads on.", xgroup_setid},
     {"xinfo", -2, 0, kNoKeys, "stream", "5.0.0",
@@ -312,8 +293,6 @@ constexpr Command kAdminCommands[] = {
      "Tells about the consumers of a group.", xinfo_consumers},
     {"xinfo|groups", 3, kReadonly, kKeyOfSubcommand, "stream", "5.0.0",
      "Tells about the groups of a stream.", xinfo_groups},
-    {"xinfo|help", 2, 0, kNoKeys, "stream", "5.0.0",
-     "Tells what the subcommands do.", help},
     {"xinfo|stream", -3, kReadonly, kKeyOfSubcommand, "stream", "5.0.0",
      "Tells about a stream; with FULL also about its entries and groups.", xinfo_stream},
 };

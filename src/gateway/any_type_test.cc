@@ -77,7 +77,7 @@ TEST(AnyType, ObjectAndMemoryTellAboutAKey) {
                                 {"MSET number 12 text twelve", "OK"},
                                 {"OBJECT ENCODING number", "\"int\""},
                                 {"OBJECT ENCODING text", "\"embstr\""}});
-        EXPECT_TRUE((co_await client.ask("OBJECT HELP")).contains("idletime"));
+        EXPECT_TRUE((co_await client.ask("OBJECT HELP")).contains("OBJECT IDLETIME"));
     });
 }
 

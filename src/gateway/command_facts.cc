@@ -145,12 +145,8 @@ void help(Turn& turn) {
     const auto subcommands = subcommands_of(*find_command(turn.words[0]));
     turn.out.array(2 * subcommands.size());
     for (const Command& each : subcommands) {
-        std::string name(each.name);
-        for (char& letter : name) {
-            letter = letter == '|'   ? ' '
-                     : letter >= 'a' ? static_cast<char>(letter - 'a' + 'A')
-                                     : letter;
-        }
+        std::string name = commands::upper_case(each.name);
+        std::ranges::replace(name, '|', ' ');
         turn.out.simple(name);
         turn.out.simple("    " + std::string(each.summary));
     }

@@ -141,7 +141,7 @@ constexpr Row kCommands[] = {
     {"function|flush", -2, kWrite | kNoMulti, kNoKeys, "scripting", "7.0.0",
      "Removes all libraries.", answer::function_flush},
     {"function|help", 2, 0, kNoKeys, "scripting", "7.0.0",
-     "Lists the subcommands.", answer::script_help},
+     "Lists the subcommands.", answer::help},
     {"function|kill", 2, 0, kNoKeys, "scripting", "7.0.0",
      "Answers NOTBUSY: a function ends at its bounds.", answer::script_kill},
     {"function|list", -2, 0, kNoKeys, "scripting", "7.0.0",
@@ -160,8 +160,12 @@ constexpr Row kCommands[] = {
      "Answers the keys that fit a pattern, if they are not too many.", answer::keys},
     {"lastsave", 1, kFast, kNoKeys, "server", "1.0.0",
      "Answers the present: all that was acknowledged is on disk.", answer::lastsave},
+    {"memory|help", 2, 0, kNoKeys, "server", "4.0.0",
+     "Lists the subcommands.", answer::help},
     {"multi", 1, kFast | kEndsOrSteers, kNoKeys, "transactions", "1.2.0",
      "Begins a transaction.", answer::multi},
+    {"object|help", 2, 0, kNoKeys, "generic", "6.2.0",
+     "Lists the subcommands.", answer::help},
     {"ping", -1, kFast, kNoKeys, "connection", "1.0.0",
      "Answers PONG, or what it is given.", answer::ping},
     {"psubscribe", -2, kNoMulti, kNoKeys, "pubsub", "2.0.0",
@@ -172,6 +176,8 @@ constexpr Row kCommands[] = {
      "Tells about the subscribers of this node.", Container{}},
     {"pubsub|channels", -2, 0, kNoKeys, "pubsub", "2.8.0",
      "Names the channels that have subscribers.", answer::pubsub_channels},
+    {"pubsub|help", 2, 0, kNoKeys, "pubsub", "6.2.0",
+     "Lists the subcommands.", answer::help},
     {"pubsub|numpat", 2, 0, kNoKeys, "pubsub", "2.8.0",
      "Counts the patterns that have subscribers.", answer::pubsub_numpat},
     {"pubsub|numsub", -2, 0, kNoKeys, "pubsub", "2.8.0",
@@ -207,7 +213,7 @@ constexpr Row kCommands[] = {
     {"script|flush", -2, 0, kNoKeys, "scripting", "2.6.0",
      "Makes this node forget its scripts.", answer::script_flush},
     {"script|help", 2, 0, kNoKeys, "scripting", "5.0.0",
-     "Lists the subcommands.", answer::script_help},
+     "Lists the subcommands.", answer::help},
     {"script|kill", 2, 0, kNoKeys, "scripting", "2.6.0",
      "Answers NOTBUSY: a script ends at its bounds.", answer::script_kill},
     {"script|load", 3, 0, kNoKeys, "scripting", "2.6.0",
@@ -246,6 +252,10 @@ constexpr Row kCommands[] = {
      "Lets EXEC do nothing if one of the keys changes.", answer::watch},
     {"with", -3, kNoMulti, kNoKeys, "generic", "-",
      "Does what follows at another level, and can say what the answer is worth.", answer::with},
+    {"xgroup|help", 2, 0, kNoKeys, "stream", "5.0.0",
+     "Lists the subcommands.", answer::help},
+    {"xinfo|help", 2, 0, kNoKeys, "stream", "5.0.0",
+     "Lists the subcommands.", answer::help},
 };
 // clang-format on
 
@@ -323,7 +333,8 @@ base::Result<const Command*> command_for(wire::RespArguments words) {
         }
         if (part == nullptr) {
             return base::fail(base::Errc::kInvalid,
-                              "ERR unknown subcommand " + quoted(words[1]) + ". Try COMMAND LIST.");
+                              "ERR unknown subcommand " + quoted(words[1]) + ". Try " +
+                                  commands::upper_case(command->name) + " HELP.");
         }
         command = part;
     }

@@ -80,7 +80,7 @@ TEST(Connections, Client) {
          "(error) ERR lib-ver cannot contain spaces, newlines or special characters."},
         {"CLIENT NO-EVICT on", "OK"},
         {"CLIENT NO-TOUCH maybe", "(error) ERR syntax error"},
-        {"CLIENT DANCE", "(error) ERR unknown subcommand 'DANCE'. Try COMMAND LIST."},
+        {"CLIENT DANCE", "(error) ERR unknown subcommand 'DANCE'. Try CLIENT HELP."},
         {"CLIENT", "(error) ERR wrong number of arguments for 'client' command"},
         {"CLIENT ID 7", "(error) ERR wrong number of arguments for 'client|id' command"},
         {"CLIENT|ID", "(error) ERR unknown command 'CLIENT|ID', with args beginning with: "},

@@ -43,7 +43,6 @@ void script_load(Turn& turn);
 void script_exists(Turn& turn);
 void script_flush(Turn& turn);
 void script_kill(Turn& turn);
-void script_help(Turn& turn);
 
 // functions.cc
 Task<void> function_load(Turn& turn);

@@ -164,6 +164,8 @@ TEST(Redis, HasNoCommandThatIsUnknownHere) {
                 bar != std::string::npos && is_not_built(each.text.substr(0, bar));
             EXPECT_TRUE(find_command(each.text) != nullptr || is_not_built(each.text) || of_another)
                 << each.text;
+            EXPECT_FALSE(find_command(each.text) != nullptr && is_not_built(each.text))
+                << each.text;
         }
     });
 }

@@ -116,13 +116,4 @@ void script_kill(Turn& turn) {
     turn.out.error("NOTBUSY No scripts in execution right now.");
 }
 
-void script_help(Turn& turn) {
-    const auto parts = subcommands_of(*find_command(turn.words[0]));
-    turn.out.array(parts.size());
-    for (const Command& part : parts) {
-        turn.out.simple(std::string(part.name.substr(part.name.find('|') + 1)) + ": " +
-                        std::string(part.summary));
-    }
-}
-
 }  // namespace distkv::gateway::answer
