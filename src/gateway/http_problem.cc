@@ -14,7 +14,7 @@ using base::Errc;
 
 namespace {
 
-constexpr auto kKinds = std::to_array<ProblemKind>({
+constexpr auto kProblemKinds = std::to_array<ProblemKind>({
     {"malformed-request", 400, "The request is not understood",
      "Nothing happened. The detail says what would be right."},
     {"foreign-origin", 403, "A page of another site may not write",
@@ -54,7 +54,7 @@ constexpr auto kKinds = std::to_array<ProblemKind>({
     {"unknown-version", 505, "This version of HTTP is not spoken here", "Speak HTTP/1.1."},
     {"no-room", 507, "There is no room for writes", "Nothing happened. Reads and removals go on."},
 });
-static_assert(kKinds.size() == static_cast<std::size_t>(Problem::kNoRoom) + 1);
+static_assert(kProblemKinds.size() == static_cast<std::size_t>(Problem::kNoRoom) + 1);
 
 HttpReply problem_as(const ProblemKind& kind, ByteView detail) {
     const Bytes type = Bytes(kProblemPath) + Bytes(kind.name);
@@ -68,11 +68,11 @@ HttpReply problem_as(const ProblemKind& kind, ByteView detail) {
 }  // namespace
 
 std::span<const ProblemKind> problem_kinds() {
-    return kKinds;
+    return kProblemKinds;
 }
 
 HttpReply http_problem(Problem kind, ByteView detail) {
-    HttpReply reply = problem_as(kKinds[static_cast<std::size_t>(kind)], detail);
+    HttpReply reply = problem_as(kProblemKinds[static_cast<std::size_t>(kind)], detail);
     if (kind == Problem::kNothingHappened || kind == Problem::kTooManyClients) {
         reply.fields.push_back({"Retry-After", "1"});
     }
@@ -106,8 +106,8 @@ HttpReply http_problem(const base::Error& error, bool writes) {
 }
 
 HttpReply http_problem(const wire::HttpError& error) {
-    const auto* kind = std::ranges::find(kKinds, error.status, &ProblemKind::status);
-    CHECK(kind != kKinds.end());
+    const auto* kind = std::ranges::find(kProblemKinds, error.status, &ProblemKind::status);
+    CHECK(kind != kProblemKinds.end());
     return problem_as(*kind, error.what);
 }
 
