@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <deque>
+#include <numeric>
 
 #include <gtest/gtest.h>
 
@@ -75,8 +76,8 @@ Task<void> compare(Client& ours, Client& redis, const Grammar& grammar) {
             static_cast<void>(co_await ask(redis, "HELLO 3"));
             static_cast<void>(co_await ask(ours, "HELLO 3"));
         }
-        last.push_back(line.text.substr(0, kShownBytes));
-        if (last.size() > 15) {
+        last.push_back(line.text.substr(0, kShownBytes) + "\n");
+        while (last.size() > 15 && !last.front().starts_with("WATCH")) {
             last.pop_front();
         }
         const RespValue expected = co_await ask(redis, line.text);
@@ -84,8 +85,11 @@ Task<void> compare(Client& ours, Client& redis, const Grammar& grammar) {
         if (!say_the_same(answer, expected, line, queued)) {
             ADD_FAILURE() << "here:  " << to_string(answer).substr(0, kShownBytes)
                           << "\nRedis: " << to_string(expected).substr(0, kShownBytes) << "\nafter "
-                          << testing::PrintToString(last) << (speaks_resp3 ? " in RESP3" : "");
+                          << std::accumulate(last.begin(), last.end(), std::string()) << (speaks_resp3 ? " in RESP3" : "");
             co_return;
+        }
+        if (in_transaction && line.text == "EXEC") {
+            last.clear();
         }
         in_transaction = (in_transaction || line.text == "MULTI") && line.text != "EXEC" &&
                          line.text != "DISCARD";

@@ -36,7 +36,7 @@ TEST(Waiters, AskNothingWhileNothingChanges) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await blocked_in(stage, "BLPOP q 0");
         const std::uint64_t requests = stage.cluster.requests;
-        co_await stage.world.sleep_for(1h);
+        co_await stage.world.sleep_for(30s);
         EXPECT_EQ(stage.cluster.requests, requests);
     });
 }

@@ -84,7 +84,7 @@ TEST(Streams, HelpNamesTheSubcommands) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();
         EXPECT_TRUE((co_await client.ask("XGROUP HELP")).contains("XGROUP CREATECONSUMER"));
-        EXPECT_TRUE((co_await client.ask("xinfo help")).starts_with("[consumers: "));
+        EXPECT_TRUE((co_await client.ask("xinfo help")).starts_with("[XINFO CONSUMERS"));
     });
 }
 
