@@ -25,14 +25,6 @@ namespace {
 
 constexpr Tag kTag = Tag::kScore;
 
-// Other members of a cluster may write what we do not: such a score counts as zero.
-double decode_score(ByteView bytes) {
-    base::Decoder in(bytes);
-    const auto word = in.fixed<std::uint64_t>();
-    const double score = word ? std::bit_cast<double>(*word) : 0;
-    return std::isnan(score) ? 0 : score;
-}
-
 std::vector<ScoredMember> ranked(const KeyState& state) {
     const Header header = header_of(state);
     std::vector<ScoredMember> members;
@@ -47,6 +39,14 @@ std::vector<ScoredMember> ranked(const KeyState& state) {
 }
 
 }  // namespace
+
+// Other members of a cluster may write what we do not: such a score counts as zero.
+double decode_score(ByteView bytes) {
+    base::Decoder in(bytes);
+    const auto word = in.fixed<std::uint64_t>();
+    const double score = word ? std::bit_cast<double>(*word) : 0;
+    return std::isnan(score) ? 0 : score;
+}
 
 // 8 bytes, IEEE 754. Zero has one encoding.
 Bytes encode_score(double score) {

@@ -21,6 +21,7 @@ struct ScoredMember {
 
 // The value of a cell that sets a score.
 base::Bytes encode_score(double score);
+double decode_score(base::ByteView bytes);
 // Returns what was set plus what was added; nullopt if the member does not show.
 std::optional<double> score_in(const KeyState& state, base::ByteView member, const Header& header);
 

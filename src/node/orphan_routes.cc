@@ -26,7 +26,8 @@ namespace {
 constexpr time::Duration kResolveFor = std::chrono::seconds(4);  // Then the answer has "next".
 
 Json orphan_json(const directory::State& state, const Listed& one) {
-    constexpr const char* kWrites[] = {"set", "delete", "increment", "expire", "flush", "gap"};
+    constexpr const char* kWrites[] = {"set",   "delete", "increment", "expire",
+                                       "flush", "gap",    "elements"};
     constexpr const char* kStates[] = {"open", "resolving", "applied", "discarded"};
     const directory::Keyspace* const keyspace = state.find(one.keyspace);
     Json::Object json{{"id", one.id()},

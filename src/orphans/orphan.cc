@@ -65,7 +65,7 @@ base::Result<Orphan> decode_orphan(base::ByteView bytes) {
         return number && *number == static_cast<std::uint64_t>(into);
     };
     if (!std::apply([&read](auto&... each) { return (read(each) && ...); }, numbers_of(orphan)) ||
-        orphan.kind > Kind::kGap || orphan.repair.kind > Kind::kExpire ||
+        orphan.kind > Kind::kElements || orphan.repair.kind > Kind::kExpire ||
         orphan.state > State::kDiscarded || orphan.slot.value >= model::kSlots ||
         std::max(orphan.lifetime.kind, orphan.repair.lifetime.kind) >
             model::Lifetime::Kind::kUntil) {

@@ -18,9 +18,10 @@ enum class Kind : std::uint8_t {
     kSet = 0,
     kDelete = 1,
     kIncrement = 2,
-    kExpire = 3,  // Changes only the lifetime.
-    kClear = 4,   // Removes all keys of a partition.
-    kGap = 5,     // Stands for writes that the log no longer has.
+    kExpire = 3,    // Changes only the lifetime.
+    kClear = 4,     // Removes all keys of a partition.
+    kGap = 5,       // Stands for writes that the log no longer has.
+    kElements = 6,  // Changes a collection or a HyperLogLog. The value says how, for people.
 };
 
 enum class State : std::uint8_t {
@@ -64,7 +65,7 @@ struct Orphan {
 
     // Equal in all branches that list the write, and for all attempts of its request.
     [[nodiscard]] std::string id() const;
-    [[nodiscard]] bool has_key() const { return kind < Kind::kClear; }
+    [[nodiscard]] bool has_key() const { return kind != Kind::kClear && kind != Kind::kGap; }
     [[nodiscard]] bool has_request() const { return write.request.sequence > 0; }
     [[nodiscard]] bool is_resolved() const { return state >= State::kApplied; }
 

@@ -147,10 +147,9 @@ private:
         std::vector<model::Op> get{{some.front().key, model::Get{}}};
         auto reply = CO_TRY(co_await parts_.coordinator.execute(context(), std::move(get), {}));
         auto* value = std::get_if<model::MaybeBytes>(&reply.answers.front().answer);
-        if (value == nullptr) {
-            co_return base::fail(Errc::kInvalid, "rules apply only to strings and counters");
-        }
-        Present present{std::move(*value), reply.answers.front().version};
+        Present present{.value = value != nullptr ? std::move(*value) : std::nullopt,
+                        .version = reply.answers.front().version,
+                        .has_other_type = value == nullptr};
         if (const auto known = key.restored.find(present.version.hlc);
             present.value && known != key.restored.end()) {
             present.restored = known->second;

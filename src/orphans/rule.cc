@@ -120,6 +120,11 @@ void decide(OrphanRule rule, bool insists, const Present& present, Orphans orpha
     if (orphans.empty()) {
         return;
     }
+    if (present.has_other_type || std::ranges::count(orphans, Kind::kElements, &Orphan::kind) > 0) {
+        return leave_open(orphans,
+                          "rules apply only to strings and counters; repair the key by "
+                          "hand, then discard this entry");
+    }
     if (!insists && std::ranges::any_of(orphans, &Orphan::unsure)) {
         return leave_open(orphans,
                           "a lost write to this key may have been retried at the new home");

@@ -15,6 +15,7 @@ struct Present {
     model::Version version;
     // If a repair has written this version: the stamp of the orphan that it restored.
     std::optional<time::Hlc> restored = {};
+    bool has_other_type = false;  // It exists, and is neither a string nor a counter.
 };
 
 // Sets state, note and repair (without its id) of open orphans, which come oldest first. All that

@@ -1,9 +1,14 @@
 #include "orphans/search.h"
 
 #include <algorithm>
+#include <charconv>
+#include <ranges>
+#include <set>
 
+#include "base/log.h"
 #include "crdt/counted.h"
 #include "crdt/header.h"
+#include "crdt/sorted_set.h"
 #include "storage/version_walk.h"
 #include "time/skew_guard.h"
 
@@ -15,19 +20,74 @@ using Lasts = model::Lifetime::Kind;
 
 namespace {
 
-// Tells from the cells of one write what it did.
-Orphan describe(const model::KeyName& name, const crdt::Effects& effects) {
+constexpr std::size_t kToldBytesMax = std::size_t{1} << 20;
+
+// An amount may also be written only to take away what was added.
+bool has_added(const crdt::Cell& cell) {
+    const auto taken = cell.absorbed.find(cell.dot.origin);
+    return cell.kind == crdt::Kind::kAmount &&
+           (taken == cell.absorbed.end() || taken->second.at < cell.dot.hlc);
+}
+
+bool is_of_elements(Tag tag) {
+    return tag == Tag::kSketch || (crdt::has_element(tag) && tag != Tag::kIndex);
+}
+
+bool has_put(const crdt::Effect& effect) {
+    return is_of_elements(effect.field.tag) &&
+           (effect.cell.kind == crdt::Kind::kValue || has_added(effect.cell));
+}
+
+// Returns a line for each element: `hash: set "name" "Ada"`.
+std::string tell_elements(const crdt::Effects& effects) {
+    std::set<base::ByteView> put;
+    for (const crdt::Effect& effect : effects | std::views::filter(has_put)) {
+        put.insert(effect.field.element);
+    }
+    std::string text;
+    for (const crdt::Effect& effect : effects) {
+        const auto& [field, cell] = effect;
+        if (!is_of_elements(field.tag) || (!has_put(effect) && !put.insert(field.element).second)) {
+            continue;
+        }
+        std::string line(crdt::name_of(crdt::type_of(field.tag)));
+        line += cell.kind == crdt::Kind::kValue ? ": set "
+                : has_added(cell)               ? ": add to "
+                                                : ": remove ";
+        line += field.tag == Tag::kSketch ? "registers" : base::quoted(field.element);
+        if (cell.kind == crdt::Kind::kValue && field.tag == Tag::kScore) {
+            char digits[32];
+            const double score = crdt::decode_score(cell.value);
+            line += " " + std::string(digits, std::to_chars(digits, std::end(digits), score).ptr);
+        } else if (!cell.value.empty() && field.tag != Tag::kSketch) {
+            line += " " + base::quoted(cell.value);
+        }
+        text += (text.empty() ? "" : "\n") + line;
+        if (text.size() > kToldBytesMax) {
+            return text.substr(0, kToldBytesMax) + "...";
+        }
+    }
+    return text;
+}
+
+// Tells from the cells of one write what it did. Returns nullopt if it only swept a deleted
+// collection. `is_replaced`: the same request has deleted or set the key before.
+std::optional<Orphan> describe(const model::KeyName& name, const crdt::Effects& effects,
+                               bool is_replaced = false) {
     Orphan orphan{.kind = Kind::kDelete, .slot = name.slot, .key = name.key};
     bool sets = false;
     bool adds = false;
+    bool has_core = false;
+    bool removes = false;
     for (const auto& [field, cell] : effects) {
-        orphan.write.at = cell.dot.hlc;
+        orphan.write.at = std::max(orphan.write.at, cell.dot.hlc);
+        removes = removes || is_of_elements(field.tag);
+        has_core = has_core || (!crdt::has_element(field.tag) && field.tag != Tag::kDebris);
         if (field.tag == Tag::kRegister && cell.kind == crdt::Kind::kValue) {
             sets = true;
             orphan.value = cell.value;
         } else if (field.tag == Tag::kCount) {
-            const auto taken = cell.absorbed.find(cell.dot.origin);
-            adds = taken == cell.absorbed.end() || taken->second.at < cell.dot.hlc;
+            adds = has_added(cell);
         } else if (field.tag == Tag::kHeader) {
             const auto setting = crdt::decode_setting(cell.value);
             if (setting && setting->set == cell.dot.hlc) {
@@ -40,6 +100,12 @@ Orphan describe(const model::KeyName& name, const crdt::Effects& effects) {
     }
     orphan.kind = sets ? Kind::kSet : adds ? Kind::kIncrement : orphan.kind;
     orphan.key_existed = !sets && !adds;
+    if (std::ranges::any_of(effects, has_put) || (removes && !has_core && !is_replaced)) {
+        orphan.kind = Kind::kElements;
+        orphan.value = tell_elements(effects);
+    } else if (!has_core) {
+        return std::nullopt;
+    }
     return orphan;
 }
 
@@ -114,10 +180,18 @@ void Search::add_outcome(const partition::Outcome& outcome) {
         return;  // The home has removed expired keys.
     }
     std::map<base::ByteView, std::uint64_t> numbers;
+    std::set<base::ByteView> replaced;
     auto increment = outcome.hints.increments.begin();
     for (std::size_t place = 0; place < outcome.set.keys.size(); ++place) {
         const storage::KeyChange& change = outcome.set.keys[place];
-        Orphan orphan = describe(change.name, change.effects);
+        auto described = describe(change.name, change.effects, replaced.contains(change.name.key));
+        if (!described) {
+            continue;
+        }
+        Orphan& orphan = *described;
+        if (orphan.kind != Kind::kExpire && orphan.kind != Kind::kElements) {
+            replaced.insert(change.name.key);
+        }
         if (increment != outcome.hints.increments.end() && increment->place == place) {
             orphan.kind = Kind::kIncrement;
             orphan.by = increment->by;
@@ -182,13 +256,16 @@ void Search::end_key() {
         if (gap == gaps_.end() || at <= gap->second) {
             continue;
         }
-        Orphan orphan = describe(key_, effects);
-        if (orphan.kind == Kind::kIncrement && at == cells_.rbegin()->first) {
-            orphan.value =
+        auto orphan = describe(key_, effects);
+        if (!orphan) {
+            continue;
+        }
+        if (orphan->kind == Kind::kIncrement && at == cells_.rbegin()->first) {
+            orphan->value =
                 crdt::counted_text(present_, Tag::kRegister, {}, crdt::header_of(present_))
                     .value_or("");
         }
-        add(std::move(orphan));
+        add(*std::move(orphan));
     }
     cells_.clear();
     present_ = {};
