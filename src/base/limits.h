@@ -76,6 +76,10 @@ inline constexpr std::size_t kCommandElementsMax = 16384;
 
 // Elements of collections that one request may walk over. Its node does nothing else meanwhile.
 inline constexpr std::size_t kElementsWalkedMax = 250'000;
+// The same of bytes of values that its commands read,
+inline constexpr std::size_t kBytesReadMax = std::size_t{256} << 20;
+// and of elements in a read of the past, which loads keys whole.
+inline constexpr std::size_t kPastElementsMax = 25'000;
 
 // A request to a shard, or its reply: a value and a key of the largest kind and what stands around
 // them, with room in the frame for the envelope of the call.

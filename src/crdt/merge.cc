@@ -395,6 +395,21 @@ bool digest_cell(const Effect& cell, Group group, const Header& header, base::En
 
 }  // namespace
 
+bool digest(Group group, const Header& header, base::Encoder& out) {
+    const Tag tag = group.front().field.tag;
+    if (tag == Tag::kStrictMember && !shows(group, header)) {
+        return false;  // Hidden by a removal that will be collected together with them.
+    }
+    if (tag == Tag::kSiblings) {
+        return digest_siblings(group, header, out);
+    }
+    bool anything = false;
+    for (const Effect& cell : group) {
+        anything |= digest_cell(cell, group, header, out);
+    }
+    return anything;
+}
+
 bool digest(const KeyState& state, base::Encoder& out) {
     bool anything = false;
     const Header header = header_of(state);
@@ -403,17 +418,7 @@ bool digest(const KeyState& state, base::Encoder& out) {
     for (Group left = state.all(); !left.empty();) {
         const Group group = first_group(left);
         left = left.subspan(group.size());
-        const Tag tag = group.front().field.tag;
-        if (tag == Tag::kStrictMember && !shows(group, header)) {
-            continue;  // Hidden by a removal that will be collected together with them.
-        }
-        if (tag == Tag::kSiblings) {
-            anything |= digest_siblings(group, header, out);
-            continue;
-        }
-        for (const Effect& cell : group) {
-            anything |= digest_cell(cell, group, header, out);
-        }
+        anything |= digest(group, header, out);
     }
     return anything;
 }

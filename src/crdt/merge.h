@@ -67,5 +67,7 @@ std::vector<Field> deleted_meanwhile(const KeyState& returning, const KeyState& 
 // The logical content, for checksums: what shows or may show again, whatever has been collected.
 // False: nothing does, as if there were no such key.
 bool digest(const KeyState& state, base::Encoder& out);
+// The same of the cells of one element.
+bool digest(KeyState::Group group, const Header& header, base::Encoder& out);
 
 }  // namespace distkv::crdt

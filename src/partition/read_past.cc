@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/workspace.h"
 #include "partition/attempt.h"
@@ -79,6 +80,7 @@ Result<Partitions::Attempt> Partitions::try_read_past(GroupId id, const Request&
     }
     std::map<base::Bytes, crdt::KeyState, std::less<>> loaded;
     std::vector<storage::Range> missing;
+    std::size_t cells_left = base::limits::kPastElementsMax;
     const auto find = [&](base::ByteView key) -> Result<const crdt::KeyState*> {
         if (const auto found = loaded.find(key); found != loaded.end()) {
             return &found->second;
@@ -87,7 +89,7 @@ Result<Partitions::Attempt> Partitions::try_read_past(GroupId id, const Request&
         if (!record.state.holds(name.slot)) {
             return base::fail(Errc::kInvalid, std::string(model::kCrossSlot));
         }
-        storage::Load load = TRY(storage::load_key_as_of(store_.engine(), name, seen));
+        storage::Load load = TRY(storage::load_key_as_of(store_.engine(), name, seen, cells_left));
         if (!load.state) {
             missing.push_back(std::move(load.missing));
             return base::fail(Errc::kRetry, "not in memory");

@@ -7,7 +7,7 @@ namespace distkv::partition {
 namespace {
 
 constexpr std::uint8_t kVersion = 1;
-constexpr std::size_t kKeysAtOnce = 500;
+constexpr std::size_t kCellsAtOnce = 500;
 constexpr std::size_t kBringBytes = std::size_t{256} << 10;
 
 }  // namespace
@@ -16,16 +16,16 @@ world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState sta
                                                     model::VersionVector seen,
                                                     const storage::Snapshot& at,
                                                     time::Duration pause) {
-    storage::Checksum sum;
+    storage::Summer summer;
     if (!state.is_decided()) {
-        co_return sum;
+        co_return summer.finish();
     }
     storage::Range rows = storage::slots(state.space(), state.slots);
     for (;;) {
-        const auto step = CO_TRY(storage::checksum(store.engine(), rows, seen, &at, kKeysAtOnce));
-        sum.add(step.sum);
+        const auto step =
+            CO_TRY(storage::checksum(store.engine(), rows, seen, at, kCellsAtOnce, summer));
         if (!step.next) {
-            co_return sum;
+            co_return summer.finish();
         }
         rows.from = *step.next;
         if (!step.missing.from.empty() || !step.missing.until.empty()) {

@@ -87,6 +87,7 @@ Task<Result<PastPage>> Partitions::versions(GroupId id, PastQuery query) {
             bytes += *value ? (*value)->size() : 0;
         }
         page.versions.push_back(std::move(version));
+        co_await world_.yield();
     }
     co_return page;
 }

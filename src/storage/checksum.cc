@@ -24,54 +24,79 @@ namespace {
 
 constexpr std::size_t kSpaceBytes = 4;  // Of a row's name (version_key.h).
 
-Checksum of_key(base::ByteView name, const crdt::KeyState& state) {
-    base::Encoder out;
-    if (!crdt::digest(state, out)) {
-        return {};
-    }
-    out.bytes(name.substr(kSpaceBytes));
-    const XXH128_hash_t hash = XXH3_128bits(out.view().data(), out.view().size());
-    return {hash.high64, hash.low64, 1};
+Checksum hash_of(base::Encoder digest, base::ByteView key, std::uint64_t keys) {
+    digest.bytes(key.substr(kSpaceBytes));
+    const XXH128_hash_t hash = XXH3_128bits(digest.view().data(), digest.view().size());
+    return {hash.high64, hash.low64, keys};
 }
 
 }  // namespace
 
+void Summer::add(base::ByteView key, crdt::Effect cell) {
+    if (key != key_) {
+        end_key();
+        key_ = key;
+    }
+    if (!crdt::has_element(cell.field.tag)) {
+        core_.put(std::move(cell));
+        return;
+    }
+    if (!element_.empty() && (element_.back().field.tag != cell.field.tag ||
+                              element_.back().field.element != cell.field.element)) {
+        end_element();
+    }
+    element_.push_back(std::move(cell));
+}
+
+void Summer::end_element() {
+    base::Encoder digest;
+    if (!element_.empty() && crdt::digest(element_, crdt::header_of(core_), digest)) {
+        sum_.add(hash_of(std::move(digest), key_, 0));
+        has_element_ = true;
+    }
+    element_.clear();
+}
+
+void Summer::end_key() {
+    end_element();
+    base::Encoder digest;
+    if (crdt::digest(core_, digest) || has_element_) {
+        sum_.add(hash_of(std::move(digest), key_, 1));
+    }
+    core_ = {};
+    has_element_ = false;
+}
+
+Checksum Summer::finish() {
+    end_key();
+    return sum_;
+}
+
 Checksum checksum_of(const model::KeyName& name, const crdt::KeyState& state) {
-    return of_key(key_prefix(name), state);
+    const Bytes key = key_prefix(name);
+    Summer summer;
+    for (const crdt::Effect& cell : state.all()) {
+        summer.add(key, cell);
+    }
+    return summer.finish();
 }
 
 Result<ChecksumStep> checksum(Engine& engine, const Range& range, const model::VersionVector& as_of,
-                              const Snapshot* at, std::size_t keys_max) {
-    ChecksumStep step;
-    auto walk = TRY(VersionWalk::over(engine, range, at, &as_of));
+                              const Snapshot& at, std::size_t cells_max, Summer& into) {
+    auto walk = TRY(VersionWalk::over(engine, range, &at, &as_of));
     Place place = TRY(walk.seek(range.from));
-    Bytes key = range.from;
-    for (std::size_t keys = 0; place == Place::kAtCell || place == Place::kAtSummary; ++keys) {
-        const Bytes prefix(walk.raw_key().substr(0, TRY(extents_of(walk.raw_key())).key));
-        key = prefix;
-        if (keys == keys_max) {
-            step.next = std::move(key);
-            return step;
+    for (std::size_t cells = 0; place == Place::kAtCell || place == Place::kAtSummary; ++cells) {
+        if (cells == cells_max) {
+            return ChecksumStep{.next = Bytes(walk.raw_key())};
         }
-        crdt::KeyState state;
-        while ((place == Place::kAtCell || place == Place::kAtSummary) &&
-               walk.raw_key().starts_with(prefix)) {
-            if (place == Place::kAtCell) {
-                state.put(TRY(walk.cell()));
-            }
-            place = TRY(walk.next());
+        if (place == Place::kAtCell) {
+            into.add(walk.raw_key().substr(0, TRY(extents_of(walk.raw_key())).key),
+                     TRY(walk.cell()));
         }
-        if (place == Place::kWouldBlock) {
-            break;  // The whole key again, later.
-        }
-        step.sum.add(of_key(prefix, state));
-        key = behind(prefix);
+        place = TRY(walk.next());
     }
-    if (place == Place::kWouldBlock) {
-        step.next = std::move(key);
-        step.missing = walk.missing();
-    }
-    return step;
+    return place == Place::kEnd ? ChecksumStep{}
+                                : ChecksumStep{walk.missing().from, walk.missing()};
 }
 
 }  // namespace distkv::storage

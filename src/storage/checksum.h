@@ -26,19 +26,37 @@ struct Checksum {
     bool operator==(const Checksum&) const = default;
 };
 
+// Sums cells that come in the order of the store. It holds a key's core and one element, so a key
+// may have any size.
+class Summer {
+public:
+    // `key` is the key's prefix in the store.
+    void add(base::ByteView key, crdt::Effect cell);
+    Checksum finish();
+
+private:
+    void end_element();
+    void end_key();
+
+    Checksum sum_;
+    base::Bytes key_;
+    crdt::KeyState core_;
+    crdt::Effects element_;
+    bool has_element_ = false;  // One lives.
+};
+
 // Of one key, all of whose cells are there.
 Checksum checksum_of(const model::KeyName& name, const crdt::KeyState& state);
 
 struct ChecksumStep {
-    Checksum sum;                     // Of the keys before `next`.
     std::optional<base::Bytes> next;  // Where to go on; none: the range is done.
     Range missing;                    // Not empty: bring this into memory first.
 };
 
-// So many keys, at least one. `as_of` must be readable (threshold.h). Ask all steps of one sum with
-// one snapshot: collection may go on meanwhile.
+// Adds so many cells, at least one. `as_of` must be readable (threshold.h). Ask all steps of one
+// sum with one snapshot: collection may go on meanwhile.
 base::Result<ChecksumStep> checksum(Engine& engine, const Range& range,
-                                    const model::VersionVector& as_of, const Snapshot* at,
-                                    std::size_t keys_max);
+                                    const model::VersionVector& as_of, const Snapshot& at,
+                                    std::size_t cells_max, Summer& into);
 
 }  // namespace distkv::storage

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/limits.h"
 #include "crdt/liveness.h"
 #include "crdt/merge.h"
 #include "storage/version_walk.h"
@@ -19,9 +20,16 @@ using Place = VersionWalk::Place;
 namespace {
 
 // Adds all cells of the range. False: something is missing.
-Result<bool> add_range(VersionWalk& walk, ByteView from, ByteView until, Load& load) {
+Result<bool> add_range(VersionWalk& walk, ByteView from, ByteView until, Load& load,
+                       std::size_t cells_max = SIZE_MAX) {
     Place place = TRY(walk.seek(from));
     while (place != Place::kEnd && place != Place::kWouldBlock && walk.raw_key() < until) {
+        if (load.state->all().size() >= cells_max) {
+            return base::fail(base::Errc::kInvalid,
+                              "the past of collections can be read up to " +
+                                  std::to_string(base::limits::kPastElementsMax) +
+                                  " elements in a request; those removed lately count too");
+        }
         if (place == Place::kAtSummary) {
             load.state->summary = TRY(crdt::decode_summary(walk.raw_value()));
         } else {
@@ -174,16 +182,17 @@ Result<Load> load_element(Engine& engine, const KeyName& name, Tag tag, ByteView
     return Load{.state = std::move(cells), .missing = {}};
 }
 
-Result<Load> load_key_as_of(Engine& engine, const KeyName& name,
-                            const model::VersionVector& as_of) {
+Result<Load> load_key_as_of(Engine& engine, const KeyName& name, const model::VersionVector& as_of,
+                            std::size_t& cells_left) {
     Load load{.state = KeyState{}, .missing = {}};
     if (TRY(load_plain_as_of(engine, name, as_of, load))) {
         return load;
     }
     const Range range = everything_below(key_prefix(name));
     auto walk = TRY(VersionWalk::over(engine, range, nullptr, &as_of));
-    if (TRY(add_range(walk, range.from, range.until, load))) {
+    if (TRY(add_range(walk, range.from, range.until, load, cells_left))) {
         load.state->summary = crdt::summarize(*load.state);
+        cells_left -= load.state->all().size();
     }
     return load;
 }

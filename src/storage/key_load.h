@@ -48,8 +48,9 @@ base::Result<Load> load_element(Engine& engine, const model::KeyName& name, crdt
 
 // As it was when exactly the vector had been seen. All of it, because only then can be told what
 // showed: the summary knows the present. A string that was never more than that takes one lookup if
-// its newest version is old enough, else two.
+// its newest version is old enough, else two. Other keys take their cells from `cells_left`, and
+// are refused (kInvalid) if that does not suffice.
 base::Result<Load> load_key_as_of(Engine& engine, const model::KeyName& name,
-                                  const model::VersionVector& as_of);
+                                  const model::VersionVector& as_of, std::size_t& cells_left);
 
 }  // namespace distkv::storage

@@ -142,8 +142,10 @@ private:
     Task<KeyState> load(KeyName name, Want want, const VersionVector* as_of) {
         KeyState state;
         co_await until_there([&]() -> Result<Range> {
-            Load loaded = TRY(as_of == nullptr ? load_key(*engine_, name, want)
-                                               : load_key_as_of(*engine_, name, *as_of));
+            std::size_t cells_left = SIZE_MAX;
+            Load loaded =
+                TRY(as_of == nullptr ? load_key(*engine_, name, want)
+                                     : load_key_as_of(*engine_, name, *as_of, cells_left));
             if (!loaded.state) {
                 return std::move(loaded.missing);
             }
@@ -453,19 +455,17 @@ private:
     Task<void> check_sum() {
         const VersionVector at = random_moment();
         const auto snapshot = engine_->snapshot();
-        Checksum sum;
+        Summer summer;
         co_await through(space_prefix({1}), [&](const Bytes& from) -> Result<Turn> {
-            auto step =
-                TRY(checksum(*engine_, {from, space_prefix({3})}, at,
-                             rng_.chance(500'000) ? snapshot.get() : nullptr, 1 + rng_.below(5)));
-            sum.add(step.sum);
+            auto step = TRY(checksum(*engine_, {from, space_prefix({3})}, at, *snapshot,
+                                     1 + rng_.below(5), summer));
             return Turn{std::move(step.next), std::move(step.missing)};
         });
         Checksum truth;
         for (const KeyName& name : names_) {
             truth.add(checksum_of(name, plan_.key_after(applied_, name, &at)));
         }
-        if (well() && sum != truth) {
+        if (well() && summer.finish() != truth) {
             problem("the checksum is another one");
         }
         count("sums checked");

@@ -156,7 +156,8 @@ void measure_reads(rocksdb::DB& bare, storage::Engine& ours, storage::MemoryTier
         CHECK(!loaded(storage::load_key(ours, deep[i], {})).empty());
     };
     measure(out.past, kGets, latest, [&](int i) {
-        CHECK(!loaded(storage::load_key_as_of(ours, deep[i], moment(i))).empty());
+        std::size_t cells_left = SIZE_MAX;
+        CHECK(!loaded(storage::load_key_as_of(ours, deep[i], moment(i), cells_left)).empty());
     });
 }
 
