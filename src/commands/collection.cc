@@ -133,7 +133,9 @@ Result<MaybeBytes> Collection::get(ByteView element) {
     if (empty()) {
         return std::nullopt;
     }
-    return value_in(*TRY(keys_->part(*key_, tag_, element)), element);
+    MaybeBytes value = value_in(*TRY(keys_->part(*key_, tag_, element)), element);
+    TRY(keys_->count_read(value ? value->size() : 0));
+    return value;
 }
 
 Result<std::optional<double>> Collection::score(ByteView member) {
@@ -171,6 +173,9 @@ Result<std::vector<Item>> Collection::items(std::uint64_t from, std::uint64_t co
     }
     for (Item& item : found) {
         Result<MaybeBytes> value = get(item.element);  // An error spoils the workspace.
+        if (!value && value.error().code != base::Errc::kRetry) {
+            break;
+        }
         if (value && !*value) {
             return keys_->spoil({base::Errc::kCorrupt, "an element of an index is missing"});
         }

@@ -98,6 +98,16 @@ Result<void> Workspace::count_walked(std::uint64_t elements) {
     return check_unspoiled();
 }
 
+Result<void> Workspace::count_read(std::size_t bytes) {
+    read_bytes_ += bytes;
+    if (read_bytes_ > base::limits::kBytesReadMax) {
+        return spoil({Errc::kInvalid, "the request reads more than " +
+                                          std::to_string(base::limits::kBytesReadMax) +
+                                          " bytes of values; split it"});
+    }
+    return {};
+}
+
 // A few bytes may ask for a large value in each of thousands of keys.
 Result<void> Workspace::count_written(std::size_t bytes) {
     if (first_ == time::Hlc{}) {
@@ -328,6 +338,7 @@ Result<OpReply> Workspace::act(ByteView key, const model::Action& action) {
     if (auto* const refusal = std::get_if<base::Error>(&reply.answer)) {
         return std::unexpected(std::move(*refusal));
     }
+    TRY(count_read(model::bytes_max_of(reply)));
     return reply;
 }
 

@@ -102,6 +102,8 @@ public:
 
     // Counts elements that were walked over, and spoils the workspace if they are too many.
     base::Result<void> count_walked(std::uint64_t elements);
+    // The same for bytes of values that were read.
+    base::Result<void> count_read(std::size_t bytes);
     std::unexpected<base::Error> spoil(base::Error why);
     [[nodiscard]] base::Result<void> check_unspoiled() const;
 
@@ -136,6 +138,7 @@ private:
     lua::Spent spent_by_scripts_;
     std::uint64_t steps_ = 0;  // That wrote something.
     std::uint64_t walked_ = 0;
+    std::size_t read_bytes_ = 0;
     std::size_t bytes_ = 0;  // About what the changes take in an entry.
     std::size_t swept_bytes_ = 0;
 };
