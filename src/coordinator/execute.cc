@@ -122,10 +122,7 @@ Task<Result<Reply>> Coordinator::execute_there(model::SlotId slot, Request reque
     if (request.context.as_of) {
         CO_TRY(check_knows_the_past());
     }
-    const auto is_call = [](const Op& op) {
-        return std::holds_alternative<model::Call>(op.action);
-    };
-    if (!knows_the_past() && std::ranges::any_of(request.ops, is_call)) {
+    if (!knows_the_past() && request.has_call()) {
         co_return base::fail(Errc::kRetry,
                              "this command works once all nodes run a program of feature level 2; "
                              "distkv cluster status says which do not");

@@ -41,6 +41,7 @@ struct Request {
     bool operator==(const Request&) const = default;
 
     [[nodiscard]] bool writes() const;
+    [[nodiscard]] bool has_call() const;
 };
 
 // What one operation came to, of several that each answer for themselves.

@@ -155,6 +155,9 @@ Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& req
         return Attempt{AwaitApplied{{leading->state_index, leading->term}}};
     }
     TRY(check_permission(id, replica));
+    if (options_.feature_level() < 2 && request.has_call()) {
+        return base::fail(Errc::kRetry, "the leader has not yet heard of feature level 2");
+    }
     if (state.needs_standby && !state.has_standbys) {
         return base::fail(Errc::kRetry, "the keyspace is sync, and no second region has it yet");
     }
