@@ -25,9 +25,13 @@ constexpr std::uint64_t kForEverMs = std::uint64_t{1} << 40;  // 35 years.
 Task<void> RespSession::block(Turn& turn) {
     const time::MonoTime began = service_.world().mono_now();
     model::Op& op = plan_.ops.front();
+    std::vector<base::ByteView> keys = command_->keys.in(turn.words);
+    if (command_->name == "blmove" || command_->name == "brpoplpush") {
+        keys.pop_back();  // In the line of its destination it would take the turn of another.
+    }
     Waiters::Waiter waiter(service_.waiters(), {.client = client_.id,
                                                 .keyspace = client_.keyspace->id,
-                                                .keys = command_->keys.in(turn.words),
+                                                .keys = keys,
                                                 .shares = command_->group == "stream"});
     world::Scope watching(service_.world().scheduler());
     for (bool is_first = true;; is_first = false) {

@@ -32,6 +32,16 @@ TEST(Waiters, AreServedInTheOrderInWhichTheyCame) {
     });
 }
 
+TEST(Waiters, AMoveDoesNotWaitForItsDestination) {
+    play([](Stage& stage) -> Task<void> {
+        Client mover = co_await blocked_in(stage, "BLMOVE {q}a {q}b LEFT LEFT 0");
+        Client popper = co_await blocked_in(stage, "BLPOP {q}b 1");
+        Client writer = co_await stage.connect();
+        co_await speak(writer, {{"RPUSH {q}b x", "1"}});
+        EXPECT_EQ(co_await popper.reply(), R"(["{q}b", "x"])");
+    });
+}
+
 TEST(Waiters, AskNothingWhileNothingChanges) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await blocked_in(stage, "BLPOP q 0");
