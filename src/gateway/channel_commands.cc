@@ -40,6 +40,10 @@ Task<void> subscribe_to(Turn& turn, Kind kind) {
     } else if (turn.client.subscribed.empty()) {
         ready =
             co_await turn.service.channels().prepare(*turn.client.keyspace, turn.service.budget());
+    } else if (turn.client.subscribed.space != Channels::space_of(*turn.client.keyspace)) {
+        ready = base::fail(base::Errc::kInvalid,
+                           "this connection has subscribed in another "
+                           "keyspace; unsubscribe first, or open another");
     }
     if (!ready) {
         turn.out.error(error_text(ready.error(), false));

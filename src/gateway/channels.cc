@@ -15,10 +15,6 @@ using Kind = Channels::Kind;
 
 namespace {
 
-KeyspaceId space_of(const Keyspace& keyspace) {
-    return database_named(keyspace.name) ? KeyspaceId{} : keyspace.id;
-}
-
 // The push is encoded once; versions differ only in its first byte.
 void push_to(const std::map<std::uint64_t, Connection*>& clients,
              std::initializer_list<ByteView> words) {
@@ -40,6 +36,10 @@ void deliver(const Channels::Subscribers& subscribers, ByteView word, ByteView c
 }
 
 }  // namespace
+
+KeyspaceId Channels::space_of(const Keyspace& keyspace) {
+    return database_named(keyspace.name) ? KeyspaceId{} : keyspace.id;
+}
 
 world::Task<base::Result<void>> Channels::prepare(const Keyspace& keyspace, time::Budget budget) {
     const KeyspaceId space = space_of(keyspace);

@@ -22,6 +22,9 @@ public:
     Channels(world::World& world, Cluster& cluster)
         : cluster_(cluster), feeds_(world, cluster, model::Topic::kMessages, *this) {}
 
+    // Keyspaces with the same space share their channels. All numbered databases have one.
+    static model::KeyspaceId space_of(const Keyspace& keyspace);
+
     // Returns when every later message for clients of that keyspace will be heard.
     world::Task<base::Result<void>> prepare(const Keyspace& keyspace, time::Budget budget);
 

@@ -94,10 +94,15 @@ Task<Result<void>> Feeds::begun(std::vector<KeyspaceId> keyspaces, time::Budget 
 Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
     const bool is_changes = topic_ == model::Topic::kChanges;
     std::uint64_t epoch = 0;
+    bool was_at_home = false;
     time::MonoTime answered_at = world_.mono_now();
     while (listener_.wants(keyspace) || world_.mono_now() - feed.asked_at < kLinger) {
         const Result<model::EventPage> page = co_await cluster_.listen(
             {.keyspace = keyspace, .slot = feed.slots.from, .topic = topic_, .after = feed.heard});
+        if (!page && cluster_.partitions(keyspace).empty()) {  // The keyspace was dropped.
+            listener_.miss(keyspace, feed.slots);
+            break;
+        }
         if (!page) {
             if (is_changes && world_.mono_now() - answered_at > kUnheardMax) {
                 answered_at = world_.mono_now();
@@ -108,7 +113,10 @@ Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
         }
         answered_at = world_.mono_now();
         const bool begins = std::exchange(feed.heard, page->until) == time::Hlc{};
-        const bool has_moved = std::exchange(epoch, page->epoch) != page->epoch;
+        // A branch that was not listened to may have shown writes that it has taken back since.
+        const bool has_moved = epoch != page->epoch || (was_at_home && !page->is_from_home);
+        epoch = page->epoch;
+        was_at_home = page->is_from_home;
         if (is_changes ? page->has_gap || has_moved : page->has_gap && !begins) {
             listener_.miss(keyspace, feed.slots);
         }

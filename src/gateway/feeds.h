@@ -24,7 +24,7 @@ public:
         // Events come once, in the order of their partition's log.
         virtual void hear(model::KeyspaceId keyspace, const model::Event& event) = 0;
         // Events of these slots may be missing. Of changes this is also said when a loop begins,
-        // when the home changes, and while the partition does not answer.
+        // when the home changes or the loop leaves it, and while the partition does not answer.
         virtual void miss(model::KeyspaceId keyspace, model::SlotRange slots) = 0;
     };
 

@@ -57,14 +57,17 @@ void Tracking::note_tracked_reads(const Connection& client, std::span<const mode
         return;
     }
     for (const model::Op& op : ops) {
-        if (model::writes(op.action)) {
+        if (!model::is_wide(op)) {
+            if (!model::writes(op.action)) {
+                note_read(watch, client.id, op.key);
+            }
             continue;
         }
-        note_read(watch, client.id, op.key);
-        if (model::is_wide(op)) {
-            const std::vector<base::Bytes>& own = std::get<model::Call>(op.action).words;
-            const std::vector<ByteView> words(own.begin(), own.end());
-            for (const ByteView key : commands::row_for(words)->keys.in(words)) {
+        const std::vector<base::Bytes>& own = std::get<model::Call>(op.action).words;
+        const std::vector<ByteView> words(own.begin(), own.end());
+        const commands::Command& command = *commands::row_for(words);
+        if (!model::writes(op.action) || command.group == "scripting") {
+            for (const ByteView key : command.keys.in(words)) {
                 note_read(watch, client.id, key);
             }
         }

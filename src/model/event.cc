@@ -64,6 +64,7 @@ base::Bytes encode(const EventPage& page) {
     out.fixed(kEventsVersion);
     page.until.encode(out);
     out.varint(page.epoch);
+    out.fixed(static_cast<std::uint8_t>(page.is_from_home));
     out.fixed(static_cast<std::uint8_t>(page.has_gap));
     encode(page.events, out);
     return std::move(out).take();
@@ -75,6 +76,7 @@ Result<EventPage> decode_event_page(base::ByteView bytes) {
     static_cast<void>(TRY(in.version(kEventsVersion)));
     EventPage page{.until = TRY(fields.stamp("until"))};
     page.epoch = TRY(fields.varint("epoch"));
+    page.is_from_home = TRY(fields.flag("is from home"));
     page.has_gap = TRY(fields.flag("has a gap"));
     page.events = TRY(decode_events(in));
     TRY(in.finish());

@@ -43,7 +43,8 @@ struct EventQuery {
 struct EventPage {
     time::Hlc until;          // Never zero. The next query asks for what comes after it.
     std::uint64_t epoch = 0;  // Of the home. When it changes, writes may have been taken back.
-    bool has_gap = false;     // Events before these are missing.
+    bool is_from_home = false;
+    bool has_gap = false;  // Events before these are missing.
     std::vector<Event> events;
 
     bool operator==(const EventPage&) const = default;
@@ -57,7 +58,7 @@ base::Result<std::vector<Event>> decode_events(base::Decoder& in);
 base::Bytes encode(const EventQuery& query);
 base::Result<EventQuery> decode_event_query(base::ByteView bytes);
 
-//     byte version, 1; 8 bytes until; varint epoch; byte 1 has a gap, else 0; the events
+//     byte version, 1; 8 bytes until; varint epoch; bytes 1 or 0: from home, has a gap; the events
 base::Bytes encode(const EventPage& page);
 base::Result<EventPage> decode_event_page(base::ByteView bytes);
 

@@ -116,6 +116,7 @@ Task<Result<model::EventPage>> Partitions::listen(GroupId id, model::EventQuery 
         co_return base::fail(Errc::kRedirect, "the branch here lacks messages; the home may not");
     }
     page.epoch = record.state.epoch;
+    page.is_from_home = record.state.is_home();
     co_return page;
 }
 
