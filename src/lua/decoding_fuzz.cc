@@ -12,8 +12,7 @@ using namespace distkv;
 
 constexpr base::ByteView kCode = R"(
     local format, data = ARGV[1], ARGV[2]
-    local is_right, value = pcall(cmsgpack.unpack, data)
-    if is_right then cmsgpack.unpack(cmsgpack.pack(value)) end
+    cmsgpack.pack(pcall(cmsgpack.unpack_one, data))
     pcall(struct.unpack, format, data)
     pcall(struct.pack, format, #data, data, -1.5)
     pcall(string.find, data, format)

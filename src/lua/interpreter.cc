@@ -35,11 +35,12 @@ void note_failure(lua_State* lua, Run& run) {
 
 // The handler of errors. It leaves "@user_script:3" in run.scratch.
 int note_place(lua_State* lua) {
+    base::Bytes& text = state_of(lua).run.scratch;
+    text.clear();
     lua_Debug place;
     for (int level = 1; level <= 4 && lua_getstack(lua, level, &place) != 0; ++level) {
         lua_getinfo(lua, "Sl", &place);
-        const char* const text = lua_pushfstring(lua, "%s:%d", place.source, place.currentline);
-        state_of(lua).run.scratch = text;
+        text = lua_pushfstring(lua, "%s:%d", place.source, place.currentline);
         lua_pop(lua, 1);
         if (ByteView(place.what) != "C") {
             break;
