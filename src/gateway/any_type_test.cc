@@ -27,23 +27,27 @@ Task<std::string> ask_in_words(Client& client, std::vector<std::string> words) {
 }
 
 TEST(AnyType, ARestoredKeyReadsAsTheDumpedOne) {
-    const Dialogue kWritesAndReads = {
-        {"INCRBY {t}a 7", "GET"},
-        {"HSET {t}a f 1 g 2", "HGETALL"},
-        {"SADD {t}a x y", "SMEMBERS"},
-        {"PFADD {t}a x y", "PFCOUNT"},
-        {"SORT {t}numbers GET # GET # STORE {t}a", "SORT"},
+    const std::array<std::string, 3> kTable[] = {
+        // A write; a read, before and behind the key.
+        {"INCRBY a 7", "GET", ""},
+        {"PFADD a x y", "PFCOUNT", ""},
+        {"HSET a f 1 g 2", "HGETALL", ""},
+        {"SADD a x y", "SMEMBERS", ""},
+        {"RPUSH a x y x", "LRANGE", " 0 -1"},
+        {"ZADD a 0.1 x -inf y", "ZRANGE", " 0 -1 WITHSCORES"},
+        {"XADD a 1-1 f v", "XRANGE", " - +"},
+        {"XGROUP CREATE a readers 5 MKSTREAM", "XINFO GROUPS", ""},
     };
     play([&](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();
-        co_await client.ask("SADD {t}numbers 3 1 2");
-        for (const auto& [write, read] : kWritesAndReads) {
-            co_await client.ask("DEL {t}a");
+        for (const auto& [write, read, rest] : kTable) {
+            co_await client.ask("DEL a");
             co_await client.ask(write);
-            const std::string payload = co_await dump_of(client, "{t}a");
+            const std::string payload = co_await dump_of(client, "a");
             EXPECT_EQ(co_await ask_in_words(client, {"RESTORE", "b", "0", payload, "REPLACE"}),
                       "OK");
-            EXPECT_EQ(co_await client.ask(read + " b"), co_await client.ask(read + " {t}a"));
+            EXPECT_EQ(co_await client.ask(read + " b" + rest),
+                      co_await client.ask(read + " a" + rest));
             EXPECT_EQ(co_await dump_of(client, "b"), payload);
         }
     });

@@ -166,6 +166,9 @@ std::string Grammar::Family::spelled_out(const std::string& text, base::Rng& rng
 Line Grammar::any_line(base::Rng& rng) const {
     const Family& family = families_[rng.below(families_.size())];
     Line line = family.lines[rng.below(family.lines.size())];
+    if (line.marks.contains("unmixed") && families_.size() > 1) {
+        return any_line(rng);
+    }
     line.text = trimmed(family.spelled_out(line.text, rng));
     if (line.marks.contains("exact")) {
         return line;

@@ -8,6 +8,7 @@
 // Marks:
 //     alone    it is never sent inside MULTI
 //     queued   it is only sent inside MULTI
+//     unmixed  it is not sent when families are mixed
 //     exact    no word is ever added or taken away
 //     sorted   the items of the reply, or of a scan's page, come in any order
 //     pairs    the same for pairs of items

@@ -85,7 +85,8 @@ Task<void> compare(Client& ours, Client& redis, const Grammar& grammar) {
         if (!say_the_same(answer, expected, line, queued)) {
             ADD_FAILURE() << "here:  " << to_string(answer).substr(0, kShownBytes)
                           << "\nRedis: " << to_string(expected).substr(0, kShownBytes) << "\nafter "
-                          << std::accumulate(last.begin(), last.end(), std::string()) << (speaks_resp3 ? " in RESP3" : "");
+                          << std::accumulate(last.begin(), last.end(), std::string())
+                          << (speaks_resp3 ? " in RESP3" : "");
             co_return;
         }
         if (in_transaction && line.text == "EXEC") {

@@ -30,6 +30,7 @@ TEST(Scripts, ThatPassABoundChangeNothing) {
 TEST(Scripts, AreKnownToTheRestOfTheirPipeline) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();
+        co_await speak(client, {{"SELECT 1", "OK"}});
         const std::string code = "return redis.call('incr', 'n')";
         const std::string by_sha = "EVALSHA " + wire::sha1_hex(code) + " 0\r\n";
         co_await client.send("EVAL \"" + code + "\" 0\r\n" + by_sha + "GET n\r\nSCRIPT FLUSH\r\n" +
