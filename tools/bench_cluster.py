@@ -149,7 +149,7 @@ class Table:
         if len(self.rows) == 1:
             print(f"{'':44}{'ratio':>7}{'wanted':>8}{'a second':>20}{'CPU us each':>16}{'p99 ms':>16}")
         sides = [row["ours"], row["theirs"]]
-        print(f"{what:44}{ratio:7.2f}{target:8.1f}"
+        print(f"{what:44}{ratio:7.2f}{target:8.2f}"
               f"{sides[0]['per_second']:10,.0f}{sides[1]['per_second']:10,.0f}"
               f"{sides[0]['cpu_us']:8.0f}{sides[1]['cpu_us']:8.0f}"
               f"{sides[0]['p99_ms']:8.1f}{sides[1]['p99_ms']:8.1f}", flush=True)
