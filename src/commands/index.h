@@ -1,6 +1,6 @@
 // The order of a collection's elements: a B+tree of sort keys whose inner nodes count what is below
 // them. Each node is a cell of the key, so ranks and ranges take a few point reads, and never step
-// over removed elements. See docs/decisions/0028-collections.md.
+// over removed elements. See docs/decisions/0029-collections.md.
 //
 // A node is split when it is large, and removed when it is empty. The element of its cell is its
 // number as a varint; the root is number 0.
