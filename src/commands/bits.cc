@@ -189,12 +189,11 @@ Result<void> bitpos(Invocation& call) {
 // Shorter strings go on with zeros.
 template <class Operation>
 Result<Bytes> combined(Invocation& call, Operation operation) {
-    constexpr std::size_t kBytesOfElement = 1024;  // They take about as long as one element.
     Bytes result = TRY(string_of(call.keys, call.words[3])).value_or("");
     for (const ByteView key : call.words.subspan(4)) {
         Bytes next = TRY(string_of(call.keys, key)).value_or("");
         const std::size_t size = std::max(result.size(), next.size());
-        TRY(call.keys.count_walked(size / kBytesOfElement));
+        TRY(call.keys.count_read(size - next.size()));
         result.resize(size);
         next.resize(size);
         std::ranges::transform(result, next, result.begin(), operation);

@@ -16,7 +16,7 @@ TEST(Bits, AStringGrowsNoFurtherThanAnyValue) {
         {"SETBIT a 134217727 1", "0"},
         {"BITPOS a 1", "134217727"},
         {"BITOP OR a a a a a a a a a a a a a a a a a a a a a",
-         "(error) ERR the request walks over more than 250000 elements; ask for a range, or scan"},
+         "(error) ERR the request reads more than 268435456 bytes of values; split it"},
     });
 }
 

@@ -1,29 +1,3 @@
-TEST(Orphans, LostElementsAreListedAndNoRuleTouchesTheirKeys) {
-    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kNewest);
-    const auto call = [](Shopper one, std::vector<base::Bytes> words) -> Task<void> {
-        const base::Bytes key = words[1];
-        static_cast<void>(co_await one.ask(key, model::Call{.words = words, .writes = true}));
-    };
-    shop.act(Split::kBefore, Split::kOldHome, [&](Shopper one) -> Task<void> {
-        co_await call(one, {"HSET", "h", "a", "1", "b", "2"});
-        co_await call(one, {"SADD", "s", "x", "y"});
-    });
-    shop.act(Split::kSplit, Split::kOldHome, [&](Shopper one) -> Task<void> {
-        co_await call(one, {"HSET", "h", "c", "3"});
-        co_await call(one, {"HDEL", "h", "a"});
-        co_await call(one, {"ZADD", "z", "1.5", "m"});
-        EXPECT_EQ(co_await one.ask("s", model::Remove()), "1");
-        EXPECT_EQ(co_await one.set("text", "t"), "ok");
-    });
-    shop.act(Split::kSettled, Split::kThird, [&](Shopper clerk) -> Task<void> {
-        EXPECT_EQ(co_await clerk.orphans({"write", "key", "value", "state"}),
-                  R"(elements h hash: set "c" "3" open; elements h hash: remove "a" open; )"
-                  R"(elements z zset: set "m" 1.5 open; delete s open; set text t applied)");
-        EXPECT_EQ(co_await clerk.ask("h", model::Call{.words = {"HLEN", "h"}}), ":2\r\n");
-    });
-    shop.play();
-}
-
 // Each lost write is listed once and counts once, whatever comes between.
 #include <gtest/gtest.h>
 
@@ -207,6 +181,32 @@ TEST(Orphans, ValuesDeletionsAndLifetimesComeBack) {
         while (clerk.node.directory.state().keyspace_named(list)) {
             co_await clerk.node.world.sleep_for(1s);
         }
+    });
+    shop.play();
+}
+
+TEST(Orphans, LostElementsAreListedAndNoRuleTouchesTheirKeys) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kNewest);
+    const auto call = [](Shopper one, std::vector<base::Bytes> words) -> Task<void> {
+        const base::Bytes key = words[1];
+        static_cast<void>(co_await one.ask(key, model::Call{.words = words, .writes = true}));
+    };
+    shop.act(Split::kBefore, Split::kOldHome, [&](Shopper one) -> Task<void> {
+        co_await call(one, {"HSET", "h", "a", "1", "b", "2"});
+        co_await call(one, {"SADD", "s", "x", "y"});
+    });
+    shop.act(Split::kSplit, Split::kOldHome, [&](Shopper one) -> Task<void> {
+        co_await call(one, {"HSET", "h", "c", "3"});
+        co_await call(one, {"HDEL", "h", "a"});
+        co_await call(one, {"ZADD", "z", "1.5", "m"});
+        EXPECT_EQ(co_await one.ask("s", model::Remove()), "1");
+        EXPECT_EQ(co_await one.set("text", "t"), "ok");
+    });
+    shop.act(Split::kSettled, Split::kThird, [&](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.orphans({"write", "key", "value", "state"}),
+                  R"(elements h hash: set "c" "3" open; elements h hash: remove "a" open; )"
+                  R"(elements z zset: set "m" 1.5 open; delete s open; set text t applied)");
+        EXPECT_EQ(co_await clerk.ask("h", model::Call{.words = {"HLEN", "h"}}), ":2\r\n");
     });
     shop.play();
 }

@@ -255,15 +255,14 @@ Task<void> PartitionCluster::auditor(Node& node) {
         const auto snapshot = node.store.engine().snapshot();
         storage::Range rows =
             storage::slots(machine->now().state.space(), directory_.find(group)->slots);
-        storage::Checksum sum;
+        storage::Summer summer;
         for (;;) {
             const auto step =
-                storage::checksum(node.store.engine(), rows, seen, snapshot.get(), 100);
+                storage::checksum(node.store.engine(), rows, seen, *snapshot, 100, summer);
             if (!step) {
                 violations_.push_back("a state cannot be summed: " + to_string(step.error()));
                 co_return;
             }
-            sum.add(step->sum);
             if (!step->next) {
                 break;
             }
@@ -272,6 +271,7 @@ Task<void> PartitionCluster::auditor(Node& node) {
                 {step->missing.from.empty() && step->missing.until.empty() ? rows : step->missing},
                 64 << 10, snapshot.get()));
         }
+        const storage::Checksum sum = summer.finish();
         sums_[{group, index}][node.world.node()] = std::to_string(sum.high) + "." +
                                                    std::to_string(sum.low) + " of " +
                                                    std::to_string(sum.keys) + " keys";
