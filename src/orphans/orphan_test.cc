@@ -28,7 +28,7 @@ TEST(Orphan, KeepsItsBytesAndItsId) {
     for (std::size_t size = 0; size < bytes.size(); ++size) {
         EXPECT_FALSE(decode_orphan(bytes.substr(0, size)).has_value());
     }
-    EXPECT_FALSE(decode_orphan("\1\6" + bytes.substr(2)).has_value());
+    EXPECT_FALSE(decode_orphan("\1\7" + bytes.substr(2)).has_value());
 }
 
 }  // namespace
