@@ -131,6 +131,12 @@ void beside_redis(const std::function<Task<void>(Client& ours, Client& redis)>& 
                 EXPECT_EQ(co_await each->ask("SELECT 1"), "OK");
             }
             EXPECT_EQ(co_await ours.ask("FLUSHDB"), "OK");
+            // A server that was running keeps what an earlier comparison has set.
+            EXPECT_EQ(
+                co_await ours.ask(
+                    "CONFIG SET maxmemory 0 maxmemory-policy noeviction notify-keyspace-events '' "
+                    "slowlog-max-len 128 slowlog-log-slower-than 10000"),
+                "OK");
             co_await talk(ours, theirs);
         }
         co_await server.stop();

@@ -14,6 +14,7 @@ namespace distkv::partition {
 // What must happen before it is tried again:
 struct BringIn {  // this is brought into memory,
     std::vector<storage::Range> rows;
+    bool is_for_all = false;  // It is what eviction needs, and all writers of the group ask for it.
 };
 struct AwaitApplied {  // this entry, of the present term, is applied,
     raft::Position at;

@@ -11,7 +11,7 @@ using model::Eviction;
 
 namespace {
 
-constexpr std::size_t kWays = 4;
+constexpr std::size_t kWays = 8;
 constexpr std::int64_t kPlacesMin = 64;
 constexpr std::int64_t kPlacesMax = 32'768;  // 512 KiB.
 
@@ -62,7 +62,7 @@ Uses::Use& Uses::place_for(std::uint32_t hash, Eviction by, time::Hlc now) {
 }
 
 void Uses::note(base::ByteView key, Eviction by, time::Hlc now, std::int64_t keys) {
-    const auto wanted = static_cast<std::size_t>(std::clamp(2 * keys, kPlacesMin, kPlacesMax));
+    const auto wanted = static_cast<std::size_t>(std::clamp(4 * keys, kPlacesMin, kPlacesMax));
     if (places_.size() < wanted) {
         const auto before = std::exchange(places_, std::vector<Use>(std::bit_ceil(wanted)));
         for (const Use& use : before) {
@@ -96,6 +96,16 @@ void Cache::note_applied(std::uint64_t index) {
     for (; !appended_.empty() && appended_.front().first <= index; appended_.pop_front()) {
         pending_ -= appended_.front().second;
     }
+}
+
+void Cache::note_limit(std::uint64_t limit, std::uint64_t size) {
+    if (std::exchange(limit_, limit) != limit || size <= limit) {
+        allowed_ = std::max(limit, size);
+    }
+}
+
+void Cache::note_freed(std::uint64_t bytes) {
+    allowed_ -= std::min(bytes / 2, allowed_ - limit_);
 }
 
 // ---- Candidates

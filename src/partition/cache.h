@@ -16,7 +16,7 @@
 
 namespace distkv::partition {
 
-// When keys were used last, and how often. A new key takes the place of the least worthy of four.
+// When keys were used last, and how often. A new key takes the place of the least worthy of eight.
 class Uses {
 public:
     using Worth = std::pair<std::uint64_t, std::uint64_t>;  // The least goes first.
@@ -55,6 +55,12 @@ public:
     // What the entries on their way will add.
     [[nodiscard]] const KeyCounts& pending() const { return pending_; }
 
+    // The size up to which writes are taken. It is the limit, unless the partition was larger when
+    // that was set: then it comes down by half of what is evicted, so that writes go on meanwhile.
+    [[nodiscard]] std::uint64_t allowed() const { return allowed_; }
+    void note_limit(std::uint64_t limit, std::uint64_t size);
+    void note_freed(std::uint64_t bytes);
+
     [[nodiscard]] bool wants_samples() const { return samples_owed_ > 0 || candidates_.empty(); }
     [[nodiscard]] bool has_candidates() const { return !candidates_.empty(); }
     void add_sample(storage::ScannedKey key, base::Rng& rng);
@@ -74,6 +80,8 @@ private:
 
     std::deque<std::pair<std::uint64_t, KeyCounts>> appended_;
     KeyCounts pending_;
+    std::uint64_t limit_ = 0;
+    std::uint64_t allowed_ = 0;
     std::vector<Candidate> candidates_;
     std::int64_t samples_owed_ = kCandidatesMax;
 };

@@ -45,14 +45,22 @@ bool may_go(const commands::OpenKey& key, time::Hlc sampled, const model::Memory
 // Returns nullopt if there is room, else what to wait for.
 Result<std::optional<Partitions::Attempt>> Partitions::make_room(GroupId id, Leading& leading,
                                                                  const Here& here,
-                                                                 const GroupState& state) {
+                                                                 const GroupState& state,
+                                                                 const model::Request& request) {
     const model::MemoryLimit& limit = state.limit;
     const KeyCounts counts = counts_ahead(leading.cache, here.machine.now());
+    leading.cache.note_limit(limit.bytes, counts.size());
     if (counts.size() <= limit.bytes) {
         return std::nullopt;
     }
     if (!limit.may_evict(counts.expiring > 0)) {
         return out_of_memory();
+    }
+    const auto has_room = [&](std::uint64_t size) {
+        return size <= (request.ops.empty() ? limit.bytes : leading.cache.allowed());
+    };
+    if (has_room(counts.size())) {
+        return std::nullopt;
     }
     if (auto waits = TRY(sample(leading, state))) {
         return waits;
@@ -63,10 +71,29 @@ Result<std::optional<Partitions::Attempt>> Partitions::make_room(GroupId id, Lea
     if (appended == nullptr) {
         return evicted;
     }
-    if (counts_ahead(leading.cache, here.machine.now()).size() > limit.bytes) {
-        return Attempt{AwaitApplied{appended->at}};
+    const std::uint64_t size = counts_ahead(leading.cache, here.machine.now()).size();
+    leading.cache.note_freed(counts.size() - size);
+    return has_room(size) ? std::nullopt : std::optional(Attempt{AwaitApplied{appended->at}});
+}
+
+// One writer reads the disk. The others wait for it, and then try again.
+Task<Result<void>> Partitions::bring_in_once(GroupId id, std::vector<storage::Range> rows) {
+    if (!bringing_.insert(id).second) {
+        while (bringing_.contains(id)) {
+            co_await brought_.wait();
+        }
+        co_return Result<void>();
     }
-    return std::nullopt;
+    struct End {
+        Partitions& all;
+        GroupId id;
+        ~End() {
+            all.bringing_.erase(id);
+            all.brought_.wake_all();
+        }
+    };
+    const End end{*this, id};
+    co_return co_await store_.bring_in(std::move(rows));
 }
 
 // Goes round and round through the keys. They stand in the order of their slots, which is as good
@@ -92,7 +119,7 @@ Result<std::optional<Partitions::Attempt>> Partitions::sample(Leading& leading,
         }
         cache.cursor = page.next.value_or(base::Bytes());
         if (!page.missing.from.empty()) {
-            return Attempt{BringIn{{std::move(page.missing)}}};
+            return Attempt{BringIn{{std::move(page.missing)}, true}};
         }
         if (!page.next && cache.has_candidates()) {
             cache.forgive_samples();
@@ -116,7 +143,7 @@ Result<Partitions::Attempt> Partitions::evict(GroupId id, Leading& leading, cons
     }
     Evaluation evaluation(store_, state, &leading.overlay);
     if (!TRY(evaluation.open_keys(request))) {
-        return Attempt{BringIn{evaluation.missing()}};
+        return Attempt{BringIn{evaluation.missing(), true}};
     }
     model::Reply reply;
     if (auto first = TRY(take_stamps(leading, here, chosen.size(), reply.at))) {
@@ -132,7 +159,7 @@ Result<Partitions::Attempt> Partitions::evict(GroupId id, Leading& leading, cons
         const Result<model::OpReply> done =
             goes ? evaluation.evict(key) : keys.act(key, model::Reap{});
         if (auto missing = evaluation.missing(); !missing.empty()) {
-            return Attempt{BringIn{std::move(missing)}};
+            return Attempt{BringIn{std::move(missing), true}};
         }
         static_cast<void>(TRY(done));
     }

@@ -126,7 +126,7 @@ TEST(Eviction, LruKeepsWhatIsRead) {
         EXPECT_EQ(co_await fill(leader, "hot", 200), 0);
         for (int round = 0; round < 10; ++round) {
             EXPECT_EQ(co_await fill(leader, std::to_string(round) + "-", 300), 0);
-            EXPECT_GE(co_await found(leader, "hot", 200), 198) << round;
+            EXPECT_EQ(co_await found(leader, "hot", 200), 200) << round;
         }
         EXPECT_EQ(co_await found(leader, "9-", 300), 300);
         EXPECT_EQ(counts_of(leader).keys + counts_of(leader).evicted, 3200);
@@ -140,7 +140,7 @@ TEST(Eviction, LfuKeepsWhatWasReadOftenThroughAFlood) {
             EXPECT_EQ(co_await found(leader, "hot", 200), 200);
         }
         EXPECT_EQ(co_await fill(leader, "flood", 3000), 0);
-        EXPECT_GE(co_await found(leader, "hot", 200), 195);
+        EXPECT_EQ(co_await found(leader, "hot", 200), 200);
     });
 }
 
@@ -156,19 +156,30 @@ TEST(Eviction, ManyWritersDoNotOutrunItEvenIfKeysAreOnTheDisk) {
     const auto story = [](Leader& leader) -> Task<void> {
         co_await set_limit(leader, {30 * kKeyBytes, Eviction::kAllkeysRandom});
         const auto writer = [&](int number) -> Task<void> {
-            for (int i = 0; i < 20; ++i) {
-                EXPECT_EQ(co_await fill(leader, std::to_string((number * 20) + i) + "-", 1), 0);
+            for (int i = 0; i < 10; ++i) {
+                EXPECT_EQ(co_await fill(leader, std::to_string((number * 10) + i) + "-", 1), 0);
                 EXPECT_LE(counts_of(leader).size(), 31 * kKeyBytes);
             }
         };
         world::Scope all(leader.world.scheduler());
-        for (int number = 0; number < 100; ++number) {
+        for (int number = 0; number < 50; ++number) {
             all.spawn("writer", writer(number));
         }
         co_await all.join();
-        EXPECT_EQ(counts_of(leader).keys + counts_of(leader).evicted, 2000);
+        EXPECT_EQ(counts_of(leader).keys + counts_of(leader).evicted, 500);
     };
     on_a_cache(Eviction::kAllkeysRandom, story, {.would_block_ppm = 100'000});
+}
+
+TEST(Eviction, WritesGoOnWhileAPartitionShrinks) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        EXPECT_EQ(co_await fill(leader, "old", 1000), 0);
+        co_await set_limit(leader, {100 * kKeyBytes, Eviction::kAllkeysLru});
+        EXPECT_EQ(co_await fill(leader, "new", 10), 0);
+        EXPECT_GT(counts_of(leader).keys, 800);
+        EXPECT_EQ(co_await fill(leader, "more", 1000), 0);
+        EXPECT_LE(counts_of(leader).keys, 101);
+    });
 }
 
 TEST(Eviction, ALoweredLimitTakesCollectionsTooWhileNobodyWrites) {

@@ -22,6 +22,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "base/id_map.h"
 #include "clock/durable_clock.h"
@@ -330,10 +331,13 @@ private:
 
     // evict.cc
     base::Result<std::optional<Attempt>> make_room(base::GroupId group, Leading& leading,
-                                                   const Here& here, const GroupState& state);
+                                                   const Here& here, const GroupState& state,
+                                                   const model::Request& request);
     base::Result<std::optional<Attempt>> sample(Leading& leading, const GroupState& state);
     base::Result<Attempt> evict(base::GroupId group, Leading& leading, const Here& here,
                                 const GroupState& state, std::uint64_t bytes);
+    world::Task<base::Result<void>> bring_in_once(base::GroupId group,
+                                                  std::vector<storage::Range> rows);
     world::Task<void> shrink(base::GroupId group);
     void note_read(Leading& leading, const Record& record, base::ByteView key);
     void note_read(Leading& leading, const Record& record, Evaluation& evaluation);
@@ -379,6 +383,8 @@ private:
     std::uint64_t next_seed_ = world_.rng().fork("reads").next();  // For random picks.
     base::IdMap<base::GroupId, Leading> leading_;
     std::multimap<std::pair<base::GroupId, time::Hlc>, world::Signal*> waiting_;  // For standbys.
+    std::set<base::GroupId> bringing_;  // They wait for rows that eviction needs.
+    world::Signal brought_{world_.scheduler()};
     world::Signal followed_;  // Some branch here has come further.
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
 };

@@ -108,7 +108,8 @@ time::Hlc Partitions::ceiling_for(time::Hlc moment) {
 
 Task<Result<void>> Partitions::wait(GroupId id, Attempt& attempt) {
     if (auto* bring_in = std::get_if<BringIn>(&attempt.came_to)) {
-        co_return co_await store_.bring_in(std::move(bring_in->rows));
+        co_return co_await (bring_in->is_for_all ? bring_in_once(id, std::move(bring_in->rows))
+                                                 : store_.bring_in(std::move(bring_in->rows)));
     }
     if (const auto* applied = std::get_if<AwaitApplied>(&attempt.came_to)) {
         // Whatever became of it: the next attempt sees.
@@ -183,7 +184,7 @@ Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& req
         return Attempt{AwaitApplied{{leading->clear_index, leading->term}}};
     }
     if (state.limit.is_set() && !request.clears && (request.ops.empty() || needs_room(request))) {
-        if (auto waits = TRY(make_room(id, *leading, replica, state))) {
+        if (auto waits = TRY(make_room(id, *leading, replica, state, request))) {
             return *std::move(waits);
         }
     }
