@@ -21,7 +21,8 @@ TEST(Op, WhatWritesAndWhatItIsCalled) {
         {GetAndExpire{}, "get_and_expire"},
         {Remove{}, "remove"},
         {Expire{}, "expire"},
-        {Reap{}, "reap"}};
+        {Reap{}, "reap"},
+        {Call{.writes = true}, "call"}};
     ASSERT_EQ(reads.size() + writers.size(), std::variant_size_v<Action>);
     for (const auto& [action, name] : reads) {
         EXPECT_FALSE(writes(action)) << name;
