@@ -91,9 +91,10 @@ struct Two {
 storage::Checksum sum_of_branch(Store& store, const Two& two) {
     const GroupState& state = two.branch.now().state;
     const auto snapshot = store.engine().snapshot();
+    storage::Summer summer;
     const auto step = storage::checksum(store.engine(), storage::slots(state.space(), state.slots),
-                                        two.branch.now().seen, snapshot.get(), 1'000'000);
-    return step ? step->sum : storage::Checksum();
+                                        two.branch.now().seen, *snapshot, 1'000'000, summer);
+    return step ? summer.finish() : storage::Checksum();
 }
 
 void expect_same(Store& here, Store& there, const Two& two) {

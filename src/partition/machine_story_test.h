@@ -119,10 +119,11 @@ inline world::Task<std::unique_ptr<Store>> open_store(
 inline storage::Checksum sum_of(Store& store, const model::VersionVector& seen,
                                 std::uint64_t from = 0, std::uint64_t until = model::kSlots) {
     const auto snapshot = store.engine().snapshot();
+    storage::Summer summer;
     const auto step = storage::checksum(store.engine(), storage::slots({1}, {{from}, {until}}),
-                                        seen, snapshot.get(), 1'000'000);
+                                        seen, *snapshot, 1'000'000, summer);
     EXPECT_TRUE(step.has_value() && !step->next);
-    return step ? step->sum : storage::Checksum();
+    return step ? summer.finish() : storage::Checksum();
 }
 
 // All rows of an engine: the store's own records, and those of keys.
