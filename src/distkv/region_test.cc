@@ -42,7 +42,8 @@ public:
     // Until it says so, for half a minute at most.
     void says(const std::string& line, std::string_view words) const {
         Ran ran{};
-        for (int tries = 0; tries < 150 && !(ran.out + ran.err).contains(words); ++tries) {
+        const time::MonoTime end = os::mono_now() + 30s;
+        while (os::mono_now() < end && !(ran.out + ran.err).contains(words)) {
             ran = run(line);
         }
         EXPECT_TRUE((ran.out + ran.err).contains(words)) << line << '\n' << ran.out << ran.err;
