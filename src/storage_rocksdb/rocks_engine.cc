@@ -213,6 +213,9 @@ public:
             return std::unexpected(refusal(status));
         }
         applied_ = store_->db().GetLatestSequenceNumber();
+        if (translated.HasDeleteRange() && has_many_rows_in_memory() && sheds_wanted_++ == 0) {
+            healing_.spawn("shed", shed());
+        }
         return storage::Sequence{applied_};
     }
 
@@ -256,7 +259,8 @@ public:
     }
 
 private:
-    static constexpr std::size_t kChangeBytes = 12;  // Kind and lengths in a WriteBatch.
+    static constexpr std::size_t kChangeBytes = 12;             // Kind and lengths in a WriteBatch.
+    static constexpr std::uint64_t kRowsSteppedOverMax = 1000;  // A tenth of a millisecond.
     static constexpr time::Duration kHealAgainAfter = std::chrono::milliseconds(500);
 
     // The engine may have gone when the blocks come.
@@ -328,6 +332,19 @@ private:
         world_.log().info("store_takes_all_again", {});
     }
 
+    // While a removed range shares a memtable with its rows, a seek steps over them one by one,
+    // whatever its bound. A flush drops them.
+    Task<void> shed() {
+        while (const std::uint64_t wanted = sheds_wanted_) {
+            static_cast<void>(co_await flush());  // If it fails, lookups are only slow.
+            sheds_wanted_ -= wanted;
+        }
+    }
+
+    [[nodiscard]] bool has_many_rows_in_memory() const {
+        return property(rocksdb::DB::Properties::kNumEntriesActiveMemTable) > kRowsSteppedOverMax;
+    }
+
     [[nodiscard]] std::uint64_t property(const std::string& name) const {
         std::uint64_t value = 0;
         return store_->db().GetIntProperty(name, &value) ? value : 0;
@@ -343,6 +360,7 @@ private:
     bool walks_in_key_ = false;                // Filters let it see one key at a time.
     rocksdb::ReadOptions lookup_ = from_memory(nullptr);  // Costs more to make than to keep.
     bool heals_ = false;
+    std::uint64_t sheds_wanted_ = 0;
     world::Scope healing_;  // Ends first.
 };
 

@@ -112,6 +112,23 @@ TEST(RocksEngine, NobodyStepsOverRemovedRowsBehindTheRange) {
     });
 }
 
+TEST(RocksEngine, TheRowsOfARemovedRangeLeaveTheMemory) {
+    const TemporaryDirectory root;
+    on_one_node([&](World& world) -> Task<void> {
+        auto engine = co_await open(world, {.directory = root.path() + "/store"});
+        Batch batch;
+        for (int i = 1; i < 2000; ++i) {
+            batch.put(key(i), "goes");
+        }
+        batch.remove_range(key(0), key(2000));
+        const storage::Sequence removed = (*engine)->apply(batch).value();
+        for (int i = 0; i < 6000 && (*engine)->durable() < removed; ++i) {
+            co_await world.sleep_for(10ms);
+        }
+        EXPECT_GE((*engine)->durable(), removed);
+    });
+}
+
 TEST(RocksEngine, ToolsTellWhatIsThere) {
     const TemporaryDirectory root;
     const std::string directory = root.path() + "/store";
