@@ -16,18 +16,28 @@ namespace {
 
 constexpr KeyWords kScriptKeys{.find = keys_counted_by_second};
 
+// A run that has missed a part is lost. It still goes on for so many commands, to find what else is
+// missing. Otherwise a loop over 1,000 keys on the disk would run 1,000 times.
+constexpr int kLostCommandsMax = 5000;
+
 class ScriptCommands final : public lua::Commands {
 public:
     ScriptCommands(Workspace& keys, bool may_write) : keys_(keys), may_write_(may_write) {}
 
     Result<void> run(RespArguments words, wire::RespVersion version, base::Bytes& reply) override {
-        wire::RespWriter out(reply, version);
-        Invocation call{keys_, words, out};
-        if (const Result<void> ran = run_row(call); !ran) {
-            reply.clear();
-            out.error(ran.error().detail);
+        answer(keys_, words, version, reply);
+        const Result<void> sound = keys_.check_unspoiled();
+        if (sound || sound.error().code != base::Errc::kRetry || ++lost_ > kLostCommandsMax) {
+            return sound;
         }
-        return keys_.check_unspoiled();
+        // Scripts are ready for the reply about a key that does not exist.
+        const crdt::KeyState nothing;
+        WholeKeys none([&nothing](ByteView) { return &nothing; });
+        Workspace empty(none);
+        empty.begin(keys_.now(), keys_.writer().dot);
+        reply.clear();
+        answer(empty, words, version, reply);
+        return {};
     }
 
     [[nodiscard]] bool knows(RespArguments words) const override {
@@ -35,7 +45,17 @@ public:
     }
 
 private:
-    Result<void> run_row(Invocation& call) {
+    void answer(Workspace& keys, RespArguments words, wire::RespVersion version,
+                base::Bytes& reply) const {
+        wire::RespWriter out(reply, version);
+        Invocation call{keys, words, out};
+        if (const Result<void> ran = run_row(call); !ran) {
+            reply.clear();
+            out.error(ran.error().detail);
+        }
+    }
+
+    Result<void> run_row(Invocation& call) const {
         const Command* const row = row_for(call.words);
         if (row == nullptr) {
             return refuse("ERR Unknown Redis command called from script");
@@ -49,11 +69,12 @@ private:
         if ((row->flags & kWrite) != 0 && !may_write_) {
             return refuse("ERR Write commands are not allowed from read-only scripts.");
         }
-        return keys_.run(*row, call);
+        return call.keys.run(*row, call);
     }
 
     Workspace& keys_;
     bool may_write_;
+    int lost_ = 0;
 };
 
 // An error that the script raises is its reply, and its writes stay. A passed bound spoils the

@@ -121,6 +121,26 @@ TEST(Collections, AScriptThatWaitsForTheDiskTakesEffectOnce) {
     });
 }
 
+TEST(Collections, TheKeysOfAScriptComeFromTheDiskTogether) {
+    const auto for_all = [](const std::string& command) {
+        return [=](Leader& leader) -> Task<void> {
+            const std::string code = "local n = 0 for key = 1, 50 do if redis.call(" + command +
+                                     ") == 1 then n = n + 1 end end return n";
+            const model::Op op = commands::call_of({.code = code}, 0, wire::RespVersion::k2);
+            model::Explanation how;
+            Request request = request_of({op});
+            request.context.explanation = &how;
+            EXPECT_EQ(value_of(co_await leader.partitions.execute(kGroup, request)).integer, 50);
+            EXPECT_LT(how.steps().size(), 20U);  // One for each attempt.
+        };
+    };
+    on_one_node([&](World& world) -> Task<void> {
+        co_await lead(world, for_all("'hset', key, 'field', 1"));
+        co_await lead(world, for_all("'hdel', key, 'field'"), {.would_block_ppm = 1'000'000},
+                      std::size_t{10} << 20);
+    });
+}
+
 TEST(Collections, ASweepLeavesWhatWasWrittenAgain) {
     EXPECT_EQ(left_after_a_sweep(), 1000U);
 }
