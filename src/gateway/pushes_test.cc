@@ -130,6 +130,17 @@ TEST(Tracking, APushFollowsTheReplyThatItOutdates) {
     });
 }
 
+TEST(Tracking, ThePushOfAnOwnWriteComesWithItsReply) {
+    with_two_clients([](Stage& stage, Client& client, Client&) -> Task<void> {
+        co_await track(client, "");
+        co_await speak(client, {{"GET a", "(nil)"}, {"SET a 1", "OK"}});
+        const auto replied_at = stage.world.mono_now();
+        EXPECT_TRUE((co_await client.reply()).ends_with(R"(["invalidate", ["a"]])"));
+        EXPECT_EQ(stage.world.mono_now(), replied_at);
+        EXPECT_EQ(co_await pushed(stage, client), "");
+    });
+}
+
 TEST(Tracking, OptsInForOneCommandOrTransaction) {
     with_two_clients([](Stage& stage, Client& reader, Client& writer) -> Task<void> {
         co_await track(reader, "OPTIN");

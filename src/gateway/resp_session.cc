@@ -138,6 +138,7 @@ Task<bool> RespSession::answer_all() {
         }
         switch (found) {
             case RespRequestDecoder::Found::kNothingYet:
+                take_pushes();  // In one write with the replies, so a cache acts on both at once.
                 co_return true;
             case RespRequestDecoder::Found::kError:
                 answer_protocol_error();

@@ -53,25 +53,41 @@ void Tracking::stop(Connection& client) {
 void Tracking::note_tracked_reads(const Connection& client, std::span<const model::Op> ops) {
     Watch& watch = join(client);
     const Tracked& how = *client.tracked;
-    if (how.broadcasts || (how.opt == Tracked::Opt::kIn) != how.is_opted) {
-        return;
-    }
+    const bool tracks = !how.broadcasts && (how.opt == Tracked::Opt::kIn) == how.is_opted;
+    const auto note = [&](ByteView key, bool writes) {
+        if (writes) {
+            note_write(watch, client, key);
+        } else if (tracks) {
+            note_read(watch, client.id, key);
+        }
+    };
     for (const model::Op& op : ops) {
         if (!model::is_wide(op)) {
-            if (!model::writes(op.action)) {
-                note_read(watch, client.id, op.key);
-            }
+            note(op.key, model::writes(op.action));
             continue;
         }
         const std::vector<base::Bytes>& own = std::get<model::Call>(op.action).words;
         const std::vector<ByteView> words(own.begin(), own.end());
         const commands::Command& command = *commands::row_for(words);
-        if (!model::writes(op.action) || command.group == "scripting") {
-            for (const ByteView key : command.keys.in(words)) {
-                note_read(watch, client.id, key);
-            }
+        for (const ByteView key : command.keys.in(words)) {
+            note(key, model::writes(op.action) && command.group != "scripting");
         }
     }
+}
+
+// The push goes out with the reply. The change itself is heard later, and by then the client
+// would have taken the old value from its cache.
+void Tracking::note_write(Watch& watch, const Connection& client, ByteView key) {
+    const auto found = watch.readers.find(key);
+    if (client.tracked->skips_own || found == watch.readers.end() ||
+        found->second.erase(client.id) == 0) {
+        return;
+    }
+    watch.bytes -= kBytesOfReader + key.size();
+    if (found->second.empty()) {
+        watch.readers.erase(found);
+    }
+    invalidate(client.id, key, {});
 }
 
 void Tracking::note_read(Watch& watch, std::uint64_t client, ByteView key) {

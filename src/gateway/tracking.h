@@ -58,6 +58,7 @@ private:
     Watch& join(const Connection& client);
     void note_tracked_reads(const Connection& client, std::span<const model::Op> ops);
     void note_read(Watch& watch, std::uint64_t client, base::ByteView key);
+    void note_write(Watch& watch, const Connection& client, base::ByteView key);
     void forget(Watch& watch, Readers::iterator key, base::ByteView writer);
     void invalidate(std::uint64_t id, std::optional<base::ByteView> key, base::ByteView writer);
 
