@@ -5,36 +5,14 @@
 """
 import contextlib
 import json
-import pathlib
 import subprocess
 import sys
-import tempfile
-import time
 import urllib.error
 import urllib.request
 
-from real_nodes import PROGRAM, ROOT, Node, Planet, Redis, free_ports
+from real_nodes import PATIENCE, ROOT, Planet, Redis, distkv, expect, start_nodes, wait
 
 UNDER_WAY = 4  # Commands of one application at a time.
-PATIENCE = 60  # Seconds.
-
-
-def wait(what, is_so):
-    due = time.monotonic() + PATIENCE
-    while not is_so():
-        if time.monotonic() > due:
-            sys.exit(f"not within {PATIENCE} s: {what}")
-        time.sleep(0.1)
-
-
-def expect(what, is_so):
-    if not is_so:
-        sys.exit(f"wrong: {what}")
-    print(f"ok: {what}", flush=True)
-
-
-def distkv(at, words):
-    subprocess.run([PROGRAM, *words.split(), "--at", at], check=True, stdout=subprocess.DEVNULL)
 
 
 def get(at, path):
@@ -77,15 +55,7 @@ class Application:
 
 
 def nodes_go(stack):
-    folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
-    nodes = []
-    for number in range(1, 5):
-        node = Node(number, folder, folder / f"data{number}", free_ports(3),
-                    [f"127.0.0.1:{first.http}" for first in nodes[:1]])
-        node.start()
-        stack.callback(node.kill)
-        node.wait_until_ready()
-        nodes.append(node)
+    nodes = start_nodes(stack, 4)
 
     def use(node, clients=("ioredis", "node-redis")):
         return [Application(stack, each, [{"resp": f"127.0.0.1:{node.resp}"}]) for each in clients]

@@ -12,6 +12,25 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 PROGRAM = pathlib.Path(os.environ.get("PROGRAM", ROOT / "build" / "distkv"))  # Or one with a bug.
 TOOLS = ROOT / "tools" / "faults"
 READY_WITHIN = 60  # Seconds, for a node to answer again.
+PATIENCE = 60  # Seconds, for anything else.
+
+
+def wait(what, is_so):
+    due = time.monotonic() + PATIENCE
+    while not is_so():
+        if time.monotonic() > due:
+            sys.exit(f"not within {PATIENCE} s: {what}")
+        time.sleep(0.1)
+
+
+def expect(what, is_so):
+    if not is_so:
+        sys.exit(f"wrong: {what}")
+    print(f"ok: {what}", flush=True)
+
+
+def distkv(at, words):
+    subprocess.run([PROGRAM, *words.split(), "--at", at], check=True, stdout=subprocess.DEVNULL)
 
 
 def free_ports(count):
@@ -33,7 +52,9 @@ class Node:
     def __init__(self, number, folder, data, ports, joins, faults=(), host="127.0.0.1", enter=(),
                  visit=(), region="local", more=""):
         self.number, self.region = number, region
-        self.peer, self.resp, self.http = ports
+        self.peer, self.resp, self.http = ports[:3]
+        self.cluster = ports[3] if ports[3:] else None  # For clients of Redis Cluster.
+        for_cluster = f'cluster = "{host}:{self.cluster}"\n' if self.cluster else ""
         self.host, self.enter, self.visit = host, list(enter), list(visit)
         self.process = None
         self.helpers = {tool: folder / f"{tool}{number}"
@@ -46,7 +67,7 @@ class Node:
             f'[node]\ndata = "{data}"\nregion = "{region}"\n'
             f"[cluster]\njoin = {json.dumps(joins)}\npartitions = 16\n"
             f'[listen]\npeer = "{host}:{self.peer}"\nresp = "{host}:{self.resp}"\n'
-            f'http = "{host}:{self.http}"\n'
+            f'http = "{host}:{self.http}"\n{for_cluster}'
             f'[disk]\nreserve = "64MiB"\n{more}')
 
     def start(self):
@@ -77,6 +98,28 @@ class Node:
     def kill(self):
         self.process.kill()
         self.process.wait()
+
+
+def start_nodes(stack, count):
+    """A cluster that lives until the ExitStack ends."""
+    folder = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+    nodes = []
+    for number in range(1, count + 1):
+        node = Node(number, folder, folder / f"data{number}", free_ports(4),
+                    [f"127.0.0.1:{first.http}" for first in nodes[:1]])
+        node.start()
+        stack.callback(node.kill)
+        node.wait_until_ready()
+        nodes.append(node)
+    return nodes
+
+
+def settle(nodes):
+    """Makes database 1, and waits until replicas and leaders are where they will stay."""
+    client = Redis(nodes[0].resp)
+    client.ask(["SELECT", "1"])
+    wait("database 1 is made", lambda: client.ask(["SET", "made", "", "PX", "1"]) == "+OK")
+    distkv(f"127.0.0.1:{nodes[0].http}", "cluster rebalance")
 
 
 def is_free(port):
@@ -124,11 +167,23 @@ class Redis:
         self.socket = socket.create_connection((host, port), timeout=patience)
         self.input = self.socket.makefile("rb")
 
-    def ask(self, words):
+    def send(self, words):
         parts = [word.encode("latin-1") for word in words]
         self.socket.sendall(b"*%d\r\n" % len(parts) +
                             b"".join(b"$%d\r\n%s\r\n" % (len(part), part) for part in parts))
+
+    def read(self):
+        """A bulk is its text. An aggregate is a list that begins with its sign: ["*", ":1"]."""
         line = self.input.readline().decode("latin-1").rstrip("\r\n")
-        if not line.startswith("$") or line == "$-1":
+        if line[1:] == "-1":
             return line
-        return self.input.read(int(line[1:]) + 2)[:-2].decode("latin-1")
+        if line.startswith(("$", "=")):
+            return self.input.read(int(line[1:]) + 2)[:-2].decode("latin-1")
+        if line.startswith(("*", ">", "~", "%")):
+            count = int(line[1:]) * (2 if line[0] == "%" else 1)
+            return [line[0], *(self.read() for _ in range(count))]
+        return line
+
+    def ask(self, words):
+        self.send(words)
+        return self.read()
