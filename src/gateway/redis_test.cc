@@ -1,7 +1,8 @@
 // The same words for a gateway and for Redis itself, by the thousand: the same answers must come.
 // docs/commands.md lists what differs, and why; nothing of that is asked here.
 //
-// DISTKV_COMPARE=127.0.0.1:7001 asks a server that is running instead; its database 1 is emptied.
+// DISTKV_COMPARE=127.0.0.1:7001 asks a server that is running instead, and empties it.
+// DISTKV_COMPARE_CLUSTER=1 does that as a client of Redis Cluster, in database 0.
 // DISTKV_COMPARE_LINES and DISTKV_COMPARE_SEED ask for more lines, and for others.
 #include <algorithm>
 #include <cstdlib>
@@ -33,10 +34,33 @@ Task<RespValue> ask(Client& client, const std::string& line) {
     co_return co_await client.value();
 }
 
+Task<void> tell_both(Client& ours, Client& redis, std::string line) {
+    static_cast<void>(co_await ask(ours, line));
+    static_cast<void>(co_await ask(redis, line));
+}
+
 Task<Client> connect(World& world, std::string endpoint) {
     auto stream = co_await world.streams().connect(std::move(endpoint));
     EXPECT_TRUE(stream.has_value());
     co_return Client(*std::move(stream));
+}
+
+std::optional<std::string> moved_to(const RespValue& answer) {
+    if (!answer.text.starts_with("MOVED ")) {
+        return std::nullopt;
+    }
+    return answer.text.substr(answer.text.rfind(' ') + 1);
+}
+
+// A word too many may be a key of another partition. The next line goes to the usual node again,
+// because that one has the scripts.
+Task<RespValue> follow(World& world, RespValue answer, const Line& line, bool speaks_resp3) {
+    while (const auto endpoint = moved_to(answer)) {
+        Client other = co_await connect(world, *endpoint);
+        static_cast<void>(co_await ask(other, speaks_resp3 ? "HELLO 3" : "HELLO 2"));
+        answer = co_await ask(other, line.text);
+    }
+    co_return answer;
 }
 
 bool say_the_same(const RespValue& ours, const RespValue& theirs, const Line& line,
@@ -58,8 +82,12 @@ std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
     return text == nullptr ? otherwise : std::stoull(text);
 }
 
+bool is_cluster_client() {
+    return number_from("DISTKV_COMPARE_CLUSTER", 0) != 0;
+}
+
 // The first half is said in RESP2, the second in RESP3. It ends at the first difference.
-Task<void> compare(Client& ours, Client& redis, const Grammar& grammar) {
+Task<void> compare(World& world, Client& ours, Client& redis, const Grammar& grammar) {
     constexpr std::size_t kShownBytes = 600;
     const std::uint64_t lines = number_from("DISTKV_COMPARE_LINES", 4000);
     Rng rng(number_from("DISTKV_COMPARE_SEED", 1));
@@ -67,27 +95,42 @@ Task<void> compare(Client& ours, Client& redis, const Grammar& grammar) {
     std::vector<Line> queued;
     bool in_transaction = false;
     bool speaks_resp3 = false;
+    std::uint64_t refused = 0;
     for (std::uint64_t n = 0; n < lines || in_transaction; ++n) {
         Line line = grammar.any_line(rng);
-        if (line.marks.contains(in_transaction ? "alone" : "queued")) {
+        if (line.marks.contains(in_transaction ? "alone" : "queued") ||
+            (is_cluster_client() && line.text.starts_with("SCAN"))) {  // Its pages differ.
             continue;
         }
         if (n >= lines / 2 && !in_transaction && !std::exchange(speaks_resp3, true)) {
-            static_cast<void>(co_await ask(redis, "HELLO 3"));
-            static_cast<void>(co_await ask(ours, "HELLO 3"));
+            co_await tell_both(ours, redis, "HELLO 3");
         }
         last.push_back(line.text.substr(0, kShownBytes) + "\n");
         while (last.size() > 15 && !last.front().starts_with("WATCH")) {
             last.pop_front();
         }
+        RespValue answer = co_await ask(ours, line.text);
+        if (is_cluster_client() && !in_transaction) {
+            answer = co_await follow(world, std::move(answer), line, speaks_resp3);
+        }
+        if (is_cluster_client() && (moved_to(answer) || answer.text.starts_with("CROSSSLOT"))) {
+            // Nothing has happened here, so nothing must happen in Redis.
+            ++refused;
+            co_await tell_both(ours, redis, "DISCARD");
+            in_transaction = false;
+            queued.clear();
+            continue;
+        }
         const RespValue expected = co_await ask(redis, line.text);
-        const RespValue answer = co_await ask(ours, line.text);
         if (!say_the_same(answer, expected, line, queued)) {
             ADD_FAILURE() << "here:  " << to_string(answer).substr(0, kShownBytes)
                           << "\nRedis: " << to_string(expected).substr(0, kShownBytes) << "\nafter "
                           << std::accumulate(last.begin(), last.end(), std::string())
                           << (speaks_resp3 ? " in RESP3" : "");
             co_return;
+        }
+        if (line.text.starts_with("FLUSH") && std::getenv("DISTKV_COMPARE") != nullptr) {
+            co_await tell_both(ours, redis, "UNWATCH");  // A missing key may count as changed now.
         }
         if (in_transaction && line.text == "EXEC") {
             last.clear();
@@ -100,10 +143,25 @@ Task<void> compare(Client& ours, Client& redis, const Grammar& grammar) {
             queued.push_back(std::move(line));
         }
     }
+    EXPECT_LT(refused, lines / 5);
+}
+
+// Makes a server that is running as good as new, and goes to the node that leads the hash tag.
+Task<void> prepare(World& world, Client& client) {
+    while (const auto endpoint = moved_to(co_await ask(client, "TYPE {t}"))) {
+        client = co_await connect(world, *endpoint);
+    }
+    for (const char* const line :
+         {is_cluster_client() ? "SELECT 0" : "SELECT 1", "FLUSHALL", "SCRIPT FLUSH",
+          "FUNCTION FLUSH", "CONFIG SET maxmemory 0 maxmemory-policy noeviction",
+          "CONFIG SET notify-keyspace-events '' slowlog-max-len 128",
+          "CONFIG SET slowlog-log-slower-than 10000"}) {
+        EXPECT_EQ(co_await client.ask(line), "OK") << line;
+    }
 }
 
 // With a Redis of its own. `talk` gets a connection with each.
-void beside_redis(const std::function<Task<void>(Client& ours, Client& redis)>& talk) {
+void beside_redis(const std::function<Task<void>(World&, Client& ours, Client& redis)>& talk) {
     const std::string port = [] {
         const auto held = os::listen_at({.host = "127.0.0.1", .port = 0});
         return std::to_string(os::port_of(held.value()).value());
@@ -127,17 +185,9 @@ void beside_redis(const std::function<Task<void>(Client& ours, Client& redis)>& 
             Client ours = co_await connect(
                 world, running != nullptr ? running : "127.0.0.1:" + std::to_string(server.port()));
             Client theirs = co_await connect(world, "127.0.0.1:" + port);
-            for (Client* each : {&ours, &theirs}) {
-                EXPECT_EQ(co_await each->ask("SELECT 1"), "OK");
-            }
-            EXPECT_EQ(co_await ours.ask("FLUSHDB"), "OK");
-            // A server that was running keeps what an earlier comparison has set.
-            EXPECT_EQ(
-                co_await ours.ask(
-                    "CONFIG SET maxmemory 0 maxmemory-policy noeviction notify-keyspace-events '' "
-                    "slowlog-max-len 128 slowlog-log-slower-than 10000"),
-                "OK");
-            co_await talk(ours, theirs);
+            co_await prepare(world, ours);
+            co_await prepare(world, theirs);
+            co_await talk(world, ours, theirs);
         }
         co_await server.stop();
     });
@@ -149,7 +199,9 @@ void compare_families(const std::vector<std::string>& families) {
     for (const std::string& family : families) {
         grammar.add(family);
     }
-    beside_redis([&](Client& ours, Client& redis) { return compare(ours, redis, grammar); });
+    beside_redis([&](World& world, Client& ours, Client& redis) {
+        return compare(world, ours, redis, grammar);
+    });
 }
 
 using RedisFamily = testing::TestWithParam<std::string>;
@@ -165,7 +217,7 @@ TEST(Redis, AnswersTheSameWhenTypesAreMixedUp) {
 }
 
 TEST(Redis, HasNoCommandThatIsUnknownHere) {
-    beside_redis([](Client&, Client& redis) -> Task<void> {
+    beside_redis([](World&, Client&, Client& redis) -> Task<void> {
         co_await redis.send("COMMAND LIST\r\n");
         const RespValue all = co_await redis.value();
         EXPECT_GT(all.items.size(), 300U);
