@@ -36,6 +36,10 @@ STEPS=(
     "page|the page in a browser, a region cut off and healed|release"
     "consistency|docs/consistency.md, to the letter|release"
     "clients|ioredis and node-redis leave a node, and a region|release"
+    "same_as_redis|real nodes answer as a real Redis does|release_tests"
+    "libraries|seven clients of Redis use real nodes|release"
+    "applications|BullMQ and others work, a node is killed|release"
+    "redis|docs/redis.md, to the letter|release"
     "lint|clang-tidy|packages"
     "swarm|simulator swarm|release"
     "raft_swarm|simulator swarm of replicated groups|release"
@@ -198,9 +202,17 @@ step_recovery() {
 
 step_page() { timeout 180 tools/page.py; }
 
-step_clients() {
+install_clients() {
     npm ci --prefix tools/clients --prefer-offline --ignore-scripts --no-audit --no-fund
-    timeout 240 tools/clients.py
+}
+step_clients() { install_clients && timeout 240 tools/clients.py; }
+step_libraries() { install_clients && timeout 300 tools/libraries.py; }
+step_applications() { install_clients && timeout 600 tools/applications.py; }
+step_same_as_redis() { timeout 600 tools/same_as_redis.py; }
+
+step_redis() {
+    timeout 300 tools/try_page.sh docs/redis.md
+    echo "1 0 0" >"$COUNTS"
 }
 
 step_consistency() {
