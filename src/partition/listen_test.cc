@@ -1,0 +1,49 @@
+// A listener gets the events after its stamp, or is told that some are missing.
+#include "base/mutant.h"
+#include "partition/leader_test.h"
+
+namespace distkv::partition {
+namespace {
+
+using namespace test;
+
+// Writes the key, and returns what a listener hears that stands at `after`.
+Task<std::string> heard_of(Leader& leader, std::string key, time::Hlc& after) {
+    const Request request = request_of({op_of("SADD " + key + " member")});
+    EXPECT_TRUE((co_await leader.partitions.execute(kGroup, request)).has_value());
+    const auto page = co_await leader.partitions.listen(
+        kGroup, {.keyspace = {1}, .policy_version = 1, .slot = {}, .after = after});
+    std::string heard = page.value().has_gap ? "gap" : "";
+    for (const model::Event& event : page->events) {
+        heard += event.name;
+    }
+    after = page->until;
+    co_return heard;
+}
+
+// The listener comes from another leader, so nobody here has kept the first change for it.
+std::string heard_at_a_new_leader() {
+    std::string heard;
+    on_a_leader([&](Leader& leader) -> Task<void> {
+        const auto before =
+            co_await leader.partitions.execute(kGroup, request_of({op_of("SET a 1")}));
+        time::Hlc after = before.value().at;
+        heard = co_await heard_of(leader, "b", after);
+        heard += "," + co_await heard_of(leader, "c", after);
+    });
+    return heard;
+}
+
+TEST(Listen, TellsThatEventsAreMissing) {
+    EXPECT_EQ(heard_at_a_new_leader(), "gap,c");
+}
+
+#if DISTKV_MUTANTS
+TEST(ListenMutants, MissingEventsAreHidden) {
+    const base::PlantedBug bug("partition_hides_missing_events");
+    EXPECT_EQ(heard_at_a_new_leader(), ",c");
+}
+#endif
+
+}  // namespace
+}  // namespace distkv::partition
