@@ -1,6 +1,7 @@
 // Channels, keyspace notifications and tracking, as clients see them.
 #include <gtest/gtest.h>
 
+#include "base/mutant.h"
 #include "gateway/conversation_test.h"
 
 namespace distkv::gateway {
@@ -140,6 +141,32 @@ TEST(Tracking, ThePushOfAnOwnWriteComesWithItsReply) {
         EXPECT_EQ(co_await pushed(stage, client), "");
     });
 }
+
+// Returns what a client reads after an invalidation, while the nearest replica lags.
+std::string read_after_an_invalidation() {
+    std::string value;
+    with_two_clients([&](Stage& stage, Client& reader, Client& writer) -> Task<void> {
+        co_await track(reader, "");
+        co_await speak(reader, {{"CONSISTENCY eventual", "OK"}, {"GET a", "(nil)"}});
+        stage.cluster.replicas_lag = true;
+        co_await speak(writer, {{"SET a 1", "OK"}});
+        EXPECT_EQ(co_await pushed(stage, reader), R"(["invalidate", ["a"]])");
+        value = co_await reader.ask("GET a");
+    });
+    return value;
+}
+
+// No further push would outdate the old value.
+TEST(Tracking, AReadShowsTheChangesThatWereHeard) {
+    EXPECT_EQ(read_after_an_invalidation(), R"("1")");
+}
+
+#if DISTKV_MUTANTS
+TEST(TrackingMutants, AReadIsOlderThanTheChangesThatWereHeard) {
+    const base::PlantedBug bug("gateway_tracks_stale_reads");
+    EXPECT_EQ(read_after_an_invalidation(), "(nil)");
+}
+#endif
 
 TEST(Tracking, OptsInForOneCommandOrTransaction) {
     with_two_clients([](Stage& stage, Client& reader, Client& writer) -> Task<void> {
