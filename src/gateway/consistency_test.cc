@@ -166,6 +166,17 @@ TEST(Consistency, ASessionGoesOnElsewhere) {
     });
 }
 
+// Else it would hand out a token that all others refuse, or tell a client to give up a good one.
+TEST(Consistency, ANodeThatDoesNotKnowItsClusterYetHandlesNoTokens) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        const std::string token = co_await client.ask("SESSION");
+        stage.cluster.own_id = {};
+        EXPECT_TRUE((co_await client.ask("SESSION")).starts_with("(error) TRYAGAIN"));
+        EXPECT_TRUE((co_await client.ask("SESSION " + token)).starts_with("(error) TRYAGAIN"));
+    });
+}
+
 // A replica nearby has nothing of what the client is about to write.
 TEST(Consistency, AReadNeedsWhatItsClientWroteToTheKeyOrKnowsOf) {
     play([](Stage& stage) -> Task<void> {

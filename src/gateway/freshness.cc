@@ -72,6 +72,11 @@ void session(Turn& turn) {
         turn.out.error("ERR SESSION takes one token, or nothing");
         return;
     }
+    if (cluster.id() == base::ClusterId{}) {  // A token names its cluster.
+        turn.out.error(
+            error_text({base::Errc::kRetry, "this node does not know its cluster yet"}, false));
+        return;
+    }
     if (turn.words.size() == 1) {
         turn.out.bulk(model::to_token(cluster.id(), turn.client.session(), turn.client.checked));
         return;

@@ -33,6 +33,7 @@ public:
     std::uint64_t requests = 0;                          // That waited.
     std::vector<ServedSlots> served;
     Region clients_are_in;  // By their addresses.
+    base::ClusterId own_id{7};
     Losses lost;
     time::Hlc forgotten;  // Events up to this stamp.
 
@@ -71,7 +72,7 @@ public:
     const model::SharedSettings& settings() override { return settings_; }
     world::Task<base::Result<void>> change_settings(std::vector<model::SettingChange> changes,
                                                     time::Budget budget) override;
-    base::ClusterId id() override { return {7}; }
+    base::ClusterId id() override { return own_id; }
     time::Hlc now() override;
     const Losses& losses() override { return lost; }
     std::string region_of(base::NodeId node) override {
