@@ -53,6 +53,33 @@ Task<Result<RespValue>> RespClient::receive() {
     }
 }
 
+Task<Result<RespValue>> RespClient::receive_reply() {
+    for (;;) {
+        RespValue value = CO_TRY(co_await receive());
+        if (value.kind != RespValue::Kind::kPush ||
+            (!value.items.empty() && value.items[0].text.ends_with("subscribe"))) {
+            co_return value;
+        }
+        on_push(value);
+    }
+}
+
+Task<Result<void>> RespClient::receive_push() {
+    if (const Result<RespValue> push = co_await receive()) {
+        on_push(*push);
+    } else {
+        stream_.reset();
+    }
+    co_return Result<void>();
+}
+
+Task<void> RespClient::listen(time::Duration longest) {
+    if (stream_) {
+        static_cast<void>(co_await world::with_deadline(
+            world_.scheduler(), world_.mono_now() + longest, receive_push()));
+    }
+}
+
 Task<Result<RespValue>> RespClient::ask(std::vector<std::string> words, time::Duration patience) {
     co_return std::move((co_await ask_all({std::move(words)}, patience)).front());
 }
@@ -71,7 +98,7 @@ Task<std::vector<Result<RespValue>>> RespClient::ask_all(
     while (outcomes.size() < requests.size()) {
         Result<RespValue> reply = std::unexpected(broken);
         if (broken.detail.empty()) {
-            reply = co_await world::with_deadline(world_.scheduler(), deadline, receive());
+            reply = co_await world::with_deadline(world_.scheduler(), deadline, receive_reply());
         }
         if (!reply) {
             broken.detail = reply.error().detail;

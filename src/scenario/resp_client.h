@@ -1,6 +1,7 @@
 // A simulated client: one connection with a node, one request after the other.
 #pragma once
 
+#include <functional>
 #include <initializer_list>
 #include <memory>
 #include <string>
@@ -30,9 +31,18 @@ public:
     world::Task<std::vector<base::Result<wire::RespValue>>> ask_all(
         std::vector<std::vector<std::string>> requests, time::Duration patience);
 
+    // Pushes of RESP3 go there while the client waits, in their order among the replies. The push
+    // that confirms a subscription counts as a reply.
+    std::function<void(const wire::RespValue& push)> on_push = [](const wire::RespValue&) {};
+
+    // Waits for one push, at most so long. A connection that breaks meanwhile is given up.
+    world::Task<void> listen(time::Duration longest);
+
 private:
     world::Task<base::Result<void>> send(base::Bytes requests);
     world::Task<base::Result<wire::RespValue>> receive();
+    world::Task<base::Result<wire::RespValue>> receive_reply();
+    world::Task<base::Result<void>> receive_push();
 
     world::World& world_;
     std::unique_ptr<world::Stream> stream_;
