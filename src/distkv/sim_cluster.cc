@@ -18,6 +18,7 @@ scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
             .regions = std::move(regions),
             .branches = has_branches,
             .disasters = options.disasters,
+            .applications = true,
             .length = options.length};
 }
 

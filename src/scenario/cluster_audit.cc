@@ -94,6 +94,9 @@ void ClusterPlanet::finish() {
     compare_branches();
     judge_ledger();
     judge_rest();
+    if (run_.applications) {
+        judge_applications();
+    }
     if (counts_.lossy_failovers > 0) {
         judge_cut();
         return;  // Clients have seen writes vanish, as the policy allowed.
@@ -110,6 +113,19 @@ void ClusterPlanet::finish() {
     counts_.levels_judged = travellers_.answers();
     counts_.operations_judged = verdict.judged;
     counts_.undecided = verdict.undecided;
+}
+
+void ClusterPlanet::judge_applications() {
+    std::ranges::copy(applications_.damage(), std::back_inserter(violations_));
+    if (counts_.lossy_failovers > 0) {
+        return;  // The models do not know which writes have vanished.
+    }
+    const bool all_healed =
+        planet_->nemesis().broken_for_ever().empty() && (!run_.disasters || dead_.empty());
+    queues_.judge(all_healed);
+    listeners_.judge(all_healed);
+    std::ranges::copy(applications_.violations(), std::back_inserter(violations_));
+    counts_.applications = applications_.judged();
 }
 
 void ClusterPlanet::judge_rest() {

@@ -35,7 +35,10 @@ ClusterPlanet::ClusterPlanet(const ClusterRun& run)
       travellers_({.endpoints = endpoints(),
                    .now = [this] { return now(); },
                    .is_quiet = [this] { return is_quiet(); },
-                   .homes_fail = run.disasters}) {
+                   .homes_fail = run.disasters}),
+      applications_({.endpoints = endpoints(),
+                     .now = [this] { return time::Duration(now()); },
+                     .quiet_from = run.length - kQuietBefore}) {
     CHECK(run.nodes >= 1 &&
           run.nodes <= kClusterNodesMax * std::max<std::size_t>(run.regions.size(), 1));
     CHECK(!run.branches || (run.regions.size() > 1 && run.nodes % run.regions.size() == 0));
@@ -127,6 +130,12 @@ Task<void> ClusterPlanet::use(World& world) {
     }
     for (std::uint64_t i = 0; run_.branches && i < kTravellers; ++i) {
         clients.spawn("traveller", travellers_.travel(world));
+    }
+    if (run_.applications) {
+        clients.spawn("owner", owners_.own(world));
+        // Both at once would cost too much, and listeners keep all groups from falling asleep.
+        const bool listens = rng_.fork("listeners").below(2) == 0;
+        clients.spawn("waiters", listens ? listeners_.use(world) : queues_.use(world));
     }
     co_await clients.join();
 }
@@ -273,7 +282,8 @@ node::AssemblyOptions ClusterPlanet::options_of(const World& world) {
     options.host.log.zeros_ahead = 4096;
     options.host.flush_bytes = 256 << 10;
     options.host.laggard_bytes_max = 16 << 10;
-    options.tier_bytes = 64 << 10;
+    // A large write of an owner must fit, or it is evaluated hundreds of times.
+    options.tier_bytes = run_.applications ? 256 << 10 : 64 << 10;
     options.audit_every = 15s;
     options.resp.endpoint = host + ":6379";
     options.resp.farewell = 1s;

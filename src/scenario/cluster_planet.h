@@ -12,6 +12,9 @@
 #include "scenario/cluster_run.h"
 #include "scenario/kv_users.h"
 #include "scenario/ledger.h"
+#include "scenario/listeners.h"
+#include "scenario/owners.h"
+#include "scenario/queues.h"
 #include "scenario/travellers.h"
 
 namespace distkv::scenario {
@@ -96,6 +99,7 @@ private:
 
     // cluster_audit.cc
     world::Task<void> audit(node::Running& running);
+    void judge_applications();
     void judge_rest();
     void judge_partition(const directory::State& state, base::GroupId group,
                          const directory::Partition& partition);
@@ -155,6 +159,10 @@ private:
 
     KvUsers users_;
     Travellers travellers_;
+    Applications applications_;
+    Owners owners_{applications_};
+    Queues queues_{applications_};
+    Listeners listeners_{applications_};
     ClusterCounts counts_;
     std::vector<std::string> violations_;
     std::vector<std::string> unfinished_;

@@ -59,6 +59,7 @@ ClusterReport run_cluster(const ClusterRun& run) {
                       {"ages judged", counts.ages_judged},
                       {"levels judged", counts.levels_judged},
                       {"sooner than light", counts.sooner_than_light}};
+    report.figures.insert(counts.applications.begin(), counts.applications.end());
     if (run.disasters) {
         report.figures.insert({{"disasters", counts.disasters},
                                {"failovers", counts.failovers},

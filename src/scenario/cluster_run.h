@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,6 +32,9 @@ struct ClusterRun {
     // All begin with a former program, and are restarted with this one, each in its turn. One is
     // put back to the former program for a while.
     bool upgrades = false;
+    // More clients use all types, scripts, blocking commands, channels and tracking. They change
+    // the whole course of a seed.
+    bool applications = false;
     time::Duration length = std::chrono::seconds(120);
     std::function<void(std::string_view line)> story = {};  // What nodes log.
     std::function<void(sim::Planet& planet)> plan = {};     // Adds troubles of its own.
@@ -71,6 +75,7 @@ struct ClusterCounts {
     std::uint64_t writes_read_back = 0;  // Of the ledger.
     std::uint64_t writes_lost = 0;       // Acknowledged ones among those.
     std::uint64_t orphans = 0;
+    std::map<std::string, std::uint64_t> applications;  // What was judged of them, by name.
 };
 
 struct ClusterReport : sim::RunReport {

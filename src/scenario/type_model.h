@@ -1,0 +1,50 @@
+// What commands do to values of each type, in containers of the standard library. It knows nothing
+// of cells or indexes, and only the forms of commands that type_commands.cc draws.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "scenario/applications.h"
+
+namespace distkv::scenario {
+
+struct TypeModel {
+    using Hash = std::map<std::string, std::int64_t>;
+    using Set = std::set<std::string>;
+    using List = std::vector<std::string>;
+    struct SortedSet : std::map<std::string, std::int64_t> {};
+    struct Bits : std::string {};
+    struct HyperLogLog : std::set<std::string> {};  // So few elements are counted exactly.
+    // Its ids are 1-0, 1-1 and so on. It has at most one group, with one consumer.
+    struct Stream {
+        std::map<std::int64_t, std::string> entries;
+        std::int64_t added = 0;
+        bool has_group = false;
+        std::int64_t undelivered = 0;  // From this id on.
+        std::set<std::int64_t> pending;
+
+        [[nodiscard]] bool empty() const { return added == 0 && !has_group; }
+    };
+    using Value = std::variant<Hash, Set, List, SortedSet, Bits, HyperLogLog, Stream>;
+
+    // Moves the last element of the list ARGV[1] into the set ARGV[2], and counts it in the hash
+    // ARGV[3]. It declares none of these keys.
+    static constexpr std::string_view kScript =
+        "local e = redis.call('rpop', ARGV[1]) "
+        "return e and {e, redis.call('sadd', ARGV[2], e), redis.call('hincrby', ARGV[3], e, 1)}";
+
+    // Runs the command and returns its reply, as comparable() would make it. Keys begin with '{'.
+    wire::RespValue run(const Words& words);
+
+    std::map<std::string, Value> values;
+};
+
+// Cuts an error down to its first word, and sorts what comes in no promised order.
+wire::RespValue comparable(const Words& words, wire::RespValue reply);
+
+}  // namespace distkv::scenario
