@@ -182,6 +182,9 @@ void StoreMachine::put_past_from(time::Hlc stamp, const GroupState& state,
 
 // Adds to the record what a batch changes beside rows.
 void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
+    if (after.at.index >= record.rows_until) {
+        record.rows_until = 0;
+    }
     record.remembered = std::move(staged.remembered).value_or(std::move(record.remembered));
     if (staged.retries) {
         record.retries = *staged.retries;

@@ -53,7 +53,9 @@ public:
 
     // Whether the rows are those of now(). After a crash they may be from later, until the log has
     // been applied as far again: what a later entry removes is there, beside what it writes.
-    [[nodiscard]] bool is_exact() const { return now_.mark.at.index >= rows_until_; }
+    [[nodiscard]] bool is_exact() const {
+        return now_.mark.at.index >= rows_until_ && now_.rows_until == 0;
+    }
 
     // Of everything that was applied.
     [[nodiscard]] const Record& now() const { return now_; }
@@ -130,7 +132,7 @@ private:
     [[nodiscard]] storage::GroupId rows_id(const GroupState& state) const;
     void put_past_from(time::Hlc stamp, const GroupState& state, storage::Batch& batch) const;
     struct Whole;
-    world::Task<base::Result<Whole>> begin_save();
+    world::Task<base::Result<Whole>> begin_save(bool may_be_mixed);
     using TakeNamed =
         std::function<world::Task<base::Result<void>>(base::ByteView name, base::Bytes value)>;
     static world::Task<base::Result<void>> save_rows(Store& store, storage::Range rows,
@@ -147,7 +149,8 @@ private:
     std::uint64_t life_;
     Record now_;
     std::uint64_t rows_until_ = 0;  // The last entry that the rows may contain, if it is not now().
-    LastWrites written_;            // Tells keys apart only where the keyspace has standbys.
+    std::optional<std::uint64_t> asked_at_;  // The index at which save() was last called.
+    LastWrites written_;  // Tells keys apart only where the keyspace has standbys.
     Past past_;
     time::Hlc past_kept_from_;       // 0: none is kept.
     base::Bytes past_written_from_;  // No row of past_rows() stands before; empty: there are none.

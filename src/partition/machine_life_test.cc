@@ -115,6 +115,42 @@ TEST(StoreMachine, AStateThatIsMixedWithLaterOnesIsNotShownToAnybody) {
     });
 }
 
+// The leader has crashed, and the only other member that lives needs its state.
+TEST(StoreMachine, AMixedStateThatDoesNotGetOnIsSavedAsSuch) {
+    on_one_node([](World& world) -> Task<void> {
+        const Log log = twenty_keys();
+        Pieces pieces;
+        const auto there = co_await open_store(world, {.directory = "elsewhere"});
+        {
+            StoreMachine before(*there, {7});
+            EXPECT_TRUE((co_await before.open()).has_value());
+            log.play(before, 1);  // With the record.
+            log.play(before);
+        }
+        StoreMachine leader(*there, {7});
+        const Mark mark = (co_await leader.open()).value();
+        leader.may_have_seen(log.last());
+        EXPECT_FALSE((co_await leader.save(pieces)).has_value());
+        EXPECT_EQ((co_await leader.save(pieces)).value(), mark);
+        {
+            const auto store = co_await open_store(world);
+            StoreMachine member(*store, {7});
+            EXPECT_TRUE((co_await member.open()).has_value());
+            EXPECT_TRUE((co_await member.load(pieces, mark)).has_value());
+        }
+        const auto store = co_await open_store(world);
+        StoreMachine member(*store, {7});
+        EXPECT_EQ((co_await member.open()).value(), mark);
+        log.play(member, log.last() - 1);
+        EXPECT_FALSE(member.is_exact());
+        log.play(member);
+        log.play(leader);
+        EXPECT_TRUE(member.is_exact());
+        EXPECT_EQ(member.now(), leader.now());
+        EXPECT_EQ(sum_of(*store, member.now().seen), sum_of(*there, leader.now().seen));
+    });
+}
+
 TEST(StoreMachine, WhatWasFlushedIsThereAgainAndTheRestIsAppliedAgain) {
     on_one_node([](World& world) -> Task<void> {
         const Log log = twenty_keys();

@@ -6,12 +6,17 @@ namespace {
 
 constexpr std::uint8_t kVersion = 5;
 constexpr char kBeginsWithSize = 6;
+constexpr char kBeginsWithRowsUntil = 7;
 constexpr std::size_t kMarkBytesMax = std::size_t{1} << 20;
 
 }  // namespace
 
 base::Bytes encode(const Record& record) {
     base::Encoder out;
+    if (record.rows_until != 0) {
+        out.fixed(std::uint8_t{kBeginsWithRowsUntil});
+        out.varint(record.rows_until);
+    }
     if (record.counts.has_size()) {
         out.fixed(std::uint8_t{kBeginsWithSize});
         record.counts.encode_size(out);
@@ -51,7 +56,14 @@ base::Bytes encode(const Record& record) {
 base::Result<Record> decode_record(base::ByteView bytes) {
     base::Decoder in(bytes);
     Record record;
-    if (bytes.starts_with(kBeginsWithSize)) {
+    if (bytes.starts_with(kBeginsWithRowsUntil)) {
+        static_cast<void>(in.fixed<std::uint8_t>());
+        record.rows_until = TRY(in.varint());
+        if (record.rows_until == 0) {
+            return base::fail(base::Errc::kCorrupt, "a record begins with rows of no entry");
+        }
+    }
+    if (in.rest().starts_with(kBeginsWithSize)) {
         static_cast<void>(in.fixed<std::uint8_t>());
         TRY(record.counts.decode_size(in));
         if (!record.counts.has_size()) {

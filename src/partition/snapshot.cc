@@ -30,15 +30,16 @@ struct StoreMachine::Whole {
     storage::GroupId rows_id;
 };
 
-Task<Result<StoreMachine::Whole>> StoreMachine::begin_save() {
-    if (!is_exact()) {
+Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed) {
+    if (!is_exact() && !may_be_mixed) {
         co_return base::fail(Errc::kRetry, "the log has not been applied again yet");
     }
     if (!past_.empty()) {
         CO_TRY(write_past_down());  // It travels as rows.
     }
     Whole whole{store_.engine().snapshot(), now_, past_kept_from_, rows_id(now_.state)};
-    if (!whole.record.state.is_decided()) {
+    whole.record.rows_until = is_exact() ? 0 : std::max(rows_until_, now_.rows_until);
+    if (!whole.record.state.is_decided() || !is_exact()) {
         co_return whole;
     }
     // What is damaged must not spread.
@@ -52,8 +53,11 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save() {
     co_return whole;
 }
 
+// A state with later rows cannot be checked, so it is refused at first. But a leader may be unable
+// to commit, and so to apply the rest, until the member that needs this state has it.
 Task<Result<Mark>> StoreMachine::save(shard::Sink& sink) {
-    const Whole whole = CO_TRY(co_await begin_save());
+    const bool is_stuck = std::exchange(asked_at_, now_.mark.at.index) == now_.mark.at.index;
+    const Whole whole = CO_TRY(co_await begin_save(is_stuck));
     PieceWriter out(sink);
     CO_TRY(co_await out.add(encode(whole.record)));
     const TakeNamed take = [&out](base::ByteView name, base::Bytes value) -> Task<Result<void>> {
@@ -73,7 +77,7 @@ Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
     if (!now_.is_whole()) {
         co_return base::fail(Errc::kRetry, "the branch has not been copied yet");
     }
-    const Whole whole = CO_TRY(co_await begin_save());
+    const Whole whole = CO_TRY(co_await begin_save(false));
     const GroupState& state = whole.record.state;
     for (const bool is_past : {false, true}) {
         const storage::Range rows = is_past ? storage::past_rows(whole.rows_id)
