@@ -242,6 +242,12 @@ Result<bool> Collection::put(ByteView element, ByteView value) {
         }));
 }
 
+Result<void> Collection::put_fresh(ByteView position, ByteView value) {
+    static_cast<void>(TRY(keys_->part(*key_, tag_, position, true)));
+    static_cast<void>(TRY(put(position, value)));
+    return {};
+}
+
 Result<bool> Collection::put_score(ByteView member, double score) {
     return put(member, crdt::encode_score(score));
 }

@@ -58,6 +58,10 @@ public:
     base::Result<bool> put_score(base::ByteView member, double score);  // Not NaN.
     base::Result<bool> remove(base::ByteView element);
 
+    // For a position in a list that was just made. The store is not asked for it: the next attempt
+    // would make another one, and miss that.
+    base::Result<void> put_fresh(base::ByteView position, base::ByteView value);
+
     // The caller has checked that the field is an integer and the sum fits; that the score is no
     // NaN.
     base::Result<void> add(base::ByteView field, std::int64_t by);

@@ -51,7 +51,7 @@ Result<void> push_values(Invocation& call, ByteView key, End end, RespArguments 
     Collection list = TRY(kList.open(call, key));
     Position position = TRY(position_for(call, list, end == kLeft ? 0 : list.size()));
     for (const ByteView value : values) {
-        static_cast<void>(TRY(list.put(crdt::encode_position(position), value)));
+        TRY(list.put_fresh(crdt::encode_position(position), value));
         position.steps.back().index += end == kLeft ? -1 : 1;
     }
     call.keys.notify('l', end == kLeft ? "lpush" : "rpush", key);
@@ -299,7 +299,7 @@ Result<void> linsert(Invocation& call) {
     if (element.size() > base::limits::kListPositionBytesMax) {
         return refuse("ERR too many insertions inside of one another at this place of the list");
     }
-    static_cast<void>(TRY(list.put(element, call.words[4])));
+    TRY(list.put_fresh(element, call.words[4]));
     call.keys.notify('l', "linsert", call.words[1]);
     call.out.integer(static_cast<std::int64_t>(list.size()));
     return {};

@@ -16,7 +16,7 @@ Result<void> put_items(Workspace& keys, ByteView key, const WholeValue& value) {
     crdt::Position position = crdt::position_between(nullptr, nullptr, keys.writer().dot);
     for (const Item& item : value.items) {
         if (value.type == Type::kList) {
-            static_cast<void>(TRY(collection.put(crdt::encode_position(position), item.value)));
+            TRY(collection.put_fresh(crdt::encode_position(position), item.value));
             ++position.steps.back().index;
         } else if (value.type == Type::kSortedSet) {
             static_cast<void>(TRY(collection.put_score(item.element, item.score)));

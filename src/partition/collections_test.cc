@@ -103,6 +103,18 @@ TEST(Collections, RandomPicksComeFromTheDisk) {
     });
 }
 
+// Each attempt makes other positions, so they would never be in memory.
+TEST(Collections, APushDoesNotLookForItsPositionsOnTheDisk) {
+    on_one_node([](World& world) -> Task<void> {
+        const auto story = [](Leader& leader) -> Task<void> {
+            EXPECT_EQ((co_await say(leader, "RPUSH l a c")).integer, 2);
+            EXPECT_EQ((co_await say(leader, "RPUSH l d e")).integer, 4);
+            EXPECT_EQ((co_await say(leader, "LINSERT l BEFORE c b")).integer, 5);
+        };
+        co_await lead(world, story, {.would_block_ppm = 1'000'000});
+    });
+}
+
 TEST(Collections, AScriptThatWaitsForTheDiskTakesEffectOnce) {
     constexpr base::ByteView kCode = R"(
         local runs = redis.call('incr', 'runs')
