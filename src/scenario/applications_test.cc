@@ -66,9 +66,21 @@ TEST(PlantedBugs, AnElementOnItsWayThatIsNotSeenIsNoticed) {
     EXPECT_TRUE(is_found("and the model"));
 }
 
+// Nodes restart in turn, so that their memory tiers are empty again and again.
 TEST(PlantedBugs, AnElementOnTheDiskThatIsNotSeenIsNoticed) {
+    const auto plan = [](sim::Planet& planet) {
+        for (std::uint64_t turn = 0; turn < 12; ++turn) {
+            sim::Node& victim = planet.node({1 + (turn % 3)});
+            planet.stage().events.schedule_in(20s + 6s * turn, [&victim] {
+                if (victim.up()) {
+                    victim.kill();
+                    victim.start();
+                }
+            });
+        }
+    };
     const base::PlantedBug bug("partition_ignores_missing_elements");
-    EXPECT_TRUE(is_found("and the model"));
+    EXPECT_TRUE(is_found("and the model", plan));
 }
 
 TEST(PlantedBugs, ASweepThatTakesTheLivingIsNoticed) {

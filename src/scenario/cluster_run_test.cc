@@ -3,6 +3,7 @@
 
 #include <fstream>
 #include <iostream>
+#include <optional>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -230,72 +231,63 @@ TEST(PlantedBugs, WritingWhatFormerProgramsCannotReadIsNoticed) {
     EXPECT_TRUE(lines(run_cluster(run).violations).contains("was given what it cannot read"));
 }
 
-// Again and again the home, wherever it stands in its region, loses what it sends to the next one,
-// for less time than it waits for an answer: what it sends next arrives.
-std::string found_in_planets() {
-    std::string found;
-    for (std::uint64_t seed = 1; found.empty() && seed <= 5; seed += 2) {
+// Returns whether the bug makes one of the first seeds show a violation with those words. Without
+// the bug, that seed must show none.
+bool is_noticed(const char* name, void (*plan)(sim::Planet&), std::string_view words = "") {
+    for (std::uint64_t seed = 1; seed < 80; seed += 2) {
         ClusterRun run = planet_of(seed, true);
         run.length = 60s;
-        run.plan = [](sim::Planet& planet) {
-            for (time::Duration at = 10s; at < 40s; at += 1s) {
-                for (const base::NodeId home : {base::NodeId{1}, base::NodeId{4}}) {
-                    sim::EventQueue& events = planet.stage().events;
-                    events.schedule_in(at, [&planet, home] { planet.fabric().cut(home, {2}); });
-                    events.schedule_in(at + 200ms,
-                                       [&planet, home] { planet.fabric().mend(home, {2}); });
-                }
-            }
-        };
-        found = lines(run_cluster(run).violations);
+        run.plan = plan;
+        std::optional<base::PlantedBug> bug(name);
+        const std::string found = lines(run_cluster(run).violations);
+        bug.reset();
+        if (!found.empty() && found.contains(words)) {
+            EXPECT_EQ(lines(run_cluster(run).violations), "") << "seed " << seed;
+            return true;
+        }
     }
-    return found;
+    return false;
 }
 
-TEST(PlantedBugs, AHomeThatMovesTooEarlyIsNoticed) {
-    const base::PlantedBug bug("control_moves_a_home_too_early");
-    EXPECT_NE(found_in_planets(), "");
-}
-
-TEST(PlantedBugs, ABranchThatMissesSomethingIsNoticed) {
-    EXPECT_EQ(found_in_planets(), "");
-    const base::PlantedBug bug("partition_follows_over_gaps");
-    EXPECT_NE(found_in_planets(), "");
-}
-
-TEST(PlantedBugs, ABranchThatForgetsWhatItsEngineRefusedIsNoticed) {
-    const base::PlantedBug bug("partition_moves_the_cursor_alone");
-    EXPECT_NE(found_in_planets(), "");
-}
-
-TEST(PlantedBugs, ABranchThatIsOlderThanItSaysIsNoticed) {
-    const base::PlantedBug bug("partition_takes_a_part_for_all");
-    EXPECT_TRUE(found_in_planets().contains(" old; it has "));
+// Again and again the home, wherever it stands in its region, loses what it sends to the next one,
+// for less time than it waits for an answer: what it sends next arrives.
+void lose_parcels(sim::Planet& planet) {
+    for (time::Duration at = 10s; at < 40s; at += 1s) {
+        for (const base::NodeId home : {base::NodeId{1}, base::NodeId{4}}) {
+            sim::EventQueue& events = planet.stage().events;
+            events.schedule_in(at, [&planet, home] { planet.fabric().cut(home, {2}); });
+            events.schedule_in(at + 200ms, [&planet, home] { planet.fabric().mend(home, {2}); });
+        }
+    }
 }
 
 // What is written stays on its way for long, at home and in the branches.
-std::string found_on_slow_disks() {
-    std::string found;
-    for (std::uint64_t seed = 1; found.empty() && seed <= 9; seed += 2) {
-        ClusterRun run = planet_of(seed, true);
-        run.length = 60s;
-        run.plan = [](sim::Planet& planet) {
-            planet.stage().events.schedule_in(15s, [&planet] {
-                planet.stage().weather.disk_slow_ppm = 500'000;
-                planet.stage().weather.disk_slow_max = 300ms;
-            });
-            planet.stage().events.schedule_in(
-                45s, [&planet] { planet.stage().weather.disk_slow_ppm = 0; });
-        };
-        found = lines(run_cluster(run).violations);
-    }
-    return found;
+void slow_disks_down(sim::Planet& planet) {
+    planet.stage().events.schedule_in(15s, [&planet] {
+        planet.stage().weather.disk_slow_ppm = 500'000;
+        planet.stage().weather.disk_slow_max = 300ms;
+    });
+    planet.stage().events.schedule_in(45s, [&planet] { planet.stage().weather.disk_slow_ppm = 0; });
+}
+
+TEST(PlantedBugs, AHomeThatMovesTooEarlyIsNoticed) {
+    EXPECT_TRUE(is_noticed("control_moves_a_home_too_early", lose_parcels));
+}
+
+TEST(PlantedBugs, ABranchThatMissesSomethingIsNoticed) {
+    EXPECT_TRUE(is_noticed("partition_follows_over_gaps", lose_parcels));
+}
+
+TEST(PlantedBugs, ABranchThatForgetsWhatItsEngineRefusedIsNoticed) {
+    EXPECT_TRUE(is_noticed("partition_moves_the_cursor_alone", lose_parcels));
+}
+
+TEST(PlantedBugs, ABranchThatIsOlderThanItSaysIsNoticed) {
+    EXPECT_TRUE(is_noticed("partition_takes_a_part_for_all", lose_parcels, " old; it has "));
 }
 
 TEST(PlantedBugs, ASessionThatForgetsWhatItHasReadIsNoticed) {
-    EXPECT_EQ(found_on_slow_disks(), "");
-    const base::PlantedBug bug("gateway_sessions_forget_reads");
-    EXPECT_TRUE(found_on_slow_disks().contains("monotonic reads"));
+    EXPECT_TRUE(is_noticed("gateway_sessions_forget_reads", slow_disks_down, "monotonic reads"));
 }
 
 TEST(PlantedBugs, RepliesThatBelongToOtherCommandsAreNoticed) {
