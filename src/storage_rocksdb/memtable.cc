@@ -1,14 +1,19 @@
 #include "storage_rocksdb/memtable.h"
 
+#include <xxhash.h>
+
 #include <algorithm>
 #include <array>
 #include <atomic>
 #include <bit>
 #include <cstring>
 #include <new>
+#include <utility>
+#include <vector>
 
 #include "base/check.h"
 #include "base/rng.h"
+#include "storage/version_key.h"
 
 namespace distkv::storage_rocksdb {
 
@@ -61,6 +66,17 @@ bool comes_before(const Slice& a, const Slice& b) {
                                 : written(a) > written(b);
 }
 
+// All versions of a cell have the same hash.
+std::uint64_t hash_of_cell(const Slice& key) {
+    const base::ByteView name(key.data(), key.size() - sizeof(std::uint64_t));
+    const auto extents = storage::extents_of(name);
+    return XXH3_64bits(name.data(), extents ? extents->field : name.size());
+}
+
+bool is_removal(const Slice& key) {
+    return (written(key) & 0xffU) == 0;
+}
+
 class Rows {
 public:
     using Before = std::array<Link*, kLevelsMax>;  // On each level the last one before a key.
@@ -84,8 +100,7 @@ public:
 
     // From the lowest level on, so that whoever sees it on one level finds it on those below.
     void insert(Link* row, std::size_t levels) {
-        Before before;
-        find(row->key(), before);
+        const Before before = place_for(row->key(), levels);
         for (std::size_t level = 0; level < levels; ++level) {
             std::atomic<Link*>& link = before[level]->at(level);
             row->at(level).store(link.load(std::memory_order_relaxed), std::memory_order_relaxed);
@@ -112,10 +127,57 @@ public:
     }
 
 private:
+    static constexpr std::size_t kHints = std::size_t{1} << 16;  // 2 MiB.
+    static constexpr int kStepsFromHintMax = 8;
+
+    // Where the newest version of a cell was inserted, on the lowest levels. The next one belongs
+    // there too, and a search from the top would miss the processor's cache at most steps.
+    struct Hint {
+        std::uint64_t cell = 0;
+        std::array<Link*, 3> before{};
+    };
+
+    Before place_for(const Slice& key, std::size_t levels) {
+        const std::uint64_t cell = hash_of_cell(key);
+        Hint& hint = hints_[cell % kHints];
+        Before before;
+        std::ranges::copy(hint.before, before.begin());
+        if (hint.cell != cell || levels > hint.before.size() || !walk_on(key, levels, before)) {
+            find(key, before);
+        }
+        if (!is_removal(key)) {  // Old versions are removed. They stand behind the newest.
+            hint.cell = cell;
+            std::copy_n(before.begin(), hint.before.size(), hint.before.begin());
+        }
+        return before;
+    }
+
+    // Moves `before` up to the key on the lowest levels. Returns false if the key is not just
+    // ahead.
+    bool walk_on(const Slice& key, std::size_t levels, Before& before) {
+        // On higher levels, `before` is never further than on the lowest.
+        if (before[0] == nullptr || (before[0] != head() && !comes_before(before[0]->key(), key))) {
+            return false;
+        }
+        int steps = 0;
+        for (std::size_t level = 0; level < levels; ++level) {
+            Link* next = before[level]->at(level).load(std::memory_order_relaxed);
+            while (next != nullptr && comes_before(next->key(), key)) {
+                if (++steps > kStepsFromHintMax) {
+                    return false;
+                }
+                before[level] =
+                    std::exchange(next, next->at(level).load(std::memory_order_relaxed));
+            }
+        }
+        return true;
+    }
+
     Link* head() { return &head_.back(); }
     Link* unless_head(Link* link) { return link == head() ? nullptr : link; }
 
     std::array<Link, kLevelsMax> head_;
+    std::vector<Hint> hints_ = std::vector<Hint>(kHints);  // Only the writer uses them.
 };
 
 class Walk : public rocksdb::MemTableRep::Iterator {

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
+#include "storage/version_key.h"
 #include "storage_rocksdb/rocks_stores_test.h"
 
 namespace distkv::storage_rocksdb {
@@ -101,6 +102,36 @@ TEST_F(Memtables, AreWalkedBothWaysAndFromAnyKey) {
         }
     }
     db->ReleaseSnapshot(then);
+}
+
+// Versions of one cell are inserted by a hint. Here they come in any order, and among neighbours.
+TEST_F(Memtables, KeepVersionsOfCellsInOrder) {
+    base::Rng rng(2);
+    Model model;
+    for (std::uint64_t stamp = 100; stamp < 30'000; ++stamp) {
+        const std::uint64_t age = rng.below(3) == 0 ? rng.below(100) : 0;
+        const std::string name = storage::version_key(
+            {.space = {1}, .key = key(rng.below(1 + (stamp / 500)))}, {.tag = crdt::Tag::kRegister},
+            {{stamp - age}, {model::RegionId{1}, 1}});
+        if (age % 2 == 1) {
+            ASSERT_TRUE(db->Delete(without_log(), name).ok());
+            model.erase(name);
+        } else {
+            model[name] = std::to_string(stamp);
+            ASSERT_TRUE(db->Put(without_log(), name, model[name]).ok());
+        }
+    }
+    const auto forth = walk();
+    const auto sought = walk();
+    forth->SeekToFirst();
+    for (const auto& [name, value] : model) {
+        sought->Seek(name);
+        ASSERT_TRUE(forth->Valid() && sought->Valid());
+        ASSERT_EQ(forth->value(), value);
+        ASSERT_EQ(sought->value(), value);
+        forth->Next();
+    }
+    ASSERT_FALSE(forth->Valid());
 }
 
 TEST_F(Memtables, CanBeReadWhileOneWrites) {
