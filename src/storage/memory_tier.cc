@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -104,15 +106,15 @@ public:
         if (const Part* const there = find(name)) {
             return there->core;  // It is right.
         }
-        return put(name, state, ++cores_, false) ? cores_ : kNone;
+        return put(name, state, ++cores_) ? cores_ : kNone;
     }
 
     // In the place of what had that name, or, for once in a very long while, its hash.
-    bool put(ByteView name, const KeyState& state, Core core, bool asked_for) {
+    bool put(ByteView name, const KeyState& state, Core core) {
         Bytes bytes(name);
         pack(state, bytes);
         bytes.shrink_to_fit();
-        Part part{std::move(bytes), static_cast<std::uint32_t>(name.size()), asked_for, core};
+        Part part{std::move(bytes), static_cast<std::uint32_t>(name.size()), false, core};
         const std::uint64_t hash = hash_of(name);
         erase(hash);
         if (part.cost() > bytes_max_ / 8) {
@@ -134,13 +136,16 @@ public:
         return true;
     }
 
-    template <class Change>
-    void change_element(ByteView name, Core core, const Change& change) {
-        if (const Part* const part = find_element(name, core)) {
-            KeyState state;
-            part->add_to(state);
-            change(state);
-            put(name, state, core, true);
+    // Gives a part other cells, or drops it if they are too large. Call make_room() afterwards.
+    void replace(Part& part, const KeyState& state) {
+        counts.bytes -= part.cost();
+        Bytes bytes(part.name());
+        pack(state, bytes);
+        bytes.shrink_to_fit();
+        part.bytes = std::move(bytes);
+        counts.bytes += part.cost();
+        if (part.cost() > bytes_max_ / 8) {
+            erase(hash_of(part.name()));
         }
     }
 
@@ -155,6 +160,19 @@ public:
         last_forgotten_ = cores_;
         std::fill(forgotten_.begin() + static_cast<std::ptrdiff_t>(slots.from.value),
                   forgotten_.begin() + static_cast<std::ptrdiff_t>(slots.until.value), cores_);
+    }
+
+    void make_room(std::size_t cost) {
+        while (counts.parts > 0 && counts.bytes + cost > bytes_max_) {
+            hand_ = hand_ + 1 < slots_.size() ? hand_ + 1 : 0;
+            Part& part = slots_[hand_];
+            if (!part.bytes.empty() &&
+                (!std::exchange(part.asked_for, false) || is_forgotten(part))) {
+                places_.erase(hash_of(part.name()));
+                free(static_cast<std::uint32_t>(hand_));
+                ++counts.evicted;
+            }
+        }
     }
 
     TierCounts counts;
@@ -173,19 +191,6 @@ private:
 
     [[nodiscard]] bool is_forgotten(const Part& part) const {
         return part.core <= last_forgotten_ && part.core <= forgotten_[slot_of(part.name()).value];
-    }
-
-    void make_room(std::size_t cost) {
-        while (counts.parts > 0 && counts.bytes + cost > bytes_max_) {
-            hand_ = hand_ + 1 < slots_.size() ? hand_ + 1 : 0;
-            Part& part = slots_[hand_];
-            if (!part.bytes.empty() &&
-                (!std::exchange(part.asked_for, false) || is_forgotten(part))) {
-                places_.erase(hash_of(part.name()));
-                free(static_cast<std::uint32_t>(hand_));
-                ++counts.evicted;
-            }
-        }
     }
 
     void free(std::uint32_t slot) {
@@ -267,7 +272,7 @@ void MemoryTier::keep(const KeyName& name, const Want& want, const KeyState& loa
             }
         }
         if (core != Parts::kNone) {
-            parts_->put(element_prefix(name, tag, element.element), part, core, false);
+            parts_->put(element_prefix(name, tag, element.element), part, core);
         }
     }
 }
@@ -284,13 +289,12 @@ std::optional<KeyState> MemoryTier::find_element(ByteView prefix) {
 
 void MemoryTier::keep_element(ByteView prefix, const KeyState& cells) {
     if (const Parts::Core core = parts_->core_of(prefix); core != Parts::kNone) {
-        parts_->put(prefix, cells, core, false);
+        parts_->put(prefix, cells, core);
     }
 }
 
 void MemoryTier::apply(const KeyChange& change) {
-    const Bytes core_name = key_prefix(change.name);
-    const Parts::Part* const part = parts_->find(core_name);
+    Parts::Part* const part = parts_->find(key_prefix(change.name));
     if (part == nullptr) {
         return;  // So none of its elements counts.
     }
@@ -300,24 +304,37 @@ void MemoryTier::apply(const KeyChange& change) {
     if (change.summary) {
         state.summary = *change.summary;
     }
+    // Each element is unpacked once, though most have an effect and a row that it supersedes.
+    std::map<ByteView, std::pair<Parts::Part*, KeyState>> elements;
+    const auto cells_of = [&](const crdt::Field& field) -> KeyState* {
+        if (!crdt::has_element(field.tag)) {
+            return &state;
+        }
+        Parts::Part* const element = parts_->find_element(element_name(change.name, field), core);
+        if (element == nullptr) {
+            return nullptr;
+        }
+        const auto [place, is_first] = elements.try_emplace(element->name(), element, KeyState());
+        if (is_first) {
+            element->add_to(place->second.second);
+        }
+        return &place->second.second;
+    };
     for (const Effect& effect : change.effects) {
-        if (crdt::has_element(effect.field.tag)) {
-            parts_->change_element(element_name(change.name, effect.field), core,
-                                   [&](KeyState& element) { put_newer(element, effect); });
-        } else {
-            put_newer(state, effect);
+        if (KeyState* const cells = cells_of(effect.field)) {
+            put_newer(*cells, effect);
         }
     }
     for (const RowName& row : change.superseded) {
-        if (crdt::has_element(row.field.tag)) {
-            parts_->change_element(element_name(change.name, row.field), core,
-                                   [&](KeyState& element) { drop(element, row); });
-        } else {
-            drop(state, row);
+        if (KeyState* const cells = cells_of(row.field)) {
+            drop(*cells, row);
         }
     }
-    // Even if it had to make room for its elements meanwhile.
-    parts_->put(core_name, state, core, true);
+    for (const auto& [element, cells] : std::views::values(elements)) {
+        parts_->replace(*element, cells);
+    }
+    parts_->replace(*part, state);
+    parts_->make_room(0);
 }
 
 void MemoryTier::forget(ByteView key_prefix) {
