@@ -19,6 +19,9 @@ constexpr std::uint8_t kNodeVersion = 1;
 // Each change writes a node of every level, so they are small.
 constexpr std::size_t kNodeBytes = 512;
 constexpr std::size_t kSplitFrom = 6;  // Entries.
+// A range reads many leaves, so one of few long sort keys may grow larger.
+constexpr std::size_t kFewSortKeys = 16;
+constexpr std::size_t kLeafOfFewBytes = 2048;
 
 Bytes node_name(std::uint64_t number) {
     base::Encoder out;
@@ -31,7 +34,8 @@ bool is_large(const Index::Node& node) {
     for (const Index::Entry& entry : node.entries) {
         bytes += entry.sort_key.size() + (node.height == 0 ? 1 : 5);
     }
-    return bytes > kNodeBytes && node.entries.size() >= kSplitFrom;
+    const bool has_few = node.height == 0 && node.entries.size() <= kFewSortKeys;
+    return bytes > (has_few ? kLeafOfFewBytes : kNodeBytes) && node.entries.size() >= kSplitFrom;
 }
 
 std::uint64_t count_of(std::span<const Index::Entry> entries) {
@@ -143,6 +147,10 @@ Result<bool> Index::insert(ByteView sort_key) {
     if (leaf.at < leaf.node.entries.size() && leaf.node.entries[leaf.at].sort_key == sort_key) {
         return false;
     }
+    // What is added at the end, as to a stream, leaves full nodes behind.
+    const bool is_last = std::ranges::all_of(way, [](const Level& level) {
+        return level.at + (level.node.height > 0 ? 1 : 0) == level.node.entries.size();
+    });
     Node& root = way.front().node;
     std::optional<Entry> added = Entry{.sort_key = sort_key};
     for (auto level = way.rbegin(); level != way.rend(); ++level) {
@@ -159,7 +167,7 @@ Result<bool> Index::insert(ByteView sort_key) {
         if (!is_large(node)) {
             continue;
         }
-        const auto middle = entries.begin() + (std::ssize(entries) / 2);
+        const auto middle = entries.end() - (is_last ? 1 : std::ssize(entries) / 2);
         added = TRY(add_node({.height = node.height, .entries = {middle, entries.end()}}, root));
         added->sort_key =
             node.height > 0 ? middle->sort_key : separator(middle[-1].sort_key, middle->sort_key);
