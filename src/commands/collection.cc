@@ -102,11 +102,11 @@ std::uint64_t Collection::size() const {
     return key_->header.expired(keys_->now()) ? 0 : key_->core.summary.of(type_);
 }
 
-MaybeBytes Collection::value_in(const Part& part, ByteView element) const {
+MaybeBytes Collection::value_in(const KeyState& cells, ByteView element) const {
     if (type_ == Type::kMap) {
-        return crdt::counted_text(part.cells, tag_, element, key_->header);
+        return crdt::counted_text(cells, tag_, element, key_->header);
     }
-    const crdt::Effect* const set = crdt::winner(part.cells.all(), key_->header);
+    const crdt::Effect* const set = crdt::winner(cells.all(), key_->header);
     return set == nullptr ? MaybeBytes() : set->cell.value;
 }
 
@@ -133,7 +133,7 @@ Result<MaybeBytes> Collection::get(ByteView element) {
     if (empty()) {
         return std::nullopt;
     }
-    MaybeBytes value = value_in(*TRY(keys_->part(*key_, tag_, element)), element);
+    MaybeBytes value = value_in(TRY(keys_->part(*key_, tag_, element))->cells, element);
     TRY(keys_->count_read(value ? value->size() : 0));
     return value;
 }
@@ -172,16 +172,20 @@ Result<std::vector<Item>> Collection::items(std::uint64_t from, std::uint64_t co
         return found;
     }
     for (Item& item : found) {
-        Result<MaybeBytes> value = get(item.element);  // An error spoils the workspace.
-        if (!value && value.error().code != base::Errc::kRetry) {
+        // An error spoils the workspace. Going on brings all that are missing in together.
+        const Result<KeyState> cells = keys_->look_at(*key_, tag_, item.element);
+        if (!cells && cells.error().code == base::Errc::kRetry) {
+            continue;
+        }
+        if (!cells) {
             break;
         }
-        if (value && !*value) {
+        MaybeBytes value = value_in(*cells, item.element);
+        if (!value) {
             return keys_->spoil({base::Errc::kCorrupt, "an element of an index is missing"});
         }
-        if (value) {
-            item.value = **std::move(value);
-        }
+        TRY(keys_->count_read(value->size()));
+        item.value = *std::move(value);
     }
     TRY(keys_->check_unspoiled());
     return found;
