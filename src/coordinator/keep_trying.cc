@@ -165,6 +165,9 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         if (MUTANT(coordinator_forgets_attempts)) {
             may_have_happened = false;
         }
+        if (may_have_happened) {
+            request->is_repeated = true;
+        }
         ++counts_.retries;
         if (nearby) {
             // The first node may have answered only that another one leads the branch.

@@ -29,17 +29,20 @@ directory::State directory_of_two(model::KeyspaceId& keyspace) {
         its.bytes[0] = node;
         return its;
     };
-    static_cast<void>(run(directory::Bootstrap{.cluster = {1},
-                                               .name = "two",
-                                               .created = {1},
-                                               .region = "here",
-                                               .incarnation = incarnation(1),
-                                               .info = {.endpoints = {.peer = "node-1:1"}}}));
-    const NodeId other = run(directory::Join{.incarnation = incarnation(2),
-                                             .region = "here",
-                                             .info = {.endpoints = {.peer = "node-2:1"}},
-                                             .said = {1}})
-                             .node;
+    static_cast<void>(
+        run(directory::Bootstrap{.cluster = {1},
+                                 .name = "two",
+                                 .created = {1},
+                                 .feature_level = 2,
+                                 .region = "here",
+                                 .incarnation = incarnation(1),
+                                 .info = {.endpoints = {.peer = "node-1:1"}, .feature_level = 2}}));
+    const NodeId other =
+        run(directory::Join{.incarnation = incarnation(2),
+                            .region = "here",
+                            .info = {.endpoints = {.peer = "node-2:1"}, .feature_level = 2},
+                            .said = {1}})
+            .node;
     static_cast<void>(run(directory::Activate{other}));
     keyspace =
         run(directory::CreateKeyspace{
@@ -49,7 +52,8 @@ directory::State directory_of_two(model::KeyspaceId& keyspace) {
 }
 
 // What a client of node 1 hears of these operations, if node 2 answers so.
-Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer) {
+Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
+              std::vector<Bytes>* questions = nullptr) {
     std::optional<Errc> heard;
     model::KeyspaceId keyspace;
     const directory::State directory = directory_of_two(keyspace);
@@ -89,7 +93,10 @@ Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer) {
         world::Switchboard switchboard(world);
         peer::Calls calls(world, switchboard);
         calls.serve(peer::Service::kPartitions,
-                    [&answer](world::Address, Bytes, time::Budget) -> Task<Result<Bytes>> {
+                    [&](world::Address, Bytes question, time::Budget) -> Task<Result<Bytes>> {
+                        if (questions != nullptr) {
+                            questions->push_back(std::move(question));
+                        }
                         co_return answer;
                     });
         co_await switchboard.run();
@@ -112,6 +119,16 @@ const std::vector<model::Op> kRead{{.key = "k", .action = model::Get{}}};
 TEST(Coordinator, AnAnswerThatCannotBeReadSaysNothing) {
     EXPECT_EQ(error_of(kWrite, "?"), Errc::kUnknown);
     EXPECT_EQ(error_of(kRead, "?"), Errc::kRetry);
+}
+
+TEST(Coordinator, AWriteThatMayHaveHappenedIsRepeatedAsSuch) {
+    std::vector<Bytes> questions;
+    error_of(kWrite, "?", &questions);
+    ASSERT_GE(questions.size(), 2U);
+    for (std::size_t i = 0; i < questions.size(); ++i) {
+        const ShardQuestion question = decode_shard_question(questions[i], nullptr).value();
+        EXPECT_EQ(std::get<model::Request>(question.asked).is_repeated, i > 0);
+    }
 }
 
 TEST(Coordinator, AnAnswerToOtherOperationsSaysNothing) {

@@ -17,6 +17,8 @@ namespace limits = base::limits;
 
 namespace {
 
+constexpr std::uint8_t kRepeated = 8;  // Among the flags of a request.
+
 template <class Choice>
 void encode_choice(base::Encoder& out, Choice choice) {
     out.fixed(static_cast<std::uint8_t>(choice));
@@ -313,7 +315,8 @@ Bytes encode(const Request& request, std::uint8_t version) {
         out.bytes(context.client.name);
         out.varint(context.client.region.value);
         out.fixed(static_cast<std::uint8_t>(2 * static_cast<int>(context.write_level) +
-                                            (context.explanation != nullptr ? 1 : 0)));
+                                            (context.explanation != nullptr ? 1 : 0) +
+                                            (request.is_repeated ? kRepeated : 0)));
     }
     out.varint(request.id.coordinator);
     out.varint(request.id.incarnation);
@@ -358,7 +361,12 @@ Result<Request> decode_head(Fields& in, std::uint8_t version, Explanation* expla
         context.client.name = TRY(in.bytes("client", kClientNameBytesMax));
         context.client.region.value = TRY(in.varint("region"));
         constexpr std::uint8_t kWishesMax = 2 * static_cast<std::uint8_t>(WriteLevel::kStrong) + 1;
-        const std::uint8_t wishes = TRY(in.byte("write level and explanation", kWishesMax));
+        const std::uint8_t flags = TRY(in.byte("flags", kRepeated + kWishesMax));
+        const std::uint8_t wishes = flags % kRepeated;
+        if (wishes > kWishesMax) {
+            return fail(Errc::kCorrupt, "an unknown write level");
+        }
+        request.is_repeated = flags >= kRepeated;
         context.explanation = wishes % 2 == 1 ? explanation : nullptr;
         context.write_level = static_cast<WriteLevel>(wishes / 2);
     }

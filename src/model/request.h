@@ -38,6 +38,7 @@ struct Request {
     std::vector<Op> ops;
     // Instead of all that: every key of the partition that holds this slot goes, and their past.
     std::optional<SlotId> clears;
+    bool is_repeated = false;  // An earlier attempt at this write may still be on its way.
     bool operator==(const Request&) const = default;
 
     [[nodiscard]] bool writes() const;
@@ -84,7 +85,8 @@ std::size_t bytes_max_of(const OpReply& answer);
 //     byte    level, of kBounded: varint greatest age in milliseconds; of kSession: 8 bytes stamp
 //     flag    as of, of 1: 8 bytes stamp          \  not in version 1, which nodes get that know
 //     bytes   name of the client, varint region    | nothing else
-//     byte    1 wants explanation + 2 write level /
+//     byte    1 wants explanation + 2 write level |
+//             + 8 is repeated                     /
 //     varint  coordinator, varint incarnation, varint sequence: the proposal id
 //     varint  needs from
 //     varint  watched, at most kCommandElementsMax, then of each: bytes key, dot (8 bytes stamp,

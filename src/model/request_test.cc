@@ -74,6 +74,9 @@ TEST(Request, GoldenBytesOfItsHead) {
     const Bytes then("\x02\x01\x00\x00\x01\x10\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", 23);
     EXPECT_EQ(encode(past), then);
     EXPECT_EQ(decode_request(then).value(), past);
+    past.is_repeated = true;
+    EXPECT_EQ(encode(past), then.substr(0, 15) + "\x08" + then.substr(16));
+    EXPECT_EQ(decode_request(encode(past)).value(), past);
     Request request = request_of({});
     request.watched = {{"w", kDot}, {"", {}}};
     const Bytes golden = head() + "\x02\x01w" + dot_bytes() + Bytes(11, '\0') + Bytes(2, '\0');

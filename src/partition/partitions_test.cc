@@ -88,6 +88,23 @@ TEST(Partitions, ARequestThatOnlyReadsHeedsWhatItWatches) {
     });
 }
 
+// Seed 67: a pop was repeated and found nothing. Then its first attempt came, and took an element.
+TEST(Partitions, AnAttemptThatComesAfterItsRepetitionDoesNothing) {
+    with_partitions([](Partitions& partitions) -> Task<void> {
+        Request late = request_of({{.key = "k", .action = model::Remove{}}});
+        late.id = {.coordinator = 2, .incarnation = 1, .sequence = 5};
+        Request repeated = late;
+        repeated.is_repeated = true;
+        const Reply answered = (co_await partitions.execute(kGroup, repeated)).value();
+        const Request set = request_of({{.key = "k", .action = model::Set{.value = "v"}}});
+        EXPECT_TRUE((co_await partitions.execute(kGroup, set)).has_value());
+        EXPECT_EQ((co_await partitions.execute(kGroup, late)).value().answers, answered.answers);
+        const Request get = request_of({{.key = "k", .action = model::Get{}}});
+        const Reply read = (co_await partitions.execute(kGroup, get)).value();
+        EXPECT_EQ(std::get<model::MaybeBytes>(read.answers.at(0).answer), "v");
+    });
+}
+
 TEST(Partitions, NobodyIsToldMoreThanAReplyHolds) {
     with_partitions([](Partitions& partitions) -> Task<void> {
         const model::Op set{.key = "k", .action = model::Set{.value = Bytes(1 << 20, 'v')}};

@@ -303,8 +303,10 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
     commands::Written written = TRY(evaluation.workspace().finish());
     header.hlc = reply.at = evaluation.workspace().writer().dot.hlc;
     const Record& record = store_.find(id)->now();
-    // The same request may have changed something at a former home, and is no orphan there.
-    const bool may_be_retry = Retries::began_before(request.id, record.reigns.last());
+    // An earlier attempt may still come, and must find this answer remembered. Or it has changed
+    // something at a former home, and is no orphan there.
+    const bool may_be_retry =
+        request.is_repeated || Retries::began_before(request.id, record.reigns.last());
     // A strong write makes the state that it has found firm (cut.h), and that takes an entry.
     const bool is_strong = request.context.write_level == model::WriteLevel::kStrong;
     if (!evaluation.workspace().has_changes() && !evaluation.rests_on_overlay() && !may_be_retry &&
