@@ -11,7 +11,7 @@
 //             their group, the origin in the group's state; requests that say who asks, reads of
 //             the past; directory: history, regions and level of keyspaces; incarnations of
 //             regions; branches, streams, standbys, failovers, cuts and orphans; collections;
-//             shared settings; sizes of partitions, memory limits
+//             shared settings; sizes of partitions, memory limits; saved states with later rows
 //
 // Whoever adds a format adds it to the highest level while no program that is out there knows that
 // one, and else adds a level.

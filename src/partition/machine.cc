@@ -182,8 +182,8 @@ void StoreMachine::put_past_from(time::Hlc stamp, const GroupState& state,
 
 // Adds to the record what a batch changes beside rows.
 void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
-    if (after.at.index >= record.rows_until) {
-        record.rows_until = 0;
+    if (has_passed(after.at, record.rows_until)) {
+        record.rows_until = {};
     }
     record.remembered = std::move(staged.remembered).value_or(std::move(record.remembered));
     if (staged.retries) {
@@ -345,7 +345,7 @@ void StoreMachine::begin_anew() {
     life_ = store_.next_life();
     now_ = Record();
     written_ = LastWrites();
-    rows_until_ = 0;
+    rows_until_ = {};
     recorded_.reset();
     past_.forget();
     past_kept_from_ = {};

@@ -49,12 +49,12 @@ public:
     [[nodiscard]] base::Result<void> check(const Copied& copied) const;
 
     [[nodiscard]] bool looks_behind(const raft::Entry& entry) const override;
-    void may_have_seen(std::uint64_t index) override { rows_until_ = index; }
+    void may_have_seen(raft::Position most) override { rows_until_ = most; }
 
     // Whether the rows are those of now(). After a crash they may be from later, until the log has
     // been applied as far again: what a later entry removes is there, beside what it writes.
     [[nodiscard]] bool is_exact() const {
-        return now_.mark.at.index >= rows_until_ && now_.rows_until == 0;
+        return has_passed(now_.mark.at, rows_until_) && has_passed(now_.mark.at, now_.rows_until);
     }
 
     // Of everything that was applied.
@@ -132,6 +132,7 @@ private:
     [[nodiscard]] storage::GroupId rows_id(const GroupState& state) const;
     void put_past_from(time::Hlc stamp, const GroupState& state, storage::Batch& batch) const;
     struct Whole;
+    bool is_stuck();
     world::Task<base::Result<Whole>> begin_save(bool may_be_mixed);
     using TakeNamed =
         std::function<world::Task<base::Result<void>>(base::ByteView name, base::Bytes value)>;
@@ -148,8 +149,8 @@ private:
     bool has_rows_ = true;  // Or a record; as far as is known.
     std::uint64_t life_;
     Record now_;
-    std::uint64_t rows_until_ = 0;  // The last entry that the rows may contain, if it is not now().
-    std::optional<std::uint64_t> asked_at_;  // The index at which save() was last called.
+    raft::Position rows_until_;  // The rows contain no entry beyond it.
+    std::optional<std::pair<std::uint64_t, time::MonoTime>> asked_;  // To save that index, since.
     LastWrites written_;  // Tells keys apart only where the keyspace has standbys.
     Past past_;
     time::Hlc past_kept_from_;       // 0: none is kept.

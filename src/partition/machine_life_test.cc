@@ -96,7 +96,7 @@ Task<void> mix_with_later_rows(World& world, bool& shown) {
     const auto store = co_await open_store(world);
     StoreMachine machine(*store, {7});
     EXPECT_LT((co_await machine.open())->at.index, audit);
-    machine.may_have_seen(log.last());
+    machine.may_have_seen({log.last(), 1});
     log.play(machine, audit);
     EXPECT_FALSE(machine.is_exact());
     shown = machine.audited().snapshot != nullptr;
@@ -129,8 +129,13 @@ TEST(StoreMachine, AMixedStateThatDoesNotGetOnIsSavedAsSuch) {
         }
         StoreMachine leader(*there, {7});
         const Mark mark = (co_await leader.open()).value();
-        leader.may_have_seen(log.last());
+        leader.may_have_seen({log.last(), 1});
         EXPECT_FALSE((co_await leader.save(pieces)).has_value());
+        EXPECT_FALSE((co_await leader.save(pieces)).has_value()) << "a second member asks at once";
+        co_await world.sleep_for(std::chrono::seconds(3));
+        there->feature_level = [] { return 1; };
+        EXPECT_FALSE((co_await leader.save(pieces)).has_value()) << "the member could not read it";
+        there->feature_level = [] { return 2; };
         EXPECT_EQ((co_await leader.save(pieces)).value(), mark);
         {
             const auto store = co_await open_store(world);
@@ -148,6 +153,21 @@ TEST(StoreMachine, AMixedStateThatDoesNotGetOnIsSavedAsSuch) {
         EXPECT_TRUE(member.is_exact());
         EXPECT_EQ(member.now(), leader.now());
         EXPECT_EQ(sum_of(*store, member.now().seen), sum_of(*there, leader.now().seen));
+    });
+}
+
+TEST(StoreMachine, IsExactInALaterTermThoughItsLogHasBecomeShorter) {
+    on_one_node([](World& world) -> Task<void> {
+        const Log log = twenty_keys();
+        const auto store = co_await open_store(world);
+        StoreMachine machine(*store, {7});
+        EXPECT_TRUE((co_await machine.open()).has_value());
+        machine.may_have_seen({1000, 1});
+        log.play(machine);
+        EXPECT_FALSE(machine.is_exact());
+        const raft::Entry first{.index = log.last() + 1, .term = 2, .kind = raft::EntryKind::kNoop};
+        EXPECT_TRUE(machine.apply({&first, 1}, {.at = {first.index, 2}}).has_value());
+        EXPECT_TRUE(machine.is_exact());
     });
 }
 

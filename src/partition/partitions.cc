@@ -31,7 +31,9 @@ Partitions::Partitions(world::World& world, shard::Host& host, Store& store,
       store_(store),
       clock_(clock),
       options_(std::move(options)),
-      followed_(world.scheduler()) {}
+      followed_(world.scheduler()) {
+    store_.feature_level = options_.feature_level;
+}
 
 Task<Result<Reply>> Partitions::execute(GroupId group, const Request& request) {
     if (request.context.as_of) {

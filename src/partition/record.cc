@@ -13,9 +13,10 @@ constexpr std::size_t kMarkBytesMax = std::size_t{1} << 20;
 
 base::Bytes encode(const Record& record) {
     base::Encoder out;
-    if (record.rows_until != 0) {
+    if (record.rows_until.index != 0) {
         out.fixed(std::uint8_t{kBeginsWithRowsUntil});
-        out.varint(record.rows_until);
+        out.varint(record.rows_until.index);
+        out.varint(record.rows_until.term);
     }
     if (record.counts.has_size()) {
         out.fixed(std::uint8_t{kBeginsWithSize});
@@ -58,8 +59,8 @@ base::Result<Record> decode_record(base::ByteView bytes) {
     Record record;
     if (bytes.starts_with(kBeginsWithRowsUntil)) {
         static_cast<void>(in.fixed<std::uint8_t>());
-        record.rows_until = TRY(in.varint());
-        if (record.rows_until == 0) {
+        record.rows_until = {.index = TRY(in.varint()), .term = TRY(in.varint())};
+        if (record.rows_until.index == 0) {
             return base::fail(base::Errc::kCorrupt, "a record begins with rows of no entry");
         }
     }

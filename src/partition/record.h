@@ -1,7 +1,7 @@
 // Everything that a partition's entries have come to beside the rows of its keys: one row of the
 // engine, and the beginning of a saved state.
 //
-//     byte    7, then varint rows_until: only if that is not 0
+//     byte    7, then varint index, varint term of rows_until: only if the index is not 0
 //     byte    6, then the size of the keys (key_counts.h): only if they have one
 //     byte    version: 5 with retries, 4 once the home has moved, 3 while a branch is copied,
 //             2 of one that has followed another, else 1
@@ -26,6 +26,12 @@
 #include "shard/machine.h"
 
 namespace distkv::partition {
+
+// Returns whether all committed entries up to the index and the term of `bound` are applied. The
+// end of a log may have been replaced, so the index alone might never be reached.
+inline bool has_passed(raft::Position applied, raft::Position bound) {
+    return applied.index >= bound.index || applied.term > bound.term;
+}
 
 struct Record {
     shard::Mark mark;
@@ -53,8 +59,8 @@ struct Record {
     Reigns reigns;
     Retries retries;
     Cuts cuts;
-    // Not 0: it was loaded with rows of later entries, up to this one (machine.h, is_exact).
-    std::uint64_t rows_until = 0;
+    // It was loaded with rows of later entries, up to this one (machine.h, is_exact).
+    raft::Position rows_until;
 
     [[nodiscard]] Tip tip() const { return {reigns.last().epoch, seen.newest()}; }
     // Whether there is a state that can be read.

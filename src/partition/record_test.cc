@@ -54,8 +54,8 @@ TEST(Record, GoldenBytes) {
     EXPECT_EQ(encode(sized), "\x06\x0a\x02" + encode(example()));
     EXPECT_EQ(decode_record(encode(sized)).value(), sized);
     Record mixed = sized;
-    mixed.rows_until = 301;
-    EXPECT_EQ(encode(mixed), "\x07\xad\x02" + encode(sized));
+    mixed.rows_until = {301, 4};
+    EXPECT_EQ(encode(mixed), "\x07\xad\x02\x04" + encode(sized));
     EXPECT_EQ(decode_record(encode(mixed)).value(), mixed);
 }
 

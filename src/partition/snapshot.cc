@@ -38,7 +38,10 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed) {
         CO_TRY(write_past_down());  // It travels as rows.
     }
     Whole whole{store_.engine().snapshot(), now_, past_kept_from_, rows_id(now_.state)};
-    whole.record.rows_until = is_exact() ? 0 : std::max(rows_until_, now_.rows_until);
+    if (!is_exact()) {
+        whole.record.rows_until = {std::max(rows_until_.index, now_.rows_until.index),
+                                   std::max(rows_until_.term, now_.rows_until.term)};
+    }
     if (!whole.record.state.is_decided() || !is_exact()) {
         co_return whole;
     }
@@ -55,9 +58,17 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed) {
 
 // A state with later rows cannot be checked, so it is refused at first. But a leader may be unable
 // to commit, and so to apply the rest, until the member that needs this state has it.
+bool StoreMachine::is_stuck() {
+    constexpr time::Duration kStuckAfter = std::chrono::seconds(3);
+    const time::MonoTime now = store_.world().mono_now();
+    if (!asked_ || asked_->first != now_.mark.at.index) {
+        asked_ = {now_.mark.at.index, now};
+    }
+    return now - asked_->second >= kStuckAfter;
+}
+
 Task<Result<Mark>> StoreMachine::save(shard::Sink& sink) {
-    const bool is_stuck = std::exchange(asked_at_, now_.mark.at.index) == now_.mark.at.index;
-    const Whole whole = CO_TRY(co_await begin_save(is_stuck));
+    const Whole whole = CO_TRY(co_await begin_save(is_stuck() && store_.feature_level() >= 2));
     PieceWriter out(sink);
     CO_TRY(co_await out.add(encode(whole.record)));
     const TakeNamed take = [&out](base::ByteView name, base::Bytes value) -> Task<Result<void>> {

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -45,6 +46,9 @@ public:
 
     // Entries that need more are refused.
     [[nodiscard]] std::uint64_t feature_level_known() const { return feature_level_known_; }
+
+    // The level of formats that may be written now.
+    std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
 
     // The newest state of a key, from the tier or the engine; or what has to be brought in first.
     base::Result<storage::Load> load(const model::KeyName& name, const storage::Want& want = {});

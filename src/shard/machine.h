@@ -59,9 +59,9 @@ public:
     // {0, 0}.
     virtual world::Task<base::Result<Mark>> open() = 0;
 
-    // After open(): entries up to this one may have been applied in an earlier life, though what
-    // open() said is older. They come again.
-    virtual void may_have_seen(std::uint64_t /*index*/) {}
+    // After open(): entries up to this index, and of no later term, may have been applied in an
+    // earlier life, though what open() said is older. They come again.
+    virtual void may_have_seen(raft::Position /*most*/) {}
 
     // In order, each entry once. `after` holds for the last one. kRetry: nothing was applied, and
     // the same will be offered again a little later. Any other error ends the host.

@@ -196,7 +196,7 @@ Task<Result<Host::Found>> Host::find_state(GroupId id) {
         co_return base::fail(Errc::kCorrupt, "its log ends before its state does");
     }
     if (found.machine) {
-        found.machine->may_have_seen(log_->find(id)->last());
+        found.machine->may_have_seen({log_->find(id)->last(), found.start.hard_state.term});
     }
     co_return found;
 }
