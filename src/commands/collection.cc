@@ -102,11 +102,11 @@ std::uint64_t Collection::size() const {
     return key_->header.expired(keys_->now()) ? 0 : key_->core.summary.of(type_);
 }
 
-MaybeBytes Collection::value_in(const KeyState& cells, ByteView element) const {
+MaybeBytes Collection::value_in(const Part& part, ByteView element) const {
     if (type_ == Type::kMap) {
-        return crdt::counted_text(cells, tag_, element, key_->header);
+        return crdt::counted_text(part.cells, tag_, element, key_->header);
     }
-    const crdt::Effect* const set = crdt::winner(cells.all(), key_->header);
+    const crdt::Effect* const set = crdt::winner(part.cells.all(), key_->header);
     return set == nullptr ? MaybeBytes() : set->cell.value;
 }
 
@@ -133,7 +133,7 @@ Result<MaybeBytes> Collection::get(ByteView element) {
     if (empty()) {
         return std::nullopt;
     }
-    MaybeBytes value = value_in(TRY(keys_->part(*key_, tag_, element))->cells, element);
+    MaybeBytes value = value_in(*TRY(keys_->part(*key_, tag_, element)), element);
     TRY(keys_->count_read(value ? value->size() : 0));
     return value;
 }
@@ -172,20 +172,23 @@ Result<std::vector<Item>> Collection::items(std::uint64_t from, std::uint64_t co
         return found;
     }
     for (Item& item : found) {
-        // An error spoils the workspace. Going on brings all that are missing in together.
-        const Result<KeyState> cells = keys_->look_at(*key_, tag_, item.element);
-        if (!cells && cells.error().code == base::Errc::kRetry) {
+        if (MaybeBytes lone = key_->changed
+                                  ? MaybeBytes()
+                                  : keys_->source().lone_value(key_->name, tag_, item.element)) {
+            TRY(keys_->count_read(lone->size()));
+            item.value = *std::move(lone);
             continue;
         }
-        if (!cells) {
+        Result<MaybeBytes> value = get(item.element);  // An error spoils the workspace.
+        if (!value && value.error().code != base::Errc::kRetry) {
             break;
         }
-        MaybeBytes value = value_in(*cells, item.element);
-        if (!value) {
+        if (value && !*value) {
             return keys_->spoil({base::Errc::kCorrupt, "an element of an index is missing"});
         }
-        TRY(keys_->count_read(value->size()));
-        item.value = *std::move(value);
+        if (value) {
+            item.value = **std::move(value);
+        }
     }
     TRY(keys_->check_unspoiled());
     return found;
@@ -223,7 +226,7 @@ Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
     summary.bytes += after ? bytes_of(part, element) : 0;
     summary.written.raise(writer.dot);
     key_->written = writer.dot.hlc;
-    Index index(*keys_, *key_);
+    Index index(*keys_, *key_, !is_hashed(type_));
     if (after && after != before) {
         static_cast<void>(TRY(index.insert(*after)));
     }

@@ -70,8 +70,7 @@ public:
 private:
     Collection(Workspace& keys, OpenKey& key, crdt::Type type);
 
-    [[nodiscard]] model::MaybeBytes value_in(const crdt::KeyState& cells,
-                                             base::ByteView element) const;
+    [[nodiscard]] model::MaybeBytes value_in(const Part& part, base::ByteView element) const;
     [[nodiscard]] model::MaybeBytes sort_key_in(const Part& part, base::ByteView element) const;
     template <class MakeEffects>
     base::Result<bool> change(base::ByteView element, const MakeEffects& make);

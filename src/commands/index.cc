@@ -29,12 +29,12 @@ Bytes node_name(std::uint64_t number) {
     return std::move(out).take();
 }
 
-bool is_large(const Index::Node& node) {
+bool is_large(const Index::Node& node, bool has_ranges) {
     std::size_t bytes = 0;
     for (const Index::Entry& entry : node.entries) {
         bytes += entry.sort_key.size() + (node.height == 0 ? 1 : 5);
     }
-    const bool has_few = node.height == 0 && node.entries.size() <= kFewSortKeys;
+    const bool has_few = has_ranges && node.height == 0 && node.entries.size() <= kFewSortKeys;
     return bytes > (has_few ? kLeafOfFewBytes : kNodeBytes) && node.entries.size() >= kSplitFrom;
 }
 
@@ -164,7 +164,7 @@ Result<bool> Index::insert(ByteView sort_key) {
         }
         entries.insert(entries.begin() + static_cast<std::ptrdiff_t>(at),
                        *std::exchange(added, {}));
-        if (!is_large(node)) {
+        if (!is_large(node, has_ranges_)) {
             continue;
         }
         const auto middle = entries.end() - (is_last ? 1 : std::ssize(entries) / 2);

@@ -31,7 +31,9 @@ public:
     };
     static constexpr std::uint64_t kRoot = 0;
 
-    Index(Workspace& keys, OpenKey& key) : keys_(keys), key_(key) {}
+    // `has_ranges`: it is read by ranges, so leaves of long sort keys may grow larger.
+    Index(Workspace& keys, OpenKey& key, bool has_ranges = true)
+        : keys_(keys), key_(key), has_ranges_(has_ranges) {}
 
     // Returns false if it was there already.
     base::Result<bool> insert(base::ByteView sort_key);
@@ -67,6 +69,7 @@ private:
 
     Workspace& keys_;
     OpenKey& key_;
+    bool has_ranges_;
 };
 
 }  // namespace distkv::commands

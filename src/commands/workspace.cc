@@ -176,19 +176,6 @@ Result<Part*> Workspace::part(OpenKey& key, Tag tag, ByteView element, bool is_n
     return &part;
 }
 
-Result<crdt::KeyState> Workspace::look_at(const OpenKey& key, Tag tag, ByteView element) {
-    if (key.changed) {
-        if (const auto found = key.parts.find({tag, Bytes(element)}); found != key.parts.end()) {
-            return found->second.cells;
-        }
-    }
-    Result<crdt::KeyState> cells = source_.element(key.name, tag, element);
-    if (!cells) {
-        return spoil(std::move(cells).error());
-    }
-    return cells;
-}
-
 // ---- Writing
 
 // Only the last version of a cell leaves the workspace, so only that one counts.

@@ -112,8 +112,6 @@ public:
     // `is_new`: the caller knows that the store has nothing of it that matters.
     base::Result<Part*> part(OpenKey& key, crdt::Tag tag, base::ByteView element,
                              bool is_new = false);
-    // Returns the cells of an element, and keeps no part of it. That is faster for a long range.
-    base::Result<crdt::KeyState> look_at(const OpenKey& key, crdt::Tag tag, base::ByteView element);
     base::Result<void> write(OpenKey& key, Part& part, crdt::Effect effect);
 
 private:

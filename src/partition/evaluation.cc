@@ -88,6 +88,13 @@ Result<KeyState> Evaluation::element(const model::KeyName& name, crdt::Tag tag,
     return take(std::move(load));
 }
 
+std::optional<base::Bytes> Evaluation::lone_value(const model::KeyName& name, crdt::Tag tag,
+                                                  base::ByteView element) {
+    return rests_on_overlay_
+               ? std::nullopt
+               : store_.tier().find_lone_element(storage::element_prefix(name, tag, element));
+}
+
 Result<bool> Evaluation::open_keys(const model::Request& request) {
     for (const model::Watched& watched : request.watched) {
         static_cast<void>(keys_.open(watched.key));

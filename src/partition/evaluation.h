@@ -43,6 +43,8 @@ private:
     base::Result<crdt::KeyState> core(model::KeyName& name) override;
     base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
                                          base::ByteView element) override;
+    std::optional<base::Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
+                                          base::ByteView element) override;
     lua::Interpreter& interpreter() override { return store_.interpreter(); }
     base::Result<crdt::KeyState> take(storage::Load load);
     [[nodiscard]] base::Result<void> check_room() const;

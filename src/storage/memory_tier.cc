@@ -287,6 +287,13 @@ std::optional<KeyState> MemoryTier::find_element(ByteView prefix) {
     return cells;
 }
 
+std::optional<Bytes> MemoryTier::find_lone_element(ByteView prefix) {
+    const Parts::Part* const part = parts_->find_element(prefix, parts_->core_of(prefix));
+    std::optional<crdt::Cell> cell = part == nullptr ? std::nullopt : lone_value(part->cells());
+    parts_->counts.hits += cell ? 1 : 0;
+    return cell ? std::optional(std::move(cell->value)) : std::nullopt;
+}
+
 void MemoryTier::keep_element(ByteView prefix, const KeyState& cells) {
     if (const Parts::Core core = parts_->core_of(prefix); core != Parts::kNone) {
         parts_->put(prefix, cells, core);

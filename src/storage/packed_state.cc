@@ -60,8 +60,12 @@ std::optional<crdt::Cell> lone_value(ByteView packed) {
     base::Decoder in(packed);
     const Result<ByteView> summary = in.bytes(kFrameBytesMax);
     const Result<std::uint8_t> tag = in.fixed<std::uint8_t>();
-    if (!summary || !summary->empty() || !tag ||
-        *tag != static_cast<std::uint8_t>(crdt::Tag::kRegister)) {
+    if (!summary || !summary->empty() || !tag) {
+        return std::nullopt;
+    }
+    if (crdt::has_element(static_cast<crdt::Tag>(*tag))) {
+        CHECK(in.bytes(kFrameBytesMax));
+    } else if (*tag != static_cast<std::uint8_t>(crdt::Tag::kRegister)) {
         return std::nullopt;
     }
     const Result<model::Dot> dot = model::Dot::decode(in);

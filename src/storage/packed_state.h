@@ -15,8 +15,8 @@ void pack(const crdt::KeyState& state, base::Bytes& into);
 // Adds the cells to a state, and puts the summary in the place of its own, if there is one.
 void unpack(base::ByteView packed, crdt::KeyState& into);
 
-// Returns the value's cell if it is all there is, as of most strings: then people see that value,
-// whatever time it is. Else nullopt.
+// Returns the value's cell if it is all there is, as of most strings and elements. Else nullopt.
+// People see such a string whatever time it is.
 std::optional<crdt::Cell> lone_value(base::ByteView packed);
 
 }  // namespace distkv::storage
