@@ -16,7 +16,8 @@ namespace {
 
 constexpr time::Duration kLinger = 10s;  // Clients that block come back soon.
 constexpr time::Duration kListenAgainAfter = 50ms;
-constexpr time::Duration kUnheardMax = 3s;
+constexpr time::Duration kChangesUnheardMax = 3s;
+constexpr time::Duration kMessagesUnheardMax = 15s;  // Partitions keep them no longer.
 
 }  // namespace
 
@@ -104,7 +105,8 @@ Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
             break;
         }
         if (!page) {
-            if (is_changes && world_.mono_now() - answered_at > kUnheardMax) {
+            if (world_.mono_now() - answered_at >
+                (is_changes ? kChangesUnheardMax : kMessagesUnheardMax)) {
                 answered_at = world_.mono_now();
                 listener_.miss(keyspace, feed.slots);
             }

@@ -23,8 +23,8 @@ public:
         [[nodiscard]] virtual bool wants(model::KeyspaceId keyspace) const = 0;
         // Events come once, in the order of their partition's log.
         virtual void hear(model::KeyspaceId keyspace, const model::Event& event) = 0;
-        // Events of these slots may be missing. Of changes this is also said when a loop begins,
-        // when the home changes or the loop leaves it, and while the partition does not answer.
+        // Events of these slots may be missing, or the partition has not answered for long. Of
+        // changes this is also said when a loop begins, the home changes, or the loop leaves it.
         virtual void miss(model::KeyspaceId keyspace, model::SlotRange slots) = 0;
     };
 

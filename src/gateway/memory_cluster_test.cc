@@ -249,6 +249,9 @@ std::vector<model::SlotRange> MemoryCluster::partitions(KeyspaceId /*keyspace*/)
 
 Task<Result<model::EventPage>> MemoryCluster::listen(model::EventQuery query) {
     for (co_await world_.sleep_for(round);; co_await happened_.wait()) {
+        if (fails) {
+            co_return std::unexpected(*fails);
+        }
         model::EventPage page{.until = std::max(last_, time::Hlc{1}),
                               .has_gap = query.after == time::Hlc{} || query.after < forgotten};
         for (const auto& [keyspace, slot, at, event] : events_) {

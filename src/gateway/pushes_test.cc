@@ -84,6 +84,18 @@ TEST(Channels, ASubscriberThatMayHaveMissedSomethingIsSentAway) {
     });
 }
 
+TEST(Channels, ASubscriberOfANodeThatHearsNothingIsSentAway) {
+    with_two_clients([](Stage& stage, Client& listener, Client& writer) -> Task<void> {
+        static_cast<void>(co_await listener.ask("SUBSCRIBE c"));
+        static_cast<void>(co_await writer.ask("PUBLISH other wakes"));
+        stage.cluster.fails = {base::Errc::kRetry, "cut off"};
+        co_await stage.world.sleep_for(10s);
+        EXPECT_EQ(co_await listener.ask("PING"), R"(["pong", ""])");
+        co_await stage.world.sleep_for(6s);
+        EXPECT_EQ(co_await listener.reply(), "(error) closed");
+    });
+}
+
 TEST(Channels, ASubscriberThatDoesNotReadIsSentAway) {
     with_two_clients([](Stage& stage, Client& listener, Client& writer) -> Task<void> {
         static_cast<void>(co_await listener.ask("SUBSCRIBE c"));
