@@ -50,6 +50,9 @@ Task<void> ClusterPlanet::shrink(node::Running& running) {
     const directory::State& state = running.directory.state();
     const directory::Member* member = state.find(leaver_);
     if (member == nullptr || member->is_removed()) {
+        if (member != nullptr && run_.applications) {
+            bury(leaver_);  // It is switched off. Else its blocked clients wait for half a minute.
+        }
         co_return;
     }
     const bool everybody_is_there = std::ranges::none_of(
