@@ -19,8 +19,9 @@ constexpr std::uint8_t kNodeVersion = 1;
 // Each change writes a node of every level, so they are small.
 constexpr std::size_t kNodeBytes = 512;
 constexpr std::size_t kSplitFrom = 6;  // Entries.
-// A range reads many leaves, so one of few long sort keys may grow larger.
-constexpr std::size_t kFewSortKeys = 16;
+// A range reads many leaves, so a leaf of long sort keys may grow larger. One that is filled from
+// its end seldom changes again, and may have twice as many.
+constexpr std::size_t kFewSortKeys = 8;
 constexpr std::size_t kLeafOfFewBytes = 2048;
 
 Bytes node_name(std::uint64_t number) {
@@ -29,12 +30,12 @@ Bytes node_name(std::uint64_t number) {
     return std::move(out).take();
 }
 
-bool is_large(const Index::Node& node, bool has_ranges) {
+bool is_large(const Index::Node& node, std::size_t few) {
     std::size_t bytes = 0;
     for (const Index::Entry& entry : node.entries) {
         bytes += entry.sort_key.size() + (node.height == 0 ? 1 : 5);
     }
-    const bool has_few = has_ranges && node.height == 0 && node.entries.size() <= kFewSortKeys;
+    const bool has_few = node.height == 0 && node.entries.size() <= few;
     return bytes > (has_few ? kLeafOfFewBytes : kNodeBytes) && node.entries.size() >= kSplitFrom;
 }
 
@@ -49,6 +50,24 @@ std::uint64_t count_of(std::span<const Index::Entry> entries) {
 // Returns the shortest text that is above `left` and not above `right`.
 ByteView separator(ByteView left, ByteView right) {
     return {right.begin(), std::ranges::mismatch(left, right).in2 + 1};
+}
+
+// Returns what the parent will have for a node that begins with this entry.
+ByteView separator_at(const Index::Node& node, std::size_t at) {
+    const ByteView first = node.entries[at].sort_key;
+    return node.height > 0 ? first : separator(node.entries[at - 1].sort_key, first);
+}
+
+// Returns a place near the middle with a short separator. Short ones keep the tree low.
+std::size_t place_to_split(const Index::Node& node) {
+    const std::size_t middle = node.entries.size() / 2;
+    std::size_t best = middle;
+    for (std::size_t at = middle - (middle / 3); at <= middle + (middle / 3); ++at) {
+        if (2 * separator_at(node, at).size() < separator_at(node, best).size()) {
+            best = at;
+        }
+    }
+    return best;
 }
 
 std::unexpected<base::Error> broken_index() {
@@ -151,6 +170,7 @@ Result<bool> Index::insert(ByteView sort_key) {
     const bool is_last = std::ranges::all_of(way, [](const Level& level) {
         return level.at + (level.node.height > 0 ? 1 : 0) == level.node.entries.size();
     });
+    const std::size_t few = has_ranges_ ? kFewSortKeys * (is_last ? 2 : 1) : 0;
     Node& root = way.front().node;
     std::optional<Entry> added = Entry{.sort_key = sort_key};
     for (auto level = way.rbegin(); level != way.rend(); ++level) {
@@ -164,13 +184,13 @@ Result<bool> Index::insert(ByteView sort_key) {
         }
         entries.insert(entries.begin() + static_cast<std::ptrdiff_t>(at),
                        *std::exchange(added, {}));
-        if (!is_large(node, has_ranges_)) {
+        if (!is_large(node, few)) {
             continue;
         }
-        const auto middle = entries.end() - (is_last ? 1 : std::ssize(entries) / 2);
+        const std::size_t place = is_last ? entries.size() - 1 : place_to_split(node);
+        const auto middle = entries.begin() + static_cast<std::ptrdiff_t>(place);
         added = TRY(add_node({.height = node.height, .entries = {middle, entries.end()}}, root));
-        added->sort_key =
-            node.height > 0 ? middle->sort_key : separator(middle[-1].sort_key, middle->sort_key);
+        added->sort_key = separator_at(node, place);
         entries.erase(middle, entries.end());
     }
     if (added) {

@@ -267,6 +267,8 @@ Result<Written> Workspace::finish() {
             TRY(merge(key, crdt::clear_key(key.core, next_writer())));  // Its last element went.
         }
         storage::KeyChange change{.name = key.name};
+        change.effects.reserve(
+            std::ranges::count_if(key.parts, [](const auto& each) { return each.second.changed; }));
         for (auto& [field, part] : key.parts) {
             if (part.changed) {
                 finish(key, part, change);

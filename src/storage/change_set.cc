@@ -51,6 +51,7 @@ Result<crdt::Effect> decode_effect(base::Decoder& in) {
 }
 
 Result<KeyChange> decode_key(base::Decoder& in, std::uint8_t version, model::SpaceId space) {
+    constexpr std::uint64_t kRowsReservedMax = 16;  // The counts are not checked yet.
     KeyChange change;
     change.name.space = version == 1 ? model::SpaceId{TRY(in.varint())} : space;
     change.name.slot.value = TRY(in.varint());
@@ -71,10 +72,12 @@ Result<KeyChange> decode_key(base::Decoder& in, std::uint8_t version, model::Spa
         change.summary = crdt::Summary{};
     }
     const std::uint64_t cells = TRY(in.varint());
+    change.effects.reserve(std::min(cells, kRowsReservedMax));
     for (std::uint64_t i = 0; i < cells; ++i) {
         change.effects.push_back(TRY(decode_effect(in)));
     }
     const std::uint64_t superseded = TRY(in.varint());
+    change.superseded.reserve(std::min(superseded, kRowsReservedMax));
     for (std::uint64_t i = 0; i < superseded; ++i) {
         change.superseded.push_back(TRY(decode_row_name(in)));
     }
