@@ -60,7 +60,8 @@ private:
         if (row == nullptr) {
             return refuse("ERR Unknown Redis command called from script");
         }
-        if (!row->takes(call.words.size())) {
+        // Only a gateway may give PUBLISH a fourth word (publish.cc).
+        if (!row->takes(call.words.size()) || (row->group == "pubsub" && call.words.size() > 3)) {
             return refuse("ERR Wrong number of args calling Redis command from script");
         }
         if ((row->flags & kNoScript) != 0) {

@@ -189,11 +189,12 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     if (budget.spent(parts_.world.mono_now())) {
         last.detail += used.text();
     }
+    const bool is_final = last.code == Errc::kInvalid || last.code == Errc::kFull;
     if (may_have_happened) {
         ++counts_.unknown;
-        co_return base::fail(Errc::kUnknown, "it may have happened: " + last.detail);
+        const std::string why = is_final ? "one attempt had no answer, and the next one: " : "";
+        co_return base::fail(Errc::kUnknown, "it may have happened: " + why + last.detail);
     }
-    const bool is_final = last.code == Errc::kInvalid || last.code == Errc::kFull;
     co_return base::fail(is_final ? last.code : Errc::kRetry, last.detail);
 }
 
