@@ -35,12 +35,6 @@ Bytes any_key(Rng& rng) {
     return short_key(rng) + Bytes(length, 'x') + short_key(rng);
 }
 
-// Nearly all are above those before them.
-Bytes rising_key(Rng& rng) {
-    static std::uint64_t last = 1'000'000'000;
-    return std::to_string(rng.below(20) == 0 ? last - rng.below(1000) : ++last) + Bytes(90, 'x');
-}
-
 class IndexBesideSet : public testing::TestWithParam<Shape> {
 protected:
     void SetUp() override { keys_.begin({1}, {{1}, {model::RegionId{1}, 1}}); }
@@ -100,10 +94,21 @@ TEST_P(IndexBesideSet, AgreesWhileItGrowsAndShrinks) {
     }
 }
 
+TEST_P(IndexBesideSet, AgreesWhenItIsFilledFromItsEnd) {
+    while (model_.size() < GetParam().size) {
+        model_.insert(GetParam().draw(rng_));
+    }
+    for (const Bytes& key : model_) {
+        ASSERT_TRUE(index_.insert(key).value());
+    }
+    change_until(GetParam().size + 100);
+    change_until(0);
+}
+
 INSTANTIATE_TEST_SUITE_P(Index, IndexBesideSet,
                          testing::Values(Shape{"Short", 4000, short_key},
                                          Shape{"Long", 1000, long_key},
-                                         Shape{"Rising", 2000, rising_key},
+
                                          Shape{"Mixed", 1000, any_key}),
                          [](const auto& each) { return each.param.name; });
 

@@ -99,6 +99,15 @@ Next after_lag(model::Context& context) {
     return level == model::Level::kEventual ? Next::kHome : Next::kNearby;
 }
 
+std::unexpected<base::Error> giving_up(const base::Error& last, bool may_have_happened) {
+    const bool is_final = last.code == Errc::kInvalid || last.code == Errc::kFull;
+    if (may_have_happened) {
+        const std::string why = is_final ? "one attempt had no answer, and the next one: " : "";
+        return base::fail(Errc::kUnknown, "it may have happened: " + why + last.detail);
+    }
+    return base::fail(is_final ? last.code : Errc::kRetry, last.detail);
+}
+
 struct KeyspaceOf {
     model::KeyspaceId operator()(const model::Request& asked) const {
         return asked.context.keyspace;
@@ -189,13 +198,8 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     if (budget.spent(parts_.world.mono_now())) {
         last.detail += used.text();
     }
-    const bool is_final = last.code == Errc::kInvalid || last.code == Errc::kFull;
-    if (may_have_happened) {
-        ++counts_.unknown;
-        const std::string why = is_final ? "one attempt had no answer, and the next one: " : "";
-        co_return base::fail(Errc::kUnknown, "it may have happened: " + why + last.detail);
-    }
-    co_return base::fail(is_final ? last.code : Errc::kRetry, last.detail);
+    counts_.unknown += may_have_happened ? 1 : 0;
+    co_return giving_up(last, may_have_happened);
 }
 
 // The first node of a branch may answer only that another one leads it.

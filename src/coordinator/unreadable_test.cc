@@ -125,10 +125,13 @@ TEST(Coordinator, AWriteThatMayHaveHappenedIsRepeatedAsSuch) {
     std::vector<Bytes> questions;
     error_of(kWrite, "?", &questions);
     ASSERT_GE(questions.size(), 2U);
-    for (std::size_t i = 0; i < questions.size(); ++i) {
-        const ShardQuestion question = decode_shard_question(questions[i], nullptr).value();
-        EXPECT_EQ(std::get<model::Request>(question.asked).is_repeated, i > 0);
-    }
+    const auto first =
+        std::get<model::Request>(decode_shard_question(questions[0], nullptr)->asked);
+    const auto second =
+        std::get<model::Request>(decode_shard_question(questions[1], nullptr)->asked);
+    EXPECT_EQ(first.id, second.id);
+    EXPECT_FALSE(first.is_repeated);
+    EXPECT_TRUE(second.is_repeated);
 }
 
 TEST(Coordinator, AnAnswerToOtherOperationsSaysNothing) {

@@ -13,15 +13,6 @@ using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
-Log twenty_keys() {
-    Log log;
-    log.configure(state_of(0, 100));
-    for (std::uint64_t i = 0; i < 40; ++i) {
-        log.set(i % 20, "key-" + std::to_string(i % 20), "value " + std::to_string(i));
-    }
-    return log;
-}
-
 TEST(StoreMachine, OneThatNeverWasIsEmptyAndLeavesNothing) {
     on_one_node([](World& world) -> Task<void> {
         const auto store = co_await open_store(world);
@@ -73,101 +64,6 @@ TEST(StoreMachine, DestroyIsOverWhenItIsDurable) {
         }
         const auto store = co_await open_store(world);
         EXPECT_EQ(rows_of(*store), 0U);
-    });
-}
-
-// Rows become durable by themselves when there are many; the record does not. Then later rows stand
-// among those of the state that is applied again. Whether it is shown to who compares replicas.
-Task<void> mix_with_later_rows(World& world, bool& shown) {
-    Log log = twenty_keys();
-    log.audit();
-    const std::uint64_t audit = log.last();
-    log.set(1, "key-that-came-later", "value");
-    {
-        const auto store = co_await open_store(world);
-        StoreMachine machine(*store, {7});
-        EXPECT_TRUE((co_await machine.open()).has_value());
-        log.play(machine, 1);  // With the record.
-        log.play(machine, audit);
-        EXPECT_NE(machine.audited().snapshot, nullptr);
-        log.play(machine);
-        EXPECT_TRUE((co_await store->engine().flush()).has_value());
-    }
-    const auto store = co_await open_store(world);
-    StoreMachine machine(*store, {7});
-    EXPECT_LT((co_await machine.open())->at.index, audit);
-    machine.may_have_seen({log.last(), 1});
-    log.play(machine, audit);
-    EXPECT_FALSE(machine.is_exact());
-    shown = machine.audited().snapshot != nullptr;
-    Pieces pieces;
-    EXPECT_EQ((co_await machine.save(pieces)).error().code, Errc::kRetry);
-    log.play(machine);
-    EXPECT_TRUE(machine.is_exact());
-    EXPECT_TRUE((co_await machine.save(pieces)).has_value());
-}
-
-TEST(StoreMachine, AStateThatIsMixedWithLaterOnesIsNotShownToAnybody) {
-    on_one_node([](World& world) -> Task<void> {
-        bool shown = true;
-        co_await mix_with_later_rows(world, shown);
-        EXPECT_FALSE(shown);
-    });
-}
-
-// The leader has crashed, and the only other member that lives needs its state.
-TEST(StoreMachine, AMixedStateThatDoesNotGetOnIsSavedAsSuch) {
-    on_one_node([](World& world) -> Task<void> {
-        const Log log = twenty_keys();
-        Pieces pieces;
-        const auto there = co_await open_store(world, {.directory = "elsewhere"});
-        {
-            StoreMachine before(*there, {7});
-            EXPECT_TRUE((co_await before.open()).has_value());
-            log.play(before, 1);  // With the record.
-            log.play(before);
-        }
-        StoreMachine leader(*there, {7});
-        const Mark mark = (co_await leader.open()).value();
-        leader.may_have_seen({log.last(), 1});
-        EXPECT_FALSE((co_await leader.save(pieces)).has_value());
-        EXPECT_FALSE((co_await leader.save(pieces)).has_value()) << "a second member asks at once";
-        co_await world.sleep_for(std::chrono::seconds(3));
-        there->feature_level = [] { return 1; };
-        EXPECT_FALSE((co_await leader.save(pieces)).has_value()) << "the member could not read it";
-        there->feature_level = [] { return 2; };
-        EXPECT_EQ((co_await leader.save(pieces)).value(), mark);
-        {
-            const auto store = co_await open_store(world);
-            StoreMachine member(*store, {7});
-            EXPECT_TRUE((co_await member.open()).has_value());
-            EXPECT_TRUE((co_await member.load(pieces, mark)).has_value());
-        }
-        const auto store = co_await open_store(world);
-        StoreMachine member(*store, {7});
-        EXPECT_EQ((co_await member.open()).value(), mark);
-        log.play(member, log.last() - 1);
-        EXPECT_FALSE(member.is_exact());
-        log.play(member);
-        log.play(leader);
-        EXPECT_TRUE(member.is_exact());
-        EXPECT_EQ(member.now(), leader.now());
-        EXPECT_EQ(sum_of(*store, member.now().seen), sum_of(*there, leader.now().seen));
-    });
-}
-
-TEST(StoreMachine, IsExactInALaterTermThoughItsLogHasBecomeShorter) {
-    on_one_node([](World& world) -> Task<void> {
-        const Log log = twenty_keys();
-        const auto store = co_await open_store(world);
-        StoreMachine machine(*store, {7});
-        EXPECT_TRUE((co_await machine.open()).has_value());
-        machine.may_have_seen({1000, 1});
-        log.play(machine);
-        EXPECT_FALSE(machine.is_exact());
-        const raft::Entry first{.index = log.last() + 1, .term = 2, .kind = raft::EntryKind::kNoop};
-        EXPECT_TRUE(machine.apply({&first, 1}, {.at = {first.index, 2}}).has_value());
-        EXPECT_TRUE(machine.is_exact());
     });
 }
 
@@ -503,15 +399,6 @@ TEST(StoreMachineMutants, AnOldFlushIsNoticed) {
         std::uint64_t durable = 0;
         co_await begin_anew_during_a_flush(world, durable);
         EXPECT_NE(durable, 10U);
-    });
-}
-
-TEST(StoreMachineMutants, AMixedStateIsNoticed) {
-    const base::PlantedBug bug("partition_audits_what_is_not_there");
-    on_one_node([](World& world) -> Task<void> {
-        bool shown = false;
-        co_await mix_with_later_rows(world, shown);
-        EXPECT_TRUE(shown);
     });
 }
 #endif

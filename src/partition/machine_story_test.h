@@ -138,4 +138,13 @@ inline std::size_t rows_of(Store& store) {
     return rows;
 }
 
+inline Log twenty_keys() {
+    Log log;
+    log.configure(state_of(0, 100));
+    for (std::uint64_t i = 0; i < 40; ++i) {
+        log.set(i % 20, "key-" + std::to_string(i % 20), "value " + std::to_string(i));
+    }
+    return log;
+}
+
 }  // namespace distkv::partition::test
