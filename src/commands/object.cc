@@ -85,10 +85,7 @@ Result<void> object_encoding(Invocation& call) {
 
 Result<void> object_freq(Invocation& call) {
     if (TRY(type_or_say_null(call)) != Type::kNone) {
-        return refuse(
-            "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please "
-            "note that when switching between policies at runtime LRU and LFU data will take some "
-            "time to adjust.");
+        return refuse("ERR 'object|freq' is not built yet: uses are counted only for eviction");
     }
     return {};
 }

@@ -2,6 +2,7 @@
 #include "commands/scripts.h"
 
 #include "commands/families.h"
+#include "commands/not_built.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 
@@ -58,7 +59,9 @@ private:
     Result<void> run_row(Invocation& call) const {
         const Command* const row = row_for(call.words);
         if (row == nullptr) {
-            return refuse("ERR Unknown Redis command called from script");
+            return is_not_built(lower_case(call.words[0]))
+                       ? refuse("ERR " + quoted(call.words[0]) + " is not built yet")
+                       : refuse("ERR Unknown Redis command called from script");
         }
         // Only a gateway may give PUBLISH a fourth word (publish.cc).
         if (!row->takes(call.words.size()) || (row->group == "pubsub" && call.words.size() > 3)) {

@@ -91,15 +91,25 @@ Result<void> zmscore(Invocation& call) {
 
 template <End kFrom>
 Result<void> zrank(Invocation& call) {
+    const bool with_score = call.words.size() == 4 && says(call.words[3], "WITHSCORE");
+    if (call.words.size() > 3 && !with_score) {
+        return refuse(kSyntaxError);
+    }
     Collection set = TRY(kSortedSet.open(call, call.words[1]));
     const std::optional<double> score = TRY(set.score(call.words[2]));
     if (!score) {
-        call.out.null();
+        with_score ? call.out.null_array() : call.out.null();
         return {};
     }
     const std::uint64_t rank = TRY(set.rank(score_prefix(*score).append(call.words[2])));
+    if (with_score) {
+        call.out.array(2);
+    }
     call.out.integer(
         static_cast<std::int64_t>(kFrom == End::kFirst ? rank : set.size() - 1 - rank));
+    if (with_score) {
+        call.out.real(*score);
+    }
     return {};
 }
 
@@ -197,11 +207,11 @@ constexpr Command kSortedSetCommands[] = {
      "Takes the members with the lowest scores.", zpop<End::kFirst>},
     {"zrandmember", -2, kReadonly, kOneKey, "sorted-set", "6.2.0",
      "Answers random members of a sorted set.", zrandmember},
-    {"zrank", 3, kReadonly | kFast, kOneKey, "sorted-set", "2.0.0",
+    {"zrank", -3, kReadonly | kFast, kOneKey, "sorted-set", "2.0.0",
      "Answers the rank of a member, from the lowest.", zrank<End::kFirst>},
     {"zrem", -3, kWrite | kFast, kOneKey, "sorted-set", "1.2.0",
      "Removes members of a sorted set; answers how many there were.", zrem},
-    {"zrevrank", 3, kReadonly | kFast, kOneKey, "sorted-set", "2.0.0",
+    {"zrevrank", -3, kReadonly | kFast, kOneKey, "sorted-set", "2.0.0",
      "Answers the rank of a member, from the highest.", zrank<End::kLast>},
     {"zscan", -3, kReadonly, kOneKey, "sorted-set", "2.8.0",
      "Walks through the members of a sorted set.", zscan},

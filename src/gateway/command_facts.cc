@@ -37,9 +37,17 @@ std::vector<std::string> category_names(const Command& command) {
         names.emplace_back("@read");
     }
     if ((command.flags & flag::kAdmin) != 0) {
-        names.emplace_back("@admin");
+        names.insert(names.end(), {"@admin", "@dangerous"});
     }
-    names.push_back(command.group == "generic" ? "@keyspace" : "@" + std::string(command.group));
+    if ((command.flags & flag::kBlocking) != 0) {
+        names.emplace_back("@blocking");
+    }
+    if (const ByteView group = command.group; group != "server" && group != "cluster") {
+        names.push_back(group == "generic"        ? "@keyspace"
+                        : group == "sorted-set"   ? "@sortedset"
+                        : group == "transactions" ? "@transaction"
+                                                  : "@" + std::string(group));
+    }
     names.emplace_back((command.flags & flag::kFast) != 0 ? "@fast" : "@slow");
     return names;
 }

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "commands/not_built.h"
 #include "gateway/handlers.h"
-#include "gateway/not_built.h"
 #include "gateway/words.h"
 
 namespace distkv::gateway {
@@ -295,7 +295,8 @@ std::unexpected<base::Error> not_built(ByteView name) {
 }
 
 std::unexpected<base::Error> unknown_command(wire::RespArguments words) {
-    if (!words[0].contains('|') && is_not_built(lower_case(words[0].substr(0, kNameBytesMax)))) {
+    if (!words[0].contains('|') &&
+        commands::is_not_built(lower_case(words[0].substr(0, kNameBytesMax)))) {
         return not_built(words[0]);
     }
     std::string text = "ERR unknown command " + quoted(words[0]) + ", with args beginning with: ";
@@ -328,7 +329,7 @@ base::Result<const Command*> command_for(wire::RespArguments words) {
         const std::string name =
             std::string(command->name) + "|" + lower_case(words[1].substr(0, kNameBytesMax));
         const Command* part = find_command(name);
-        if (part == nullptr && is_not_built(name)) {
+        if (part == nullptr && commands::is_not_built(name)) {
             return not_built(name);
         }
         if (part == nullptr) {

@@ -118,7 +118,8 @@ Result<Changes> changes_in(wire::RespArguments words, const std::vector<Setting>
         if (setting == settings.end()) {
             return refuse("ERR Unknown option or number of arguments for CONFIG SET - " +
                           quoted(words[i]) +
-                          ". CONFIG GET * lists what there is; a node's own settings are in its "
+                          ". If Redis has it, it is not built. CONFIG GET * lists what is; a "
+                          "node's own settings are in its "
                           "file, a keyspace's are set with `distkv keyspace set`");
         }
         if (std::ranges::find(named, &*setting) != named.end()) {

@@ -132,7 +132,7 @@ TEST(Connections, Commands) {
         {"COMMAND GETKEYS FOO", "(error) ERR Invalid command specified"},
         {"COMMAND GETKEYS GET", "(error) ERR Invalid number of arguments specified for command"},
         {"COMMAND LIST FILTERBY PATTERN mset*", "[\"mset\", \"msetnx\"]"},
-        {"COMMAND LIST FILTERBY ACLCAT transactions",
+        {"COMMAND LIST FILTERBY ACLCAT transaction",
          "[\"discard\", \"exec\", \"multi\", \"unwatch\", \"watch\"]"},
         {"COMMAND LIST FILTERBY COLOUR red", "(error) ERR syntax error"},
     });

@@ -100,9 +100,10 @@ std::string memory(const Facts& facts) {
 // Clients wait until a server that is loading has its data.
 std::string persistence(const Facts& facts) {
     const auto found = facts.turn.service.cluster().find_keyspace(kDefaultKeyspace);
+    const auto now = facts.turn.service.world().wall_now().time_since_epoch() / 1s;
     return line("loading", !found && found.error().code == base::Errc::kRetry ? 1 : 0) +
-           line("rdb_bgsave_in_progress", 0) + line("aof_enabled", 1) +
-           line("aof_rewrite_in_progress", 0);
+           line("rdb_bgsave_in_progress", 0) + line("rdb_last_save_time", now) +
+           line("aof_enabled", 1) + line("aof_rewrite_in_progress", 0);
 }
 
 std::string stats(const Facts& facts) {

@@ -12,10 +12,10 @@
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
+#include "commands/not_built.h"
 #include "gateway/command_table.h"
 #include "gateway/conversation_test.h"
 #include "gateway/grammar_test.h"
-#include "gateway/not_built.h"
 #include "os/child.h"
 #include "os/endpoint.h"
 #include "os/node.h"
@@ -224,10 +224,11 @@ TEST(Redis, HasNoCommandThatIsUnknownHere) {
         for (const RespValue& each : all.items) {
             const std::size_t bar = each.text.find('|');
             const bool of_another =
-                bar != std::string::npos && is_not_built(each.text.substr(0, bar));
-            EXPECT_TRUE(find_command(each.text) != nullptr || is_not_built(each.text) || of_another)
+                bar != std::string::npos && commands::is_not_built(each.text.substr(0, bar));
+            EXPECT_TRUE(find_command(each.text) != nullptr || commands::is_not_built(each.text) ||
+                        of_another)
                 << each.text;
-            EXPECT_FALSE(find_command(each.text) != nullptr && is_not_built(each.text))
+            EXPECT_FALSE(find_command(each.text) != nullptr && commands::is_not_built(each.text))
                 << each.text;
         }
     });

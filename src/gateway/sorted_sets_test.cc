@@ -38,6 +38,18 @@ Task<std::multiset<std::string>> scan(Client& client, std::string (*meanwhile)(i
     co_return seen;
 }
 
+// Debian's Redis 7.0 lacks it, and clients send it to a server that says 7.2.
+TEST(SortedSets, RanksComeWithScores) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        co_await speak(client, {{"ZADD z 1.5 a 2 b", "2"},
+                                {"ZRANK z b WITHSCORE", R"([1, "2"])"},
+                                {"ZREVRANK z a withscore", R"([1, "1.5"])"},
+                                {"ZRANK z c WITHSCORE", "(nil)"},
+                                {"ZRANK z a WITHSCORES", "(error) ERR syntax error"}});
+    });
+}
+
 TEST(SortedSets, AScanShowsWhatStaysOnceWhileLeavesSplit) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();

@@ -1,8 +1,8 @@
-#include "gateway/not_built.h"
+#include "commands/not_built.h"
 
 #include <algorithm>
 
-namespace distkv::gateway {
+namespace distkv::commands {
 
 namespace {
 
@@ -29,4 +29,4 @@ bool is_not_built(base::ByteView name) {
     return std::ranges::binary_search(kNames, name);
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

@@ -4,9 +4,9 @@
 
 #include "base/bytes.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 
 // "hset"; of containers that are here, their parts as well: "client|kill". In small letters.
 bool is_not_built(base::ByteView name);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::commands
