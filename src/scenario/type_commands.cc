@@ -6,6 +6,7 @@
 //     $long              the key with the long name
 //     $e, $E             an element: mostly one of few; one of many
 //     $n, $N, $id        a small number, a large one, the id of an entry
+//     $script, $copy     the scripts of the model
 #include "scenario/type_commands.h"
 
 #include <algorithm>
@@ -34,7 +35,7 @@ constexpr std::string_view kWholeReads[] = {"HGETALL $",
 // clang-format off: one line for each type.
 constexpr std::string_view kReads[] = {
     "HGET $hash $e", "HLEN $hash", "HGETALL $hash",
-    "SISMEMBER $set $e", "SCARD $set", "SMEMBERS $set",
+    "SISMEMBER $set $e", "SCARD $set", "SMEMBERS $set", "SDIFF $set $set2",
     "LINDEX $list $n", "LLEN $list", "LRANGE $list $n -1",
     "ZRANK $zset $e", "ZCOUNT $zset $N +inf", "ZRANGE $zset $n -1 WITHSCORES",
     "BITCOUNT $bits", "GET $bits", "PFCOUNT $hll",
@@ -43,15 +44,23 @@ constexpr std::string_view kReads[] = {
 constexpr std::string_view kWrites[] = {
     "HSET $hash 3* $e $N", "HINCRBY $hash $e $n", "HDEL $hash $e",
     "SADD $set 3* $e", "SREM $set $e", "SMOVE $set $set2 $e",
+    "SUNIONSTORE $set $set $set2", "SINTERSTORE $key $set $set2",
     "LPUSH $list 3* $e", "RPUSH $list 3* $e", "LPOP $list", "LREM $list 0 $e",
     "LINSERT $list BEFORE $e $E", "LMOVE $list $list2 RIGHT LEFT",
+    "SORT $list ALPHA STORE $list2",
     "ZADD $zset 3* $N $e", "ZINCRBY $zset $N $e", "ZREM $zset $e", "ZPOPMIN $zset",
+    // Sums of the scores of places would soon be too large for a double to hold exactly.
+    "ZUNIONSTORE $zset 2 $zset $zset2 AGGREGATE MAX",
+    "GEOADD $zset 13.361389 38.115556 $e -122.4194 37.7749 $e 151.2093 -33.8688 $e",
     "SETBIT $bits $N 1", "SETBIT $bits $n 1", "SETBIT $bits $n 0", "PFADD $hll $n",
+    "BITFIELD $bits SET u8 $N $N INCRBY u8 $n $N",
     "XADD $stream 1-* field $e", "XDEL $stream $id", "XACK $stream group $id",
     "XGROUP CREATE $stream group 0 MKSTREAM; XADD $stream 1-* field $e",
     "XREADGROUP GROUP group consumer COUNT 1 STREAMS $stream >",
+    "XREADGROUP GROUP group consumer COUNT 1 STREAMS $stream >; XDEL $stream $id; "
+    "XAUTOCLAIM $stream group $e 0 1-0", "XAUTOCLAIM $stream group $e 0 $id",
     "EVAL $script 1 $tag $list $set $hash", "RPUSH $list $e; EVAL $script 1 $tag $list $set $hash",
-    "DEL $key", "RENAME $key $key2", "COPY $key $key2 REPLACE",
+    "DEL $key", "RENAME $key $key2", "COPY $key $key2 REPLACE", "EVAL $copy 2 $key $key2",
     "HINCRBY $hash $e 1; ZINCRBY $zset 1 $e; SADD $set $e; HLEN $hash; LPOP $list",
     "XADD $stream 1-* field $e; SETBIT $bits $N 1; PFADD $hll $n; ZPOPMIN $zset",
     // The old elements of a large key are still being swept when these are written.
@@ -114,6 +123,9 @@ private:
         }
         if (name == "$script" || name == "$tag") {
             return name == "$tag" ? tag_ : std::string(TypeModel::kScript);
+        }
+        if (name == "$copy") {
+            return std::string(TypeModel::kCopyScript);
         }
         if (name == "$long") {
             return key_of(tag_, 0);

@@ -123,11 +123,25 @@ RespValue answer(TypeModel::List& list, const Words& words) {
     return integer(list.size());
 }
 
+// The scores are those that Redis gives. The few places differ in their longitudes.
+std::int64_t score_of_place(const std::string& longitude) {
+    const std::map<std::string, std::int64_t> scores = {{"13.361389", 3479099956230698},
+                                                        {"-122.4194", 1367859919124626},
+                                                        {"151.2093", 3252046221964352}};
+    return scores.at(longitude);
+}
+
 RespValue answer(TypeModel::SortedSet& set, const Words& words) {
     const std::size_t before = set.size();
     if (words[0] == "ZADD") {
         for (std::size_t i = 2; i < words.size(); i += 2) {
             set[words[i + 1]] = std::stoll(words[i]);
+        }
+        return integer(set.size() - before);
+    }
+    if (words[0] == "GEOADD") {
+        for (std::size_t i = 2; i < words.size(); i += 3) {
+            set[words[i + 2]] = score_of_place(words[i]);
         }
         return integer(set.size() - before);
     }
@@ -155,6 +169,25 @@ RespValue answer(TypeModel::SortedSet& set, const Words& words) {
                                  : pairs(from_rank(ranked, words[2]));
 }
 
+bool exchange_bit(TypeModel::Bits& bits, std::size_t offset, bool is_set) {
+    bits.resize(std::max(bits.size(), offset / 8 + 1));
+    char& byte = bits[offset / 8];
+    const int mask = 0x80 >> (offset % 8);
+    const bool was_set = (byte & mask) != 0;
+    byte = static_cast<char>(is_set ? byte | mask : byte & ~mask);
+    return was_set;
+}
+
+// The offset counts bits.
+int exchange_byte(TypeModel::Bits& bits, const std::string& offset, int value) {
+    int old = 0;
+    std::size_t next = std::stoull(offset);
+    for (int mask = 0x80; mask > 0; mask /= 2) {
+        old |= exchange_bit(bits, next++, (value & mask) != 0) ? mask : 0;
+    }
+    return old;
+}
+
 RespValue answer(TypeModel::Bits& bits, const Words& words) {
     if (words[0] == "GET") {
         return bits.empty() ? RespValue() : text(bits);
@@ -166,13 +199,14 @@ RespValue answer(TypeModel::Bits& bits, const Words& words) {
         }
         return integer(count);
     }
-    const std::size_t offset = std::stoull(words[2]);
-    bits.resize(std::max(bits.size(), offset / 8 + 1));
-    char& byte = bits[offset / 8];
-    const int mask = 0x80 >> (offset % 8);
-    const bool was_set = (byte & mask) != 0;
-    byte = static_cast<char>(words[3] == "1" ? byte | mask : byte & ~mask);
-    return integer(was_set);
+    if (words[0] == "SETBIT") {
+        return integer(exchange_bit(bits, std::stoull(words[2]), words[3] == "1"));
+    }
+    // BITFIELD key SET u8 offset value INCRBY u8 offset increment
+    const int replaced = exchange_byte(bits, words[4], std::stoi(words[5]));
+    const int sum = (exchange_byte(bits, words[8], 0) + std::stoi(words[9])) % 256;
+    exchange_byte(bits, words[8], sum);
+    return array({integer(replaced), integer(sum)});
 }
 
 RespValue answer(TypeModel::HyperLogLog& counted, const Words& words) {
@@ -187,21 +221,54 @@ RespValue entry_of(const std::pair<const std::int64_t, std::string>& entry) {
     return array({id_of(entry.first), array({text("field"), text(entry.second)})});
 }
 
+RespValue summary_of(const std::map<std::int64_t, std::string>& pending) {
+    if (pending.empty()) {
+        return array({integer(0), {}, {}, {}});
+    }
+    std::map<std::string, std::int64_t> counts;
+    for (const auto& [id, consumer] : pending) {
+        ++counts[consumer];
+    }
+    RespValue consumers = array();
+    for (const auto& [consumer, count] : counts) {
+        consumers.items.push_back(array({text(consumer), digits(count)}));
+    }
+    return array({integer(pending.size()), id_of(pending.begin()->first),
+                  id_of(pending.rbegin()->first), consumers});
+}
+
+// So few entries are pending that one call reaches the end. Those that were deleted are dropped.
+RespValue claim(TypeModel::Stream& stream, const Words& words) {
+    RespValue claimed = array();
+    RespValue dropped = array();
+    auto next = stream.pending.lower_bound(std::stoll(words[5].substr(2)));
+    while (next != stream.pending.end()) {
+        if (const auto entry = stream.entries.find(next->first); entry != stream.entries.end()) {
+            claimed.items.push_back(entry_of(*entry));
+            (next++)->second = words[3];
+        } else {
+            dropped.items.push_back(id_of(next->first));
+            next = stream.pending.erase(next);
+        }
+    }
+    return array({text("0-0"), claimed, dropped});
+}
+
 RespValue answer_for_group(TypeModel::Stream& stream, const Words& words) {
     if (!stream.has_group) {
         return text("NOGROUP", Kind::kError);
     }
     if (words[0] == "XPENDING") {
-        const std::set<std::int64_t>& all = stream.pending;
-        return all.empty() ? array({integer(0), {}, {}, {}})
-                           : array({integer(all.size()), id_of(*all.begin()), id_of(*all.rbegin()),
-                                    array({array({text("consumer"), digits(std::ssize(all))})})});
+        return summary_of(stream.pending);
+    }
+    if (words[0] == "XAUTOCLAIM") {
+        return claim(stream, words);
     }
     const auto next = stream.entries.lower_bound(stream.undelivered);
     if (next == stream.entries.end()) {
         return {};
     }
-    stream.pending.insert(next->first);
+    stream.pending[next->first] = words[3];
     stream.undelivered = next->first + 1;
     return array({array({text(words[7]), array({entry_of(*next)})})});
 }
@@ -258,6 +325,7 @@ RespValue answer_for_one_key(Values& values, const Words& words) {
             return answer_as<TypeModel::Hash>(values, words);
         case 'S':
             return answer_as<TypeModel::Set>(values, words);
+        case 'G':
         case 'Z':
             return answer_as<TypeModel::SortedSet>(values, words);
         case 'P':
@@ -269,11 +337,59 @@ RespValue answer_for_one_key(Values& values, const Words& words) {
     }
 }
 
+template <class Type>
+Type copy_of(const Values& values, const std::string& key) {
+    return values.contains(key) ? std::get<Type>(values.at(key)) : Type();
+}
+
+template <class Type>
+RespValue store(Values& values, const std::string& key, const Type& value) {
+    values.erase(key);
+    if (!value.empty()) {
+        values.emplace(key, value);
+    }
+    return integer(value.size());
+}
+
+RespValue combine_sets(Values& values, const Words& words) {
+    auto set = copy_of<TypeModel::Set>(values, words[words.size() - 2]);
+    const auto other = copy_of<TypeModel::Set>(values, words.back());
+    const bool is_difference = words[0] == "SDIFF";
+    if (words[0] == "SUNIONSTORE") {
+        set.insert(other.begin(), other.end());
+    } else {
+        std::erase_if(set, [&](auto& each) { return other.contains(each) == is_difference; });
+    }
+    return is_difference ? texts(set) : store(values, words[1], set);
+}
+
+RespValue unite_sorted_sets(Values& values, const Words& words) {
+    auto set = copy_of<TypeModel::SortedSet>(values, words[3]);
+    for (const auto& [member, score] : copy_of<TypeModel::SortedSet>(values, words[4])) {
+        set[member] = std::max(set[member], score);  // No score is negative.
+    }
+    return store(values, words[1], set);
+}
+
 }  // namespace
 
 // Commands on several keys are drawn only for keys of the right types.
 RespValue TypeModel::run(const Words& words) {
     const std::string& name = words[0];
+    if (name == "SDIFF" || name == "SUNIONSTORE" || name == "SINTERSTORE") {
+        return combine_sets(values, words);
+    }
+    if (name == "ZUNIONSTORE") {
+        return unite_sorted_sets(values, words);
+    }
+    if (name == "SORT") {
+        auto list = copy_of<List>(values, words[1]);
+        std::ranges::sort(list);
+        return store(values, words[4], list);
+    }
+    if (name == "EVAL" && words[1] == kCopyScript) {
+        return run({"COPY", words[3], words[4]});
+    }
     if (name == "EVAL" || name == "LMOVE") {
         RespValue element = run({"RPOP", words[name == "EVAL" ? 4 : 1]});
         if (element.kind == Kind::kNull) {
@@ -310,7 +426,7 @@ RespValue TypeModel::run(const Words& words) {
 RespValue comparable(const Words& words, RespValue reply) {
     if (reply.kind == Kind::kError) {
         reply.text = split(reply.text).at(0);
-    } else if (words[0] == "SMEMBERS") {
+    } else if (words[0] == "SMEMBERS" || words[0] == "SDIFF") {
         std::ranges::sort(reply.items, {}, &RespValue::text);
     } else if (words[0] == "HGETALL") {
         std::multimap<std::string, RespValue> fields;

@@ -20,13 +20,13 @@ struct TypeModel {
     struct SortedSet : std::map<std::string, std::int64_t> {};
     struct Bits : std::string {};
     struct HyperLogLog : std::set<std::string> {};  // So few elements are counted exactly.
-    // Its ids are 1-0, 1-1 and so on. It has at most one group, with one consumer.
+    // Its ids are 1-0, 1-1 and so on. It has at most one group.
     struct Stream {
         std::map<std::int64_t, std::string> entries;
         std::int64_t added = 0;
         bool has_group = false;
-        std::int64_t undelivered = 0;  // From this id on.
-        std::set<std::int64_t> pending;
+        std::int64_t undelivered = 0;                 // From this id on.
+        std::map<std::int64_t, std::string> pending;  // With their consumers.
 
         [[nodiscard]] bool empty() const { return added == 0 && !has_group; }
     };
@@ -37,6 +37,10 @@ struct TypeModel {
     static constexpr std::string_view kScript =
         "local e = redis.call('rpop', ARGV[1]) "
         "return e and {e, redis.call('sadd', ARGV[2], e), redis.call('hincrby', ARGV[3], e, 1)}";
+    // Does what COPY with REPLACE does, by way of DUMP and RESTORE.
+    static constexpr std::string_view kCopyScript =
+        "local d = redis.call('dump', KEYS[1]) "
+        "return d and redis.call('restore', KEYS[2], 0, d, 'REPLACE') and 1 or 0";
 
     // Runs the command and returns its reply, as comparable() would make it. Keys begin with '{'.
     wire::RespValue run(const Words& words);
