@@ -4,7 +4,8 @@
     ./dev build release distkv gateway_test && tools/same_as_redis.py [LINES [SEED]]
 
 The grammars of src/gateway/testdata/redis go to one node, to three, and to three as a cluster
-client. What takes several connections stands in tools/clients/stories.txt.
+client. What takes several connections stands in tools/clients/stories.txt. Those are played on one
+node, at the first of three, and spread over three.
 """
 import contextlib
 import difflib
@@ -36,12 +37,17 @@ def notify(ports, classes):
         {Redis(port).ask(["CONFIG", "GET", setting])[2] for port in ports}))
 
 
-def play(ports, lines):
-    """Returns all that the connections hear, at the first port. stories.txt explains the lines."""
+def play(ports, lines, is_spread=False):
+    """Returns all that the connections hear. stories.txt explains the lines."""
     clients, ids, heard = {}, {}, []
+    together = "".join(line.split()[1] for line in lines if line.startswith("together "))
 
-    def connect():
-        client = Redis(ports[0], patience=PATIENCE)
+    def port_of(name):
+        place = ord(together[-1] if name in together else name) - ord("a")
+        return ports[place % len(ports) if is_spread else 0]
+
+    def connect(port):
+        client = Redis(port, patience=PATIENCE)
         client.ask(["SELECT", "1"])
         return client
 
@@ -55,16 +61,18 @@ def play(ports, lines):
             if until in said or not said:
                 return
 
-    watcher = connect()
-    watcher.ask(["FLUSHALL"])
+    watchers = {port: connect(port) for port in ports}
+    watchers[ports[0]].ask(["FLUSHALL"])
     notify(ports, "")
     for line in lines:
+        if line.startswith("together "):
+            continue
         if line.startswith("notify "):
             notify(ports, line.split()[1])
             continue
         name, verb, text = re.fullmatch(r"(\w)(| waits| hears): (.*)", line).groups()
         if name not in clients:
-            clients[name] = connect()
+            clients[name] = connect(port_of(name))
             ids[name] = clients[name].ask(["CLIENT", "ID"])[1:]
         if verb == " hears":
             hear(name, line, text)
@@ -72,6 +80,7 @@ def play(ports, lines):
         clients[name].send([ids[word[1]] if word.startswith("@") else word
                             for word in shlex.split(text)])
         if verb == " waits":
+            watcher = watchers[port_of(name)]
             wait(line, lambda: "flags=b" in watcher.ask(["CLIENT", "LIST", "ID", ids[name]]))
         elif text.startswith("HELLO"):
             clients[name].read()
@@ -83,27 +92,47 @@ def play(ports, lines):
     return heard
 
 
-def compare_stories(stack, ports):
+def stories_in_redis(stack):
+    """Returns the title and the lines of each story, and what is heard when Redis plays it."""
     [reference] = free_ports(1)
     redis = stack.enter_context(subprocess.Popen(
         ["redis-server", "--port", str(reference), "--bind", "127.0.0.1", "--save", ""],
         stdout=subprocess.DEVNULL))
     stack.callback(redis.kill)
     wait("Redis listens", lambda: not is_free(reference))
+    stories = []
     for story in (ROOT / "tools/clients/stories.txt").read_text().split("\n\n")[1:]:
         title, *lines = story.splitlines()
-        differences = list(difflib.unified_diff(
-            play([reference], lines), play(ports, lines), "Redis", "here", lineterm=""))
+        stories.append((title.lstrip("# "), lines, play([reference], lines)))
+    return stories
+
+
+def without_counts(heard):
+    """A node counts only its own subscribers."""
+    return [re.sub(r"^(\w: S?PUBLISH .*: ):\d+$", r"\1a count", line) for line in heard]
+
+
+def compare_stories(what, stories, nodes, is_spread=False):
+    for title, lines, expected in stories:
+        heard = play([node.resp for node in nodes], lines, is_spread)
+        if is_spread:
+            expected, heard = without_counts(expected), without_counts(heard)
+        differences = list(difflib.unified_diff(expected, heard, "Redis", "here", lineterm=""))
         sys.stdout.writelines(f"{line}\n" for line in differences)
-        expect(title.lstrip("# "), not differences)
+        expect(f"{title}, {what}", not differences)
 
 
 if __name__ == "__main__":
     with contextlib.ExitStack() as running:
-        compare_grammars("one node", start_nodes(running, 1)[0].resp)
+        told = stories_in_redis(running)
+    with contextlib.ExitStack() as running:
+        nodes = start_nodes(running, 1)
+        compare_grammars("one node", nodes[0].resp)
+        compare_stories("one node", told, nodes)
     with contextlib.ExitStack() as running:
         nodes = start_nodes(running, 3)
         settle(nodes)
         compare_grammars("three nodes", nodes[1].resp)
         compare_grammars("a cluster client", nodes[1].cluster, DISTKV_COMPARE_CLUSTER="1")
-        compare_stories(running, [node.resp for node in nodes])
+        compare_stories("the first of three nodes", told, nodes)
+        compare_stories("spread over three nodes", told, nodes, is_spread=True)
