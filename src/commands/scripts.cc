@@ -27,7 +27,7 @@ public:
 
     Result<void> run(RespArguments words, wire::RespVersion version, base::Bytes& reply) override {
         answer(keys_, words, version, reply);
-        const Result<void> sound = keys_.check_unspoiled();
+        Result<void> sound = keys_.check_unspoiled();
         if (sound || sound.error().code != base::Errc::kRetry || ++lost_ > kLostCommandsMax) {
             return sound;
         }
