@@ -8,6 +8,7 @@ Every figure is the median of N runs that alternate between the two. CPU is that
 A write is wanted to reach half of the ratio of SET. Exit code 1 when a ratio is below its target.
 """
 import csv
+import random
 import subprocess
 import sys
 
@@ -77,9 +78,9 @@ def fill_set():
     yield "SADD", "read", *(f"{i:0100}" for i in range(100))
 
 
-def fill_sorted_set():
+def fill_sorted_set(scores):
     for first in range(0, MEMBERS, 200):
-        yield "ZADD", "read", *(word for i in range(first, first + 200) for word in (i, f"{i:0100}"))
+        yield "ZADD", "read", *(word for i in scores[first:first + 200] for word in (i, f"{i:0100}"))
 
 
 def compare(table, what, target, words, fill=None):
@@ -106,8 +107,12 @@ def main():
         compare(table, "a script of ten lines" if words[0] == "EVAL" else words[0], half, words)
     compare(table, "HGETALL of 100 fields", 0.4, ("HGETALL", "read"), fill_hash)
     compare(table, "SMEMBERS of 100", 0.4, ("SMEMBERS", "read"), fill_set)
-    compare(table, "ZRANGE of 100 of a million, anywhere", 0.4,
-            ("ZRANGE", "read", NUMBER + "0", "+inf", "BYSCORE", "LIMIT", 0, 100), fill_sorted_set)
+    # The order in which members came decides how full the leaves of the index are.
+    for order, scores in (("in order", range(MEMBERS)),
+                          ("shuffled", random.Random(1).sample(range(MEMBERS), MEMBERS))):
+        compare(table, f"ZRANGE of 100 of a million added {order}", 0.4,
+                ("ZRANGE", "read", NUMBER + "0", "+inf", "BYSCORE", "LIMIT", 0, 100),
+                lambda scores=scores: fill_sorted_set(scores))
     return 1 if table.missed else 0
 
 
