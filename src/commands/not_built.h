@@ -1,12 +1,11 @@
-// Commands of Redis 7 that are not here: whoever asks for one hears that, and not that he has made
-// it up.
+// Commands of Redis 7 that DistKV lacks. Clients hear "not built" for them, and not "unknown".
 #pragma once
 
 #include "base/bytes.h"
 
 namespace distkv::commands {
 
-// "hset"; of containers that are here, their parts as well: "client|kill". In small letters.
+// Takes a name in small letters, such as "move" or "client|reply".
 bool is_not_built(base::ByteView name);
 
 }  // namespace distkv::commands

@@ -21,7 +21,7 @@ Task<std::string> heard_of(Leader& leader, std::string key, time::Hlc& after) {
     co_return heard;
 }
 
-// The listener comes from another leader, so nobody here has kept the first change for it.
+// The listener comes from another leader, so this replica has not kept the first change for it.
 std::string heard_at_a_new_leader() {
     std::string heard;
     on_a_leader([&](Leader& leader) -> Task<void> {

@@ -31,13 +31,13 @@ public:
     struct Options {
         std::vector<std::string> endpoints;   // Neighbours are in different regions.
         std::function<time::Duration()> now;  // True time since the run began.
-        time::Duration quiet_from;            // Nobody begins a write after that.
+        time::Duration quiet_from;            // Clients begin no write after that.
     };
     explicit Applications(Options options) : options_(std::move(options)) {}
 
     [[nodiscard]] time::Duration now() const { return options_.now(); }
     [[nodiscard]] bool is_quiet() const { return now() > options_.quiet_from; }
-    // Nobody waits for the answer to a write any more.
+    // Returns whether every client has had the answer to its last write, or has given up.
     [[nodiscard]] bool is_settled() const { return now() > options_.quiet_from + kPatience; }
     world::Task<void> until_settled(world::World& world) const;
 

@@ -1,5 +1,5 @@
 // Clients who each own the keys of a hash tag, and use every type, scripts and transactions on
-// them. Nobody else writes there, so each reply must be that of the model (type_model.h). An owner
+// them. Only the owner writes there, so each reply must be the model's (type_model.h). An owner
 // has connections to two nodes, in any regions, and carries its session from one to the other.
 //
 // A write with an unknown outcome may still happen at any later time. So the owner leaves those

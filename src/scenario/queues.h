@@ -3,7 +3,7 @@
 //   - No job is invented or taken twice, and none that was refused appears.
 //   - Where a queue keeps its taken jobs (BLMOVE, XREADGROUP), no acknowledged job is lost.
 //     Elsewhere each take with an unknown outcome may lose one.
-//   - If all has healed, nobody is blocked on a queue with jobs in the end. Jobs are put only into
+//   - If all has healed, no consumer stays blocked on a queue with jobs. Producers fill only
 //     empty queues, so that no later job wakes a client that was forgotten.
 #pragma once
 

@@ -49,8 +49,10 @@ public:
     // The same for load_element(). `prefix` is the element's (version_key.h). An element is kept
     // only while the core of its key is.
     std::optional<crdt::KeyState> find_element(base::ByteView prefix);
-    std::optional<base::Bytes> find_lone_element(base::ByteView prefix);
     void keep_element(base::ByteView prefix, const crdt::KeyState& cells);
+
+    // Returns the value of an element if it is here and is the element's only cell.
+    std::optional<base::Bytes> find_lone_element(base::ByteView prefix);
 
     // What merge_into() said, as it is applied.
     void apply(const KeyChange& change);
