@@ -57,8 +57,9 @@ constexpr std::string_view kWrites[] = {
     "XADD $stream 1-* field $e", "XDEL $stream $id", "XACK $stream group $id",
     "XGROUP CREATE $stream group 0 MKSTREAM; XADD $stream 1-* field $e",
     "XREADGROUP GROUP group consumer COUNT 1 STREAMS $stream >",
-    "XREADGROUP GROUP group consumer COUNT 1 STREAMS $stream >; XDEL $stream $id; "
-    "XAUTOCLAIM $stream group $e 0 1-0", "XAUTOCLAIM $stream group $e 0 $id",
+    ("XREADGROUP GROUP group consumer COUNT 1 STREAMS $stream >; XDEL $stream $id; "
+     "XAUTOCLAIM $stream group $e 0 1-0"),
+    "XAUTOCLAIM $stream group $e 0 $id",
     "EVAL $script 1 $tag $list $set $hash", "RPUSH $list $e; EVAL $script 1 $tag $list $set $hash",
     "DEL $key", "RENAME $key $key2", "COPY $key $key2 REPLACE", "EVAL $copy 2 $key $key2",
     "HINCRBY $hash $e 1; ZINCRBY $zset 1 $e; SADD $set $e; HLEN $hash; LPOP $list",
