@@ -31,12 +31,13 @@ Result<AppliedIndex> decode_mark(base::ByteView value) {
     return index;
 }
 
-Result<Sequence> apply_marked(Engine& engine, Batch batch, Bytes mark_key, AppliedIndex index) {
+Result<Sequence> apply_marked(Engine& engine, Batch batch, base::ByteView mark_key,
+                              AppliedIndex index) {
     if (MUTANT(engine_mark_outside_batch)) {
         static_cast<void>(TRY(engine.apply(batch)));
         batch.clear();
     }
-    batch.put(std::move(mark_key), encode_mark(index));
+    batch.put(mark_key, encode_mark(index));
     return engine.apply(batch);
 }
 

@@ -19,7 +19,7 @@ base::Bytes encode_mark(AppliedIndex index);
 base::Result<AppliedIndex> decode_mark(base::ByteView value);
 
 // Applies the batch with the mark in it, so that no crash can part them.
-base::Result<Sequence> apply_marked(Engine& engine, Batch batch, base::Bytes mark_key,
+base::Result<Sequence> apply_marked(Engine& engine, Batch batch, base::ByteView mark_key,
                                     AppliedIndex index);
 
 }  // namespace distkv::storage

@@ -1,10 +1,9 @@
 // Changes that take effect together or not at all, in the order in which they were added: a later
-// one wins.
+// one wins. A batch copies what it is given into one run of bytes.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -16,36 +15,38 @@ public:
     enum class Kind : std::uint8_t { kPut, kRemove, kRemoveRange };
     struct Change {
         Kind kind;
-        base::Bytes key;
-        base::Bytes value;  // Of kRemoveRange: the first key that stays.
+        base::ByteView key;
+        base::ByteView value;  // Of kRemoveRange: the first key that stays.
     };
 
-    void put(base::Bytes key, base::Bytes value) {
-        add({Kind::kPut, std::move(key), std::move(value)});
-    }
-    void remove(base::Bytes key) { add({Kind::kRemove, std::move(key), {}}); }
+    void put(base::ByteView key, base::ByteView value) { add({Kind::kPut, key, value}); }
+    void remove(base::ByteView key) { add({Kind::kRemove, key, {}}); }
 
     // Every key k with from <= k < until, by unsigned bytes: none if until <= from.
-    void remove_range(base::Bytes from, base::Bytes until) {
-        add({Kind::kRemoveRange, std::move(from), std::move(until)});
+    void remove_range(base::ByteView from, base::ByteView until) {
+        add({Kind::kRemoveRange, from, until});
     }
+    void add(const Change& change);
 
-    [[nodiscard]] const std::vector<Change>& changes() const { return changes_; }
-    [[nodiscard]] std::size_t bytes() const { return bytes_; }
-    [[nodiscard]] bool empty() const { return changes_.empty(); }
+    // The views are valid until the batch changes or moves.
+    [[nodiscard]] std::vector<Change> changes() const;
+    [[nodiscard]] std::size_t size() const { return sizes_.size(); }
+    [[nodiscard]] std::size_t bytes() const { return bytes_.size(); }
+    [[nodiscard]] bool empty() const { return sizes_.empty(); }
     void clear() {
-        changes_.clear();
-        bytes_ = 0;
+        sizes_.clear();
+        bytes_.clear();
     }
 
 private:
-    void add(Change change) {
-        bytes_ += change.key.size() + change.value.size();
-        changes_.push_back(std::move(change));
-    }
+    struct Sizes {
+        Kind kind;
+        std::size_t key;
+        std::size_t value;
+    };
 
-    std::vector<Change> changes_;
-    std::size_t bytes_ = 0;
+    std::vector<Sizes> sizes_;
+    base::Bytes bytes_;  // Key, value, key, value, ...
 };
 
 }  // namespace distkv::storage

@@ -134,8 +134,8 @@ private:
         }
     }
 
-    void remove(Bytes name) {
-        step_.batch.remove(std::move(name));
+    void remove(ByteView name) {
+        step_.batch.remove(name);
         ++step_.versions_removed;
     }
 

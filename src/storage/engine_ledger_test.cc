@@ -48,17 +48,18 @@ Bytes random_value(Rng& rng) {
 
 void apply_to(Entries& entries, const Batch& batch) {
     for (const Batch::Change& change : batch.changes()) {
+        const Bytes key(change.key);
         switch (change.kind) {
             case Batch::Kind::kPut:
-                entries[change.key] = change.value;
+                entries[key] = change.value;
                 break;
             case Batch::Kind::kRemove:
-                entries.erase(change.key);
+                entries.erase(key);
                 break;
             case Batch::Kind::kRemoveRange:
                 if (change.key < change.value) {
-                    entries.erase(entries.lower_bound(change.key),
-                                  entries.lower_bound(change.value));
+                    entries.erase(entries.lower_bound(key),
+                                  entries.lower_bound(Bytes(change.value)));
                 }
                 break;
         }

@@ -105,9 +105,9 @@ private:
     static void apply(const Batch& batch, Rows& rows) {
         for (const Batch::Change& each : batch.changes()) {
             if (each.kind == Batch::Kind::kPut) {
-                rows[each.key] = each.value;
+                rows[Bytes(each.key)] = each.value;
             } else {
-                rows.erase(each.key);
+                rows.erase(Bytes(each.key));
             }
         }
     }

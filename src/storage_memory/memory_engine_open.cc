@@ -104,7 +104,7 @@ private:
                 engine_->generation_tried_ = record->generation;
                 engine_->table_.restore(sequence, {});
             } else if (record->kind == Record::Kind::kBatch) {
-                entries += record->batch.changes().size();
+                entries += record->batch.size();
                 engine_->table_.restore(sequence, record->batch);
             } else if (record->kind == Record::Kind::kEnd && record->entries == entries &&
                        at == content.size()) {

@@ -40,17 +40,17 @@ Result<Batch> read_changes(Decoder& in) {
     Batch batch;
     for (std::uint64_t i = 0; i < count; ++i) {
         const auto kind = TRY(in.fixed<std::uint8_t>());
-        Bytes key(TRY(in.bytes(in.rest().size())));
-        Bytes value(TRY(in.bytes(in.rest().size())));
+        const base::ByteView key = TRY(in.bytes(in.rest().size()));
+        const base::ByteView value = TRY(in.bytes(in.rest().size()));
         switch (kind) {
             case static_cast<std::uint8_t>(Batch::Kind::kPut):
-                batch.put(std::move(key), std::move(value));
+                batch.put(key, value);
                 break;
             case static_cast<std::uint8_t>(Batch::Kind::kRemove):
-                batch.remove(std::move(key));
+                batch.remove(key);
                 break;
             case static_cast<std::uint8_t>(Batch::Kind::kRemoveRange):
-                batch.remove_range(std::move(key), std::move(value));
+                batch.remove_range(key, value);
                 break;
             default:
                 return fail(Errc::kCorrupt, "a change of unknown kind " + std::to_string(kind));
@@ -88,7 +88,7 @@ Result<void> read_body(Decoder& in, Record& record) {
 Bytes batch_record(std::uint64_t sequence, const Batch& batch) {
     Encoder body;
     body.fixed(sequence);
-    body.varint(batch.changes().size());
+    body.varint(batch.size());
     for (const Batch::Change& change : batch.changes()) {
         body.fixed(static_cast<std::uint8_t>(change.kind));
         body.bytes(change.key);

@@ -35,7 +35,7 @@ void MemoryTable::change(const Batch& batch) {
     for (const Batch::Change& change : batch.changes()) {
         switch (change.kind) {
             case Batch::Kind::kPut:
-                set(change.key, change.value);
+                set(change.key, Bytes(change.value));
                 break;
             case Batch::Kind::kRemove:
                 set(change.key, std::nullopt);

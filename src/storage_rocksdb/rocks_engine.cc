@@ -201,7 +201,7 @@ public:
     }
 
     Result<storage::Sequence> apply(const Batch& batch) override {
-        rocksdb::WriteBatch translated(batch.bytes() + batch.changes().size() * kChangeBytes);
+        rocksdb::WriteBatch translated(batch.bytes() + batch.size() * kChangeBytes);
         rocksdb::Status status = translate(batch, translated);
         if (status.ok()) {
             rocksdb::WriteOptions how;

@@ -1,0 +1,33 @@
+#include "storage/batch.h"
+
+namespace distkv::storage {
+
+namespace {
+
+// Most batches fit, and so allocate twice in all.
+constexpr std::size_t kChangesAtFirst = 16;
+constexpr std::size_t kBytesAtFirst = 1000;
+
+}  // namespace
+
+void Batch::add(const Change& change) {
+    if (sizes_.empty()) {
+        sizes_.reserve(kChangesAtFirst);
+        bytes_.reserve(kBytesAtFirst);
+    }
+    sizes_.push_back({change.kind, change.key.size(), change.value.size()});
+    bytes_.append(change.key).append(change.value);
+}
+
+std::vector<Batch::Change> Batch::changes() const {
+    std::vector<Change> changes;
+    changes.reserve(sizes_.size());
+    const char* at = bytes_.data();
+    for (const Sizes& sizes : sizes_) {
+        changes.push_back({sizes.kind, {at, sizes.key}, {at + sizes.key, sizes.value}});
+        at += sizes.key + sizes.value;
+    }
+    return changes;
+}
+
+}  // namespace distkv::storage
