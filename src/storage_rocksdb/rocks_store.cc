@@ -13,6 +13,7 @@
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
 
+#include "base/check.h"
 #include "storage_rocksdb/key_filter.h"
 #include "storage_rocksdb/memtable.h"
 
@@ -131,6 +132,8 @@ void Watcher::raise_durable(std::uint64_t sequence) {
 
 void Watcher::OnFlushCompleted(rocksdb::DB*, const rocksdb::FlushJobInfo& info) {
     raise_durable(info.largest_seqno);
+    ++news_;
+    news_.notify_all();
 }
 
 void Watcher::OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo&) {
@@ -141,6 +144,8 @@ void Watcher::OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status*
     const std::lock_guard lock(mutex_);
     trouble_ = background_error(*status);
     troubled_ = true;
+    ++news_;
+    news_.notify_all();
 }
 
 // RocksDB would look for free space every five seconds, and refuse to resume meanwhile.
@@ -220,9 +225,26 @@ Result<void> Store::flush(std::uint64_t applied) const {
     if (!status.ok()) {
         return std::unexpected(background_error(status));
     }
+    TRY(wait_until_flushed(applied));
     watcher_->clear_trouble();
     watcher_->raise_durable(applied);
     return {};
+}
+
+// After a Resume() that failed, Flush() may begin the work and report success without waiting.
+Result<void> Store::wait_until_flushed(std::uint64_t applied) const {
+    for (;;) {
+        const std::uint32_t seen = watcher_->news().load();
+        std::uint64_t waiting = 0;
+        CHECK(db_->GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &waiting));
+        if (waiting == 0 || watcher_->durable() >= applied) {
+            return {};
+        }
+        if (auto trouble = watcher_->trouble()) {
+            return std::unexpected(*std::move(trouble));
+        }
+        watcher_->news().wait(seen);
+    }
 }
 
 Result<void> Store::compact(const storage::Range& range) const {

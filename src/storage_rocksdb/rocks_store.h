@@ -59,9 +59,13 @@ public:
     [[nodiscard]] std::optional<base::Error> trouble() const;
     void clear_trouble();
 
+    // Counts flushes that have ended and troubles that have begun. One can wait for the next.
+    [[nodiscard]] const std::atomic<std::uint32_t>& news() const { return news_; }
+
 private:
     std::atomic<std::uint64_t> durable_ = 0;
     std::atomic<std::uint64_t> compactions_ = 0;
+    std::atomic<std::uint32_t> news_ = 0;
     std::atomic<bool> troubled_ = false;  // So that the usual case takes no lock.
     mutable std::mutex mutex_;
     std::optional<base::Error> trouble_;
@@ -92,6 +96,7 @@ public:
 
 private:
     [[nodiscard]] bool has_room() const;
+    [[nodiscard]] base::Result<void> wait_until_flushed(std::uint64_t applied) const;
 
     std::shared_ptr<WatchedCache> cache_;
     std::shared_ptr<Watcher> watcher_;
