@@ -1,7 +1,5 @@
 #include "storage_rocksdb/memtable.h"
 
-#include <xxhash.h>
-
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -9,11 +7,9 @@
 #include <cstring>
 #include <new>
 #include <utility>
-#include <vector>
 
 #include "base/check.h"
 #include "base/rng.h"
-#include "storage/version_key.h"
 
 namespace distkv::storage_rocksdb {
 
@@ -66,43 +62,20 @@ bool comes_before(const Slice& a, const Slice& b) {
                                 : written(a) > written(b);
 }
 
-// All versions of a cell have the same hash.
-std::uint64_t hash_of_cell(const Slice& key) {
-    const base::ByteView name(key.data(), key.size() - sizeof(std::uint64_t));
-    const auto extents = storage::extents_of(name);
-    return XXH3_64bits(name.data(), extents ? extents->field : name.size());
-}
-
-bool is_removal(const Slice& key) {
-    return (written(key) & 0xffU) == 0;
-}
-
 class Rows {
 public:
     using Before = std::array<Link*, kLevelsMax>;  // On each level the last one before a key.
 
     // The first row that does not come before the key; null: there is none.
     Link* find(const Slice& key, Before& before) {
-        Link* last = head();
-        // What was found on one level is on all below, so its key need not be looked at again.
-        Link* found = nullptr;
-        for (std::size_t level = kLevelsMax; level-- > 0;) {
-            Link* next = last->at(level).load(std::memory_order_acquire);
-            while (next != found && comes_before(next->key(), key)) {
-                last = next;
-                next = last->at(level).load(std::memory_order_acquire);
-            }
-            before[level] = last;
-            found = next;
-        }
-        return found;
+        return descend(key, kLevelsMax, head(), nullptr, before);
     }
 
     // From the lowest level on, so that whoever sees it on one level finds it on those below.
     void insert(Link* row, std::size_t levels) {
-        const Before before = place_for(row->key(), levels);
+        move_finger_to(row->key());
         for (std::size_t level = 0; level < levels; ++level) {
-            std::atomic<Link*>& link = before[level]->at(level);
+            std::atomic<Link*>& link = std::exchange(finger_[level], row)->at(level);
             row->at(level).store(link.load(std::memory_order_relaxed), std::memory_order_relaxed);
             link.store(row, std::memory_order_release);
         }
@@ -127,57 +100,47 @@ public:
     }
 
 private:
-    static constexpr std::size_t kHints = std::size_t{1} << 16;  // 2 MiB.
-    static constexpr int kStepsFromHintMax = 8;
-
-    // Where the newest version of a cell was inserted, on the lowest levels. The next one belongs
-    // there too, and a search from the top would miss the processor's cache at most steps.
-    struct Hint {
-        std::uint64_t cell = 0;
-        std::array<Link*, 3> before{};
-    };
-
-    Before place_for(const Slice& key, std::size_t levels) {
-        const std::uint64_t cell = hash_of_cell(key);
-        Hint& hint = hints_[cell % kHints];
-        Before before;
-        std::ranges::copy(hint.before, before.begin());
-        if (hint.cell != cell || levels > hint.before.size() || !walk_on(key, levels, before)) {
-            find(key, before);
+    // Goes on from `last` on the level below `levels`, where `found` does not come before the key.
+    static Link* descend(const Slice& key, std::size_t levels, Link* last, Link* found,
+                         Before& before) {
+        for (std::size_t level = levels; level-- > 0;) {
+            Link* next = last->at(level).load(std::memory_order_acquire);
+            // What was found on one level is on all below, so its key need not be looked at again.
+            while (next != found && comes_before(next->key(), key)) {
+                last = next;
+                next = last->at(level).load(std::memory_order_acquire);
+            }
+            before[level] = last;
+            found = next;
         }
-        if (!is_removal(key)) {  // Old versions are removed. They stand behind the newest.
-            hint.cell = cell;
-            std::copy_n(before.begin(), hint.before.size(), hint.before.begin());
-        }
-        return before;
+        return found;
     }
 
-    // Moves `before` up to the key on the lowest levels. Returns false if the key is not just
-    // ahead.
-    bool walk_on(const Slice& key, std::size_t levels, Before& before) {
-        // On higher levels, `before` is never further than on the lowest.
-        if (before[0] == nullptr || (before[0] != head() && !comes_before(before[0]->key(), key))) {
-            return false;
+    // Rows come in sorted batches, so the next one belongs a little behind the last. The search
+    // climbs from there only as high as it must.
+    void move_finger_to(const Slice& key) {
+        if (finger_[0] == nullptr || !comes_before(finger_[0]->key(), key)) {
+            find(key, finger_);
+            return;
         }
-        int steps = 0;
-        for (std::size_t level = 0; level < levels; ++level) {
-            Link* next = before[level]->at(level).load(std::memory_order_relaxed);
-            while (next != nullptr && comes_before(next->key(), key)) {
-                if (++steps > kStepsFromHintMax) {
-                    return false;
-                }
-                before[level] =
-                    std::exchange(next, next->at(level).load(std::memory_order_relaxed));
+        std::size_t level = 0;
+        Link* last = nullptr;  // Comes before the key, on the level below.
+        Link* next = nullptr;
+        for (; level < kLevelsMax; ++level) {
+            next = finger_[level]->at(level).load(std::memory_order_relaxed);
+            if (next == nullptr || (next != last && !comes_before(next->key(), key))) {
+                break;
             }
+            last = next;
         }
-        return true;
+        descend(key, level, last, level < kLevelsMax ? next : nullptr, finger_);
     }
 
     Link* head() { return &head_.back(); }
     Link* unless_head(Link* link) { return link == head() ? nullptr : link; }
 
     std::array<Link, kLevelsMax> head_;
-    std::vector<Hint> hints_ = std::vector<Hint>(kHints);  // Only the writer uses them.
+    Before finger_{};  // On each level the last one up to the newest row. The writer's alone.
 };
 
 class Walk : public rocksdb::MemTableRep::Iterator {

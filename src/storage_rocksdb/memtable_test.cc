@@ -104,7 +104,7 @@ TEST_F(Memtables, AreWalkedBothWaysAndFromAnyKey) {
     db->ReleaseSnapshot(then);
 }
 
-// Versions of one cell are inserted by a hint. Here they come in any order, and among neighbours.
+// A row is inserted from where the last one was. Here they come in any order, among neighbours.
 TEST_F(Memtables, KeepVersionsOfCellsInOrder) {
     base::Rng rng(2);
     Model model;
