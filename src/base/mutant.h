@@ -28,6 +28,9 @@
     X(engine_mark_outside_batch, "the applied index is written in a batch of its own")            \
     X(engine_loses_range, "a range delete misses the last key of its range")                      \
     X(engine_filters_too_much, "the first row of many keys is looked for by the filter of one")   \
+    X(engine_flush_forgets_the_buffer, "a flush leaves out the rows that wait to be written")     \
+    X(engine_drops_a_refused_buffer, "rows that the store has refused are not written again")     \
+    X(engine_reads_past_the_buffer, "a stale row is read while its successor is being written")   \
     X(commands_set_keeps_expiry, "SET keeps the expiry that the value before it had")             \
     X(commands_increment_sees_expired, "INCR adds to a value whose time has come")                \
     X(commands_version_ignores_expiry, "a version does not tell when an expiry was set")          \

@@ -14,6 +14,7 @@
 #include "node/joining.h"
 #include "node/recovery_file.h"
 #include "os/endpoint.h"
+#include "storage_late/late_engine.h"
 #include "storage_rocksdb/rocks_engine.h"
 #include "world/deadline.h"
 #include "world/endpoint.h"
@@ -36,6 +37,12 @@ constexpr base::NodeId kNobodyYet{1};
 constexpr time::Duration kJoinsFor = 24h;  // Then whoever started it may have forgotten it.
 constexpr time::Duration kSeatsEvery = 2s;
 constexpr time::Duration kSaveAgainAfter = 5s;
+
+Task<Result<std::unique_ptr<storage::Engine>>> open_store(World& world,
+                                                          storage_rocksdb::RocksOptions options) {
+    auto rocks = CO_TRY(co_await storage_rocksdb::open(world, std::move(options)));
+    co_return storage_late::write_late(world, std::move(rocks));
+}
 
 std::string without_blanks_behind(std::string text) {
     text.erase(text.find_last_not_of(" \t\r\n") + 1);
@@ -271,7 +278,7 @@ private:
                                     std::filesystem::absolute(settings.data).string() + "/store",
                                 cache = settings.cache_bytes,
                                 memtable = options_.memtable_bytes](World& world) {
-            return storage_rocksdb::open(
+            return open_store(
                 world, {.directory = directory, .cache_bytes = cache, .memtable_bytes = memtable});
         };
         assembly.tier_bytes = settings.keys_bytes;

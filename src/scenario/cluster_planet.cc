@@ -1,7 +1,7 @@
 #include "scenario/cluster_planet.h"
 
 #include "base/check.h"
-#include "storage_memory/memory_engine.h"
+#include "scenario/engine.h"
 #include "time/duration_text.h"
 
 namespace distkv::scenario {
@@ -272,11 +272,9 @@ node::AssemblyOptions ClusterPlanet::options_of(const World& world) {
                                     .replica = {},
                                     .endpoint = "node-" + std::to_string(other) + ":7400"});
     }
-    options.open_engine =
-        [this](World& its) -> Task<base::Result<std::unique_ptr<storage::Engine>>> {
-        co_return CO_TRY(co_await storage_memory::MemoryEngine::open(
-            its,
-            {.would_block_ppm = would_block_ppm_, .stall_ppm = stall_ppm_, .flush_every = 2s}));
+    options.open_engine = [this](World& its) {
+        return open_engine(
+            its, {.would_block_ppm = would_block_ppm_, .stall_ppm = stall_ppm_, .flush_every = 2s});
     };
     options.host.log.segment_bytes = 1 << 20;
     options.host.log.zeros_ahead = 4096;

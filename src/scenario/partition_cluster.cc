@@ -6,8 +6,8 @@
 #include "base/check.h"
 #include "clock/ceiling_file.h"
 #include "directory/partition.h"
+#include "scenario/engine.h"
 #include "storage/checksum.h"
-#include "storage_memory/memory_engine.h"
 #include "time/geography.h"
 
 namespace distkv::scenario {
@@ -166,12 +166,11 @@ Task<Result<void>> PartitionCluster::run_once(World& world) {
     const time::Hlc floor = CO_TRY(co_await file.load());
     clock::DurableClock clock(world, std::move(file), floor, kLeapsBelow);
     co_await clock.catch_up();
-    partition::Store store(
-        world,
-        CO_TRY(co_await storage_memory::MemoryEngine::open(
-            world,
-            {.would_block_ppm = would_block_ppm_, .stall_ppm = stall_ppm_, .flush_every = 2s})),
-        kTierBytes);
+    partition::Store store(world,
+                           CO_TRY(co_await open_engine(world, {.would_block_ppm = would_block_ppm_,
+                                                               .stall_ppm = stall_ppm_,
+                                                               .flush_every = 2s})),
+                           kTierBytes);
     Node node(*this, world, store);
     const auto host = CO_TRY(co_await Host::open(
         world, options_,

@@ -1,6 +1,7 @@
 // An ordered map from bytes to bytes that keeps what was flushed: what stands below the versioned
 // store. Two implementations: RocksDB (storage_rocksdb), and memory (memory_engine.h), which the
-// simulator uses; one conformance suite holds both to what is promised here.
+// simulator uses. A node puts a third in front of either, which writes late and sorted
+// (storage_late). One conformance suite holds all to what is promised here.
 //
 //   * apply() is atomic, takes effect at once, and is durable after a flush: a crash goes back to
 //     some prefix of the batches, at least to that of the last flush that was acknowledged. There
@@ -20,6 +21,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -144,6 +146,16 @@ public:
 
     // Roughly what the range takes on the disk. What is not flushed yet may count for nothing.
     virtual world::Task<base::Result<std::uint64_t>> disk_bytes(Range range) = 0;
+};
+
+// An engine that can stand behind the one that writes late.
+class BulkEngine : public Engine {
+public:
+    // As apply(), for many changes, best in the order of their keys. `make` is called off the
+    // reactor, and owns the bytes that it names. The changes take effect at some moment before the
+    // answer. Nothing else may be applied meanwhile.
+    using MakeChanges = std::function<std::vector<Batch::Change>()>;
+    virtual world::Task<base::Result<Sequence>> apply_off_reactor(MakeChanges make) = 0;
 };
 
 }  // namespace distkv::storage

@@ -8,6 +8,7 @@
 #include "sim/planet.h"
 #include "storage/engine_conformance_test.h"
 #include "storage/versions_model_test.h"
+#include "storage_late/late_engine.h"
 #include "storage_memory/memory_engine.h"
 
 namespace distkv::storage_memory {
@@ -21,22 +22,31 @@ using namespace std::chrono_literals;
 
 class MemoryStores : public storage::conformance::Stores {
 public:
-    explicit MemoryStores(std::uint64_t seed) {
+    MemoryStores(std::uint64_t seed, bool late) {
         base::Rng rng = base::Rng(seed).fork("options");
         options_.would_block_ppm = rng.chance(500'000) ? 200'000 : 0;
         options_.stall_ppm = rng.chance(500'000) ? 50'000 : 0;
         options_.journal_bytes_min = std::size_t{1} << rng.between(8, 16);
+        if (late) {
+            const std::size_t bytes = std::size_t{1} << rng.between(8, 16);
+            late_ = {.write_bytes = bytes, .bytes_max = 4 * bytes};
+        }
     }
 
     Task<Result<std::unique_ptr<Engine>>> open(World& world, std::string name) override {
         MemoryEngineOptions options = options_;
         options.directory = std::move(name);
-        co_return CO_TRY(co_await MemoryEngine::open(world, std::move(options)));
+        auto engine = CO_TRY(co_await MemoryEngine::open(world, std::move(options)));
+        if (late_) {
+            co_return storage_late::write_late(world, std::move(engine), *late_);
+        }
+        co_return std::move(engine);
     }
     [[nodiscard]] std::string directory(const std::string& name) const override { return name; }
 
 private:
     MemoryEngineOptions options_;
+    std::optional<storage_late::LateOptions> late_;
 };
 
 // Crashes the one node soon after each of its starts, half of the time in the middle of a write.
@@ -80,6 +90,7 @@ struct Troubles {
     int crashes = 0;
     sim::Weather weather = sim::Weather::calm();
     std::size_t steps = 300;
+    bool late = false;  // The engine stands behind the one that writes late.
 };
 
 Task<void> for_ever(World& world) {
@@ -92,7 +103,7 @@ using LifeOf = std::function<Task<void>(World& world, storage::conformance::Stor
 // Lives until it crashes; after the last crash it lives on for a while.
 void run(std::uint64_t seed, Troubles troubles, const LifeOf& live,
          const std::vector<std::string>& problems) {
-    MemoryStores stores(seed);
+    MemoryStores stores(seed, troubles.late);
     // Small sectors, so that a write is often torn between two batches.
     troubles.weather.sector_bytes = std::size_t{1} << base::Rng(seed).fork("sectors").between(5, 9);
     int lives_left = troubles.crashes;
@@ -179,6 +190,26 @@ TEST(MemoryEngineConformance, TheLargestValues) {
     ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
 }
 
+TEST(LateEngineConformance, MatchesTheModelThroughCrashesAndAFailingDisk) {
+    std::map<std::string, std::uint64_t> done;
+    for (std::uint64_t seed = 3000; seed < 3000 + base::seeds_here(400); ++seed) {
+        Ledger ledger{.seed = seed};
+        Troubles troubles{.crashes = static_cast<int>(seed % 4), .late = true};
+        if (seed % 3 == 0) {
+            troubles.weather.disk_write_error_ppm = 100'000;
+            troubles.weather.on[static_cast<std::size_t>(sim::Fault::kDiskWriteError)] = true;
+        }
+        run(ledger, troubles);
+        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
+        add(done, ledger);
+    }
+    for (const char* what :
+         {"stalled", "get would block", "first would block", "cursor would block", "walks",
+          "flushed", "flush failed", "compacted", "checkpoints", "batches lost", "nothing lost"}) {
+        EXPECT_GT(done[what], 50U / base::kSlowness) << what;
+    }
+}
+
 // ---- the versioned store on this engine
 
 void run(storage::versions::Ledger& ledger, const Troubles& troubles) {
@@ -190,16 +221,16 @@ void run(storage::versions::Ledger& ledger, const Troubles& troubles) {
         ledger.problems);
 }
 
-storage::versions::Ledger versions(std::uint64_t seed) {
+storage::versions::Ledger versions(std::uint64_t seed, bool late = false) {
     storage::versions::Ledger ledger{.seed = seed, .plan = storage::versions::make_plan(seed, 150)};
-    run(ledger, {.crashes = seed % 3 == 0 ? 0 : 2, .steps = 250});
+    run(ledger, {.crashes = seed % 3 == 0 ? 0 : 2, .steps = 250, .late = late});
     return ledger;
 }
 
 TEST(VersionsInMemory, MatchTheModelAndSurviveCrashes) {
     std::map<std::string, std::uint64_t> done;
     for (std::uint64_t seed = 0; seed < base::seeds_here(500); ++seed) {
-        const storage::versions::Ledger ledger = versions(seed);
+        const storage::versions::Ledger ledger = versions(seed, seed % 2 == 1);
         ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
         for (const auto& [what, times] : ledger.done) {
             done[what] += times;
@@ -226,11 +257,11 @@ TEST(VersionsInMemory, SeedsThatFoundBugs) {
 #if DISTKV_MUTANTS
 
 // The first seed whose checker sees it.
-bool is_caught(std::string_view bug) {
+bool is_caught(std::string_view bug, bool late = false) {
     const base::PlantedBug planted(bug);
     for (std::uint64_t seed = 1000; seed < 1500; ++seed) {
         Ledger ledger{.seed = seed};
-        run(ledger, {.crashes = 3, .steps = 100});
+        run(ledger, {.crashes = 3, .steps = 100, .late = late});
         if (!ledger.problems.empty()) {
             return true;
         }
@@ -242,6 +273,12 @@ TEST(MemoryEngineConformance, CatchesPlantedBugs) {
     EXPECT_TRUE(is_caught("engine_skips_sync"));
     EXPECT_TRUE(is_caught("engine_mark_outside_batch"));
     EXPECT_TRUE(is_caught("engine_loses_range"));
+}
+
+TEST(LateEngineConformance, CatchesPlantedBugs) {
+    EXPECT_TRUE(is_caught("engine_flush_forgets_the_buffer", true));
+    EXPECT_TRUE(is_caught("engine_drops_a_refused_buffer", true));
+    EXPECT_TRUE(is_caught("engine_reads_past_the_buffer", true));
 }
 
 // (A mark outside its batch is for the engine's own suite to catch: effects that are applied again

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "storage_memory/memory_journal.h"
+#include "world/off_reactor.h"
 
 namespace distkv::storage_memory {
 
@@ -173,6 +174,20 @@ Result<Sequence> MemoryEngine::apply(const Batch& batch) {
     pending_.push_back({table_.newest(), journal::batch_record(table_.newest(), batch)});
     pending_bytes_ += pending_.back().record.size();
     return Sequence{table_.newest()};
+}
+
+Task<Result<Sequence>> MemoryEngine::apply_off_reactor(MakeChanges make) {
+    auto making = world::off_reactor(world_, [make = std::move(make)] {
+        Batch batch;
+        for (const Batch::Change& change : make()) {
+            batch.add(change);
+        }
+        return batch;
+    });
+    const Result<Sequence> applied = apply(co_await std::move(making));
+    // Others see the changes before the caller hears of them, as they do when a thread writes.
+    co_await world_.sleep_for(std::chrono::microseconds(100));
+    co_return applied;
 }
 
 Task<Result<std::uint64_t>> MemoryEngine::disk_bytes(Range range) {

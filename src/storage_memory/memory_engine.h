@@ -59,7 +59,7 @@ struct MemoryEngineOptions {
     std::size_t journal_bytes_min = std::size_t{64} << 10;
 };
 
-class MemoryEngine : public Engine {
+class MemoryEngine : public storage::BulkEngine {
 public:
     static world::Task<base::Result<std::unique_ptr<MemoryEngine>>> open(
         world::World& world, MemoryEngineOptions options);
@@ -75,6 +75,7 @@ public:
                                                     std::size_t bytes_max,
                                                     const Snapshot* at) override;
     base::Result<Sequence> apply(const Batch& batch) override;
+    world::Task<base::Result<Sequence>> apply_off_reactor(MakeChanges make) override;
     world::Task<base::Result<void>> flush() override;
     [[nodiscard]] Sequence durable() const override { return {durable_}; }
     world::Task<base::Result<void>> compact(Range range) override;  // Writes a new image.

@@ -32,7 +32,7 @@ using world::World;
 using namespace std::chrono_literals;
 
 void run(Ledger& ledger, const std::string& root, std::size_t steps, int lives) {
-    RocksStores stores(root);
+    RocksStores stores(root, ledger.seed);
     on_one_node([&](World& world) -> Task<void> {
         for (int i = 0; i < lives && ledger.problems.empty(); ++i) {
             co_await storage::conformance::live(world, stores, ledger, steps);
@@ -73,7 +73,7 @@ TEST(VersionsOnRocks, MatchTheModel) {
     std::map<std::string, std::uint64_t> done;
     for (std::uint64_t seed = 0; seed < base::seeds_here(60); ++seed) {
         const TemporaryDirectory directory;
-        RocksStores stores(directory.path());
+        RocksStores stores(directory.path(), seed);
         storage::versions::Ledger ledger{.seed = seed,
                                          .plan = storage::versions::make_plan(seed, 400)};
         on_one_node([&](World& world) -> Task<void> {
@@ -164,7 +164,7 @@ void write_until_killed(std::uint64_t seed, const std::string& root, Told& told)
     const auto files = std::make_shared<DeadlyFileSystem>(in_a_write ? rng.between(0, 60'000)
                                                                      : std::int64_t{1} << 40);
     const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files);
-    RocksStores stores(root, env.get());
+    RocksStores stores(root, seed, env.get());
     // A flush that was asked for ends between two of our batches; RocksDB's own may end anywhere.
     Ledger ledger{.seed = seed, .undisturbed = in_a_write && rng.chance(700'000)};
     ledger.tell = [&told](const Ledger& now) {

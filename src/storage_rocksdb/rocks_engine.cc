@@ -115,9 +115,9 @@ rocksdb::Status remove_range(const Batch::Change& change, rocksdb::WriteBatch& o
                                                          : rocksdb::Status();
 }
 
-rocksdb::Status translate(const Batch& batch, rocksdb::WriteBatch& out) {
+rocksdb::Status translate(const std::vector<Batch::Change>& changes, rocksdb::WriteBatch& out) {
     rocksdb::Status status;
-    for (const Batch::Change& change : batch.changes()) {
+    for (const Batch::Change& change : changes) {
         switch (change.kind) {
             case Batch::Kind::kPut:
                 status = out.Put(change.key, change.value);
@@ -136,7 +136,39 @@ rocksdb::Status translate(const Batch& batch, rocksdb::WriteBatch& out) {
     return status;
 }
 
-class RocksEngine : public storage::Engine {
+struct Written {
+    rocksdb::Status status;
+    bool removes_range = false;
+};
+
+enum class Slowdown : std::uint8_t { kRefuses, kWaits };
+
+Written write(rocksdb::DB& db, const std::vector<Batch::Change>& changes, Slowdown slowdown) {
+    constexpr std::size_t kChangeBytes = 12;  // Kind and lengths in a WriteBatch.
+    std::size_t bytes = kChangeBytes;
+    for (const Batch::Change& change : changes) {
+        bytes += kChangeBytes + change.key.size() + change.value.size();
+    }
+    rocksdb::WriteBatch translated(bytes);
+    rocksdb::Status status = translate(changes, translated);
+    if (status.ok()) {
+        rocksdb::WriteOptions how;
+        how.disableWAL = true;
+        how.no_slowdown = slowdown == Slowdown::kRefuses;
+        status = db.Write(how, &translated);
+    }
+    return {status, translated.HasDeleteRange()};
+}
+
+// RocksDB charges a refused batch to its budget too: a large one that did not wait out a slowdown
+// would never get through. A full stop is not waited for, since cold reads need the same thread.
+Slowdown off_the_reactor(rocksdb::DB& db) {
+    std::uint64_t stopped = 0;
+    db.GetIntProperty(rocksdb::DB::Properties::kIsWriteStopped, &stopped);
+    return stopped != 0 ? Slowdown::kRefuses : Slowdown::kWaits;
+}
+
+class RocksEngine : public storage::BulkEngine {
 public:
     RocksEngine(world::World& world, StoreRef store)
         : world_(world),
@@ -201,22 +233,15 @@ public:
     }
 
     Result<storage::Sequence> apply(const Batch& batch) override {
-        rocksdb::WriteBatch translated(batch.bytes() + batch.size() * kChangeBytes);
-        rocksdb::Status status = translate(batch, translated);
-        if (status.ok()) {
-            rocksdb::WriteOptions how;
-            how.disableWAL = true;
-            how.no_slowdown = true;
-            status = store_->db().Write(how, &translated);
-        }
-        if (!status.ok()) {
-            return std::unexpected(refusal(status));
-        }
-        applied_ = store_->db().GetLatestSequenceNumber();
-        if (translated.HasDeleteRange() && has_many_rows_in_memory() && sheds_wanted_++ == 0) {
-            healing_.spawn("shed", shed());
-        }
-        return storage::Sequence{applied_};
+        return note(write(store_->db(), batch.changes(), Slowdown::kRefuses));
+    }
+
+    Task<Result<storage::Sequence>> apply_off_reactor(MakeChanges make) override {
+        auto writing = world::off_reactor(world_, [store = store_, make = std::move(make)] {
+            const std::vector<Batch::Change> changes = make();
+            return write(store->db(), changes, off_the_reactor(store->db()));
+        });
+        co_return note(co_await std::move(writing));
     }
 
     Task<Result<void>> flush() override {
@@ -259,9 +284,19 @@ public:
     }
 
 private:
-    static constexpr std::size_t kChangeBytes = 12;             // Kind and lengths in a WriteBatch.
     static constexpr std::uint64_t kRowsSteppedOverMax = 1000;  // A tenth of a millisecond.
     static constexpr time::Duration kHealAgainAfter = std::chrono::milliseconds(500);
+
+    Result<storage::Sequence> note(const Written& written) {
+        if (!written.status.ok()) {
+            return std::unexpected(refusal(written.status));
+        }
+        applied_ = store_->db().GetLatestSequenceNumber();
+        if (written.removes_range && has_many_rows_in_memory() && sheds_wanted_++ == 0) {
+            healing_.spawn("shed", shed());
+        }
+        return storage::Sequence{applied_};
+    }
 
     // The engine may have gone when the blocks come.
     static Task<Result<void>> keep(std::shared_ptr<Brought> brought, Task<Result<Pins>> bringing) {
@@ -383,8 +418,9 @@ Result<void> check(const RocksOptions& options) {
 
 }  // namespace
 
-Task<Result<std::unique_ptr<storage::Engine>>> open_on(world::World& world, RocksOptions options,
-                                                       rocksdb::Env* env) {
+Task<Result<std::unique_ptr<storage::BulkEngine>>> open_on(world::World& world,
+                                                           RocksOptions options,
+                                                           rocksdb::Env* env) {
     CO_TRY(check(options));
     auto store = CO_TRY(co_await world::off_reactor(world, [options = std::move(options), env] {
         return without_exceptions([&] { return Store::open(options, env); });
@@ -392,7 +428,7 @@ Task<Result<std::unique_ptr<storage::Engine>>> open_on(world::World& world, Rock
     co_return std::make_unique<RocksEngine>(world, std::move(store));
 }
 
-Task<Result<std::unique_ptr<storage::Engine>>> open(world::World& world, RocksOptions options) {
+Task<Result<std::unique_ptr<storage::BulkEngine>>> open(world::World& world, RocksOptions options) {
     co_return co_await open_on(world, std::move(options), nullptr);
 }
 

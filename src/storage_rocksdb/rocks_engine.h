@@ -44,8 +44,8 @@ inline constexpr std::size_t kCacheBytesMin = base::limits::kBlockCacheBytesMin;
 
 // Opens what is there, or begins a new database. kCorrupt: damaged; verify() says more. kInvalid:
 // the options are wrong. kRetry: another process (or an engine not yet gone) has it open.
-world::Task<base::Result<std::unique_ptr<storage::Engine>>> open(world::World& world,
-                                                                 RocksOptions options);
+world::Task<base::Result<std::unique_ptr<storage::BulkEngine>>> open(world::World& world,
+                                                                     RocksOptions options);
 
 // The rest reads a database that no engine has open, changes nothing, and blocks.
 

@@ -12,6 +12,7 @@
 #include <rocksdb/file_system.h>
 #include <rocksdb/perf_context.h>
 
+#include "base/slowness.h"
 #include "os/node.h"
 #include "storage_rocksdb/rocks_stores_test.h"
 
@@ -30,9 +31,9 @@ std::string key(int i) {
     return "key" + std::to_string(1'000'000 + i);
 }
 
-Batch put(std::string key, std::string value) {
+Batch put(base::ByteView key, base::ByteView value) {
     Batch batch;
-    batch.put(std::move(key), std::move(value));
+    batch.put(key, value);
     return batch;
 }
 
@@ -339,6 +340,53 @@ TEST(RocksEngine, TakesWritesAgainWithoutAFlushOfOurs) {
     });
 }
 
+TEST(LateOnRocks, ABufferThatAFullDiskRefusesIsKept) {
+    const TemporaryDirectory root;
+    std::atomic<bool> full = false;
+    const std::unique_ptr<rocksdb::Env> env =
+        rocksdb::NewCompositeEnv(std::make_shared<FullFileSystem>(full));
+    on_one_node([&](World& world) -> Task<void> {
+        RocksStores stores(root.path(), 1, env.get());
+        auto engine = (co_await stores.open(world, "store")).value();
+        EXPECT_TRUE(engine->apply(put("a", "1")));
+        full = true;
+        EXPECT_FALSE(co_await engine->flush());
+        const storage::Sequence kept = engine->apply(put("b", "2")).value();
+        EXPECT_EQ((co_await engine->flush()).error().code, Errc::kFull);
+        EXPECT_EQ(engine->apply(put("c", "3")).error().code, Errc::kFull);
+        EXPECT_EQ(engine->get("b", nullptr)->value, "2");
+        EXPECT_LT(engine->durable(), kept);
+        full = false;
+        co_await world.sleep_for(2s);
+        EXPECT_TRUE(co_await engine->flush());
+        EXPECT_EQ(engine->durable(), kept);
+    });
+    std::string rows;
+    EXPECT_TRUE(for_each_entry(root.path() + "/store",
+                               [&](auto name, auto value) { rows.append(name).append(value); }));
+    EXPECT_EQ(rows, "a1b2");
+}
+
+// RocksDB would bring in only the first rows, which the buffer has removed.
+TEST(LateOnRocks, OnePrefetchPassesAllThatTheBufferHasRemoved) {
+    const TemporaryDirectory root;
+    on_one_node([&](World& world) -> Task<void> {
+        auto rocks = (co_await open(world, small_options(root.path() + "/store"))).value();
+        co_await fill(*rocks);
+        EXPECT_TRUE(co_await rocks->compact({}));  // No file is replaced from here on.
+        const auto engine = storage_late::write_late(world, std::move(rocks));
+        Batch removals;
+        for (int i = 0; i < 9000; ++i) {
+            removals.remove(key(i));
+        }
+        EXPECT_TRUE(engine->apply(removals));
+        EXPECT_EQ(engine->first("key", "kez")->presence, Presence::kWouldBlock);
+        std::vector<storage::Range> ranges(1, {"key", "kez"});
+        EXPECT_TRUE(co_await engine->prefetch_ranges(std::move(ranges), 100, nullptr));
+        EXPECT_EQ(engine->first("key", "kez")->key, key(9000));
+    });
+}
+
 TEST(RocksEngine, SaysWhatARangeTakesOnTheDisk) {
     const TemporaryDirectory root;
     on_one_node([&](World& world) -> Task<void> {
@@ -404,8 +452,7 @@ TEST(RocksEngine, AnOldVersionBelowManyLargeOnesCanBeRead) {
     });
 }
 
-TEST(RocksEngine, WorksOnARealReactor) {
-    const TemporaryDirectory root;
+void on_a_real_node(const TemporaryDirectory& root, const sim::Program& program) {
     std::filesystem::create_directories(root.path() + "/node");
     os::NodeOptions options;
     options.node = {1};
@@ -414,11 +461,31 @@ TEST(RocksEngine, WorksOnARealReactor) {
     options.log_level = base::LogLevel::kError;
     auto node = os::Node::make(std::move(options));
     ASSERT_TRUE(node.has_value()) << node.error().detail;
-    bool ended = false;
-    (*node)->start(
-        [&](World& world) { return write_and_read(world, root.path() + "/store", ended); });
+    (*node)->start(program);
     (*node)->join();
+}
+
+TEST(RocksEngine, WorksOnARealReactor) {
+    const TemporaryDirectory root;
+    bool ended = false;
+    on_a_real_node(
+        root, [&](World& world) { return write_and_read(world, root.path() + "/store", ended); });
     EXPECT_TRUE(ended);
+}
+
+// Only here does a thread write while the reactor reads.
+TEST(LateOnRocks, MatchesTheModelOnARealReactor) {
+    for (std::uint64_t seed = 0; seed < base::seeds_here(12); ++seed) {
+        const TemporaryDirectory root;
+        RocksStores stores(root.path(), 3 * seed + 1);
+        // Undisturbed, the store is not opened anew while the thread still holds it.
+        storage::conformance::Ledger ledger{.seed = seed, .undisturbed = true};
+        on_a_real_node(root, [&](World& world) {
+            return storage::conformance::live(world, stores, ledger, 3000);
+        });
+        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
+        EXPECT_GT(ledger.done["applied"], 1000U);
+    }
 }
 
 }  // namespace

@@ -107,8 +107,8 @@ private:
 using StoreRef = std::shared_ptr<const Store>;
 
 // For tests, which bring an Env that fails.
-world::Task<base::Result<std::unique_ptr<storage::Engine>>> open_on(world::World& world,
-                                                                    RocksOptions options,
-                                                                    rocksdb::Env* env);
+world::Task<base::Result<std::unique_ptr<storage::BulkEngine>>> open_on(world::World& world,
+                                                                        RocksOptions options,
+                                                                        rocksdb::Env* env);
 
 }  // namespace distkv::storage_rocksdb

@@ -11,6 +11,7 @@
 
 #include "sim/one_node.h"
 #include "storage/engine_conformance_test.h"
+#include "storage_late/late_engine.h"
 #include "storage_rocksdb/rocks_store.h"
 
 namespace distkv::storage_rocksdb {
@@ -47,12 +48,19 @@ inline RocksOptions small_options(std::string directory) {
 
 class RocksStores : public storage::conformance::Stores {
 public:
-    explicit RocksStores(std::string root, rocksdb::Env* env = nullptr)
-        : root_(std::move(root)), env_(env) {}
+    // Two seeds in three write late, as a node does.
+    RocksStores(std::string root, std::uint64_t seed, rocksdb::Env* env = nullptr)
+        : root_(std::move(root)), seed_(seed), env_(env) {}
 
     world::Task<base::Result<std::unique_ptr<storage::Engine>>> open(world::World& world,
                                                                      std::string name) override {
-        co_return co_await open_on(world, small_options(directory(name)), env_);
+        auto rocks = CO_TRY(co_await open_on(world, small_options(directory(name)), env_));
+        if (seed_ % 3 == 0) {
+            co_return std::move(rocks);
+        }
+        const std::size_t bytes = std::size_t{1} << (8 + seed_ % 8);
+        co_return storage_late::write_late(world, std::move(rocks),
+                                           {.write_bytes = bytes, .bytes_max = 8 * bytes});
     }
     [[nodiscard]] std::string directory(const std::string& name) const override {
         return root_ + "/" + name;
@@ -60,6 +68,7 @@ public:
 
 private:
     std::string root_;
+    std::uint64_t seed_;
     rocksdb::Env* env_;
 };
 
