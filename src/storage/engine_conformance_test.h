@@ -43,7 +43,7 @@ using Entries = std::map<base::Bytes, base::Bytes>;
 inline const base::Bytes kMark = "m";
 
 base::Bytes random_key(base::Rng& rng);
-Range random_range_of_key(base::Rng& rng);  // Of what an engine may know to be one key.
+Range random_range_of_key(base::Rng& rng);  // Of what an engine may know to be one key or element.
 
 void apply_to(Entries& entries, const Batch& batch);
 

@@ -31,7 +31,10 @@ Bytes random_key(Rng& rng) {
 }
 
 Range random_range_of_key(Rng& rng) {
-    const Bytes key = key_prefix({{1}, {0}, random_bytes(rng)});
+    const model::KeyName name{{1}, {0}, random_bytes(rng)};
+    const Bytes key = rng.chance(600'000)
+                          ? key_prefix(name)
+                          : element_prefix(name, crdt::Tag::kMember, Bytes(rng.below(3), '\0'));
     return {key + random_bytes(rng), rng.chance(300'000) ? behind(key) : key + random_bytes(rng)};
 }
 

@@ -6,6 +6,7 @@
 #include <bit>
 #include <utility>
 
+#include "storage/part.h"
 #include "storage/version_key.h"
 
 namespace distkv::storage_late {
@@ -24,12 +25,6 @@ ByteView key_of(ByteView row) {
     return row.starts_with(kOwn) ? kOwn : row.substr(0, storage::key_extent(row).value_or(0));
 }
 
-// Whether a range that begins in the key ends in it too, or right behind it.
-bool ends_with_key(ByteView key, ByteView until) {
-    return until.starts_with(key) || (until.size() == key.size() && until.back() == '\1' &&
-                                      until.starts_with(key.substr(0, key.size() - 1)));
-}
-
 // The first bytes as a number, which decides most comparisons without a look at the row.
 std::uint64_t head_of(ByteView name) {
     static_assert(std::endian::native == std::endian::little);
@@ -41,18 +36,21 @@ std::uint64_t head_of(ByteView name) {
 }  // namespace
 
 Buffer::Buffer(std::size_t bytes_expected)
-    : last_by_hash_(std::bit_ceil(bytes_expected / kRowBytes), kNone) {}
+    : last_notes_(std::bit_ceil(bytes_expected / kRowBytes), kNone) {}
 
 void Buffer::add(const storage::Batch& batch) {
     for (const Change& change : batch.changes()) {
-        Row row{{change.kind, keep(change.key), keep(change.value)}};
-        if (change.kind == Kind::kRemoveRange) {
+        const bool is_range = change.kind == Kind::kRemoveRange;
+        if (is_range) {
             ranges_.push_back(count());
-            row.is_in_order = true;
         } else {
-            row.before = std::exchange(last_of(key_of(change.key)), count());
+            const ByteView key = key_of(change.key);
+            note(key);
+            if (const ByteView part = storage::part_of(change.key); part.size() > key.size()) {
+                note(part);
+            }
         }
-        rows_.push_back(row);
+        rows_.push_back({{change.kind, keep(change.key), keep(change.value)}, is_range});
     }
     bytes_ += batch.bytes() + batch.size() * kRowBytes;
 }
@@ -65,8 +63,14 @@ ByteView Buffer::keep(ByteView bytes) {
     return {room, bytes.copy(room, bytes.size())};
 }
 
-Buffer::Count& Buffer::last_of(ByteView key) {
-    return last_by_hash_[XXH3_64bits(key.data(), key.size()) & (last_by_hash_.size() - 1)];
+Buffer::Count& Buffer::last_note(ByteView prefix) {
+    return last_notes_[XXH3_64bits(prefix.data(), prefix.size()) & (last_notes_.size() - 1)];
+}
+
+// Of the row that is being added.
+void Buffer::note(ByteView prefix) {
+    const auto next = static_cast<Count>(notes_.size());
+    notes_.push_back({.row = count(), .before = std::exchange(last_note(prefix), next)});
 }
 
 // ---- looking
@@ -74,10 +78,11 @@ Buffer::Count& Buffer::last_of(ByteView key) {
 bool Buffer::touches(ByteView from, ByteView until) {
     const auto is_below_until = [until](ByteView name) { return until.empty() || name < until; };
     bool may_have_rows = true;
-    if (const ByteView key = key_of(from); !key.empty() && ends_with_key(key, until)) {
-        const Count last = last_of(key);
-        may_have_rows = last != kNone;
-        put_key_in_order(last);
+    if (storage::is_of_one_part(from, until)) {
+        may_have_rows = put_noted_in_order(storage::part_of(from));
+    } else if (const ByteView key = key_of(from);
+               !key.empty() && storage::ends_with_prefix(key, until)) {
+        may_have_rows = put_noted_in_order(key);
     } else {
         for (; in_order_until_ < count(); ++in_order_until_) {
             put_in_order(in_order_until_);
@@ -90,14 +95,19 @@ bool Buffer::touches(ByteView from, ByteView until) {
            });
 }
 
-// Older rows first. So what came before a row that is in order is in order too.
-void Buffer::put_key_in_order(Count last) {
-    for (Count row = last; row != kNone && !rows_[row].is_in_order; row = rows_[row].before) {
-        scratch_.push_back(row);
+// Older rows first, so that each name ends with its newest. False: no row has that prefix.
+bool Buffer::put_noted_in_order(ByteView prefix) {
+    Count& last = last_note(prefix);
+    if (last == kNone) {
+        return false;
+    }
+    for (Count at = std::exchange(last, kInOrder); at < kInOrder; at = notes_[at].before) {
+        scratch_.push_back(notes_[at].row);
     }
     for (; !scratch_.empty(); scratch_.pop_back()) {
         put_in_order(scratch_.back());
     }
+    return true;
 }
 
 void Buffer::put_in_order(Count row) {

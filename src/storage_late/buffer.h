@@ -1,8 +1,8 @@
 // Changes that wait to be written, in the order in which they came; internal to this module.
 //
 // A buffer only grows, so a count of changes names one of its states for ever. Adding a row copies
-// its bytes and notes it under the hash of its key (storage/version_key.h). Rows are put in order
-// only when somebody looks for them: those of one key, or all for a range of many keys.
+// its bytes and notes it under the hash of its key, and of its element if it has one. Rows are put
+// in order only when somebody looks for them: those of one element, those of one key, or all.
 //
 // It belongs to the reactor. Once nothing is added any more, any thread may call sorted().
 #pragma once
@@ -53,24 +53,30 @@ public:
 private:
     static constexpr Count kNone = UINT32_MAX;
 
+    static constexpr Count kInOrder = kNone - 1;  // There were notes, and their rows are in order.
+
     struct Row {
         Change change;
-        // Until the row is in names_: the row before it with the same hash. From then on: the row
-        // before it with the same name.
-        Count before = kNone;
         bool is_in_order = false;
+        Count before = kNone;  // Once it is in order: the row before it with the same name.
+    };
+    struct Note {
+        Count row;
+        Count before;  // The note before it with the same hash, kNone or kInOrder.
     };
 
     base::ByteView keep(base::ByteView bytes);
-    Count& last_of(base::ByteView key);
+    Count& last_note(base::ByteView prefix);
+    void note(base::ByteView prefix);
     void put_in_order(Count row);
-    void put_key_in_order(Count last);
+    bool put_noted_in_order(base::ByteView prefix);
     [[nodiscard]] const Change* range_over(base::ByteView name, Count from, Count until) const;
 
     std::pmr::monotonic_buffer_resource memory_;
     std::vector<Row> rows_;
-    std::vector<Count> ranges_;        // The rows that remove a range.
-    std::vector<Count> last_by_hash_;  // The newest row of the keys with that hash.
+    std::vector<Count> ranges_;  // The rows that remove a range.
+    std::vector<Note> notes_;
+    std::vector<Count> last_notes_;  // By hash.
     Names names_{&memory_};
     Count in_order_until_ = 0;
     std::vector<Count> scratch_;

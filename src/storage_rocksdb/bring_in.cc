@@ -11,10 +11,10 @@ namespace distkv::storage_rocksdb {
 using base::Bytes;
 using base::Result;
 
-rocksdb::ReadOptions walking(bool in_one_key) {
+rocksdb::ReadOptions walking(bool in_one_part) {
     rocksdb::ReadOptions how;
-    how.total_order_seek = !in_one_key;
-    how.prefix_same_as_start = in_one_key;
+    how.total_order_seek = !in_one_part;
+    how.prefix_same_as_start = in_one_part;
     return how;
 }
 
@@ -66,7 +66,7 @@ Result<Pins> bring_ranges(const StateRef& state, const std::vector<storage::Rang
     auto found = std::make_shared<Found>(state);
     std::size_t bytes = 0;
     for (const storage::Range& range : ranges) {
-        rocksdb::ReadOptions how = walking(is_of_one_key(range.from, range.until));
+        rocksdb::ReadOptions how = walking(may_be_filtered(range.from, range.until));
         how.snapshot = state->at();
         how.pin_data = true;
         if (!range.until.empty()) {  // Else it steps over all removed rows that follow.

@@ -34,9 +34,9 @@ private:
 };
 using StateRef = std::shared_ptr<const State>;
 
-// Filters may only be asked by who stays with one key. Whoever brings blocks in for somebody must
+// Filters may only be asked by who stays in one part. Whoever brings blocks in for somebody must
 // walk as that one will: who asks filters passes other blocks.
-rocksdb::ReadOptions walking(bool in_one_key);
+rocksdb::ReadOptions walking(bool in_one_part);
 
 // Blocks that stay in memory for as long as somebody has this.
 using Pins = std::shared_ptr<const void>;

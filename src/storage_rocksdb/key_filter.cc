@@ -1,22 +1,22 @@
 #include "storage_rocksdb/key_filter.h"
 
 #include "base/mutant.h"
-#include "storage/version_key.h"
+#include "storage/part.h"
 
 namespace distkv::storage_rocksdb {
 
-bool KeyOfRow::InDomain(const rocksdb::Slice& row) const {
-    return storage::key_extent({row.data(), row.size()}).has_value();
+bool PartOfRow::InDomain(const rocksdb::Slice& row) const {
+    return !storage::part_of({row.data(), row.size()}).empty();
 }
 
-rocksdb::Slice KeyOfRow::Transform(const rocksdb::Slice& row) const {
-    return {row.data(), storage::key_extent({row.data(), row.size()}).value_or(row.size())};
+rocksdb::Slice PartOfRow::Transform(const rocksdb::Slice& row) const {
+    const base::ByteView part = storage::part_of({row.data(), row.size()});
+    return {row.data(), part.empty() ? row.size() : part.size()};
 }
 
-bool is_of_one_key(base::ByteView from, base::ByteView until) {
-    const auto extent = storage::key_extent(from);
-    return extent &&
-           (until.starts_with(from.substr(0, *extent)) || MUTANT(engine_filters_too_much));
+bool may_be_filtered(base::ByteView from, base::ByteView until) {
+    return storage::is_of_one_part(from, until) ||
+           (MUTANT(engine_filters_too_much) && !storage::part_of(from).empty());
 }
 
 }  // namespace distkv::storage_rocksdb

@@ -1,5 +1,5 @@
-// Filters that know keys, not only rows: whoever looks for the first row of a key that is new to
-// the store is told so by the filters, and reads no block of any file for it.
+// Filters that know the parts of keys (storage/part.h), not only rows. Whoever looks for the first
+// row of a new key or element is told so by the filters, and searches no memtable and no file.
 #pragma once
 
 #include <rocksdb/slice_transform.h>
@@ -8,16 +8,17 @@
 
 namespace distkv::storage_rocksdb {
 
-// A row's key, as storage/version_key.h names it. Rows without one are in no such filter.
-class KeyOfRow : public rocksdb::SliceTransform {
+// Rows of no part are in no such filter.
+class PartOfRow : public rocksdb::SliceTransform {
 public:
-    // Files remember it: what stands here must never mean something else.
-    [[nodiscard]] const char* Name() const override { return "distkv.KeyOfRow"; }
+    // Files remember it: what stands here must never mean something else. Files that remember
+    // another name are searched without their filters.
+    [[nodiscard]] const char* Name() const override { return "distkv.PartOfRow"; }
     [[nodiscard]] bool InDomain(const rocksdb::Slice& row) const override;
     [[nodiscard]] rocksdb::Slice Transform(const rocksdb::Slice& row) const override;
 };
 
-// Whether every row from `from` to before `until` is of the key that `from` names.
-bool is_of_one_key(base::ByteView from, base::ByteView until);
+// Whether who walks from `from` to before `until` may ask the filters.
+bool may_be_filtered(base::ByteView from, base::ByteView until);
 
 }  // namespace distkv::storage_rocksdb

@@ -40,8 +40,8 @@ public:
     StateRef state;
 };
 
-rocksdb::ReadOptions from_memory(const rocksdb::Snapshot* at, bool in_one_key = false) {
-    rocksdb::ReadOptions how = walking(in_one_key);
+rocksdb::ReadOptions from_memory(const rocksdb::Snapshot* at, bool in_one_part = false) {
+    rocksdb::ReadOptions how = walking(in_one_part);
     how.read_tier = rocksdb::kBlockCacheTier;
     how.snapshot = at;
     return how;
@@ -54,13 +54,14 @@ public:
 
     Result<Place> seek(ByteView key) override {
         const std::uint64_t misses = cache().misses();
-        if (!walk_) {
-            rocksdb::ReadOptions how =
-                from_memory(state_->at(), is_of_one_key(range_.from, range_.until));
+        const ByteView from = std::max(key, ByteView(range_.from));
+        // It walks as a prefetch of the rest of its range does, so that both pass the same blocks.
+        const bool in_one_part = may_be_filtered(from, range_.until);
+        if (std::exchange(in_one_part_, in_one_part) != in_one_part || !walk_) {
+            rocksdb::ReadOptions how = from_memory(state_->at(), in_one_part);
             how.iterate_upper_bound = range_.until.empty() ? nullptr : &until_;
             walk_.reset(state_->store().db().NewIterator(how));
         }
-        const ByteView from = std::max(key, ByteView(range_.from));
         walk_->Seek(rocksdb::Slice(from.data(), from.size()));
         return place(misses);
     }
@@ -103,6 +104,7 @@ private:
     Range range_;
     rocksdb::Slice until_;
     std::unique_ptr<rocksdb::Iterator> walk_;
+    bool in_one_part_ = false;
 };
 
 rocksdb::Status remove_range(const Batch::Change& change, rocksdb::WriteBatch& out) {
@@ -313,13 +315,13 @@ private:
     // An iterator that is kept: to make one costs more than to seek with it. Without the bound it
     // would step over all removed rows that follow the range.
     rocksdb::Status find_first(ByteView from, ByteView until) {
-        const bool of_one_key = is_of_one_key(from, until);
+        const bool of_one_part = may_be_filtered(from, until);
         walks_until_ = until_bytes_.assign(until);
-        if (!walk_ || walks_in_key_ != of_one_key) {
-            rocksdb::ReadOptions how = from_memory(nullptr, of_one_key);
+        if (!walk_ || walks_in_part_ != of_one_part) {
+            rocksdb::ReadOptions how = from_memory(nullptr, of_one_part);
             how.iterate_upper_bound = &walks_until_;
             walk_.reset(store_->db().NewIterator(how));
-            walks_in_key_ = of_one_key;
+            walks_in_part_ = of_one_part;
         } else if (const rocksdb::Status fresh = walk_->Refresh(); !fresh.ok()) {
             walk_.reset();
             return fresh;
@@ -392,7 +394,7 @@ private:
     Bytes until_bytes_;
     rocksdb::Slice walks_until_;               // Points into them; walk_ reads it at each seek.
     std::unique_ptr<rocksdb::Iterator> walk_;  // Goes before the store does.
-    bool walks_in_key_ = false;                // Filters let it see one key at a time.
+    bool walks_in_part_ = false;               // Filters let it see one part at a time.
     rocksdb::ReadOptions lookup_ = from_memory(nullptr);  // Costs more to make than to keep.
     bool heals_ = false;
     std::uint64_t sheds_wanted_ = 0;

@@ -68,6 +68,7 @@ rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::
     chosen.write_buffer_size = options.memtable_bytes;
     chosen.max_write_buffer_number = kMemtablesMax;
     chosen.memtable_factory = make_memtables();
+    chosen.memtable_prefix_bloom_size_ratio = 0.02;
     chosen.allow_concurrent_memtable_write = false;
     chosen.max_background_jobs = options.background_threads;
     // Nothing is tried again behind our back; see Store::flush().
@@ -95,7 +96,7 @@ rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::
     table.cache_index_and_filter_blocks_with_high_priority = true;
     table.pin_l0_filter_and_index_blocks_in_cache = true;
     table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
-    chosen.prefix_extractor = std::make_shared<KeyOfRow>();
+    chosen.prefix_extractor = std::make_shared<PartOfRow>();
     table.block_size = 8 << 10;
     table.format_version = 5;
     table.checksum = rocksdb::kXXH3;  // Debian's build has CRC32C in software only.
