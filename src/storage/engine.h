@@ -117,7 +117,8 @@ public:
     // range, or a cursor over the first `bytes_max` bytes of a range, will look at in the state
     // `at`; at least what it takes to come to the first key. (The state matters: an old version
     // lies elsewhere than the newest, and a cursor over an old state may have to pass any number of
-    // newer keys.) The snapshot may go before the task ends.
+    // newer keys.) The snapshot may go before the task ends. Without a snapshot, make a new cursor
+    // afterwards: the rows may have moved, even if nothing was applied.
     //
     // Of many ranges, those in front come first, and as many as fit into kPrefetchBytesMax: who
     // asks in a loop gets on with each turn.

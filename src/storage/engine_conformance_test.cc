@@ -343,9 +343,9 @@ private:
     }
 
     // Moves on by one key, however often that would block.
-    Task<Cursor::Place> advance(Engine& engine, Cursor& cursor, Range rest, const Snapshot* at,
-                                bool seek) {
-        Result<Cursor::Place> place = seek ? cursor.seek(rest.from) : cursor.next();
+    Task<Cursor::Place> advance(Engine& engine, std::unique_ptr<Cursor>& cursor, Range rest,
+                                const Snapshot* at, bool seek) {
+        Result<Cursor::Place> place = seek ? cursor->seek(rest.from) : cursor->next();
         for (int tries = 0; place && *place == Cursor::Place::kWouldBlock; ++tries) {
             if (tries == kTriesMax) {
                 ledger_.problem("a cursor would block for ever");
@@ -353,7 +353,10 @@ private:
             }
             count("cursor would block");
             co_await prefetch_range(engine, rest, at);
-            place = cursor.seek(rest.from);
+            if (at == nullptr) {
+                cursor = engine.cursor(rest, nullptr).value();
+            }
+            place = cursor->seek(rest.from);
         }
         if (!place) {
             ledger_.problem("cursor: " + to_string(place.error()));
@@ -373,7 +376,7 @@ private:
         Range rest = range;
         bool seek = true;
         for (auto entry = expected.begin();; ++entry) {
-            const auto place = co_await advance(engine, **cursor, rest, at, seek);
+            const auto place = co_await advance(engine, *cursor, rest, at, seek);
             const bool ends = entry == expected.end();
             if (ends != (place == Cursor::Place::kEnd) ||
                 (!ends &&
@@ -415,7 +418,7 @@ private:
         walk_->begun = true;
         Range rest{walk_->position, walk_->range.until};
         const auto place =
-            co_await advance(*engine_, *walk_->cursor, rest, walk_->snapshot.get(), seek);
+            co_await advance(*engine_, walk_->cursor, rest, walk_->snapshot.get(), seek);
         if (place == Cursor::Place::kEnd) {
             if (!walk_->left.empty()) {
                 ledger_.problem("a walk ended before " + shown(walk_->left.begin()->first));

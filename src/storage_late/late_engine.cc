@@ -36,6 +36,10 @@ constexpr time::Duration kAgainAfterStall = 10ms;
 constexpr time::Duration kAgainAfterTrouble = 250ms;  // Each try sorts the buffer.
 constexpr std::size_t kRangesMax = 256;               // Each lookup compares with all of them.
 
+// Of a prefetch over removed rows. A pass goes on from where it was held up, and so may leave out a
+// step that a reader takes. The next one finds it.
+constexpr int kPassesMax = 4;
+
 using Layers = std::array<Layer, 2>;  // The older one first. One without a buffer is left out.
 
 struct State {
@@ -71,6 +75,27 @@ private:
     First first_;
 };
 
+// A cursor of the engine below that knows where it wanted to go.
+class Traced : public Cursor {
+public:
+    explicit Traced(std::unique_ptr<Cursor> cursor) : cursor_(std::move(cursor)) {}
+
+    Result<Place> seek(ByteView key) override { return cursor_->seek(wanted_.assign(key)); }
+    Result<Place> next() override {
+        wanted_.assign(key()).push_back('\0');
+        const Place place = TRY(cursor_->next());
+        // A prefetch brings in what a seek needs. A step may need other blocks.
+        return place == Place::kWouldBlock ? cursor_->seek(wanted_) : place;
+    }
+    [[nodiscard]] ByteView key() const override { return cursor_->key(); }
+    [[nodiscard]] ByteView value() const override { return cursor_->value(); }
+    [[nodiscard]] const Bytes& wanted() const { return wanted_; }
+
+private:
+    std::unique_ptr<Cursor> cursor_;
+    Bytes wanted_;
+};
+
 // Leaves out the layers that do not concern the range. False: none is left.
 bool narrow(Layers& layers, ByteView from, ByteView until) {
     for (Layer& layer : layers) {
@@ -89,15 +114,6 @@ std::unique_ptr<Cursor> lay_over(std::unique_ptr<Cursor> cursor, const Layers& l
         }
     }
     return cursor;
-}
-
-std::optional<Bytes> behind_removed(const Layers& layers, ByteView key) {
-    for (const Layer& layer : layers) {
-        if (auto behind = layer.buffer ? layer.behind_removed(key) : std::nullopt) {
-            return behind;
-        }
-    }
-    return std::nullopt;
 }
 
 class LateEngine : public Engine {
@@ -147,7 +163,8 @@ public:
         if (!narrow(state.layers, range.from, range.until)) {
             return below_->cursor(std::move(range), state.below.get());
         }
-        return lay_over(TRY(below_->cursor(range, state.below.get())), state.layers, range);
+        auto below = std::make_unique<Traced>(TRY(below_->cursor(range, state.below.get())));
+        return lay_over(std::move(below), state.layers, range);
     }
 
     std::unique_ptr<Snapshot> snapshot() override {
@@ -254,23 +271,24 @@ private:
         co_return Result<void>();
     }
 
-    // The engine below brings in its first keys. The layers may have removed any number of those,
-    // and a reader has to pass them all. Each turn gets further, or is the last.
+    // The engine below has brought in its first keys. The layers may have removed any number of
+    // those. So this goes the way that a reader will go, and brings in what it lacks.
     Task<Result<void>> bring_behind_removed(Range range, std::size_t bytes_max, State state) {
-        const auto cursor = CO_TRY(below_->cursor(range, state.below.get()));
-        for (Cursor::Place place = CO_TRY(cursor->seek(range.from));
-             place == Cursor::Place::kAtKey;) {
-            std::optional<Bytes> behind = behind_removed(state.layers, cursor->key());
-            if (!behind || (!range.until.empty() && *behind >= range.until)) {
+        auto owned = std::make_unique<Traced>(CO_TRY(below_->cursor(range, state.below.get())));
+        const Traced& traced = *owned;
+        const auto cursor = lay_over(std::move(owned), state.layers, range);
+        for (int pass = 0; pass < kPassesMax; ++pass) {
+            Cursor::Place place = CO_TRY(cursor->seek(range.from));
+            if (place != Cursor::Place::kWouldBlock) {
                 break;
             }
-            range.from = *std::move(behind);
-            place = CO_TRY(cursor->seek(range.from));
-            if (place == Cursor::Place::kWouldBlock) {
-                std::vector<Range> rest(1, range);
+            for (Bytes from = range.from;
+                 place == Cursor::Place::kWouldBlock && traced.wanted() > from;) {
+                from = traced.wanted();
+                std::vector<Range> rest(1, {from, range.until});
                 CO_TRY(co_await below_->prefetch_ranges(std::move(rest), bytes_max,
                                                         state.below.get()));
-                place = CO_TRY(cursor->seek(range.from));
+                place = CO_TRY(cursor->seek(from));
             }
         }
         co_return Result<void>();

@@ -117,15 +117,6 @@ std::optional<Lookup> Layer::get(ByteView key) const {
     return is_removed ? std::optional(Lookup{}) : std::nullopt;
 }
 
-std::optional<Bytes> Layer::behind_removed(ByteView key) const {
-    if (const auto until = buffer->removed_until(key, count)) {
-        return Bytes(*until);
-    }
-    const std::optional<Lookup> found = get(key);
-    const bool is_removed = found && found->presence == Presence::kAbsent;
-    return is_removed ? std::optional(Bytes(key) + '\0') : std::nullopt;
-}
-
 std::unique_ptr<Cursor> Layer::over(std::unique_ptr<Cursor> below, storage::Range range) const {
     return std::make_unique<Merged>(*this, std::move(below), std::move(range));
 }

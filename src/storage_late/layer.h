@@ -18,9 +18,6 @@ struct Layer {
     // Nothing: the layer does not say.
     [[nodiscard]] std::optional<storage::Lookup> get(base::ByteView key) const;
 
-    // If the layer has removed the key: the next one that it may have left.
-    [[nodiscard]] std::optional<base::Bytes> behind_removed(base::ByteView key) const;
-
     // `below` walks that range, which the buffer was asked about: Buffer::touches().
     [[nodiscard]] std::unique_ptr<storage::Cursor> over(std::unique_ptr<storage::Cursor> below,
                                                         storage::Range range) const;

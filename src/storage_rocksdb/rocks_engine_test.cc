@@ -478,8 +478,7 @@ TEST(LateOnRocks, MatchesTheModelOnARealReactor) {
     for (std::uint64_t seed = 0; seed < base::seeds_here(12); ++seed) {
         const TemporaryDirectory root;
         RocksStores stores(root.path(), 3 * seed + 1);
-        // Undisturbed, the store is not opened anew while the thread still holds it.
-        storage::conformance::Ledger ledger{.seed = seed, .undisturbed = true};
+        storage::conformance::Ledger ledger{.seed = seed, .undisturbed = seed % 2 == 0};
         on_a_real_node(root, [&](World& world) {
             return storage::conformance::live(world, stores, ledger, 3000);
         });

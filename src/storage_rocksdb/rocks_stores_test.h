@@ -54,7 +54,13 @@ public:
 
     world::Task<base::Result<std::unique_ptr<storage::Engine>>> open(world::World& world,
                                                                      std::string name) override {
-        auto rocks = CO_TRY(co_await open_on(world, small_options(directory(name)), env_));
+        auto opened = co_await open_on(world, small_options(directory(name)), env_);
+        if (!opened && opened.error().code == base::Errc::kRetry) {
+            // A write of the engine before still held it.
+            co_await world.sleep_for(std::chrono::milliseconds(100));
+            opened = co_await open_on(world, small_options(directory(name)), env_);
+        }
+        auto rocks = CO_TRY(std::move(opened));
         if (seed_ % 3 == 0) {
             co_return std::move(rocks);
         }
