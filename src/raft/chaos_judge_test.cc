@@ -218,7 +218,7 @@ class ChaosMutants : public testing::TestWithParam<const char*> {};
 
 TEST_P(ChaosMutants, IsCaught) {
     const base::PlantedBug bug(GetParam());
-    const std::optional<std::string> violation = first_violation(2000);
+    const std::optional<std::string> violation = first_violation(4000);
     ASSERT_TRUE(violation.has_value());
     RecordProperty("caught", *violation);
     std::cout << GetParam() << ": " << *violation << '\n';

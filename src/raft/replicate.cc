@@ -179,7 +179,10 @@ void Core::take_append_answer(const Message& m) {
     }
     take_match(progress, m.at.index);
     const bool has_come = progress.pace == Pace::kSnapshot && m.at.index >= progress.snapshot_index;
-    if (progress.pace == Pace::kProbe || has_come) {
+    // An answer to an older append says nothing about where the probe begins. What lies between
+    // may have come, and only wait for the disk.
+    const bool has_found = progress.pace == Pace::kProbe && progress.next == progress.match + 1;
+    if (has_found || has_come) {
         progress.to_replicate();
     }
     continue_transfer();
@@ -213,7 +216,9 @@ void Core::take_heartbeat_answer(const Message& m) {
     // anew, and believes nothing of its log before it has heard of it. What has come, and is not
     // durable yet, is not sent again.
     const bool lost = m.at.index < progress.sent_before(m.sent_at).value_or(0);
-    const bool anew = progress.pace == Pace::kReplicate && m.at.index < progress.match;
+    // Any append that is under way tells it: the network keeps frames for a node that restarts.
+    const bool anew = progress.pace == Pace::kReplicate && m.at.index < progress.match &&
+                      progress.inflight() == 0;
     if (lost || anew || (m.forgot && m.at.index < progress.match)) {
         progress.match = m.forgot ? std::min(progress.match, m.at.index) : progress.match;
         const std::uint64_t probed = progress.pace == Pace::kProbe && !m.forgot ? progress.next : 0;
