@@ -3,8 +3,10 @@
 
     tools/bench_cluster.py [--for SECONDS] [--repeat N] [--only TEXT] [--json]
 
-Every figure is the median of N runs that alternate between the two. All promise the same: what is
+Every figure is the median of N runs that alternate between them. All promise the same: what is
 acknowledged is on disk (on a majority of three disks), and reads see it. CPU is that of the servers.
+The bare loop (src/os/bare_bench.cc) only reads, appends, syncs and answers, for the same clients
+and with the same promise. It shows the limit of this machine; its ratio is to Redis or etcd too.
 Exit code 1 when a ratio is below its target.
 """
 import argparse
@@ -18,8 +20,9 @@ import sys
 import tempfile
 import time
 
-from real_nodes import PROGRAM, Node, free_ports
+from real_nodes import PROGRAM, ROOT, Node, free_ports, is_free, wait
 
+BARE_LOOP = ROOT / "build" / "release" / "bench" / "os_bare_bench"
 TICKS = os.sysconf("SC_CLK_TCK")
 KEYS = 1_000_000  # That reads choose from.
 
@@ -120,6 +123,20 @@ class Etcd(Servers):
         time.sleep(3)
 
 
+class BareLoop(Servers):
+    def __init__(self, nodes):
+        super().__init__()
+        leader, *followers = free_ports(nodes)
+        self.endpoints = [f"127.0.0.1:{leader}"]
+        for port in followers:
+            self.start("follow", port)
+        self.start("lead", leader, *followers)
+
+    def start(self, role, port, *followers):
+        self.spawn(BARE_LOOP, role, port, f"log{port}", *followers)
+        wait("the bare loop listens", lambda: not is_free(port))
+
+
 def median(reports, name):
     return statistics.median(report[name] for report in reports)
 
@@ -128,59 +145,67 @@ class Table:
     def __init__(self, options):
         self.options, self.rows, self.missed = options, [], False
 
-    def compare(self, what, target, ours, theirs, *words):
+    def compare(self, what, target, ours, theirs, *words, bare=None):
         if self.options.only not in what:
             return
         words += ("--for", f"{self.options.seconds}s")
-        pairs = [(ours.load(*words), theirs.load(*words)) for _ in range(self.options.repeat)]
-        self.add(what, target, *zip(*pairs))
+        turns = [[servers.load(*words) for servers in (ours, theirs, bare) if servers]
+                 for _ in range(self.options.repeat)]
+        self.add(what, target, *zip(*turns))
 
-    def add(self, what, target, ours, theirs):
-        ratio = median(ours, "per_second") / max(median(theirs, "per_second"), 1e-9)
+    def add(self, what, target, ours, theirs, bare=None):
+        yardstick = max(median(theirs, "per_second"), 1e-9)
+        ratio = median(ours, "per_second") / yardstick
         self.missed |= ratio < target
         row = {"what": what, "ratio": round(ratio, 2), "target": target}
-        for name, reports in (("ours", ours), ("theirs", theirs)):
-            row[name] = {field: round(median(reports, field), 2)
-                         for field in ("per_second", "cpu_us", "p99_ms")}
+        for name, reports in (("ours", ours), ("theirs", theirs), ("bare", bare)):
+            if reports:
+                row[name] = {field: round(median(reports, field), 2)
+                             for field in ("per_second", "cpu_us", "p99_ms")}
+        if bare:
+            row["bare"]["ratio"] = round(median(bare, "per_second") / yardstick, 2)
         self.rows.append(row)
         if self.options.json:
             print(json.dumps(row), flush=True)
             return
         if len(self.rows) == 1:
-            print(f"{'':44}{'ratio':>7}{'wanted':>8}{'a second':>20}{'CPU us each':>16}{'p99 ms':>16}")
+            print(f"{'':44}{'ratio':>7}{'wanted':>8}{'a second':>20}{'CPU us each':>16}{'p99 ms':>16}"
+                  + (f"{'bare loop: ratio':>19}{'a second':>11}{'CPU us':>8}" if bare else ""))
         sides = [row["ours"], row["theirs"]]
+        limit = "{ratio:19.2f}{per_second:11,.0f}{cpu_us:8.1f}".format(**row["bare"]) if bare else ""
         print(f"{what:44}{ratio:7.2f}{target:8.2f}"
               f"{sides[0]['per_second']:10,.0f}{sides[1]['per_second']:10,.0f}"
               f"{sides[0]['cpu_us']:8.0f}{sides[1]['cpu_us']:8.0f}"
-              f"{sides[0]['p99_ms']:8.1f}{sides[1]['p99_ms']:8.1f}", flush=True)
+              f"{sides[0]['p99_ms']:8.1f}{sides[1]['p99_ms']:8.1f}{limit}", flush=True)
 
 
 def beside_redis(table):
-    ours, theirs = DistKv(1), Redis()
+    bare, ours, theirs = BareLoop(1), DistKv(1), Redis()
     try:
         for depth, target in ((1, 0.8), (16, 0.5)):
             table.compare(f"SET 100 B, 1 node, pipeline {depth}, Redis", target, ours, theirs,
-                          "--workload", "set", "--pipeline", depth)
-        if table.options.only in "GET 100 B, 1 node, pipeline, Redis":
-            for servers in (ours, theirs):
+                          "--workload", "set", "--pipeline", depth, bare=bare)
+        if any(table.options.only in f"GET 100 B, 1 node, pipeline {n}, Redis" for n in (1, 16)):
+            for servers in (ours, theirs, bare):
                 servers.load("--workload", "get", "--keys", KEYS, "--load", "--pipeline", 64,
                              "--for", "1s")
         for depth, target in ((1, 0.7), (16, 0.4)):
             table.compare(f"GET 100 B, 1 node, pipeline {depth}, Redis", target, ours, theirs,
-                          "--workload", "get", "--keys", KEYS, "--pipeline", depth)
+                          "--workload", "get", "--keys", KEYS, "--pipeline", depth, bare=bare)
     finally:
         ours.end()
         theirs.end()
+        bare.end()
 
 
 def beside_etcd(table):
-    ours, theirs = DistKv(3), Etcd()
+    bare, ours, theirs = BareLoop(3), DistKv(3), Etcd()
     try:
         for clients, target in ((1, 1.5), (64, 5), (256, 6)):
             table.compare(f"put 1 KiB, 3 nodes, {clients} clients, etcd", target, ours, theirs,
-                          "--workload", "set", "--size", 1024, "--clients", clients)
+                          "--workload", "set", "--size", 1024, "--clients", clients, bare=bare)
         table.compare("get 1 KiB, 3 nodes, 64 clients, etcd", 6, ours, theirs, "--workload", "get",
-                      "--size", 1024, "--clients", 64, "--load", "--keys", 10_000)
+                      "--size", 1024, "--clients", 64, "--load", "--keys", 10_000, bare=bare)
         what = "put 1 KiB while a 4th node joins, before"
         if table.options.only in what:
             words = ("--workload", "set", "--size", 1024, "--clients", 256)
@@ -191,6 +216,7 @@ def beside_etcd(table):
     finally:
         ours.end()
         theirs.end()
+        bare.end()
 
 
 def options(what):
