@@ -1,4 +1,5 @@
 """Nodes of DistKV as processes on this machine, for tools that torment or measure them."""
+import ctypes
 import json
 import os
 import pathlib
@@ -13,6 +14,7 @@ PROGRAM = pathlib.Path(os.environ.get("PROGRAM", ROOT / "build" / "distkv"))  # 
 TOOLS = ROOT / "tools" / "faults"
 READY_WITHIN = 60  # Seconds, for a node to answer again.
 PATIENCE = 60  # Seconds, for anything else.
+CLONE_NEWNET = 0x40000000
 
 
 def wait(what, is_so):
@@ -42,6 +44,14 @@ def free_ports(count):
     for one in sockets:
         one.close()
     return ports
+
+
+def enter_network(name):
+    """This thread's sockets are made there from now on."""
+    libc = ctypes.CDLL(None, use_errno=True)
+    with open(f"/var/run/netns/{name}", "rb") as place:
+        if libc.setns(place.fileno(), CLONE_NEWNET) != 0:
+            raise OSError(ctypes.get_errno(), f"cannot enter {name}")
 
 
 class Node:
@@ -167,10 +177,10 @@ class Redis:
         self.socket = socket.create_connection((host, port), timeout=patience)
         self.input = self.socket.makefile("rb")
 
-    def send(self, words):
-        parts = [word.encode("latin-1") for word in words]
-        self.socket.sendall(b"*%d\r\n" % len(parts) +
-                            b"".join(b"$%d\r\n%s\r\n" % (len(part), part) for part in parts))
+    def send(self, *commands):
+        text = "".join(f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)
+                       for words in commands)
+        self.socket.sendall(text.encode("latin-1"))
 
     def read(self):
         """A bulk is its text. An aggregate is a list that begins with its sign: ["*", ":1"]."""

@@ -160,8 +160,12 @@ step_torture() {
     PROGRAM=$PWD/build/release/bin/planted/distkv DISTKV_MUTANT=partition_ignores_overlay \
         timeout 120 tools/torture.py --for 3 --seed 1 --faults stop | tee "$TMPDIR/said" || true
     grep -q "came to [0-9]* twice" "$TMPDIR/said" || die "a planted bug was not seen"
+    echo "2 0 1" >"$COUNTS"  # The last is skipped where no disk can lose its power.
+    if tools/faults/powercut.sh possible; then
+        timeout 120 tools/torture.py --for 3 --seed 1 --faults power
+        echo "3 0 0" >"$COUNTS"
+    fi
     rm -r "$TMPDIR"
-    echo "2 0 0" >"$COUNTS"
 }
 
 # The page ends when a region that was paused has what was written meanwhile.
@@ -183,7 +187,10 @@ step_wan() {
         return 0
     }
     timeout 240 tools/wan/planet.py --for 45s --seed 1
-    timeout 240 tools/wan/failover.py --kills 1 --power 0 --cuts 1 --seed 1
+    # The home's nodes are killed in either case; with the power goes what they have not synced.
+    local death=(--kills 1 --power 0)
+    ! tools/faults/powercut.sh possible || death=(--kills 0 --power 1)
+    timeout 240 tools/wan/failover.py "${death[@]}" --cuts 1 --seed 1
 }
 step_golden() { tests/golden/golden.py open; }
 

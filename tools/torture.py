@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Real nodes with real disks, while they are killed, stopped and lied to, and clients whose every
-answer is judged by `distkv check kv`. Exit code 1 on any violation.
+answer is judged by `distkv check kv`. Other clients write in pipelines (pipelines.py), and read it all
+again in the end. Exit code 1 on any violation.
 
     tools/torture.py [--for SECONDS] [--seed N] [--nodes N] [--faults kill,stop,...] [--keep]
 
@@ -26,6 +27,7 @@ import sys
 import tempfile
 import time
 
+from pipelines import Pipeline, judge_pipelines
 from real_nodes import PROGRAM, ROOT, TOOLS, Node, free_ports
 
 WAN_TOOL = ROOT / "tools" / "wan" / "wan.sh"
@@ -154,12 +156,15 @@ class Torture:
         """What clients saw while all that happened."""
         endpoints = ",".join(f"{node.host}:{node.resp}" for node in self.nodes)
         skew = "5s" if "clock" in self.options.faults else "800ms"
+        network = self.hosts[-1] if self.hosts else None
+        pipelines = [Pipeline(f"pipeline{node.number}", [node], network) for node in self.nodes]
         with subprocess.Popen(
                 [*self.visit, PROGRAM, "check", "kv", "--endpoints", endpoints, "--skew", skew, "--json",
                  "--for", f"{self.options.seconds + 5}s"], stdout=subprocess.PIPE, text=True) as check:
             self.torment(time.monotonic() + self.options.seconds)
+            wrong = judge_pipelines(pipelines)
             answer, _ = check.communicate(timeout=self.options.seconds + 120)
-        return check.returncode, answer
+        return (1, f"{answer}{wrong}\n") if wrong else (check.returncode, answer)
 
     def end(self):
         for node in self.nodes:
@@ -182,7 +187,7 @@ def possible_faults():
         faults += ["clock", "sync"]
         if os.geteuid() == 0 and pathlib.Path("/dev/net/tun").exists():
             faults.append("cut")
-    if os.geteuid() == 0 and shutil.which("xfs_io") and pathlib.Path("/dev/loop-control").exists():
+    if subprocess.run([TOOLS / "powercut.sh", "possible"], check=False).returncode == 0:
         faults += ["power", "full"]
     return faults
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Real nodes on three continents lose their home region again and again, under load. The clients
 and the checks are those of planet.py; counters also show whether a retried write counts once.
+Each region also has a client that writes in pipelines (../pipelines.py).
 
     tools/wan/failover.py [--kills 20] [--power 5] [--cuts 5] [--acknowledge semi-sync|sync]
 
@@ -16,6 +17,7 @@ import sys
 import time
 
 from planet import REGIONS, ROOT, Client, Planet, Violation, run
+from pipelines import ABSENT, Pipeline, judge_pipelines  # planet.py has put it on the path.
 
 POWER = ROOT / "tools" / "faults" / "powercut.sh"
 COUNTERS = 4  # In each region, so that several partitions are timed.
@@ -47,6 +49,7 @@ class Disasters(Planet):
         self.regions = dict.fromkeys(REGIONS, options.nodes_per_region)
         super().__init__(options, folder)
         self.disks = {region: folder / region for region in REGIONS} if options.power else {}
+        self.pipelines = []
         self.counters, self.pauses = [], collections.defaultdict(list)
 
     def data_of(self, number, region):
@@ -106,6 +109,7 @@ class Disasters(Planet):
         self.start_clients()
         for host in self.hosts[-len(REGIONS):]:
             near = [node for node in self.nodes if node.region == host.region]
+            self.pipelines.append(Pipeline(f"{host.region}-pipeline", near, host.name))
             for i in range(COUNTERS):
                 self.counters.append(Counter(f"{host.region}-counter-{i}", host, near, self.book, i))
                 self.counters[-1].start()
@@ -117,9 +121,16 @@ class Disasters(Planet):
             self.strike(how)
 
     def check_home(self):
+        if wrong := judge_pipelines(self.pipelines):
+            raise Violation(wrong)
         for each in self.counters:
             self.book.acknowledged[each.name], self.book.tried[each.name] = each.least, each.most
         return super().check_home()
+
+    def records_of(self, region):
+        """Without those of the pipelines, all of which every region must have."""
+        piped = sum(found != ABSENT for each in self.pipelines for found in each.found)
+        return super().records_of(region) - piped
 
     def report(self):
         super().report()

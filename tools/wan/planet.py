@@ -15,7 +15,6 @@ compiler: each node is a host of its own (a network namespace), and the links be
 """
 import argparse
 import collections
-import ctypes
 import json
 import os
 import pathlib
@@ -31,7 +30,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 
-from real_nodes import PROGRAM, ROOT, Node, Redis  # noqa: E402
+from real_nodes import PROGRAM, ROOT, Node, Redis, enter_network  # noqa: E402
 
 WAN = ROOT / "tools" / "wan" / "wan.sh"
 REGIONS = {"us-east": 3, "eu-west": 1, "asia-pac": 1}  # Nodes; the first is the home of all keys.
@@ -39,7 +38,6 @@ ONE_WAY_MS = {("us-east", "eu-west"): 40, ("us-east", "asia-pac"): 72, ("eu-west
 PEER, RESP, HTTP = 7400, 6379, 8009  # Each host has all ports for itself.
 DISK_MB = 512
 RECOVERS_WITHIN = 20  # Seconds, after the last fault has ended.
-CLONE_NEWNET = 0x40000000
 
 
 class Violation(Exception):
@@ -459,14 +457,6 @@ class Planet:
             shutil.copy(told, self.folder / "node2.store.log")
         subprocess.run(["umount", self.disk], check=False)
         subprocess.run([WAN, "down", self.prefix], check=True, env=self.environment)
-
-
-def enter_network(name):
-    """This thread's sockets are made there from now on."""
-    libc = ctypes.CDLL(None, use_errno=True)
-    with open(f"/var/run/netns/{name}", "rb") as place:
-        if libc.setns(place.fileno(), CLONE_NEWNET) != 0:
-            raise OSError(ctypes.get_errno(), f"cannot enter {name}")
 
 
 def seconds(text):
