@@ -19,9 +19,9 @@ namespace {
 
 // mimalloc reuses a freed block only after all other free blocks of its page, and by then it has
 // left the processor's cache. Those misses took a tenth of a busy node's time. So each thread keeps
-// the small blocks that it has freed last. A thread that ends leaks them, 256 KiB at most.
+// the small blocks that it has freed last. A thread that ends leaks them, 1 MiB at most.
 constexpr std::size_t kSizeStep = 16;
-constexpr std::size_t kSmallBytesMax = 512;
+constexpr std::size_t kSmallBytesMax = 1024;
 struct WarmBlocks {
     std::size_t count = 0;
     std::array<void*, 31> blocks{};

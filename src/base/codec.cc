@@ -1,19 +1,48 @@
 #include "base/codec.h"
 
+#include <array>
+
 namespace distkv::base {
 namespace {
 
-constexpr std::uint64_t kMore = 0x80;
+constexpr std::uint64_t kMore = kVarintHasMore;
 constexpr unsigned kVarintBits = 7;
+constexpr std::size_t kKeptBytesMax = std::size_t{64} << 10;
+
+using Varint = std::array<char, 10>;
+
+ByteView to_varint(std::uint64_t value, Varint& into) {
+    std::size_t size = 0;
+    for (; value >= kMore; value >>= kVarintBits) {
+        into[size++] = static_cast<char>(value | kMore);
+    }
+    into[size++] = static_cast<char>(value);
+    return {into.data(), size};
+}
 
 }  // namespace
 
-void Encoder::varint(std::uint64_t value) {
-    while (value >= kMore) {
-        out_.push_back(static_cast<char>(value | kMore));
-        value >>= kVarintBits;
+void Encoder::long_varint(std::uint64_t value) {
+    Varint room;
+    raw(to_varint(value, room));
+}
+
+// One byte stands at `at` for the length of all that follows.
+void Encoder::put_length(std::size_t at) {
+    const std::size_t size = out_.size() - at - 1;
+    if (size < kMore) {
+        out_[at] = static_cast<char>(size);
+        return;
     }
-    out_.push_back(static_cast<char>(value));
+    Varint room;
+    out_.replace(at, 1, to_varint(size, room));
+}
+
+void Encoder::clear() {
+    out_.clear();
+    if (out_.capacity() > kKeptBytesMax) {
+        out_.shrink_to_fit();
+    }
 }
 
 void Encoder::signed_varint(std::int64_t value) {
@@ -26,7 +55,7 @@ void Encoder::bytes(ByteView value) {
     raw(value);
 }
 
-Result<std::uint64_t> Decoder::varint() {
+Result<std::uint64_t> Decoder::long_varint() {
     std::uint64_t value = 0;
     for (unsigned shift = 0; shift < 64; shift += kVarintBits) {
         const auto byte = static_cast<std::uint64_t>(TRY(fixed<std::uint8_t>()));
@@ -50,19 +79,12 @@ Result<std::int64_t> Decoder::signed_varint() {
     return static_cast<std::int64_t>((zigzag >> 1U) ^ (0 - (zigzag & 1U)));
 }
 
-Result<ByteView> Decoder::bytes(std::size_t bytes_max) {
-    const std::uint64_t size = TRY(varint());
-    if (size > bytes_max) {
-        return fail(Errc::kCorrupt, "a byte string of " + std::to_string(size) +
-                                        " bytes; at most " + std::to_string(bytes_max) +
-                                        " are allowed here");
-    }
-    if (left_.size() < size) {
+std::unexpected<Error> Decoder::too_long(std::size_t size, std::size_t bytes_max) const {
+    if (size <= bytes_max) {
         return truncated(size);
     }
-    const ByteView value = left_.substr(0, size);
-    left_.remove_prefix(size);
-    return value;
+    return fail(Errc::kCorrupt, "a byte string of " + std::to_string(size) + " bytes; at most " +
+                                    std::to_string(bytes_max) + " are allowed here");
 }
 
 Result<std::uint8_t> Decoder::version(std::uint8_t known_max) {

@@ -17,21 +17,42 @@ namespace distkv::base {
 
 static_assert(std::endian::native == std::endian::little, "the codec copies little-endian words");
 
+inline constexpr std::uint8_t kVarintHasMore = 0x80;
+
 class Encoder {
 public:
+    Encoder() = default;
+    explicit Encoder(std::size_t expected_bytes) { out_.reserve(expected_bytes); }
+
     template <std::unsigned_integral T>
     void fixed(T value) {
         out_.append(reinterpret_cast<const char*>(&value), sizeof value);
     }
-    void varint(std::uint64_t value);
+    void varint(std::uint64_t value) {
+        value < kVarintHasMore ? out_.push_back(static_cast<char>(value)) : long_varint(value);
+    }
     void signed_varint(std::int64_t value);  // zigzag: small magnitudes are short.
     void bytes(ByteView value);
     void raw(ByteView value) { out_.append(value); }
+
+    // As bytes() of what `write` adds to this encoder, without a second buffer.
+    void nested(std::invocable auto write) {
+        const std::size_t at = out_.size();
+        out_.push_back('\0');
+        write();
+        put_length(at);
+    }
+
+    // Begins anew. It keeps its buffer, unless that has grown large.
+    void clear();
 
     [[nodiscard]] const Bytes& view() const { return out_; }
     [[nodiscard]] Bytes take() && { return std::move(out_); }
 
 private:
+    void long_varint(std::uint64_t value);
+    void put_length(std::size_t at);
+
     Bytes out_;
 };
 
@@ -51,9 +72,21 @@ public:
         left_.remove_prefix(sizeof value);
         return value;
     }
-    Result<std::uint64_t> varint();
+    Result<std::uint64_t> varint() {
+        if (left_.empty() || static_cast<std::uint8_t>(left_[0]) >= kVarintHasMore) {
+            return long_varint();
+        }
+        return static_cast<std::uint64_t>(take(1)[0]);
+    }
     Result<std::int64_t> signed_varint();
-    Result<ByteView> bytes(std::size_t bytes_max);  // A view into the input.
+    // Returns a view into the input.
+    Result<ByteView> bytes(std::size_t bytes_max) {
+        const std::uint64_t size = TRY(varint());
+        if (size > bytes_max || size > left_.size()) {
+            return too_long(size, bytes_max);
+        }
+        return take(size);
+    }
 
     // The version byte that opens every struct; one that we do not know is kCorrupt.
     Result<std::uint8_t> version(std::uint8_t known_max);
@@ -64,7 +97,14 @@ public:
     [[nodiscard]] ByteView rest() const { return left_; }
 
 private:
+    ByteView take(std::size_t size) {
+        const ByteView first(left_.data(), size);
+        left_.remove_prefix(size);
+        return first;
+    }
+    Result<std::uint64_t> long_varint();
     [[nodiscard]] std::unexpected<Error> truncated(std::size_t wanted) const;
+    [[nodiscard]] std::unexpected<Error> too_long(std::size_t size, std::size_t bytes_max) const;
 
     ByteView left_;
 };

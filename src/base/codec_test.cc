@@ -151,6 +151,19 @@ TEST(Codec, LongStringsAreRefusedBeforeTheyAreRead) {
     EXPECT_FALSE(Decoder("\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"sv).bytes(SIZE_MAX).has_value());
 }
 
+TEST(Codec, WhatIsNestedHasTheBytesOfAByteString) {
+    for (const std::size_t size : {0, 1, 127, 128, 16383, 16384}) {
+        const Bytes inner(size, 'x');
+        Encoder plain;
+        plain.raw("ab");
+        plain.bytes(inner);
+        Encoder nested;
+        nested.raw("ab");
+        nested.nested([&] { nested.raw(inner); });
+        EXPECT_EQ(nested.view(), plain.view()) << size;
+    }
+}
+
 TEST(Codec, Versions) {
     EXPECT_EQ(Decoder("\x01"sv).version(2).value(), 1);
     EXPECT_EQ(Decoder("\x02"sv).version(2).value(), 2);

@@ -108,7 +108,7 @@ Result<void> Index::write(std::uint64_t number, const Node& node) {
         return keys_.write(key_, part,
                            crdt::remove_value(part.cells, Tag::kIndex, name, keys_.writer()));
     }
-    base::Encoder out;
+    base::Encoder out(kNodeBytes + kNodeBytes / 4);
     out.fixed(kNodeVersion);
     out.fixed(node.height);
     out.varint(node.last_number);

@@ -68,8 +68,7 @@ Result<Absorptions> decode_absorptions(base::Decoder& in, bool reals) {
 
 }  // namespace
 
-base::Bytes encode_cell(const Cell& cell) {
-    base::Encoder out;
+void encode_cell(const Cell& cell, base::Encoder& out) {
     const std::uint8_t bits = bits_of(cell);
     const bool reals = (bits & kHasReals) != 0;
     out.fixed(kVersion);
@@ -92,6 +91,11 @@ base::Bytes encode_cell(const Cell& cell) {
     if (cell.kind == Kind::kValue) {
         out.raw(cell.value);
     }
+}
+
+base::Bytes encode_cell(const Cell& cell) {
+    base::Encoder out(cell.value.size() + sizeof kVersion + 1);
+    encode_cell(cell, out);
     return std::move(out).take();
 }
 
@@ -125,6 +129,12 @@ Result<Cell> decode_cell(base::ByteView bytes, const model::Dot& dot) {
     }
     TRY(in.finish());
     return cell;
+}
+
+std::optional<base::ByteView> plain_value(base::ByteView bytes) {
+    const bool is_plain =
+        bytes.size() >= 2 && bytes[0] == kVersion && bytes[1] == static_cast<char>(Kind::kValue);
+    return is_plain ? std::optional(bytes.substr(2)) : std::nullopt;
 }
 
 void join(Absorptions& into, const Absorptions& other) {

@@ -19,9 +19,11 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/codec.h"
 #include "base/result.h"
 #include "crdt/field.h"
 #include "model/version_vector.h"
@@ -77,8 +79,12 @@ struct Effect {
 };
 using Effects = std::vector<Effect>;
 
+void encode_cell(const Cell& cell, base::Encoder& out);
 base::Bytes encode_cell(const Cell& cell);
 base::Result<Cell> decode_cell(base::ByteView bytes, const model::Dot& dot);
+
+// Returns the value of an encoded cell that holds nothing else; otherwise nullopt.
+std::optional<base::ByteView> plain_value(base::ByteView bytes);
 
 // For each origin the newer of both.
 void join(Absorptions& into, const Absorptions& other);

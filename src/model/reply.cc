@@ -140,7 +140,8 @@ std::size_t bytes_max_of(const OpReply& answer) {
 }
 
 Bytes encode(const Reply& reply) {
-    base::Encoder out;
+    constexpr std::size_t kPartBytes = 16;  // The head, or an answer without a value.
+    base::Encoder out(kPartBytes * (1 + reply.answers.size()));
     const std::uint8_t version = reply.age_us ? 2 : reply.replicated_to != 0 ? 3 : 1;
     out.fixed(version);
     if (version > 1) {

@@ -1,25 +1,26 @@
 #include "model/version_vector.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace distkv::model {
 
 time::Hlc VersionVector::of(const Origin& origin) const {
-    const auto found = entries_.find(origin);
-    return found == entries_.end() ? time::Hlc{} : found->second;
+    const auto found = std::ranges::lower_bound(entries(), origin, {}, &Entry::origin);
+    return found != entries().end() && found->origin == origin ? found->stamp : time::Hlc{};
 }
 
 time::Hlc VersionVector::newest() const {
     time::Hlc newest;
-    for (const auto& [origin, stamp] : entries_) {
+    for (const auto& [origin, stamp] : entries()) {
         newest = std::max(newest, stamp);
     }
     return newest;
 }
 
 bool VersionVector::covers(const VersionVector& other) const {
-    return std::ranges::all_of(
-        other.entries_, [this](const auto& entry) { return entry.second <= of(entry.first); });
+    return std::ranges::all_of(other.entries(),
+                               [this](const Entry& one) { return one.stamp <= of(one.origin); });
 }
 
 Causality VersionVector::compared_to(const VersionVector& other) const {
@@ -32,28 +33,51 @@ Causality VersionVector::compared_to(const VersionVector& other) const {
 }
 
 void VersionVector::raise(const Dot& dot) {
-    if (dot.hlc != time::Hlc{}) {
-        time::Hlc& stamp = entries_[dot.origin];
-        stamp = std::max(stamp, dot.hlc);
+    if (dot.hlc == time::Hlc{}) {
+        return;
+    }
+    if (several_.empty() && (empty() || one_.origin == dot.origin)) {
+        one_ = {dot.origin, std::max(one_.stamp, dot.hlc)};
+        return;
+    }
+    if (several_.empty()) {
+        several_.push_back(std::exchange(one_, {}));
+    }
+    auto place = std::ranges::lower_bound(several_, dot.origin, {}, &Entry::origin);
+    if (place == several_.end() || place->origin != dot.origin) {
+        place = several_.insert(place, {dot.origin, dot.hlc});
+    }
+    place->stamp = std::max(place->stamp, dot.hlc);
+}
+
+void VersionVector::forget(const Origin& origin) {
+    if (one_.origin == origin) {
+        one_ = {};
+    }
+    std::erase_if(several_, [&](const Entry& entry) { return entry.origin == origin; });
+    if (several_.size() == 1) {
+        one_ = several_.front();
+        several_.clear();
     }
 }
 
 void VersionVector::join(const VersionVector& other) {
-    for (const auto& [origin, stamp] : other.entries_) {
+    for (const auto& [origin, stamp] : other.entries()) {
         raise({stamp, origin});
     }
 }
 
 void VersionVector::meet(const VersionVector& other) {
-    for (auto entry = entries_.begin(); entry != entries_.end();) {
-        entry->second = std::min(entry->second, other.of(entry->first));
-        entry = entry->second == time::Hlc{} ? entries_.erase(entry) : std::next(entry);
+    VersionVector lesser;
+    for (const auto& [origin, stamp] : entries()) {
+        lesser.raise({std::min(stamp, other.of(origin)), origin});
     }
+    *this = std::move(lesser);
 }
 
 void VersionVector::encode(base::Encoder& out) const {
-    out.varint(entries_.size());
-    for (const auto& [origin, stamp] : entries_) {
+    out.varint(entries().size());
+    for (const auto& [origin, stamp] : entries()) {
         origin.encode(out);
         stamp.encode(out);
     }
@@ -65,12 +89,12 @@ base::Result<VersionVector> VersionVector::decode(base::Decoder& in) {
     for (std::uint64_t i = 0; i < count; ++i) {
         const Origin origin = TRY(Origin::decode(in));
         const time::Hlc stamp = TRY(time::Hlc::decode(in));
-        const bool ascends = vector.entries_.empty() || vector.entries_.rbegin()->first < origin;
+        const bool ascends = vector.empty() || vector.entries().back().origin < origin;
         if (!ascends || stamp == time::Hlc{}) {
             return base::fail(base::Errc::kCorrupt,
                               "a version vector whose origins do not ascend, or with a zero stamp");
         }
-        vector.entries_.emplace_hint(vector.entries_.end(), origin, stamp);
+        vector.raise({stamp, origin});
     }
     return vector;
 }

@@ -2,8 +2,9 @@
 // there has not been seen at all.
 #pragma once
 
-#include <map>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "base/codec.h"
 #include "base/result.h"
@@ -15,6 +16,13 @@ enum class Causality { kBefore, kAfter, kEqual, kConcurrent };
 
 class VersionVector {
 public:
+    struct Entry {
+        Origin origin;
+        time::Hlc stamp;  // Never zero.
+
+        bool operator==(const Entry&) const = default;
+    };
+
     VersionVector() = default;
 
     [[nodiscard]] time::Hlc of(const Origin& origin) const;
@@ -29,10 +37,14 @@ public:
     void raise(const Dot& dot);  // Never lowers.
     void join(const VersionVector& other);
     void meet(const VersionVector& other);  // For each origin the lesser.
-    void forget(const Origin& origin) { entries_.erase(origin); }
+    void forget(const Origin& origin);
 
-    [[nodiscard]] bool empty() const { return entries_.empty(); }
-    [[nodiscard]] const std::map<Origin, time::Hlc>& entries() const { return entries_; }
+    [[nodiscard]] bool empty() const { return entries().empty(); }
+    // Origins ascend.
+    [[nodiscard]] std::span<const Entry> entries() const {
+        return several_.empty() ? std::span(&one_, one_.stamp == time::Hlc{} ? 0 : 1)
+                                : std::span(several_);
+    }
 
     bool operator==(const VersionVector&) const = default;
 
@@ -42,7 +54,9 @@ public:
     static base::Result<VersionVector> decode(base::Decoder& in);
 
 private:
-    std::map<Origin, time::Hlc> entries_;  // No stamp is zero.
+    // Nearly all vectors have one origin or none, and need no allocation then.
+    Entry one_;                   // All zero unless there is exactly one.
+    std::vector<Entry> several_;  // Empty unless there are two or more.
 };
 
 std::string to_string(const VersionVector& vector);

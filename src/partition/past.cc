@@ -1,6 +1,6 @@
 #include "partition/past.h"
 
-#include <utility>
+#include <algorithm>
 
 #include "base/mutant.h"
 
@@ -18,29 +18,33 @@ constexpr time::Duration kChunkSpan = std::chrono::milliseconds(500);
 
 void Past::note(time::Hlc at, const storage::ChangeSet& changes,
                 std::optional<std::uint64_t> epoch) {
-    Bytes names = storage::encode_superseded(changes);
-    if (names.empty()) {
+    if (std::ranges::all_of(changes.keys, [](const auto& key) { return key.superseded.empty(); })) {
         return;
     }
+    if (epoch) {
+        noted_.varint(*epoch);
+        noted_.fixed(at.word);
+        noted_.nested([&] { storage::encode_superseded(changes, noted_); });
+    } else {
+        storage::encode_superseded(changes, noted_);
+    }
+    const Bytes& names = noted_.view();
     if (chunks_.empty() || chunks_.back().names.size() + names.size() > kChunkBytes ||
         at >= chunks_.back().first.ahead_by(kChunkSpan) ||
         chunks_.back().has_epochs != epoch.has_value()) {
         chunks_.push_back({.first = at, .has_epochs = epoch.has_value()});
     }
     Chunk& chunk = chunks_.back();
-    if (epoch) {
+    if (epoch && chunk.names.empty()) {
         base::Encoder out;
-        if (chunk.names.empty()) {
-            out.varint(model::kSlots);
-        }
-        out.varint(*epoch);
-        out.fixed(at.word);
-        out.bytes(names);
-        names = std::move(out).take();
+        out.varint(model::kSlots);
+        chunk.names = out.view();
+        bytes_ += chunk.names.size();
     }
     bytes_ += names.size();
     chunk.names += names;
     chunk.last = at;
+    noted_.clear();
 }
 
 base::Result<void> Past::remove(base::ByteView names, model::SpaceId space, const Cuts& cuts,

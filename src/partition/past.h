@@ -56,6 +56,7 @@ public:
 private:
     std::deque<Chunk> chunks_;
     std::size_t bytes_ = 0;
+    base::Encoder noted_;  // The buffer of note().
 };
 
 }  // namespace distkv::partition

@@ -18,41 +18,38 @@ namespace limits = base::limits;
 
 namespace {
 
+constexpr std::uint64_t kReservedMax = 16;  // For a count that is not checked yet.
+
 enum class SummaryChange : std::uint8_t { kNone = 0, kPut = 1, kGone = 2 };
 
-void encode_row_name(base::Encoder& out, const RowName& row) {
-    out.fixed(static_cast<std::uint8_t>(row.field.tag));
-    out.bytes(row.field.element);
-    row.dot.encode(out);
+void encode_row_name(base::Encoder& out, const crdt::Field& field, const model::Dot& dot) {
+    out.fixed(static_cast<std::uint8_t>(field.tag));
+    out.bytes(field.element);
+    dot.encode(out);
 }
 
-Result<RowName> decode_row_name(base::Decoder& in) {
-    RowName row;
-    row.field.tag = static_cast<crdt::Tag>(TRY(in.fixed<std::uint8_t>()));
-    row.field.element = Bytes(TRY(in.bytes(limits::kElementBytesMax)));
-    row.dot = TRY(model::Dot::decode(in));
-    if (!crdt::is_known(row.field.tag) || row.field.tag == crdt::Tag::kSummary ||
-        (!crdt::has_element(row.field.tag) && !row.field.element.empty())) {
+// These decode in place: to move a cell costs as much as to decode it.
+Result<void> decode_row_name(base::Decoder& in, crdt::Field& field, model::Dot& dot) {
+    field.tag = static_cast<crdt::Tag>(TRY(in.fixed<std::uint8_t>()));
+    field.element = TRY(in.bytes(limits::kElementBytesMax));
+    dot = TRY(model::Dot::decode(in));
+    if (!crdt::is_known(field.tag) || field.tag == crdt::Tag::kSummary ||
+        (!crdt::has_element(field.tag) && !field.element.empty())) {
         return fail(Errc::kCorrupt, "a change of a cell that cannot be");
     }
-    if (!crdt::is_shared(row.field.tag)) {
-        row.field.owner = row.dot.origin;
-    }
-    return row;
+    field.owner = crdt::is_shared(field.tag) ? model::Origin() : dot.origin;
+    return {};
 }
 
-Result<crdt::Effect> decode_effect(base::Decoder& in) {
-    RowName row = TRY(decode_row_name(in));
-    crdt::Effect effect{
-        .field = std::move(row.field),
-        .cell = TRY(crdt::decode_cell(TRY(in.bytes(limits::kFrameBytesMax)), row.dot))};
-    TRY(crdt::check_cell(effect.field, effect.cell));
-    return effect;
+Result<void> decode_effect(base::Decoder& in, crdt::Effect& effect) {
+    model::Dot dot;
+    TRY(decode_row_name(in, effect.field, dot));
+    effect.cell = TRY(crdt::decode_cell(TRY(in.bytes(limits::kFrameBytesMax)), dot));
+    return crdt::check_cell(effect.field, effect.cell);
 }
 
-Result<KeyChange> decode_key(base::Decoder& in, std::uint8_t version, model::SpaceId space) {
-    constexpr std::uint64_t kRowsReservedMax = 16;  // The counts are not checked yet.
-    KeyChange change;
+Result<void> decode_key(base::Decoder& in, std::uint8_t version, model::SpaceId space,
+                        KeyChange& change) {
     change.name.space = version == 1 ? model::SpaceId{TRY(in.varint())} : space;
     change.name.slot.value = TRY(in.varint());
     if (change.name.space != space || change.name.slot.value >= model::kSlots) {
@@ -72,22 +69,22 @@ Result<KeyChange> decode_key(base::Decoder& in, std::uint8_t version, model::Spa
         change.summary = crdt::Summary{};
     }
     const std::uint64_t cells = TRY(in.varint());
-    change.effects.reserve(std::min(cells, kRowsReservedMax));
+    change.effects.reserve(std::min(cells, kReservedMax));
     for (std::uint64_t i = 0; i < cells; ++i) {
-        change.effects.push_back(TRY(decode_effect(in)));
+        TRY(decode_effect(in, change.effects.emplace_back()));
     }
     const std::uint64_t superseded = TRY(in.varint());
-    change.superseded.reserve(std::min(superseded, kRowsReservedMax));
+    change.superseded.reserve(std::min(superseded, kReservedMax));
     for (std::uint64_t i = 0; i < superseded; ++i) {
-        change.superseded.push_back(TRY(decode_row_name(in)));
+        RowName& row = change.superseded.emplace_back();
+        TRY(decode_row_name(in, row.field, row.dot));
     }
-    return change;
+    return {};
 }
 
 }  // namespace
 
-Bytes encode_change_set(const ChangeSet& changes, std::uint8_t version) {
-    base::Encoder out;
+void encode_change_set(const ChangeSet& changes, base::Encoder& out, std::uint8_t version) {
     out.fixed(version);
     out.varint(changes.keys.size());
     for (const KeyChange& change : changes.keys) {
@@ -105,14 +102,19 @@ Bytes encode_change_set(const ChangeSet& changes, std::uint8_t version) {
         }
         out.varint(change.effects.size());
         for (const crdt::Effect& effect : change.effects) {
-            encode_row_name(out, {effect.field, effect.cell.dot});
-            out.bytes(crdt::encode_cell(effect.cell));
+            encode_row_name(out, effect.field, effect.cell.dot);
+            out.nested([&] { crdt::encode_cell(effect.cell, out); });
         }
         out.varint(change.superseded.size());
         for (const RowName& row : change.superseded) {
-            encode_row_name(out, row);
+            encode_row_name(out, row.field, row.dot);
         }
     }
+}
+
+Bytes encode_change_set(const ChangeSet& changes, std::uint8_t version) {
+    base::Encoder out;
+    encode_change_set(changes, out, version);
     return std::move(out).take();
 }
 
@@ -121,8 +123,9 @@ Result<ChangeSet> decode_change_set(base::ByteView bytes, model::SpaceId space) 
     const std::uint8_t version = TRY(in.version(kChangeSetVersion));
     ChangeSet changes;
     const std::uint64_t keys = TRY(in.varint());
+    changes.keys.reserve(std::min(keys, kReservedMax));
     for (std::uint64_t i = 0; i < keys; ++i) {
-        changes.keys.push_back(TRY(decode_key(in, version, space)));
+        TRY(decode_key(in, version, space, changes.keys.emplace_back()));
     }
     TRY(in.finish());
     return changes;
@@ -205,8 +208,7 @@ void add_present_to(Batch& batch, const KeyChange& change) {
     add_summary_to(batch, change);
 }
 
-Bytes encode_superseded(const ChangeSet& changes) {
-    base::Encoder out;
+void encode_superseded(const ChangeSet& changes, base::Encoder& out) {
     for (const KeyChange& change : changes.keys) {
         if (change.superseded.empty()) {
             continue;
@@ -215,23 +217,24 @@ Bytes encode_superseded(const ChangeSet& changes) {
         out.bytes(change.name.key);
         out.varint(change.superseded.size());
         for (const RowName& row : change.superseded) {
-            encode_row_name(out, row);
+            encode_row_name(out, row.field, row.dot);
         }
     }
-    return std::move(out).take();
 }
 
 Result<void> remove_superseded(base::ByteView names, model::SpaceId space, Batch& batch) {
     base::Decoder in(names);
+    model::KeyName name{.space = space};
+    RowName row;
     while (!in.rest().empty()) {
-        model::KeyName name{space, {TRY(in.varint())}, {}};
-        name.key = Bytes(TRY(in.bytes(limits::kKeyBytesMax)));
+        name.slot.value = TRY(in.varint());
+        name.key = TRY(in.bytes(limits::kKeyBytesMax));
         if (name.slot.value >= model::kSlots) {
             return fail(Errc::kCorrupt, "a superseded version in a slot that cannot be");
         }
         const std::uint64_t rows = TRY(in.varint());
         for (std::uint64_t i = 0; i < rows; ++i) {
-            const RowName row = TRY(decode_row_name(in));
+            TRY(decode_row_name(in, row.field, row.dot));
             batch.remove(version_key(name, row.field, row.dot));
         }
     }

@@ -50,6 +50,8 @@ struct ChangeSet {
 
 // Whose keys they are is not said: each replica has them in its own space.
 inline constexpr std::uint8_t kChangeSetVersion = 2;
+void encode_change_set(const ChangeSet& changes, base::Encoder& out,
+                       std::uint8_t version = kChangeSetVersion);
 base::Bytes encode_change_set(const ChangeSet& changes, std::uint8_t version = kChangeSetVersion);
 base::Result<ChangeSet> decode_change_set(base::ByteView bytes,
                                           model::SpaceId space);  // Checks every cell.
@@ -71,7 +73,7 @@ void add_present_to(Batch& batch, const KeyChange& change);
 //
 //     of each key that has any: varint slot, bytes key, varint number of versions, then of each:
 //       byte tag, bytes element, dot
-base::Bytes encode_superseded(const ChangeSet& changes);
+void encode_superseded(const ChangeSet& changes, base::Encoder& out);
 base::Result<void> remove_superseded(base::ByteView names, model::SpaceId space, Batch& batch);
 
 }  // namespace distkv::storage
