@@ -75,6 +75,18 @@ base::Result<Position> Core::propose(std::vector<Body> bodies) {
     return first;
 }
 
+bool Core::extend(Position at, base::ByteView more) {
+    if (at != log_.last() || at.term != hard_state_.term || at.index <= shown_ || refusal() ||
+        uncommitted_bytes_ + more.size() > options_.uncommitted_bytes_max) {
+        return false;
+    }
+    CHECK(!uncommitted_.empty() && uncommitted_.back().first == at.index);
+    log_.extend_last(more);
+    uncommitted_.back().second += more.size();
+    uncommitted_bytes_ += more.size();
+    return true;
+}
+
 void Core::on(const ProposeChange& propose) {
     effects_.proposed.push_back({propose.ticket, change(propose.change)});
 }

@@ -76,6 +76,7 @@ Effects Core::take_effects() {
     }
     ask_for_persist();
     hand_out();
+    shown_ = log_.last_index();
     log_.shrink(std::min(durable_last_, handed_), options_.cache_bytes_max);
     // Our own vote may have made us the leader just now.
     touched_ = is_dirty() && !refused_ && has_room();

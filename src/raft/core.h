@@ -99,6 +99,10 @@ public:
     // so that it may build on it.
     base::Result<Position> propose(time::MonoTime now, std::vector<Body> bodies);
 
+    // Adds to the body of the entry at `at`. Returns false, and adds nothing, unless that entry is
+    // the last, and was proposed since effects were last taken: only then has nobody seen it.
+    [[nodiscard]] bool extend(Position at, base::ByteView more);
+
     // Something was stepped since they were last taken. (It may turn out to be nothing.)
     [[nodiscard]] bool has_effects() const { return touched_; }
     Effects take_effects();
@@ -359,6 +363,7 @@ private:
     time::MonoTime check_due_{};
     std::deque<std::pair<std::uint64_t, std::size_t>> uncommitted_;
     std::size_t uncommitted_bytes_ = 0;
+    std::uint64_t shown_ = 0;  // The last index when effects were last taken.
     std::uint64_t read_id_ = 0;
     std::deque<PendingRead> reads_;
     bool reads_unsent_ = false;

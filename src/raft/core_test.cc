@@ -51,6 +51,28 @@ TEST(CoreDoor, AnswersOfStrangersChangeNothing) {
     EXPECT_EQ(one.core().commit(), 2U);
 }
 
+TEST(CoreDoor, AnEntryGrowsOnlyUntilSomebodyHasSeenIt) {
+    OneReplica one(fresh());
+    one.lead();
+    Core& core = one.core();
+    const Position first = core.propose(one.now(), {Body("a")}).value();
+    EXPECT_TRUE(core.extend(first, "b"));
+    const Position second = core.propose(one.now(), {Body("c")}).value();
+    EXPECT_FALSE(core.extend(first, "x")) << "another one stands behind it";
+    EXPECT_TRUE(core.extend(second, "d"));
+    one.disk_waits(true);
+    one.step(Tick{});
+    EXPECT_FALSE(core.extend(second, "x")) << "the disk has it";
+    const std::vector<Entry>& written = one.persists.back().entries;
+    ASSERT_EQ(written.size(), 2U);
+    EXPECT_EQ(written[0].body, Body("ab"));
+    EXPECT_EQ(written[1].body, Body("cd"));
+
+    const Position third = core.propose(one.now(), {Body("e")}).value();
+    core.step(one.now(), message_to_one(MessageKind::kHeartbeat, kTwo, core.term() + 1));
+    EXPECT_FALSE(core.extend(third, "x")) << "another replica leads";
+}
+
 TEST(CoreDoor, TheLargestTermIsFollowedAndASmallerOneRefused) {
     constexpr std::uint64_t kLargest = (std::uint64_t{1} << 62) - 1;  // That the wire lets through.
     OneReplica one(fresh());

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/id.h"
 #include "base/result.h"
 
@@ -35,14 +36,18 @@ enum class EntryKind : std::uint8_t {
     kMembership = 3,  // Body: a Membership, whole.
 };
 
-// An entry is held by the log, by messages under way and by whoever applies it; its bytes, which
-// may be 16 MiB, are shared between them and never change.
+// An entry is held by the log, by messages under way and by whoever applies it. They share its
+// bytes, which may be 16 MiB, and which never change once they are shared.
 class Body {
 public:
     Body() = default;
     explicit Body(base::Bytes bytes)
-        : bytes_(bytes.empty() ? nullptr : std::make_shared<const base::Bytes>(std::move(bytes))) {}
-    explicit Body(std::shared_ptr<const base::Bytes> bytes) : bytes_(std::move(bytes)) {}
+        : bytes_(bytes.empty() ? nullptr : std::make_shared<base::Bytes>(std::move(bytes))) {}
+
+    void extend(base::ByteView more) {
+        CHECK(bytes_.use_count() == 1);
+        bytes_->append(more);
+    }
 
     [[nodiscard]] base::ByteView view() const {
         return bytes_ ? base::ByteView(*bytes_) : base::ByteView();
@@ -52,7 +57,7 @@ public:
     bool operator==(const Body& other) const { return view() == other.view(); }
 
 private:
-    std::shared_ptr<const base::Bytes> bytes_;
+    std::shared_ptr<base::Bytes> bytes_;
 };
 
 struct Entry {

@@ -58,6 +58,12 @@ void Log::append(Entry entry) {
     window_.push_back(std::move(entry));
 }
 
+void Log::extend_last(base::ByteView more) {
+    CHECK(!window_.empty());
+    window_.back().body.extend(more);
+    window_bytes_ += more.size();
+}
+
 void Log::append_known(Position at) {
     CHECK(window_.empty());
     grow_terms(at);

@@ -37,6 +37,8 @@ public:
 
     // The next index must be last + 1.
     void append(Entry entry);
+    // Adds to the body of the last entry, which nobody else may hold.
+    void extend_last(base::ByteView more);
     // `from` and beyond goes. Must be above the cut.
     void truncate(std::uint64_t from);
     // Up to here everything goes; `index` must be in the log.

@@ -165,10 +165,13 @@ public:
     world::Task<base::Result<raft::Position>> propose(GroupId group, raft::Body body);
 
     // The same in two halves, for whoever builds what it proposes next on this: append() answers at
-    // once, with the place behind which the next will stand; outcome() must be asked in the same
-    // step, and says what became of it.
+    // once, with the place behind which the next will stand; outcome() says what became of it. Ask
+    // before the entry is applied, and while this node leads in the same term.
     base::Result<raft::Position> append(GroupId group, raft::Body body);
     world::Task<base::Result<void>> outcome(GroupId group, raft::Position at);
+
+    // Adds to the entry that was appended last, if no pass has come since. Else it returns false.
+    [[nodiscard]] bool extend(GroupId group, raft::Position at, base::ByteView more);
     world::Task<base::Result<raft::Position>> change(GroupId group, raft::Change change);
 
     // What is committed and applied here behind that index, as much as fits, at least one entry.

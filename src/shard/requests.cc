@@ -61,6 +61,11 @@ Result<Position> Host::append(GroupId id, raft::Body body) {
     return place;
 }
 
+bool Host::extend(GroupId id, Position place, base::ByteView more) {
+    Group* const group = at(id);
+    return group != nullptr && there_is_room_ && group->core.extend(place, more);
+}
+
 Task<Result<void>> Host::outcome(GroupId id, Position place) {
     Group* group = at(id);
     CHECK(group != nullptr);
