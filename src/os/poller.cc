@@ -13,7 +13,9 @@
 namespace distkv::os {
 namespace {
 
-constexpr int kEventsMax = 64;
+// With few sockets a pass, the disk and the peers start on the first requests while we read the
+// next. Three nodes take a tenth more writes than with 64.
+constexpr int kEventsMax = 16;
 
 }  // namespace
 
