@@ -62,6 +62,8 @@
     X(placement_counts_leaving_replicas, "a replica on a draining node counts as one that stays") \
     X(placement_forgets_totals, "keyspaces are balanced one by one, and leftovers pile up")       \
     X(partition_forgets_proposals, "a request that is sent again takes effect again")             \
+    X(partition_answers_the_neighbour, "a request is remembered with its neighbour's answer")     \
+    X(partition_gets_without_lease, "a plain GET is answered by whoever has the key")             \
     X(partition_ignores_overlay, "a command does not see what is on the way")                     \
     X(partition_leads_too_early, "a leader evaluates before it has applied what came before it")  \
     X(partition_time_stays_ahead, "a new leader's lead over the wall is never made up for")       \

@@ -60,6 +60,10 @@ public:
     std::optional<base::Result<model::Reply>> execute_now(const model::Context& context,
                                                           std::span<const model::Op> ops);
 
+    // The short way of most GETs (partition::Partitions::get_now).
+    std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
+                                            base::ByteView key);
+
     // As execute(), for a write that has its id already. Any node may repeat it.
     world::Task<base::Result<model::Reply>> execute_once(model::Request request);
 
@@ -99,6 +103,7 @@ private:
         std::uint64_t policy_version = 0;
     };
     class Number;
+    class Each;
 
     // coordinator.cc
     world::Task<base::Result<base::Bytes>> serve(base::Bytes question);
@@ -142,6 +147,8 @@ private:
     world::Task<base::Result<model::Reply>> execute_named(model::SlotId slot,
                                                           model::Request request);
 
+    [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;
+
     // keys.cc
     world::Task<base::Result<void>> in_each_partition(
         model::KeyspaceId keyspace,
@@ -150,7 +157,7 @@ private:
     Parts parts_;
     std::map<base::GroupId, base::NodeId> guesses_;
     std::set<std::uint64_t> outstanding_;
-    model::Request asked_now_;  // By execute_now(): the next one uses its room again.
+    model::Request asked_now_;  // Of what does not wait: the next one uses its room again.
     RetryBudget retries_;
     CoordinatorCounts counts_;
 };

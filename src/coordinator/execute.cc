@@ -3,18 +3,17 @@
 #include <utility>
 
 #include "coordinator/coordinator.h"
+#include "coordinator/number.h"
 #include "directory/region_names.h"
 #include "placement/slot.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
-#include "world/scope.h"
 
 namespace distkv::coordinator {
 
 using base::Errc;
 using base::GroupId;
 using base::Result;
-using model::Done;
 using model::Op;
 using model::Reply;
 using model::Request;
@@ -52,24 +51,6 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
 }
 
 }  // namespace
-
-// The number of a request that waits for its answer: what is below the lowest needs none any more.
-class Coordinator::Number {
-public:
-    Number(std::set<std::uint64_t>& outstanding, std::uint64_t number)
-        : outstanding_(outstanding), number_(number) {
-        outstanding_.insert(number_);
-    }
-    ~Number() { outstanding_.erase(number_); }
-    Number(const Number&) = delete;
-    Number& operator=(const Number&) = delete;
-
-    [[nodiscard]] std::uint64_t lowest() const { return *outstanding_.begin(); }
-
-private:
-    std::set<std::uint64_t>& outstanding_;
-    std::uint64_t number_;
-};
 
 Task<Result<Reply>> Coordinator::execute(model::Context context, std::vector<Op> ops,
                                          std::vector<model::Watched> watched) {
@@ -134,6 +115,12 @@ Task<Result<Reply>> Coordinator::execute_there(model::SlotId slot, Request reque
     co_return std::get<Reply>(CO_TRY(co_await keep_trying(slot, std::move(request), budget)));
 }
 
+model::ProposalId Coordinator::id_of(time::Hlc stamp) const {
+    return {.coordinator = parts_.world.node().value,
+            .incarnation = parts_.clock.incarnation(),
+            .sequence = stamp.word};
+}
+
 // Names the request, so that it takes effect once, however often it is tried. The session level
 // makes the leader stamp it above all that the client has seen.
 Task<Result<Reply>> Coordinator::execute_named(model::SlotId slot, Request request) {
@@ -145,9 +132,7 @@ Task<Result<Reply>> Coordinator::execute_named(model::SlotId slot, Request reque
         co_return base::fail(Errc::kRetry, "the clock of this node stands still");
     }
     const Number number(outstanding_, stamp->word);
-    request.id = {.coordinator = parts_.world.node().value,
-                  .incarnation = parts_.clock.incarnation(),
-                  .sequence = stamp->word};
+    request.id = id_of(*stamp);
     request.needs_from = number.lowest();
     co_return std::get<Reply>(CO_TRY(co_await keep_trying(slot, std::move(request), budget)));
 }
@@ -182,52 +167,19 @@ std::optional<Result<Reply>> Coordinator::execute_now(const model::Context& cont
     return reply;
 }
 
-Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context,
-                                                          std::span<const Op> ops) {
-    struct Part {
-        model::SlotId slot;
-        std::vector<std::size_t> places;
-    };
-    std::vector<Result<Done>> done(ops.size(), base::fail(Errc::kRetry, "it has not been asked"));
-    std::map<GroupId, Part> parts;
-    for (std::size_t i = 0; i < ops.size(); ++i) {
-        const model::SlotId slot = placement::slot_of(ops[i].key);
-        const Result<Route> where = route(context.keyspace, slot);
-        if (where) {
-            parts.try_emplace(where->group, Part{slot, {}}).first->second.places.push_back(i);
-        } else {
-            done[i] = std::unexpected(where.error());
-        }
+std::optional<model::ValueView> Coordinator::get_now(const model::Context& context,
+                                                     model::SlotId slot, base::ByteView key) {
+    const Result<Route> where = context.level == model::Level::kStrong
+                                    ? route(context.keyspace, slot)
+                                    : route_nearby(context, slot);
+    if (!where) {
+        return std::nullopt;
     }
-    const auto run = [&](const Part& part) -> Task<void> {
-        Request request{.context = context, .watched = {}, .ops = {}, .clears = {}};
-        request.ops.reserve(part.places.size());
-        for (const std::size_t place : part.places) {
-            request.ops.push_back(ops[place]);
-        }
-        if (request.writes()) {
-            request.context.level = model::Level::kStrong;
-        }
-        auto reply = co_await execute_there(part.slot, std::move(request));
-        for (std::size_t i = 0; i < part.places.size(); ++i) {
-            if (reply) {
-                done[part.places[i]] =
-                    Done{std::move(reply->answers.at(i)), reply->at, reply->age_us};
-            } else {
-                done[part.places[i]] = std::unexpected(reply.error());
-            }
-        }
-    };
-    if (parts.size() == 1) {
-        co_await run(parts.begin()->second);
-        co_return done;
-    }
-    world::Scope all(parts_.world.scheduler());
-    for (const auto& [group, part] : parts) {
-        all.spawn("part", run(part));
-    }
-    co_await all.join();
-    co_return done;
+    const auto value =
+        parts_.partitions.get_now(where->group, where->policy_version, context, slot, key);
+    counts_.requests += value ? 1 : 0;
+    counts_.local += value ? 1 : 0;
+    return value;
 }
 
 }  // namespace distkv::coordinator

@@ -139,7 +139,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     auto* const request = std::get_if<model::Request>(&asked);
     bool nearby = request != nullptr && takes_any_branch(*request);
     Backoff backoff(parts_.world.rng());
-    bool may_have_happened = false;
+    bool may_have_happened = request != nullptr && request->is_repeated;
     base::Error last{Errc::kRetry, "there was no time for it"};
     TimeUsed used(parts_.world.mono_now());
     for (int n = 0; !budget.spent(parts_.world.mono_now()); ++n) {

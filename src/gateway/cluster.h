@@ -28,6 +28,7 @@
 #include "model/request.h"
 #include "model/scan.h"
 #include "model/shared_settings.h"
+#include "model/value_view.h"
 #include "time/budget.h"
 #include "world/task.h"
 
@@ -110,9 +111,16 @@ public:
         std::vector<model::Watched> watched) = 0;
 
     // The same for operations that only read. Returns nullopt if the answer would have to wait, or
-    // would mean less than the context's level says. Most GETs are answered here.
+    // would mean less than the context's level says.
     virtual std::optional<base::Result<model::Reply>> execute_now(
         const model::Context& context, std::span<const model::Op> ops) = 0;
+
+    // The short way of most GETs. Returns nullopt if the key has to be read by execute_now().
+    virtual std::optional<model::ValueView> get_now(const model::Context& /*context*/,
+                                                    model::SlotId /*slot*/,
+                                                    base::ByteView /*key*/) {
+        return std::nullopt;
+    }
 
     // Operations anywhere, each answering for itself: those of one partition take effect together
     // and in order, those of different ones independently. One result for each, in their order.

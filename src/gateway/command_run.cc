@@ -45,9 +45,11 @@ void CommandRun::add(Plan& plan) {
 }
 
 bool CommandRun::holds_back(const model::Op& op) const {
-    return has_wide_ || model::is_wide(op) ||
-           std::ranges::find(waiting_, placement::slot_of(op.key), &Waiting::slot) !=
-               waiting_.end();
+    return model::is_wide(op) || holds_back(placement::slot_of(op.key));
+}
+
+bool CommandRun::holds_back(model::SlotId slot) const {
+    return has_wide_ || std::ranges::find(waiting_, slot, &Waiting::slot) != waiting_.end();
 }
 
 bool CommandRun::is_full() const {

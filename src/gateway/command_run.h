@@ -27,6 +27,7 @@ public:
     void add(Plan& plan);
     // Whether an operation is to fly that this one must not overtake.
     [[nodiscard]] bool holds_back(const model::Op& op) const;
+    [[nodiscard]] bool holds_back(model::SlotId slot) const;
     // Where the reply to a command goes that was answered meanwhile.
     [[nodiscard]] base::Bytes& answered() { return answered_; }
 

@@ -191,6 +191,26 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
     return "MOVED " + to_string(slot) + " " + leader->host + ":" + std::to_string(leader->port);
 }
 
+bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
+    Connection& client = turn.client;
+    if (client.tracked || !client.keyspace || !client.region) {
+        return false;
+    }
+    model::Context context{.keyspace = client.keyspace->id,
+                           .level = client.keyspace->level,
+                           .seen = std::max(client.seen, client.written.of(slot)),
+                           .client = {.region = client.region->id}};
+    client.consistency.apply(context);
+    const auto value = turn.service.cluster().get_now(context, slot, key);
+    if (!value) {
+        return false;
+    }
+    ++turn.service.counters().answered_at_once;
+    remember(client, value->version.hlc, false);
+    turn.out.bulk(value->bytes);
+    return true;
+}
+
 bool answer_at_once(Turn& turn, const Plan& plan) {
     const auto context = context_of(turn, plan.ops);
     if (!context) {

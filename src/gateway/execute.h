@@ -38,6 +38,9 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan);
 
 // True: the reply is written. False: nothing is, and it has to be waited for.
 bool answer_at_once(Turn& turn, const Plan& plan);
+// The same for GET of that key, without a plan. Returns false if it takes more than a look at
+// memory.
+bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot);
 bool answer_at_once(Turn& turn, const Plan& plan, const model::Context& context);
 
 // Takes the operations out of the plan.

@@ -9,6 +9,7 @@
 #include "gateway/execute.h"
 #include "gateway/transaction.h"
 #include "gateway/words.h"
+#include "placement/slot.h"
 
 namespace distkv::gateway {
 
@@ -210,6 +211,9 @@ RespSession::Begun RespSession::begin(Turn& turn, const Command& command) {
     if (!is_planned(command)) {
         return Begun::kMustWait;
     }
+    if (answers_get(turn, command)) {
+        return Begun::kAnswered;
+    }
     plan_.clear();
     if (const auto made = make_plan(turn, command, plan_); !made) {
         turn.out.error(made.error().detail);
@@ -230,6 +234,14 @@ RespSession::Begun RespSession::begin(Turn& turn, const Command& command) {
     return answer_at_once(turn, plan_) ? Begun::kAnswered : Begun::kMustWait;
 }
 
+bool RespSession::answers_get(Turn& turn, const Command& command) const {
+    if (command.name != "get") {
+        return false;
+    }
+    const model::SlotId slot = placement::slot_of(turn.words[1]);
+    return !run_.holds_back(slot) && answer_plain_get(turn, turn.words[1], slot);
+}
+
 bool RespSession::can_fly() const {
     return is_planned(*command_) && !blocks(*command_) && CommandRun::takes(plan_);
 }
@@ -243,8 +255,10 @@ bool RespSession::join_run(RespArguments words) {
     plan_.clear();
     RespWriter out(run_.answered(), client_.version);
     Turn turn{service_, client_, words, out};
-    if (!is_planned(**found) || blocks(**found) || !make_plan(turn, **found, plan_) ||
-        !CommandRun::takes(plan_) || moved(turn, plan_)) {
+    const bool is_answered = answers_get(turn, **found);
+    if (!is_answered &&
+        (!is_planned(**found) || blocks(**found) || !make_plan(turn, **found, plan_) ||
+         !CommandRun::takes(plan_) || moved(turn, plan_))) {
         return false;
     }
     ++service_.counters().commands;
@@ -252,7 +266,7 @@ bool RespSession::join_run(RespArguments words) {
     begin_command();
     service_.tracking().note_reads(client_, plan_.ops);
     watch_.begin(**found, words);
-    if (run_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_)) {
+    if (!is_answered && (run_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_))) {
         run_.add(plan_);
     }
     service_.count_errors(out);

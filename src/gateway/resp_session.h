@@ -43,6 +43,7 @@ private:
     enum class Begun : std::uint8_t { kAnswered, kMustWait };
     Begun begin(Turn& turn);
     Begun begin(Turn& turn, const Command& command);
+    bool answers_get(Turn& turn, const Command& command) const;
     [[nodiscard]] bool can_fly() const;
     bool join_run(wire::RespArguments words);
     world::Task<bool> answer_run();

@@ -7,7 +7,7 @@
 //
 //     level   what it brought
 //     1       the first formats
-//     2       partitions: entries of several requests that keep the past, rows in the space of
+//     2       partitions: bundles; entries that keep the past, rows in the space of
 //             their group, the origin in the group's state; requests that say who asks, reads of
 //             the past; directory: history, regions and level of keyspaces; incarnations of
 //             regions; branches, streams, standbys, failovers, cuts and orphans; collections;

@@ -28,13 +28,10 @@ std::uint64_t micros(time::Duration span) {
     return static_cast<std::uint64_t>(std::max<std::int64_t>(0, span / 1us));
 }
 
-// An entry holds many requests, and a request many operations. Each counts as a write unless it
-// only looked at a key. Returns nullopt if the entry does not tell their number.
-std::optional<std::uint64_t> writes_in(const raft::Entry& raw, model::SpaceId space) {
-    if (raw.kind != raft::EntryKind::kNormal || raw.body.view().empty()) {
-        return 0;
-    }
-    const auto entry = partition::decode_entry(raw.body.view(), space);
+// Each operation of a request counts as a write unless it only looked at a key. Returns nullopt if
+// the entry does not tell their number.
+std::optional<std::uint64_t> writes_in(base::ByteView bytes, model::SpaceId space) {
+    const auto entry = partition::decode_entry(bytes, space);
     if (!entry) {
         return std::nullopt;
     }
@@ -53,6 +50,23 @@ std::optional<std::uint64_t> writes_in(const raft::Entry& raw, model::SpaceId sp
         }
     }
     return writes;
+}
+
+std::optional<std::uint64_t> writes_in(const raft::Entry& raw, model::SpaceId space) {
+    const auto bundled =
+        partition::unbundle(raw.kind == raft::EntryKind::kNormal ? raw.body.view() : "");
+    if (!bundled) {
+        return std::nullopt;
+    }
+    std::uint64_t sum = 0;
+    for (const base::ByteView bytes : *bundled) {
+        const auto writes = writes_in(bytes, space);
+        if (!writes) {
+            return std::nullopt;
+        }
+        sum += *writes;
+    }
+    return sum;
 }
 
 }  // namespace

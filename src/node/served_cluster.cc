@@ -102,6 +102,17 @@ std::optional<Result<Reply>> ServedCluster::execute_now(const model::Context& co
     return reply ? std::optional(in_words_of_clients(*std::move(reply))) : std::nullopt;
 }
 
+std::optional<model::ValueView> ServedCluster::get_now(const model::Context& context,
+                                                       model::SlotId slot, base::ByteView key) {
+    const auto keyspace = databases_.known(context.keyspace);
+    if (!keyspace) {
+        return std::nullopt;
+    }
+    return *keyspace == context.keyspace
+               ? coordinator_.get_now(context, slot, key)
+               : coordinator_.get_now(in_keyspace(context, *keyspace), slot, key);
+}
+
 Task<std::vector<Result<model::Done>>> ServedCluster::execute_each(model::Context context,
                                                                    std::span<const Op> ops) {
     const auto keyspace = databases_.known(context.keyspace);

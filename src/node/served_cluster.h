@@ -31,6 +31,8 @@ public:
                                                     std::vector<model::Watched> watched) override;
     std::optional<base::Result<model::Reply>> execute_now(const model::Context& context,
                                                           std::span<const model::Op> ops) override;
+    std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
+                                            base::ByteView key) override;
     world::Task<std::vector<base::Result<model::Done>>> execute_each(
         model::Context context, std::span<const model::Op> ops) override;
 

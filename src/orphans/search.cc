@@ -148,10 +148,16 @@ std::vector<Orphan> Search::take() {
 // ---- The log
 
 Result<void> Search::add_entry(base::ByteView bytes) {
-    const partition::Entry entry = TRY(partition::decode_entry(bytes, state_.space()));
+    for (const base::ByteView one : TRY(partition::unbundle(bytes))) {
+        TRY(add_decoded(TRY(partition::decode_entry(one, state_.space()))));
+    }
+    return {};
+}
+
+Result<void> Search::add_decoded(const partition::Entry& entry) {
     if (const auto* followed = std::get_if<partition::Followed>(&entry.what)) {
         for (const base::Bytes& inner : followed->entries) {
-            TRY(inner.empty() ? Result<void>() : add_entry(inner));
+            TRY(add_entry(inner));
         }
         return {};
     }

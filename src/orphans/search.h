@@ -38,6 +38,7 @@ public:
     [[nodiscard]] std::size_t bytes_found() const { return bytes_; }
 
 private:
+    base::Result<void> add_decoded(const partition::Entry& entry);
     void add_outcome(const partition::Outcome& outcome);
     void add_gap(time::Hlc until);
     void add(Orphan orphan);

@@ -131,12 +131,16 @@ std::optional<time::Hlc> Partitions::acknowledged_for(GroupId id, GroupId follow
 
 // ---- Answers
 
+bool Partitions::holds_reads_back(const GroupState& state, const model::Context& context) {
+    return state.has_standbys && context.level != model::Level::kEventual &&
+           !MUTANT(partition_shows_unacknowledged);
+}
+
 // Ends a read. It is held back only if a key that it may have read has an unacknowledged write.
 Result<Partitions::Attempt> Partitions::show(GroupId id, const Here& here, const Request& request,
                                              Reply reply) {
     const Record& record = here.machine.now();
-    if (!record.state.has_standbys || request.context.level == model::Level::kEventual ||
-        MUTANT(partition_shows_unacknowledged)) {
+    if (!holds_reads_back(record.state, request.context)) {
         return Attempt{Answered{std::move(reply)}};
     }
     const time::Hlc safe = acknowledged(*TRY(lead(id, here)), record);
@@ -175,9 +179,9 @@ Task<Result<void>> Partitions::await_standbys(GroupId id, time::Hlc stamp, Write
     }
 }
 
-Task<Result<Reply>> Partitions::write_acknowledged(GroupId id, const Request& request) {
-    const WriteLevel level = request.context.write_level;
-    Reply reply = CO_TRY(co_await write(id, request));
+// Waits until a write that is applied here may be answered. Returns whether other regions had to
+// have it first.
+Task<Result<bool>> Partitions::acknowledge(GroupId id, WriteLevel level, time::Hlc stamp) {
     const auto unknown = [](const std::string& why) {
         return base::fail(Errc::kUnknown, "the write is not acknowledged: " + why);
     };
@@ -187,20 +191,27 @@ Task<Result<Reply>> Partitions::write_acknowledged(GroupId id, const Request& re
     }
     const GroupState& state = replica->machine.now().state;
     if (!state.has_branches) {
-        co_return reply;
+        co_return false;
     }
     const std::uint64_t epoch = state.epoch;
     const bool waits =
         level == WriteLevel::kStrong || (level == WriteLevel::kKeyspace && !state.standbys.empty());
     if (waits && !MUTANT(partition_acknowledges_alone)) {
-        const time::MonoTime began = world_.mono_now();
-        if (const Result<void> held = co_await await_standbys(id, reply.at, level); !held) {
+        if (const Result<void> held = co_await await_standbys(id, stamp, level); !held) {
             co_return unknown(held.error().detail);
         }
-        explain(id, request, began, "waited for another region to have it");
     }
     if (!options_.directory_permits(id, epoch) && !MUTANT(partition_checks_permission_once)) {
         co_return unknown("another region may have taken over");
+    }
+    co_return waits;
+}
+
+Task<Result<Reply>> Partitions::write_acknowledged(GroupId id, const Request& request) {
+    Reply reply = CO_TRY(co_await write(id, request));
+    const time::MonoTime began = world_.mono_now();
+    if (CO_TRY(co_await acknowledge(id, request.context.write_level, reply.at))) {
+        explain(id, request, began, "waited for another region to have it");
     }
     if (const Leading* const leading = leading_.find(id)) {
         for (const auto& [follower, receipt] : leading->receipts) {

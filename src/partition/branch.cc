@@ -55,10 +55,7 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
         !continues) {
         return {};
     }
-    for (const base::Bytes& bytes : followed.entries) {
-        if (bytes.empty()) {
-            continue;
-        }
+    for (const base::ByteView bytes : TRY(followed.unbundled())) {
         Entry entry = TRY(read(bytes, staged));
         if (const auto* home = std::get_if<Configure>(&entry.what)) {
             staged.state = staged.state.value_or(now_.state);

@@ -135,14 +135,13 @@ Task<Result<TakenBack>> Partitions::latest_writes(GroupId id, Loss& loss, std::u
     TakenBack back;
     for (std::size_t bytes = 0; index > 0; --index) {
         const auto entries = CO_TRY(co_await host_.committed(id, index - 1, 1));
-        if (entries.empty() || entries.front().kind != raft::EntryKind::kNormal) {
+        if (entries.empty()) {
             continue;
         }
         const Record& record = CO_TRY(here(id)).machine.now();
-        Entry entry = CO_TRY(decode_entry(entries.front().body.view(), record.state.space()));
-        auto* const followed = std::get_if<Followed>(&entry.what);
-        for (; followed != nullptr && !followed->entries.empty(); followed->entries.pop_back()) {
-            base::Bytes& write = followed->entries.back();
+        const Followed followed = CO_TRY(followed_in(entries.front())).value_or(Followed());
+        const std::vector<base::ByteView> writes = CO_TRY(followed.unbundled());
+        for (const base::ByteView write : std::views::reverse(writes)) {
             base::Decoder in(write);
             const auto header = model::EntryHeader::decode(in);
             if (!header || header->hlc != loss.tip.newest) {
@@ -156,7 +155,7 @@ Task<Result<TakenBack>> Partitions::latest_writes(GroupId id, Loss& loss, std::u
                 co_return back;
             }
             loss.tip.newest = header->dependencies.newest();
-            back.entries.push_back(std::move(write));
+            back.entries.emplace_back(write);
             if (loss.tip.newest <= loss.cutoff) {
                 co_return back;
             }

@@ -25,6 +25,7 @@ enum class Kind : std::uint8_t {
     kJoined = 8,
     kClosed = 9,
     kTakenBack = 10,
+    kBundle = 11,
 };
 
 constexpr std::uint8_t kFailure = 0;  // Where a reply has its version.
@@ -47,7 +48,7 @@ void encode(const Outcome& outcome, base::Encoder& out) {
     out.bytes(outcome.answer);
     outcome.adds.encode(out);
     outcome.adds.encode_size(out);
-    out.bytes(storage::encode_change_set(outcome.set));
+    out.nested([&] { storage::encode_change_set(outcome.set, out); });
 }
 
 // Each feature level has its own version of change sets.
@@ -59,8 +60,7 @@ Result<storage::ChangeSet> decode_set(base::ByteView bytes, std::uint8_t version
     return storage::decode_change_set(bytes, space);
 }
 
-Result<Outcome> decode_outcome(base::Decoder& in, model::SpaceId space) {
-    Outcome outcome;
+Result<void> decode_outcome(base::Decoder& in, model::SpaceId space, Outcome& outcome) {
     outcome.request = {TRY(in.varint()), TRY(in.varint()), TRY(in.varint())};
     outcome.needs_from = TRY(in.varint());
     outcome.client.name = base::Bytes(TRY(in.bytes(model::kClientNameBytesMax)));
@@ -70,7 +70,7 @@ Result<Outcome> decode_outcome(base::Decoder& in, model::SpaceId space) {
     TRY(outcome.adds.decode_size(in));
     outcome.set = TRY(
         decode_set(TRY(in.bytes(base::limits::kFrameBytesMax)), storage::kChangeSetVersion, space));
-    return outcome;
+    return {};
 }
 
 bool has_hints(const Changes& changes) {
@@ -145,7 +145,7 @@ Result<Changes> decode_changes(base::Decoder& in, model::SpaceId space) {
     }
     Changes changes;
     for (std::uint64_t i = 0; i < count; ++i) {
-        changes.outcomes.push_back(TRY(decode_outcome(in, space)));
+        TRY(decode_outcome(in, space, changes.outcomes.emplace_back()));
     }
     if (!in.rest().empty()) {
         TRY(decode_hints(in, changes));
@@ -269,19 +269,29 @@ Result<TakenBack> decode_taken_back(base::Decoder& in) {
     return back;
 }
 
+Result<void> unbundle_into(base::ByteView bytes, std::vector<base::ByteView>& all) {
+    static_assert(kBundleHead.back() == static_cast<char>(Kind::kBundle));
+    if (bytes.starts_with(kBundleHead)) {
+        for (base::Decoder in(bytes.substr(kBundleHead.size())); !in.rest().empty();) {
+            all.push_back(TRY(in.bytes(base::limits::kFrameBytesMax)));
+        }
+    } else if (!bytes.empty()) {
+        all.push_back(bytes);
+    }
+    return {};
+}
+
 // Feature level 1: the id of the request stands in the header.
-base::Bytes encode_one_request(model::EntryHeader header, const Changes& changes) {
+void encode_one_request(model::EntryHeader header, const Changes& changes, base::Encoder& out) {
     CHECK(changes.outcomes.size() == 1, "feature level 1 has one request an entry");
     const Outcome& outcome = changes.outcomes.front();
-    base::Encoder out;
     header.proposal = outcome.request;
     header.encode(out);
     put_kind(out, Kind::kOneRequest);
     out.varint(outcome.needs_from);
     out.bytes(outcome.answer);
     outcome.adds.encode(out);
-    out.raw(storage::encode_change_set(outcome.set, 1));
-    return std::move(out).take();
+    storage::encode_change_set(outcome.set, out, 1);
 }
 
 Result<Entry> decode_one_request(Entry entry, base::Decoder& in, model::SpaceId space) {
@@ -326,15 +336,34 @@ bool Entry::is_firm() const {
                                [](const Outcome& one) { return one.hints.is_strong; });
 }
 
-base::Bytes encode(const Entry& entry) {
+void encode(const Entry& entry, base::Encoder& out) {
     const auto* const changes = std::get_if<Changes>(&entry.what);
     if (changes != nullptr && entry.header.feature_level < 2) {
-        return encode_one_request(entry.header, *changes);
+        encode_one_request(entry.header, *changes, out);
+        return;
     }
-    base::Encoder out;
     entry.header.encode(out);
     std::visit([&](const auto& what) { encode(what, out); }, entry.what);
+}
+
+base::Bytes encode(const Entry& entry) {
+    base::Encoder out;
+    encode(entry, out);
     return std::move(out).take();
+}
+
+Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes) {
+    std::vector<base::ByteView> all;
+    TRY(unbundle_into(bytes, all));
+    return all;
+}
+
+Result<std::vector<base::ByteView>> Followed::unbundled() const {
+    std::vector<base::ByteView> all;
+    for (const base::Bytes& entry : entries) {
+        TRY(unbundle_into(entry, all));
+    }
+    return all;
 }
 
 Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
@@ -391,12 +420,15 @@ Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
         case Kind::kCopied:
             entry.what = TRY(decode_copied(in));
             return entry;
+        case Kind::kBundle:
+            return base::fail(Errc::kCorrupt, "a bundle stands where a single entry should");
     }
     return base::fail(Errc::kCorrupt, "no entry of feature level " + std::to_string(level) +
                                           " is of kind " + std::to_string(kind));
 }
 
-Result<std::optional<Followed>> followed_in(const raft::Entry& entry, base::GroupId source) {
+Result<std::optional<Followed>> followed_in(const raft::Entry& entry,
+                                            std::optional<base::GroupId> source) {
     if (entry.kind != raft::EntryKind::kNormal) {
         return std::nullopt;
     }
@@ -406,7 +438,7 @@ Result<std::optional<Followed>> followed_in(const raft::Entry& entry, base::Grou
         return std::nullopt;
     }
     Followed followed = TRY(decode_followed(in));
-    return followed.source == source ? std::optional(std::move(followed)) : std::nullopt;
+    return !source || followed.source == source ? std::optional(std::move(followed)) : std::nullopt;
 }
 
 base::Bytes encode_answer(const Result<model::Reply>& answer) {

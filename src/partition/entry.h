@@ -13,6 +13,8 @@
 //     kind 8, joined:    varint group, position; reigns (reigns.h); byte 1 has standbys, else 0
 //     kind 9, closed:    varint stamp; byte 1 the home is silent, else 0
 //     kind 10, taken back: bytes of each entry
+//     kind 11, bundle:   bytes of each entry in it. They take effect one after the other, as if
+//                        each stood in the log by itself. It has the writes of one pass.
 //     kind 5, changes:   varint number of requests, at least 1, then of each:
 //         its id: varint coordinator, incarnation, sequence
 //         varint number below which the coordinator needs no answers
@@ -138,6 +140,9 @@ struct Followed {
     std::uint64_t until = 0;
     std::vector<base::Bytes> entries;
 
+    // Returns unbundle() of all entries, in their order.
+    [[nodiscard]] base::Result<std::vector<base::ByteView>> unbundled() const;
+
     bool operator==(const Followed&) const = default;
 };
 
@@ -192,13 +197,22 @@ struct Entry {
     bool operator==(const Entry&) const = default;
 };
 
+void encode(const Entry& entry, base::Encoder& out);
 base::Bytes encode(const Entry& entry);
+
+// A bundle is this head, then Encoder::bytes() of each entry.
+inline constexpr base::ByteView kBundleHead{"\1\2\0\13", 4};
+// Returns the entries in a bundle; none for no bytes; for any other entry, that entry.
+base::Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes);
+
 // The keys get the space of the partition that the entry is for.
 base::Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space);
 
 // Returns what a branch has taken over of that group with that entry of its log; nullopt if it is
 // of another kind, or of another group: positions there mean something else.
-base::Result<std::optional<Followed>> followed_in(const raft::Entry& entry, base::GroupId source);
+// Without a `source`, any group will do.
+base::Result<std::optional<Followed>> followed_in(
+    const raft::Entry& entry, std::optional<base::GroupId> source = std::nullopt);
 
 // What stands as `answer`: the reply, or the failure.
 base::Bytes encode_answer(const base::Result<model::Reply>& answer);

@@ -3,14 +3,18 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     using namespace distkv;
     const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
-    if (const auto entry = partition::decode_entry(bytes, {1})) {
-        CHECK(partition::encode(*entry) == bytes);
+    for (const base::ByteView one :
+         partition::unbundle(bytes).value_or(std::vector<base::ByteView>())) {
+        if (const auto entry = partition::decode_entry(one, {1})) {
+            CHECK(partition::encode(*entry) == one);
+        }
     }
     return 0;
 }

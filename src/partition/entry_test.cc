@@ -86,6 +86,17 @@ Entry copied() {
 }
 
 // What is in logs must stay readable: never change these expectations.
+TEST(Entry, BundlesKeepTheirBytes) {
+    using Views = std::vector<base::ByteView>;
+    const base::Bytes bundle = base::Bytes("\1\2\0\13\1x\2yz", 9);
+    EXPECT_EQ(unbundle(bundle).value(), (Views{"x", "yz"}));
+    EXPECT_FALSE(unbundle(bundle + "\5cut").has_value());
+    EXPECT_EQ(decode_entry(bundle, {1}).error().detail,
+              "a bundle stands where a single entry should");
+    const Followed followed{.entries = {"single", "", bundle}};
+    EXPECT_EQ(followed.unbundled().value(), (Views{"single", "x", "yz"}));
+}
+
 TEST(PartitionEntry, GoldenBytes) {
     const struct {
         Entry entry;

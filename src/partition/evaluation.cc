@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "partition/attempt.h"
 #include "placement/slot.h"
+#include "storage/packed_state.h"
 
 namespace distkv::partition {
 
@@ -17,6 +18,13 @@ using crdt::KeyState;
 namespace {
 
 constexpr std::size_t kLoadedBytesMax = 16 * base::limits::kValueBytesMax;
+
+KeyState unpacked(base::ByteView packed) {
+    KeyState cells;
+    cells.whole = false;
+    storage::unpack(packed, cells);
+    return cells;
+}
 
 }  // namespace
 
@@ -51,9 +59,9 @@ Result<KeyState> Evaluation::core(model::KeyName& name) {
     if (overlay_ == nullptr) {
         return take(TRY(store_.load(name)));
     }
-    const KeyState* const pending = overlay_->find(storage::key_prefix(name));
-    rests_on_overlay_ = rests_on_overlay_ || pending != nullptr;
-    Result<KeyState> state = pending != nullptr ? *pending : take(TRY(store_.load(name)));
+    const auto pending = overlay_->find(storage::key_prefix(name));
+    rests_on_overlay_ = rests_on_overlay_ || pending;
+    Result<KeyState> state = pending ? unpacked(*pending) : take(TRY(store_.load(name)));
     if (state) {
         counted_before_ += counted(name.key, *state);
     }
@@ -67,8 +75,8 @@ Result<KeyState> Evaluation::element(const model::KeyName& name, crdt::Tag tag,
     const base::Bytes prefix = storage::element_prefix(name, tag, element);
     const bool is_index = tag == crdt::Tag::kIndex;
     if (rests_on_overlay_ && (is_index || !MUTANT(partition_ignores_pending_elements))) {
-        if (const KeyState* const pending = overlay_->find(prefix)) {
-            return *pending;
+        if (const auto pending = overlay_->find(prefix)) {
+            return unpacked(*pending);
         }
     }
     storage::Load load{.state = store_.tier().find_element(prefix)};
@@ -90,9 +98,13 @@ Result<KeyState> Evaluation::element(const model::KeyName& name, crdt::Tag tag,
 
 std::optional<base::Bytes> Evaluation::lone_value(const model::KeyName& name, crdt::Tag tag,
                                                   base::ByteView element) {
-    return rests_on_overlay_
-               ? std::nullopt
-               : store_.tier().find_lone_element(storage::element_prefix(name, tag, element));
+    const base::Bytes prefix = storage::element_prefix(name, tag, element);
+    const auto pending = rests_on_overlay_ ? overlay_->find(prefix) : std::nullopt;
+    if (!pending) {
+        return store_.tier().find_lone_element(prefix);
+    }
+    const auto value = storage::lone_value(*pending);
+    return value ? std::optional(base::Bytes(value->bytes)) : std::nullopt;
 }
 
 Result<bool> Evaluation::open_keys(const model::Request& request) {

@@ -113,7 +113,7 @@ Result<std::optional<Partitions::Attempt>> Partitions::sample(Leading& leading,
         for (storage::ScannedKey& key : page.items) {
             if (key.type != crdt::Type::kNone &&
                 state.limit.may_evict(key.expires_ms.has_value()) &&
-                leading.overlay.find(storage::key_prefix(key.name)) == nullptr) {
+                !leading.overlay.find(storage::key_prefix(key.name))) {
                 cache.add_sample(std::move(key), world_.rng());
             }
         }

@@ -20,10 +20,7 @@ std::uint64_t taken_from(GroupId source, const Record& record) {
 
 // No replica could apply what cannot be read, or what the source wrote while it was no home.
 Result<void> check_entries(const Followed& next, model::SpaceId space) {
-    for (const base::Bytes& bytes : next.entries) {
-        if (bytes.empty()) {
-            continue;
-        }
+    for (const base::ByteView bytes : TRY(next.unbundled())) {
         const Entry entry = TRY(decode_entry(bytes, space));
         if (std::holds_alternative<Followed>(entry.what) ||
             std::holds_alternative<Copied>(entry.what)) {

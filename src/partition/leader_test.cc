@@ -35,6 +35,31 @@ TEST(Partitions, CommandsThatDoNotWaitForEachOtherSeeEachOther) {
     });
 }
 
+TEST(Partitions, TheRequestsOfOnePassShareAnEntryAndEachHasItsOwnOutcome) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        const std::uint64_t before = leader.core().commit();
+        const std::vector<Request> requests{request_of({op_of("INCR n")}, 1),
+                                            request_of({op_of("LPUSH n wrong-type")}, 2),
+                                            request_of({op_of("INCR n")}, 3)};
+        std::vector<Partitions::Begun> begun;
+        for (const Request& request : requests) {
+            begun.push_back(leader.partitions.begin_write(kGroup, request).value().value());
+        }
+        Request misled = requests[0];
+        misled.policy_version = 2;
+        EXPECT_FALSE(leader.partitions.begin_write(kGroup, misled).value().has_value());
+        std::vector<Result<Reply>> repeated;
+        for (std::size_t i = 0; i < requests.size(); ++i) {
+            EXPECT_TRUE((co_await leader.partitions.await_write(kGroup, {}, begun[i])).has_value());
+            co_await ask(leader, requests[i], repeated);
+            EXPECT_EQ(repeated.back().value(), begun[i].reply);
+        }
+        EXPECT_EQ(leader.core().commit(), before + 1);
+        EXPECT_TRUE(std::holds_alternative<base::Error>(begun[1].reply.answers.at(0).answer));
+        EXPECT_EQ(std::get<MaybeBytes>(begun[2].reply.answers.at(0).answer), ":2\r\n");
+    });
+}
+
 TEST(Partitions, ARepetitionGetsTheFirstAnswer) {
     on_a_leader([](Leader& leader) -> Task<void> {
         std::set<std::int64_t> sums;

@@ -74,9 +74,23 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
     if (entry.kind != raft::EntryKind::kNormal) {
         return {};
     }
-    Entry decoded = TRY(read(entry.body.view(), staged));
+    const std::vector<base::ByteView> bundled = TRY(unbundle(entry.body.view()));
+    if (staged.done.empty()) {  // Most batches are one entry.
+        staged.done.reserve(bundled.size());
+        staged.sets.reserve(bundled.size());
+    }
+    for (const base::ByteView bytes : bundled) {
+        TRY(stage(TRY(read(bytes, staged)), entry.index, staged));
+    }
+    if (bundled.size() > 1 && MUTANT(partition_answers_the_neighbour)) {
+        std::swap(staged.done.back().answer, std::prev(staged.done.end(), 2)->answer);
+    }
+    return {};
+}
+
+Result<void> StoreMachine::stage(Entry decoded, std::uint64_t index, Staged& staged) const {
     if (const auto* configure = std::get_if<Configure>(&decoded.what)) {
-        stage(*configure, entry.index, staged);
+        stage(*configure, index, staged);
         return {};
     }
     if (const auto* joined = std::get_if<Joined>(&decoded.what)) {
@@ -90,7 +104,7 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
         return stage(std::move(*copied), staged);
     }
     if (const auto* back = std::get_if<TakenBack>(&decoded.what)) {
-        return stage(*back, entry.index, staged);
+        return stage(*back, index, staged);
     }
     if (const auto* closed = std::get_if<Closed>(&decoded.what)) {
         staged.cuts.firm = staged.cuts.firm_at(closed->until);

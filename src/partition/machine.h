@@ -104,6 +104,7 @@ private:
     struct Staged;
 
     base::Result<void> stage(const raft::Entry& entry, Staged& staged) const;
+    base::Result<void> stage(Entry decoded, std::uint64_t index, Staged& staged) const;
     [[nodiscard]] base::Result<Entry> read(base::ByteView bytes, const Staged& staged) const;
     base::Result<void> stage_effects(Entry entry, Staged& staged) const;
     void stage(const Configure& configure, std::uint64_t index, Staged& staged) const;

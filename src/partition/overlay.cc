@@ -1,54 +1,103 @@
 #include "partition/overlay.h"
 
-#include <algorithm>
+#include <deque>
 #include <utility>
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include "base/mutant.h"
+#include "storage/packed_state.h"
 
 namespace distkv::partition {
 
-const crdt::KeyState* Overlay::find(const base::Bytes& prefix) const {
-    const auto found = parts_.find(prefix);
-    return found == parts_.end() || MUTANT(partition_ignores_overlay) ? nullptr
-                                                                      : &found->second.cells;
+using base::ByteView;
+
+namespace {
+
+struct HashOfId {
+    std::size_t operator()(const model::ProposalId& id) const { return id.sequence; }
+};
+
+}  // namespace
+
+// Nothing walks over the maps, so their order does not matter.
+struct Overlay::Tables {
+    struct Part {
+        std::uint64_t index = 0;
+        std::size_t prefix_bytes = 0;
+        base::Bytes bytes;  // The prefix, then the cells. Empty once a later part has that prefix.
+
+        [[nodiscard]] ByteView prefix() const { return ByteView(bytes).substr(0, prefix_bytes); }
+    };
+
+    void put(std::uint64_t index, ByteView prefix, const auto& cells) {
+        packed.raw(prefix);
+        storage::pack(cells, packed);
+        if (const auto found = newest.find(prefix); found != newest.end()) {
+            Part& replaced = *found->second;
+            newest.erase(found);
+            base::Bytes().swap(replaced.bytes);
+        }
+        Part& part = parts.emplace_back(Part{index, prefix.size(), packed.view()});
+        newest.emplace(part.prefix(), &part);
+        packed.clear();
+    }
+
+    std::deque<Part> parts;  // Indexes ascend.
+    boost::unordered_flat_map<ByteView, Part*> newest;
+    std::deque<std::pair<std::uint64_t, model::ProposalId>> requests;  // The same.
+    boost::unordered_flat_map<model::ProposalId, std::uint64_t, HashOfId> indexes;
+    base::Encoder packed;
+};
+
+Overlay::Overlay() : tables_(std::make_unique<Tables>()) {}
+Overlay::~Overlay() = default;
+Overlay::Overlay(Overlay&& other) noexcept = default;
+Overlay& Overlay::operator=(Overlay&& other) noexcept = default;
+
+std::optional<ByteView> Overlay::find(ByteView prefix) const {
+    const auto found = tables_->newest.find(prefix);
+    if (found == tables_->newest.end() || MUTANT(partition_ignores_overlay)) {
+        return std::nullopt;
+    }
+    return ByteView(found->second->bytes).substr(prefix.size());
 }
 
-void Overlay::put(std::uint64_t index, base::Bytes prefix, crdt::KeyState cells) {
-    const auto place = parts_.try_emplace(std::move(prefix)).first;
-    place->second.cells = std::move(cells);
-    ++place->second.puts;
-    changes_.emplace_back(index, place);
+void Overlay::put(std::uint64_t index, ByteView prefix, const crdt::KeyState& cells) {
+    tables_->put(index, prefix, cells);
+}
+
+void Overlay::put(std::uint64_t index, ByteView prefix, const crdt::Effect& only_cell) {
+    tables_->put(index, prefix, only_cell);
 }
 
 void Overlay::put(std::uint64_t index, const model::ProposalId& id) {
     if (id.sequence == 0) {
         return;  // It has no name; others that have none are not its repetitions.
     }
-    ids_[id] = index;
-    requests_.emplace_back(index, id);
+    tables_->indexes[id] = index;
+    tables_->requests.emplace_back(index, id);
 }
 
 std::optional<std::uint64_t> Overlay::find(const model::ProposalId& id) const {
-    const auto found = ids_.find(id);
-    return found == ids_.end() ? std::nullopt : std::optional(found->second);
+    const auto found = tables_->indexes.find(id);
+    return found == tables_->indexes.end() ? std::nullopt : std::optional(found->second);
 }
 
 void Overlay::applied(std::uint64_t index) {
-    for (; !changes_.empty() && changes_.front().first <= index; changes_.pop_front()) {
-        if (const auto place = changes_.front().second; --place->second.puts == 0) {
-            parts_.erase(place);
+    auto& [parts, newest, requests, indexes, packed] = *tables_;
+    for (; !parts.empty() && parts.front().index <= index; parts.pop_front()) {
+        if (!parts.front().bytes.empty()) {
+            newest.erase(parts.front().prefix());
         }
     }
-    for (; !requests_.empty() && requests_.front().first <= index; requests_.pop_front()) {
-        ids_.erase(requests_.front().second);
+    for (; !requests.empty() && requests.front().first <= index; requests.pop_front()) {
+        indexes.erase(requests.front().second);
     }
 }
 
-void Overlay::clear() {
-    parts_.clear();
-    changes_.clear();
-    ids_.clear();
-    requests_.clear();
+bool Overlay::empty() const {
+    return tables_->parts.empty() && tables_->requests.empty();
 }
 
 }  // namespace distkv::partition

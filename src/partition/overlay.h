@@ -6,26 +6,27 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
-#include <map>
+#include <memory>
 #include <optional>
-#include <vector>
 
+#include "base/bytes.h"
 #include "crdt/key_state.h"
 #include "model/entry_header.h"
-#include "raft/entry.h"
 
 namespace distkv::partition {
 
 class Overlay {
 public:
-    Overlay() = default;
-    Overlay(Overlay&&) = default;
-    Overlay& operator=(Overlay&&) = default;
+    Overlay();
+    ~Overlay();
+    Overlay(Overlay&& other) noexcept;
+    Overlay& operator=(Overlay&& other) noexcept;
 
-    // The core of a key, or one element, by its prefix in the store. Null if it is not on the way.
-    [[nodiscard]] const crdt::KeyState* find(const base::Bytes& prefix) const;
-    void put(std::uint64_t index, base::Bytes prefix, crdt::KeyState cells);
+    // Returns the core of a key, or one element, by its prefix in the store; nullopt if it is not
+    // on the way. The cells are packed (storage/packed_state.h), and valid until the next change.
+    [[nodiscard]] std::optional<base::ByteView> find(base::ByteView prefix) const;
+    void put(std::uint64_t index, base::ByteView prefix, const crdt::KeyState& cells);
+    void put(std::uint64_t index, base::ByteView prefix, const crdt::Effect& only_cell);
 
     // A request that is on the way, so that its repetition waits for it.
     void put(std::uint64_t index, const model::ProposalId& id);
@@ -33,20 +34,12 @@ public:
 
     // All entries up to this one are in the store now.
     void applied(std::uint64_t index);
-    void clear();
 
-    [[nodiscard]] bool empty() const { return parts_.empty() && ids_.empty(); }
+    [[nodiscard]] bool empty() const;
 
 private:
-    struct Part {
-        crdt::KeyState cells;
-        std::uint64_t puts = 0;  // How often `changes_` names it.
-    };
-    using Parts = std::map<base::Bytes, Part>;
-    Parts parts_;
-    std::deque<std::pair<std::uint64_t, Parts::iterator>> changes_;
-    std::map<model::ProposalId, std::uint64_t> ids_;
-    std::deque<std::pair<std::uint64_t, model::ProposalId>> requests_;
+    struct Tables;
+    std::unique_ptr<Tables> tables_;  // Its hash maps cost much to compile.
 };
 
 }  // namespace distkv::partition

@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "partition/overlay.h"
+#include "storage/packed_state.h"
 
 namespace distkv::partition {
 namespace {
@@ -11,21 +12,27 @@ using model::ProposalId;
 const base::Bytes kOne = "one";
 const base::Bytes kTwo = "two";
 
-crdt::KeyState state_with(std::size_t elements) {
+crdt::KeyState state_with(std::size_t bytes) {
     crdt::KeyState state;
-    state.whole = elements % 2 == 0;  // Whatever tells two states apart.
+    state.summary.bytes = bytes;  // Whatever tells two states apart.
     return state;
+}
+
+base::Bytes packed(const crdt::KeyState& state) {
+    base::Encoder out;
+    storage::pack(state, out);
+    return out.view();
 }
 
 TEST(Overlay, FindsWhatIsOnTheWayAsItWasPutLast) {
     Overlay overlay;
     EXPECT_TRUE(overlay.empty());
-    EXPECT_EQ(overlay.find(kOne), nullptr);
+    EXPECT_EQ(overlay.find(kOne), std::nullopt);
     overlay.put(5, kOne, state_with(1));
     overlay.put(7, kOne, state_with(2));
-    ASSERT_NE(overlay.find(kOne), nullptr);
-    EXPECT_EQ(*overlay.find(kOne), state_with(2));
-    EXPECT_EQ(overlay.find(kTwo), nullptr);
+    ASSERT_NE(overlay.find(kOne), std::nullopt);
+    EXPECT_EQ(overlay.find(kOne), packed(state_with(2)));
+    EXPECT_EQ(overlay.find(kTwo), std::nullopt);
     EXPECT_FALSE(overlay.empty());
 }
 
@@ -35,10 +42,10 @@ TEST(Overlay, WhatIsAppliedGoesUnlessMoreIsOnTheWay) {
     overlay.put(6, kTwo, state_with(1));
     overlay.put(7, kOne, state_with(2));
     overlay.applied(4);
-    EXPECT_NE(overlay.find(kTwo), nullptr);
+    EXPECT_NE(overlay.find(kTwo), std::nullopt);
     overlay.applied(6);
-    EXPECT_NE(overlay.find(kOne), nullptr);
-    EXPECT_EQ(overlay.find(kTwo), nullptr);
+    EXPECT_NE(overlay.find(kOne), std::nullopt);
+    EXPECT_EQ(overlay.find(kTwo), std::nullopt);
     overlay.applied(7);
     EXPECT_TRUE(overlay.empty());
 }
@@ -47,7 +54,7 @@ TEST(Overlay, OneEntryMayChangeAKeyTwice) {
     Overlay overlay;
     overlay.put(5, kOne, state_with(1));
     overlay.put(5, kOne, state_with(2));
-    EXPECT_EQ(*overlay.find(kOne), state_with(2));
+    EXPECT_EQ(overlay.find(kOne), packed(state_with(2)));
     overlay.applied(5);
     EXPECT_TRUE(overlay.empty());
 }
@@ -74,24 +81,12 @@ TEST(Overlay, RequestsWithoutANameAreNoRepetitionsOfEachOther) {
     EXPECT_TRUE(overlay.empty());
 }
 
-TEST(Overlay, IsDroppedAsAWhole) {
-    Overlay overlay;
-    overlay.put(5, kOne, state_with(1));
-    overlay.put(5, ProposalId{1, 1, 10});
-    overlay.clear();
-    EXPECT_TRUE(overlay.empty());
-    EXPECT_EQ(overlay.find(kOne), nullptr);
-    overlay.put(3, kTwo, state_with(1));  // Of another term: indices may begin lower.
-    overlay.applied(3);
-    EXPECT_TRUE(overlay.empty());
-}
-
 #if DISTKV_MUTANTS
 TEST(OverlayMutants, NothingOnTheWayIsSeen) {
     const base::PlantedBug bug("partition_ignores_overlay");
     Overlay overlay;
     overlay.put(5, kOne, state_with(1));
-    EXPECT_EQ(overlay.find(kOne), nullptr);
+    EXPECT_EQ(overlay.find(kOne), std::nullopt);
 }
 #endif
 

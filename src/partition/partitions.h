@@ -30,6 +30,7 @@
 #include "model/past.h"
 #include "model/request.h"
 #include "model/scan.h"
+#include "model/value_view.h"
 #include "partition/cache.h"
 #include "partition/entry.h"
 #include "partition/following.h"
@@ -37,6 +38,7 @@
 #include "partition/loss.h"
 #include "partition/machine.h"
 #include "partition/overlay.h"
+#include "partition/plain_sets.h"
 #include "partition/sum.h"
 #include "shard/host.h"
 #include "time/skew_guard.h"
@@ -87,6 +89,26 @@ public:
     // The same of a request that only reads, if nothing has to be waited for.
     std::optional<base::Result<model::Reply>> read_now(base::GroupId group,
                                                        const model::Request& request);
+
+    // The short way of most GETs: a string in the memory tier that has no lifetime. Returns nullopt
+    // for anything else, and if anything would have to be waited for or refused.
+    std::optional<model::ValueView> get_now(base::GroupId group, std::uint64_t policy_version,
+                                            const model::Context& context, model::SlotId slot,
+                                            base::ByteView key);
+
+    // A write in two halves, so that one task can have many under way. begin_write() evaluates and
+    // appends it; it returns nullopt if it would have to wait first. The reply holds once
+    // await_write() has succeeded.
+    struct Begun {
+        model::Reply reply;
+        raft::Position at;  // Index 0: it needs no entry.
+        std::uint64_t life = 0;
+        std::uint64_t epoch = 0;
+    };
+    std::optional<base::Result<Begun>> begin_write(base::GroupId group,
+                                                   const model::Request& request);
+    world::Task<base::Result<void>> await_write(base::GroupId group, model::WriteLevel level,
+                                                const Begun& begun);
 
     // A page of the keys of a partition, as its leader sees them.
     world::Task<base::Result<model::ScanPage>> scan(base::GroupId group, model::Scan scan);
@@ -210,6 +232,11 @@ private:
         time::Hlc closed;                // Nothing will be stamped up to this that is not here.
         std::uint64_t closed_index = 0;  // Of the last entry that tells it.
         std::uint64_t last_index = 0;    // Of the entries of requests.
+        struct Bundle {
+            raft::Position at;
+            std::size_t bytes = 0;
+        };
+        Bundle bundle;  // The last entry of requests. More may join it.
         // The last that clears; nothing is evaluated before it is applied.
         std::uint64_t clear_index = 0;
         time::Hlc past_read;  // What was at that moment has been told: no stamp may fall below.
@@ -261,6 +288,10 @@ private:
                                                     base::GroupId but = {});
     [[nodiscard]] static time::Hlc acknowledged(Leading& leading, const Record& record);
     [[nodiscard]] static time::Hlc held_elsewhere(Leading& leading, const Record& record);
+    [[nodiscard]] static bool holds_reads_back(const GroupState& state,
+                                               const model::Context& context);
+    world::Task<base::Result<bool>> acknowledge(base::GroupId group, model::WriteLevel level,
+                                                time::Hlc stamp);
     base::Result<Attempt> show(base::GroupId group, const Here& here, const model::Request& request,
                                model::Reply reply);
     world::Task<base::Result<void>> await_standbys(base::GroupId group, time::Hlc stamp,
@@ -293,11 +324,12 @@ private:
     world::Task<base::Result<void>> wait_followed();
     world::Task<base::Result<void>> await_session(base::GroupId group,
                                                   const model::Request& request);
-    [[nodiscard]] bool has_seen(base::GroupId group, const Here& here,
-                                const model::Request& request) const;
+    [[nodiscard]] bool has_seen(base::GroupId group, const Here& here, time::Hlc seen) const;
     [[nodiscard]] base::Result<void> check_branch(base::GroupId group, const Here& here,
-                                                  const model::Request& request, bool strong,
-                                                  model::Reply& reply);
+                                                  const model::Context& context, bool strong);
+    [[nodiscard]] std::optional<std::uint64_t> age_us_of(base::GroupId group, const Here& here,
+                                                         const model::Context& context,
+                                                         bool strong);
     [[nodiscard]] bool stays_gone(base::GroupId group, const Here& here, Leading& leading,
                                   time::Hlc since);
     [[nodiscard]] time::Hlc time_of(Leading& leading);
@@ -364,6 +396,8 @@ private:
                                 const model::Request& request);
     base::Result<Attempt> evaluate(base::GroupId group, Leading& leading, const Here& here,
                                    const model::Request& request);
+    base::Result<Attempt> append_plain_sets(base::GroupId group, Leading& leading, const Here& here,
+                                            const GroupState& state, const model::Request& request);
     [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
                                                time::Hlc at) const;
     base::Result<std::uint64_t> append(base::GroupId group, Leading& leading, const Entry& entry,
@@ -382,6 +416,8 @@ private:
     PartitionOptions options_;
     std::uint64_t next_seed_ = world_.rng().fork("reads").next();  // For random picks.
     base::IdMap<base::GroupId, Leading> leading_;
+    PlainSets plain_sets_;
+    base::Encoder encoded_;  // The buffer of append().
     std::multimap<std::pair<base::GroupId, time::Hlc>, world::Signal*> waiting_;  // For standbys.
     std::set<base::GroupId> bringing_;  // They wait for rows that eviction needs.
     world::Signal brought_{world_.scheduler()};

@@ -7,7 +7,6 @@
 #include "model/layer.h"
 #include "partition/attempt.h"
 #include "partition/evaluation.h"
-#include "placement/slot.h"
 #include "world/deadline.h"
 
 namespace distkv::partition {
@@ -25,7 +24,50 @@ constexpr time::Duration kSessionPatience = std::chrono::milliseconds(50);
 // Longer than a home needs to hear from a standby anywhere on Earth.
 constexpr time::Duration kStandbyPatience = std::chrono::milliseconds(500);
 
+bool shows_the_home(const GroupState& state, const model::Context& context, bool strong) {
+    return state.is_home() && (strong || context.level == model::Level::kEventual);
+}
+
 }  // namespace
+
+// It makes the checks of read_now() and try_read(), each once. Such a string stays as it is until
+// somebody writes it, so the time of day does not matter.
+std::optional<model::ValueView> Partitions::get_now(GroupId id, std::uint64_t policy_version,
+                                                    const model::Context& context,
+                                                    model::SlotId slot, base::ByteView key) {
+    const Result<Here> replica = here(id);
+    if (!replica || context.as_of) {
+        return std::nullopt;
+    }
+    const Record& record = replica->machine.now();
+    const GroupState& state = record.state;
+    if (!check_route(state, context.keyspace, policy_version) || !state.holds(slot)) {
+        return std::nullopt;
+    }
+    const bool strong = context.level != model::Level::kEventual && state.is_home() &&
+                        check_permission(id, *replica);
+    if (strong ? !host_.read_now(id) && !MUTANT(partition_gets_without_lease)
+               : context.level == model::Level::kStrong) {
+        return std::nullopt;
+    }
+    const Result<Leading*> leading = lead(id, *replica);
+    if ((!leading && !strong && !check_alone(*replica)) ||
+        !check_branch(id, *replica, context, strong)) {
+        return std::nullopt;
+    }
+    if (holds_reads_back(state, context) &&
+        (!leading || replica->machine.last_written(key) > acknowledged(**leading, record))) {
+        return std::nullopt;
+    }
+    const auto value = store_.tier().find_lone_value(state.space(), slot, key);
+    if (value && leading) {
+        ++(*leading)->requests;
+        if (state.limit.is_set()) {
+            note_read(**leading, record, key);
+        }
+    }
+    return value;
+}
 
 std::optional<Result<Reply>> Partitions::read_now(GroupId id, const Request& request) {
     const Result<Here> replica = here(id);
@@ -110,16 +152,16 @@ bool Partitions::is_strong(GroupId id, const Here& here, const Request& request)
 }
 
 // The stamps of a group ascend along its log: who has one has all before it.
-bool Partitions::has_seen(GroupId id, const Here& here, const Request& request) const {
+bool Partitions::has_seen(GroupId id, const Here& here, time::Hlc seen) const {
     const Leading* const leading = leading_.find(id);
     const time::Hlc closed = leading == nullptr ? time::Hlc{} : leading->closed;
-    return std::max(here.machine.now().seen.newest(), closed) >= request.context.seen;
+    return std::max(here.machine.now().seen.newest(), closed) >= seen;
 }
 
 // What a client has just written at the home is on its way here, as the answer was.
 Task<Result<void>> Partitions::await_session(GroupId id, const Request& request) {
     const time::MonoTime due = world_.mono_now() + kSessionPatience;
-    while (!has_seen(id, CO_TRY(here(id)), request)) {
+    while (!has_seen(id, CO_TRY(here(id)), request.context.seen)) {
         if (store_.find(id)->now().state.is_home() ||
             !co_await world::with_deadline(world_.scheduler(), due, wait_followed())) {
             co_return base::fail(Errc::kRedirect, "what the client has seen has not come here yet");
@@ -135,35 +177,43 @@ Task<Result<void>> Partitions::wait_followed() {
 
 // What a branch answers must be as recent as was asked, and only its leader knows how recent it is.
 // A home without permission is like a branch of unknown age.
-Result<void> Partitions::check_branch(GroupId id, const Here& here, const Request& request,
-                                      bool strong, Reply& reply) {
-    const model::Context& context = request.context;
-    if (here.machine.now().state.is_home() &&
-        (strong || context.level == model::Level::kEventual)) {
-        if (context.level != model::Level::kStrong && options_.feature_level() >= 2 &&
-            host_.is_current(id) && (strong || check_permission(id, here))) {
-            reply.age_us = 0;
-        }
+Result<void> Partitions::check_branch(GroupId id, const Here& here, const model::Context& context,
+                                      bool strong) {
+    if (shows_the_home(here.machine.now().state, context, strong)) {
         return {};
     }
     if (!here.machine.now().is_whole()) {
         return base::fail(Errc::kRedirect, "the branch here has not received everything yet");
     }
-    if (context.level == model::Level::kSession && !has_seen(id, here, request)) {
+    if (context.level == model::Level::kSession && !has_seen(id, here, context.seen)) {
         return base::fail(Errc::kRedirect, "what the client has seen has not come here yet");
     }
-    const auto age = age_of(id);
-    if (age) {
-        reply.age_us =
-            static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::microseconds>(*age).count());
-    }
-    const std::uint64_t most_us = std::min(context.age_max_ms, UINT64_MAX / 1000) * 1000;
-    if (context.level != model::Level::kBounded || (age && *reply.age_us <= most_us)) {
+    if (context.level != model::Level::kBounded) {
         return {};
     }
-    return base::fail(Errc::kRedirect, age ? "what is here may be " +
-                                                 std::to_string(*reply.age_us / 1000) + " ms old"
-                                           : "nobody knows how old it is what is here");
+    const auto age_us = age_us_of(id, here, context, strong);
+    if (age_us && *age_us <= std::min(context.age_max_ms, UINT64_MAX / 1000) * 1000) {
+        return {};
+    }
+    return base::fail(Errc::kRedirect,
+                      age_us ? "what is here may be " + std::to_string(*age_us / 1000) + " ms old"
+                             : "nobody knows how old it is what is here");
+}
+
+// Returns Reply::age_us for a read that is answered here.
+std::optional<std::uint64_t> Partitions::age_us_of(GroupId id, const Here& here,
+                                                   const model::Context& context, bool strong) {
+    if (shows_the_home(here.machine.now().state, context, strong)) {
+        const bool is_current = context.level != model::Level::kStrong &&
+                                options_.feature_level() >= 2 && host_.is_current(id) &&
+                                (strong || check_permission(id, here));
+        return is_current ? std::optional<std::uint64_t>(0) : std::nullopt;
+    }
+    const auto age = age_of(id);
+    if (!age) {
+        return std::nullopt;
+    }
+    return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::microseconds>(*age).count());
 }
 
 // Who answers without asking the leader may lag, but must show what once was. A learner has never
@@ -193,23 +243,6 @@ bool Partitions::stays_gone(GroupId id, const Here& here, Leading& leading, time
 
 namespace {
 
-// Most reads ask for one string that stays as it is until somebody writes it: then nothing more has
-// to be known, not even what time it is. Returns nullopt if there is more to it.
-std::optional<model::OpReply> read_lone_value(const Request& request, const GroupState& state,
-                                              storage::MemoryTier& tier) {
-    if (request.ops.size() != 1 || !request.watched.empty() ||
-        request.context.explanation != nullptr ||
-        !std::holds_alternative<model::Get>(request.ops[0].action)) {
-        return std::nullopt;
-    }
-    const base::Bytes& key = request.ops[0].key;
-    auto value = tier.find_lone_value(state.space(), placement::slot_of(key), key);
-    if (!value) {
-        return std::nullopt;
-    }
-    return model::OpReply{.answer = std::move(value->value), .version = value->dot};
-}
-
 // For a client that wants to know.
 void explain_layer(const Request& request, base::NodeId node, bool was_in_memory) {
     if (request.context.explanation != nullptr) {
@@ -236,8 +269,8 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
     } else if (!strong) {
         TRY(check_alone(here));
     }
-    Reply reply;
-    TRY(check_branch(id, here, request, strong, reply));
+    TRY(check_branch(id, here, request.context, strong));
+    Reply reply{.age_us = age_us_of(id, here, request.context, strong)};
     // Whatever is stamped up to this has been applied here. A follower may have heard more than it
     // was sent: up to when nothing was written. (At a branch, others write.)
     reply.at = here.machine.now().seen.newest();
@@ -245,13 +278,6 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
     if (!leading && state.is_home() && !state.sealed) {
         reply.at = MUTANT(partition_claims_to_be_recent) ? time::Hlc::at(clock_.stamping_wall())
                                                          : std::max(reply.at, host_.closed(id));
-    }
-    if (auto answer = read_lone_value(request, state, store_.tier())) {
-        if (state.limit.is_set() && leading) {
-            note_read(**leading, here.machine.now(), request.ops[0].key);
-        }
-        reply.answers.push_back(*std::move(answer));
-        return show(id, here, request, std::move(reply));
     }
     const time::Hlc now = leading ? time_of(**leading) : time::Hlc::at(clock_.stamping_wall());
     if (!leading && !request.watched.empty()) {

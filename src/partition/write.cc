@@ -23,6 +23,9 @@ namespace {
 // A longer one is not remembered: it would stand in the log beside the value that it repeats.
 constexpr std::size_t kAnswerBytesMax = 4096;
 
+// A request joins a bundle only up to this size, so that messages and parcels keep theirs.
+constexpr std::size_t kBundleBytesMax = std::size_t{64} << 10;
+
 // No leader whose clock passes for right stamps farther ahead of ours: whoever says that a client
 // has seen more has made it up.
 constexpr time::Duration kStampedAheadMax = std::chrono::seconds(2);
@@ -51,6 +54,32 @@ std::size_t stamps_for(const Request& request) {
     return count;
 }
 
+Entry entry_of(model::EntryHeader header, const GroupState& state, const Request& request,
+               const Reply& reply, commands::Written written, const KeyCounts& adds) {
+    Entry entry{.header = std::move(header), .what = {}};
+    Outcome& outcome = std::get<Changes>(entry.what).outcomes.emplace_back();
+    outcome.request = request.id;
+    outcome.needs_from = request.needs_from;
+    outcome.client = request.context.client;
+    outcome.answer = encode_answer(reply);
+    if (outcome.answer.size() > kAnswerBytesMax) {
+        outcome.answer.clear();
+    }
+    outcome.adds = adds;
+    outcome.set = std::move(written.changes);
+    outcome.messages = std::move(written.messages);
+    if (state.has_branches) {
+        Hints& hints = outcome.hints;
+        hints.summaries = std::move(written.summaries);
+        for (const auto& [place, by, sum] : written.increments) {
+            hints.increments.push_back({.place = place, .by = by, .sum = sum});
+        }
+        hints.skips_standbys = request.context.write_level == model::WriteLevel::kQuorum;
+        hints.is_strong = request.context.write_level == model::WriteLevel::kStrong;
+    }
+    return entry;
+}
+
 }  // namespace
 
 Task<Result<Reply>> Partitions::write(GroupId id, const Request& request) {
@@ -76,6 +105,51 @@ Task<Result<Reply>> Partitions::write(GroupId id, const Request& request) {
         explain(id, request, waited_from, what);
     }
     co_return base::fail(Errc::kRetry, "what the request needs does not come together");
+}
+
+std::optional<Result<Partitions::Begun>> Partitions::begin_write(GroupId id,
+                                                                 const Request& request) {
+    Result<Attempt> attempt = try_write(id, request);
+    if (!attempt) {
+        return std::unexpected(std::move(attempt).error());
+    }
+    const Leading& leading = *leading_.find(id);
+    Begun begun{.life = leading.life, .epoch = leading.epoch};
+    if (auto* appended = std::get_if<Appended>(&attempt->came_to)) {
+        begun.at = appended->at;
+        begun.reply = std::move(appended->reply);
+    } else if (auto* answered = std::get_if<Answered>(&attempt->came_to)) {
+        begun.reply = std::move(answered->reply);
+    } else {
+        return std::nullopt;
+    }
+    return begun;
+}
+
+// Time may have passed since it began, and the entry may be applied already.
+Task<Result<void>> Partitions::await_write(GroupId id, model::WriteLevel level,
+                                           const Begun& begun) {
+    const shard::Group* const group = host_.find(id);
+    if (group == nullptr || group->life != begun.life || group->reopening) {
+        co_return base::fail(Errc::kUnknown, "the replica has gone");
+    }
+    const raft::Core& core = group->core;
+    const bool is_applied = group->applied.at.index >= begun.at.index;
+    if (is_applied ? begun.at.index > 0 && !core.log().holds(begun.at)
+                   : core.term() != begun.at.term || core.role() != raft::Role::kLeader) {
+        co_return base::fail(Errc::kUnknown, "the leader has changed");
+    }
+    if (!is_applied) {
+        CO_TRY(co_await host_.outcome(id, begun.at));
+    }
+    const Result<Here> replica = here(id);
+    if (!replica || replica->machine.now().state.epoch != begun.epoch) {
+        co_return base::fail(Errc::kUnknown, "the home of the partition has changed");
+    }
+    if (replica->machine.now().state.has_branches) {
+        static_cast<void>(CO_TRY(co_await acknowledge(id, level, begun.reply.at)));
+    }
+    co_return Result<void>();
 }
 
 const char* Partitions::name_of(const Attempt& waits) {
@@ -227,15 +301,33 @@ model::EntryHeader Partitions::header_of(const Leading& leading, const GroupStat
             .transaction = {}};
 }
 
-// Says at which index it stands. From now on the request counts as one that is on the way.
+// Returns the index of its entry, which it shares with the other requests of this pass. From now on
+// the request counts as one that is on the way.
 Result<std::uint64_t> Partitions::append(GroupId id, Leading& leading, const Entry& entry,
                                          const Request& request) {
-    base::Bytes body = encode(entry);
+    encoded_.clear();
+    const bool is_bundled = entry.header.feature_level >= 2;
+    if (is_bundled) {
+        encoded_.raw(kBundleHead);
+        encoded_.nested([&] { encode(entry, encoded_); });
+    } else {
+        encode(entry, encoded_);
+    }
+    const base::ByteView body = encoded_.view();
     if (body.size() > kRequestEntryBytesMax) {
         return base::fail(Errc::kInvalid,
                           "the request changes more at once than an entry of the log holds");
     }
-    const raft::Position at = TRY(host_.append(id, raft::Body(std::move(body))));
+    Leading::Bundle& bundle = leading.bundle;
+    if (is_bundled && bundle.bytes + body.size() <= kBundleBytesMax &&
+        host_.extend(id, bundle.at, body.substr(kBundleHead.size()))) {
+        world_.mark(world::Mark::kEntryShared);
+        bundle.bytes += body.size();
+    } else {
+        bundle = {TRY(host_.append(id, raft::Body(base::Bytes(body)))),
+                  is_bundled ? body.size() : kBundleBytesMax};
+    }
+    const raft::Position at = bundle.at;
     leading.seen.raise({entry.header.hlc, entry.header.origin});
     leading.overlay.put(at.index, request.id);
     leading.last_index = at.index;
@@ -276,6 +368,10 @@ Result<Partitions::Attempt> Partitions::evaluate(GroupId id, Leading& leading, c
                                                  const Request& request) {
     const GroupState& state =
         leading.state_proposed ? *leading.state_proposed : here.machine.now().state;
+    if (!state.limit.is_set() && options_.notified().empty() &&
+        plain_sets_.take(request, state, leading.overlay, store_.tier())) {
+        return append_plain_sets(id, leading, here, state, request);
+    }
     Evaluation evaluation(store_, state, &leading.overlay);
     if (!TRY(evaluation.open_keys(request))) {
         return Attempt{BringIn{evaluation.missing()}};
@@ -292,6 +388,25 @@ Result<Partitions::Attempt> Partitions::evaluate(GroupId id, Leading& leading, c
     }
     return finish(id, leading, header_of(leading, state, {}), request, evaluation,
                   std::move(reply));
+}
+
+Result<Partitions::Attempt> Partitions::append_plain_sets(GroupId id, Leading& leading,
+                                                          const Here& here, const GroupState& state,
+                                                          const Request& request) {
+    time::Hlc first;
+    if (auto waits = TRY(take_stamps(leading, here, request.ops.size(), first))) {
+        return *std::move(waits);
+    }
+    Reply reply = plain_sets_.stamp({first, state.origin});
+    Entry entry = entry_of(header_of(leading, state, reply.at), here.machine.now().state, request,
+                           reply, {}, plain_sets_.adds());
+    // The entry borrows the changes, so that the next request finds their buffers again.
+    storage::ChangeSet& borrowed = std::get<Changes>(entry.what).outcomes[0].set;
+    std::swap(borrowed, plain_sets_.changes());
+    const Result<std::uint64_t> index = append(id, leading, entry, request);
+    std::swap(borrowed, plain_sets_.changes());
+    plain_sets_.note_pending(TRY(index), leading.overlay);
+    return Attempt{Appended{{*index, leading.term}, std::move(reply)}};
 }
 
 // What changed nothing is answered at once where a read would be: if it depends on nothing that is
@@ -315,27 +430,8 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
         return Attempt{Answered{std::move(reply)}};
     }
-    base::Bytes answer = encode_answer(reply);
-    if (answer.size() > kAnswerBytesMax) {
-        answer.clear();
-    }
-    Entry entry{.header = std::move(header), .what = {}};
-    entry.what.emplace<Changes>().outcomes.push_back({.request = request.id,
-                                                      .needs_from = request.needs_from,
-                                                      .client = request.context.client,
-                                                      .answer = std::move(answer),
-                                                      .adds = evaluation.adds(),
-                                                      .set = std::move(written.changes),
-                                                      .messages = std::move(written.messages)});
-    if (record.state.has_branches) {
-        Hints& hints = std::get<Changes>(entry.what).outcomes.back().hints;
-        hints.summaries = std::move(written.summaries);
-        for (const auto& [place, by, sum] : written.increments) {
-            hints.increments.push_back({.place = place, .by = by, .sum = sum});
-        }
-        hints.skips_standbys = request.context.write_level == model::WriteLevel::kQuorum;
-        hints.is_strong = is_strong;
-    }
+    const Entry entry = entry_of(std::move(header), record.state, request, reply,
+                                 std::move(written), evaluation.adds());
     const std::uint64_t index = TRY(append(id, leading, entry, request));
     if (evaluation.state().limit.is_set()) {
         note_written(leading, record, evaluation);
@@ -355,12 +451,12 @@ void Partitions::note_pending(Leading& leading, std::uint64_t index, Evaluation&
         if (crdt::type_at(key.core, key.header, {}) == crdt::Type::kNone) {
             leading.gone.add(name, key.written);
         }
-        leading.overlay.put(index, storage::key_prefix(key.name), std::move(key.core));
+        leading.overlay.put(index, storage::key_prefix(key.name), key.core);
         for (auto& [field, part] : key.parts) {
             if (part.changed && crdt::has_element(field.first)) {
                 leading.overlay.put(index,
                                     storage::element_prefix(key.name, field.first, field.second),
-                                    std::move(part.cells));
+                                    part.cells);
             }
         }
     }

@@ -78,8 +78,10 @@ TEST(ClusterRunLong, ThreeContinentsKeepTheirPromises) {
         };
         const ClusterReport report = run_cluster(run);
         EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
-        EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << "seed " << seed;
-        EXPECT_GT(report.counts.acknowledged, 100U) << "seed " << seed;
+        if (report.all_healed) {  // Else the founder may be the one that stays broken.
+            EXPECT_EQ(lines(report.unfinished), "") << "seed " << seed;
+            EXPECT_GT(report.counts.acknowledged, 100U) << "seed " << seed;
+        }
     }
 }
 

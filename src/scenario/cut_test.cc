@@ -19,6 +19,7 @@ public:
             world::Scope sales(one.node.world.scheduler());
             for (int i = 0; i < kSales; ++i) {
                 sales.spawn("sale", sell(one, i, level));
+                sales.spawn("neighbour", sell_nothing(one));
                 co_await one.node.world.sleep_for(3ms);
             }
             co_await sales.join();
@@ -87,6 +88,12 @@ private:
         if (const auto reply = co_await one.node.coordinator.execute(context, ops, {})) {
             stamps_.push_back(reply->at);
         }
+    }
+
+    // It shares an entry of the log with a sale.
+    static Task<void> sell_nothing(Shopper one) {
+        const std::vector<model::Op> ops{{"{a}sold", model::Increment{0}}};
+        static_cast<void>(co_await one.node.coordinator.execute(one.context(), ops, {}));
     }
 
     std::vector<time::Hlc> stamps_;

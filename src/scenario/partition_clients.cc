@@ -19,6 +19,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kPause = 80ms;  // At most, between two operations of a client.
+constexpr time::Duration kBeat = 80ms;   // Clients that ask on it share entries of the log.
 constexpr time::Duration kPatience = 4s;
 constexpr time::Duration kStarts = 500ms;
 
@@ -38,6 +39,27 @@ std::optional<std::uint64_t> number_in(const model::OpReply& reply) {
     return std::stoull(**bytes);
 }
 
+std::optional<Reply> get_now(coordinator::Coordinator& coordinator, model::KeyspaceId keyspace,
+                             base::ByteView key) {
+    const auto value = coordinator.get_now({.keyspace = keyspace}, placement::slot_of(key), key);
+    if (!value) {
+        return std::nullopt;
+    }
+    return Reply{.answers = {{.answer = base::Bytes(value->bytes), .version = value->version}}};
+}
+
+// As the gateway sends the commands of a pipeline.
+Task<Result<Reply>> execute_in_pipeline(coordinator::Coordinator& coordinator,
+                                        model::Context context, std::vector<model::Op> ops) {
+    Reply reply;
+    for (Result<model::Done>& each : co_await coordinator.execute_each(std::move(context), ops)) {
+        model::Done done = CO_TRY(std::move(each));
+        reply.answers.push_back(std::move(done.reply));
+        reply.at = done.at;
+    }
+    co_return reply;
+}
+
 }  // namespace
 
 Task<void> PartitionCluster::client(Node& node, std::uint64_t number) {
@@ -45,8 +67,9 @@ Task<void> PartitionCluster::client(Node& node, std::uint64_t number) {
     base::Rng& rng = node.world.rng();
     const time::MonoTime began = node.world.mono_now();
     for (;;) {
-        co_await node.world.sleep_for(
-            time::Duration(rng.between(0, std::chrono::nanoseconds(kPause).count())));
+        const time::Duration pause(rng.between(0, std::chrono::nanoseconds(kPause).count()));
+        const time::Duration to_beat = kBeat - node.world.mono_now().time_since_epoch() % kBeat;
+        co_await node.world.sleep_for(rng.below(2) == 0 ? pause : to_beat);
         if (is_quiet()) {
             continue;
         }
@@ -100,7 +123,14 @@ Task<void> PartitionCluster::use_register(Client& client) {
     }
     op.called = now();
     const std::size_t place = history_.begin(op);
-    const auto reply = co_await ask(client, {asked});
+    std::optional<Reply> at_once;
+    if (op.kind == OpKind::kRead && rng.below(2) == 0) {
+        at_once = get_now(*client.node.coordinator, keyspace_, asked.key);
+    }
+    Result<Reply> reply = at_once.value_or(Reply());
+    if (!at_once) {
+        reply = co_await ask(client, {asked});
+    }
     if (!reply) {
         if (reply.error().code != Errc::kUnknown || op.kind == OpKind::kRead) {
             history_.never_happened(place);
@@ -262,11 +292,13 @@ Task<Result<Reply>> PartitionCluster::ask(Client& client, std::vector<model::Op>
         }
     }
     const std::uint64_t before = coordinator.counts().retries;
-    auto outcome = co_await coordinator.execute(
-        {.keyspace = keyspace_,
-         .client = {},
-         .budget = time::Budget::starting(world.mono_now(), kPatience)},
-        std::move(ops), {});
+    const model::Context context{.keyspace = keyspace_,
+                                 .client = {},
+                                 .budget = time::Budget::starting(world.mono_now(), kPatience)};
+    Task<Result<Reply>> asking = world.rng().below(2) == 0
+                                     ? execute_in_pipeline(coordinator, context, std::move(ops))
+                                     : coordinator.execute(context, std::move(ops), {});
+    auto outcome = co_await std::move(asking);
     counts_.retried += coordinator.counts().retries - before;
     note(outcome);
     if (outcome) {

@@ -4,8 +4,7 @@
 
 #include <algorithm>
 #include <deque>
-#include <map>
-#include <ranges>
+#include <new>
 #include <utility>
 #include <vector>
 
@@ -28,12 +27,7 @@ namespace {
 
 // Beside its name and its cells a part costs its slot, its place in the map and an allocation.
 constexpr std::size_t kPartBytes = 112;
-
-// The core of a key goes by the prefix of its name; an element by the prefix of the cells that were
-// set, whichever of its cells is meant.
-Bytes element_name(const KeyName& name, const crdt::Field& field) {
-    return element_prefix(name, crdt::value_tag(field.tag), field.element);
-}
+constexpr std::size_t kCacheLineBytes = 64;
 
 struct HashOfHash {
     // The library looks for that name.
@@ -41,21 +35,6 @@ struct HashOfHash {
     using is_avalanching = void;
     std::size_t operator()(std::uint64_t hash) const { return hash; }
 };
-
-void put_newer(KeyState& state, const Effect& effect) {
-    const crdt::Cell* const before = std::as_const(state).find(effect.field);
-    // An older one lies beneath in the history.
-    if (before == nullptr || before->dot <= effect.cell.dot) {
-        state.put(effect);
-    }
-}
-
-void drop(KeyState& state, const RowName& row) {
-    const crdt::Cell* const newest = std::as_const(state).find(row.field);
-    if (newest != nullptr && newest->dot == row.dot) {
-        state.erase(row.field);
-    }
-}
 
 }  // namespace
 
@@ -66,16 +45,21 @@ public:
     using Core = std::uint64_t;
     static constexpr Core kNone = 0;
 
+    // The name and the cells stand right behind it, so that a lookup misses the processor's cache
+    // twice, not three times.
     struct Part {
-        Bytes bytes;  // The name, then the cells as pack() writes them. Of a free slot: none.
-        std::uint32_t name_bytes = 0;
-        bool asked_for = false;
         Core core = kNone;
+        std::uint32_t slot = 0;
+        std::uint32_t name_bytes = 0;
+        std::uint32_t cells_bytes = 0;  // As pack() writes them.
+        bool asked_for = false;
 
-        [[nodiscard]] ByteView name() const { return ByteView(bytes).substr(0, name_bytes); }
-        [[nodiscard]] std::size_t cost() const { return kPartBytes + bytes.size(); }
-        [[nodiscard]] ByteView cells() const { return ByteView(bytes).substr(name_bytes); }
-        void add_to(KeyState& state) const { unpack(cells(), state); }
+        [[nodiscard]] char* data() { return reinterpret_cast<char*>(this + 1); }
+        [[nodiscard]] ByteView name() { return {data(), name_bytes}; }
+        [[nodiscard]] ByteView cells() { return {data() + name_bytes, cells_bytes}; }
+        [[nodiscard]] std::size_t size() const { return sizeof(Part) + name_bytes + cells_bytes; }
+        [[nodiscard]] std::size_t cost() const { return kPartBytes + name_bytes + cells_bytes; }
+        void add_to(KeyState& state) { unpack(cells(), state); }
     };
 
     explicit Parts(std::size_t bytes_max) : bytes_max_(bytes_max) {}
@@ -83,11 +67,16 @@ public:
     // Null: not here. Counts neither hit nor miss.
     Part* find(ByteView name) {
         const auto found = places_.find(hash_of(name));
-        if (found == places_.end() || slots_[found->second].name() != name ||
-            is_forgotten(slots_[found->second])) {
+        if (found == places_.end()) {
             return nullptr;
         }
-        Part& part = slots_[found->second];
+        Part& part = *found->second;
+        // The cells are read next. Their misses shall overlap with that of the name.
+        __builtin_prefetch(part.data() + kCacheLineBytes);
+        __builtin_prefetch(part.data() + 2 * kCacheLineBytes);
+        if (part.name() != name || is_forgotten(part)) {
+            return nullptr;
+        }
         part.asked_for = true;
         return &part;
     }
@@ -111,43 +100,54 @@ public:
 
     // In the place of what had that name, or, for once in a very long while, its hash.
     bool put(ByteView name, const KeyState& state, Core core) {
-        Bytes bytes(name);
-        pack(state, bytes);
-        bytes.shrink_to_fit();
-        Part part{std::move(bytes), static_cast<std::uint32_t>(name.size()), false, core};
+        packed_.clear();
+        pack(state, packed_);
         const std::uint64_t hash = hash_of(name);
         erase(hash);
-        if (part.cost() > bytes_max_ / 8) {
+        Owned part = make({.core = core}, name);
+        if (!part) {
             return false;
         }
-        make_room(part.cost());
-        std::uint32_t slot = 0;
+        make_room(part->cost());
         if (free_.empty()) {
-            slot = static_cast<std::uint32_t>(slots_.size());
+            free_.push_back(static_cast<std::uint32_t>(slots_.size()));
             slots_.emplace_back();
-        } else {
-            slot = free_.back();
-            free_.pop_back();
         }
-        places_.emplace(hash, slot);
-        counts.bytes += part.cost();
+        part->slot = free_.back();
+        free_.pop_back();
         ++counts.parts;
-        slots_[slot] = std::move(part);
+        enter(hash, std::move(part));
         return true;
     }
 
-    // Gives a part other cells, or drops it if they are too large. Call make_room() afterwards.
-    void replace(Part& part, const KeyState& state) {
-        counts.bytes -= part.cost();
-        Bytes bytes(part.name());
-        pack(state, bytes);
-        bytes.shrink_to_fit();
-        part.bytes = std::move(bytes);
-        counts.bytes += part.cost();
-        if (part.cost() > bytes_max_ / 8) {
-            erase(hash_of(part.name()));
+    // Calls `change(cells, out)`, one of those in packed_state.h. Returns the part, which may have
+    // moved; or null if it has become too large, and is gone. Call make_room() afterwards.
+    Part* rewrite(Part* part, const auto& change) {
+        packed_.clear();
+        if (part == nullptr || !change(part->cells(), packed_)) {
+            return part;
         }
+        if (packed_.view().size() == part->cells_bytes) {
+            std::ranges::copy(packed_.view(), part->data() + part->name_bytes);
+            return part;
+        }
+        const std::uint64_t hash = hash_of(part->name());
+        Owned next = make(*part, part->name());
+        if (!next) {
+            erase(hash);
+            return nullptr;
+        }
+        counts.bytes -= part->cost();
+        return enter(hash, std::move(next));
     }
+
+    // The core of a key goes by the prefix of its name. The result is valid until the next call.
+    ByteView name_of(model::SpaceId space, model::SlotId slot, ByteView key) {
+        asked_.clear();
+        put_key_prefix(space, slot, key, asked_);
+        return asked_;
+    }
+    ByteView name_of(const KeyName& name) { return name_of(name.space, name.slot, name.key); }
 
     void erase(ByteView name) {
         if (find(name) != nullptr) {
@@ -165,50 +165,70 @@ public:
     void make_room(std::size_t cost) {
         while (counts.parts > 0 && counts.bytes + cost > bytes_max_) {
             hand_ = hand_ + 1 < slots_.size() ? hand_ + 1 : 0;
-            Part& part = slots_[hand_];
-            if (!part.bytes.empty() &&
-                (!std::exchange(part.asked_for, false) || is_forgotten(part))) {
-                places_.erase(hash_of(part.name()));
-                free(static_cast<std::uint32_t>(hand_));
+            Part* const part = slots_[hand_].get();
+            if (part != nullptr &&
+                (!std::exchange(part->asked_for, false) || is_forgotten(*part))) {
+                erase(hash_of(part->name()));
                 ++counts.evicted;
             }
         }
     }
 
     TierCounts counts;
-    Bytes asked;  // The name that was last looked for without making one.
 
 private:
+    struct Free {
+        void operator()(Part* part) const { ::operator delete(part, part->size()); }
+    };
+    using Owned = std::unique_ptr<Part, Free>;
+
     static std::uint64_t hash_of(ByteView name) { return XXH3_64bits(name.data(), name.size()); }
+
+    // Returns a part with the cells in `packed_`; null if that would be too large.
+    Owned make(Part head, ByteView name) const {
+        head.name_bytes = static_cast<std::uint32_t>(name.size());
+        head.cells_bytes = static_cast<std::uint32_t>(packed_.view().size());
+        if (head.cost() > bytes_max_ / 8) {
+            return nullptr;
+        }
+        Owned part(new (::operator new(head.size())) Part(head));
+        std::ranges::copy(packed_.view(), std::ranges::copy(name, part->data()).out);
+        return part;
+    }
+
+    Part* enter(std::uint64_t hash, Owned part) {
+        counts.bytes += part->cost();
+        Owned& slot = slots_[part->slot];
+        slot = std::move(part);
+        return places_[hash] = slot.get();
+    }
 
     void erase(std::uint64_t hash) {
         if (const auto found = places_.find(hash); found != places_.end()) {
-            const std::uint32_t slot = found->second;
+            const Part& part = *found->second;
             places_.erase(found);
-            free(slot);
+            counts.bytes -= part.cost();
+            --counts.parts;
+            free_.push_back(part.slot);
+            slots_[part.slot].reset();
         }
     }
 
-    [[nodiscard]] bool is_forgotten(const Part& part) const {
+    [[nodiscard]] bool is_forgotten(Part& part) const {
         return part.core <= last_forgotten_ && part.core <= forgotten_[slot_of(part.name()).value];
-    }
-
-    void free(std::uint32_t slot) {
-        counts.bytes -= slots_[slot].cost();
-        --counts.parts;
-        slots_[slot] = {};
-        free_.push_back(slot);
     }
 
     std::size_t bytes_max_;
     // By the hash of the name: the map need not look at names when it grows.
-    boost::unordered_flat_map<std::uint64_t, std::uint32_t, HashOfHash> places_;
-    std::deque<Part> slots_;
+    boost::unordered_flat_map<std::uint64_t, Part*, HashOfHash> places_;
+    std::deque<Owned> slots_;  // The hand goes over them. A free one is null.
     std::vector<std::uint32_t> free_;
     std::size_t hand_ = 0;
     Core cores_ = kNone;
     std::vector<Core> forgotten_ = std::vector<Core>(model::kSlots, kNone);  // Up to this one.
     Core last_forgotten_ = kNone;  // Their greatest. It spares most lookups a cache miss.
+    Bytes asked_;
+    base::Encoder packed_;
 };
 
 MemoryTier::MemoryTier(std::size_t bytes_max) : parts_(std::make_unique<Parts>(bytes_max)) {}
@@ -219,7 +239,7 @@ const TierCounts& MemoryTier::counts() const {
 }
 
 std::optional<KeyState> MemoryTier::find(const KeyName& name, const Want& want) {
-    const Parts::Part* const core = parts_->find(key_prefix(name));
+    Parts::Part* const core = parts_->find(parts_->name_of(name));
     const Want scan{.elements = {}, .amounts = want.amounts, .whole = want.whole};
     std::optional<KeyState> state;
     if (core != nullptr) {
@@ -231,7 +251,7 @@ std::optional<KeyState> MemoryTier::find(const KeyName& name, const Want& want) 
     }
     for (std::size_t i = 0; state && i < want.elements.size(); ++i) {
         const auto& [tag, element] = want.elements[i];
-        const Parts::Part* const part =
+        Parts::Part* const part =
             parts_->find_element(element_prefix(name, crdt::value_tag(tag), element), core->core);
         if (part == nullptr) {
             state.reset();
@@ -243,12 +263,10 @@ std::optional<KeyState> MemoryTier::find(const KeyName& name, const Want& want) 
     return state;
 }
 
-std::optional<crdt::Cell> MemoryTier::find_lone_value(model::SpaceId space, model::SlotId slot,
-                                                      ByteView key) {
-    parts_->asked.clear();
-    put_key_prefix(space, slot, key, parts_->asked);
-    const Parts::Part* const core = parts_->find(parts_->asked);
-    std::optional<crdt::Cell> value = core == nullptr ? std::nullopt : lone_value(core->cells());
+std::optional<model::ValueView> MemoryTier::find_lone_value(model::SpaceId space,
+                                                            model::SlotId slot, ByteView key) {
+    Parts::Part* const core = parts_->find(parts_->name_of(space, slot, key));
+    const auto value = core == nullptr ? std::nullopt : lone_value(core->cells());
     parts_->counts.hits += value ? 1 : 0;
     return value;
 }
@@ -278,7 +296,7 @@ void MemoryTier::keep(const KeyName& name, const Want& want, const KeyState& loa
 }
 
 std::optional<KeyState> MemoryTier::find_element(ByteView prefix) {
-    const Parts::Part* const part = parts_->find_element(prefix, parts_->core_of(prefix));
+    Parts::Part* const part = parts_->find_element(prefix, parts_->core_of(prefix));
     ++(part != nullptr ? parts_->counts.hits : parts_->counts.misses);
     std::optional<KeyState> cells;
     if (part != nullptr) {
@@ -288,10 +306,10 @@ std::optional<KeyState> MemoryTier::find_element(ByteView prefix) {
 }
 
 std::optional<Bytes> MemoryTier::find_lone_element(ByteView prefix) {
-    const Parts::Part* const part = parts_->find_element(prefix, parts_->core_of(prefix));
-    std::optional<crdt::Cell> cell = part == nullptr ? std::nullopt : lone_value(part->cells());
-    parts_->counts.hits += cell ? 1 : 0;
-    return cell ? std::optional(std::move(cell->value)) : std::nullopt;
+    Parts::Part* const part = parts_->find_element(prefix, parts_->core_of(prefix));
+    const auto value = part == nullptr ? std::nullopt : lone_value(part->cells());
+    parts_->counts.hits += value ? 1 : 0;
+    return value ? std::optional(Bytes(value->bytes)) : std::nullopt;
 }
 
 void MemoryTier::keep_element(ByteView prefix, const KeyState& cells) {
@@ -301,46 +319,33 @@ void MemoryTier::keep_element(ByteView prefix, const KeyState& cells) {
 }
 
 void MemoryTier::apply(const KeyChange& change) {
-    Parts::Part* const part = parts_->find(key_prefix(change.name));
-    if (part == nullptr) {
-        return;  // So none of its elements counts.
-    }
-    const Parts::Core core = part->core;
-    KeyState state;
-    part->add_to(state);
-    if (change.summary) {
-        state.summary = *change.summary;
-    }
-    // Each element is unpacked once, though most have an effect and a row that it supersedes.
-    std::map<ByteView, std::pair<Parts::Part*, KeyState>> elements;
-    const auto cells_of = [&](const crdt::Field& field) -> KeyState* {
+    // While the core is not here, none of its elements counts.
+    Parts::Part* core = parts_->find(parts_->name_of(change.name));
+    const auto rewrite = [&](const crdt::Field& field, const auto& how) {
         if (!crdt::has_element(field.tag)) {
-            return &state;
+            core = parts_->rewrite(core, how);
+        } else if (core != nullptr) {
+            // An element goes by the prefix of the cells that were set, whichever cell is meant.
+            const Bytes name =
+                element_prefix(change.name, crdt::value_tag(field.tag), field.element);
+            parts_->rewrite(parts_->find_element(name, core->core), how);
         }
-        Parts::Part* const element = parts_->find_element(element_name(change.name, field), core);
-        if (element == nullptr) {
-            return nullptr;
-        }
-        const auto [place, is_first] = elements.try_emplace(element->name(), element, KeyState());
-        if (is_first) {
-            element->add_to(place->second.second);
-        }
-        return &place->second.second;
     };
+    if (change.summary) {
+        core = parts_->rewrite(core, [&](ByteView cells, base::Encoder& out) {
+            put_summary(cells, *change.summary, out);
+            return true;
+        });
+    }
     for (const Effect& effect : change.effects) {
-        if (KeyState* const cells = cells_of(effect.field)) {
-            put_newer(*cells, effect);
-        }
+        rewrite(effect.field, [&](ByteView cells, base::Encoder& out) {
+            return put_if_newer(cells, effect, out);
+        });
     }
     for (const RowName& row : change.superseded) {
-        if (KeyState* const cells = cells_of(row.field)) {
-            drop(*cells, row);
-        }
+        rewrite(row.field,
+                [&](ByteView cells, base::Encoder& out) { return drop(cells, row, out); });
     }
-    for (const auto& [element, cells] : std::views::values(elements)) {
-        parts_->replace(*element, cells);
-    }
-    parts_->replace(*part, state);
     parts_->make_room(0);
 }
 

@@ -14,6 +14,7 @@
 
 #include "crdt/key_state.h"
 #include "model/key_name.h"
+#include "model/value_view.h"
 #include "storage/change_set.h"
 #include "storage/key_load.h"
 
@@ -39,8 +40,8 @@ public:
     std::optional<crdt::KeyState> find(const model::KeyName& name, const Want& want = {});
 
     // The value of a key, if that is here and all there is (packed_state.h). Else find() may know.
-    std::optional<crdt::Cell> find_lone_value(model::SpaceId space, model::SlotId slot,
-                                              base::ByteView key);
+    std::optional<model::ValueView> find_lone_value(model::SpaceId space, model::SlotId slot,
+                                                    base::ByteView key);
 
     // What load_key() said about that want. A part that is larger than an eighth of the budget is
     // not kept.

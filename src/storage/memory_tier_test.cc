@@ -72,8 +72,8 @@ TEST(MemoryTier, KnowsAValueThatIsAllThereIs) {
     EXPECT_FALSE(lone()) << "it is not here";
     tier.keep(key, {}, state);
     ASSERT_TRUE(lone());
-    EXPECT_EQ(lone()->value, "12");
-    EXPECT_EQ(lone()->dot, state.group(Tag::kRegister).front().cell.dot);
+    EXPECT_EQ(lone()->bytes, "12");
+    EXPECT_EQ(lone()->version, state.group(Tag::kRegister).front().cell.dot);
     writing.take(key, state, crdt::string_increment(state, 1, writing.writer())->effects);
     EXPECT_FALSE(lone()) << "something was added";
     set({});

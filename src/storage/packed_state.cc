@@ -3,82 +3,143 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/codec.h"
 #include "base/limits.h"
 
+//     bytes   summary, empty if it is
+//     of each cell, in any order: byte tag, bytes element if the tag has any, dot, bytes cell
 namespace distkv::storage {
 
-using base::Bytes;
 using base::ByteView;
 using base::Result;
 using base::limits::kFrameBytesMax;
 
 namespace {
 
-//     bytes   summary, empty if it is
-//     of each cell: byte tag, bytes element if the tag has any, dot, bytes cell (crdt/cell.h)
-Result<void> add_to(crdt::KeyState& state, ByteView packed) {
+// This process has written the bytes.
+template <class T>
+T sure(Result<T> decoded) {
+    CHECK(decoded);
+    return *std::move(decoded);
+}
+
+struct PackedCell {
+    crdt::Tag tag{};
+    ByteView element;
+    model::Dot dot;
+    ByteView cell;
+
+    [[nodiscard]] model::Origin owner() const {
+        return crdt::is_shared(tag) ? model::Origin() : dot.origin;
+    }
+};
+
+PackedCell take_cell(base::Decoder& in) {
+    PackedCell next{.tag = static_cast<crdt::Tag>(sure(in.fixed<std::uint8_t>()))};
+    if (crdt::has_element(next.tag)) {
+        next.element = sure(in.bytes(kFrameBytesMax));
+    }
+    next.dot = {{sure(in.fixed<std::uint64_t>())}, {{sure(in.varint())}, sure(in.varint())}};
+    next.cell = sure(in.bytes(kFrameBytesMax));
+    return next;
+}
+
+void put(const crdt::Summary& summary, base::Encoder& out) {
+    out.bytes(summary == crdt::Summary{} ? base::Bytes() : crdt::encode_summary(summary));
+}
+
+void put(const crdt::Effect& effect, base::Encoder& out) {
+    out.fixed(static_cast<std::uint8_t>(effect.field.tag));
+    if (crdt::has_element(effect.field.tag)) {
+        out.bytes(effect.field.element);
+    }
+    effect.cell.dot.encode(out);
+    out.nested([&] { crdt::encode_cell(effect.cell, out); });
+}
+
+// The bytes around the cell of a field. If there is no such cell, all stand before it.
+struct Around {
+    ByteView before;
+    std::optional<model::Dot> dot;
+    ByteView behind;
+};
+
+Around find(ByteView packed, const crdt::Field& field) {
     base::Decoder in(packed);
-    if (const ByteView summary = TRY(in.bytes(kFrameBytesMax)); !summary.empty()) {
-        state.summary = TRY(crdt::decode_summary(summary));
-    }
+    sure(in.bytes(kFrameBytesMax));
     while (!in.rest().empty()) {
-        crdt::Effect effect;
-        effect.field.tag = static_cast<crdt::Tag>(TRY(in.fixed<std::uint8_t>()));
-        if (crdt::has_element(effect.field.tag)) {
-            effect.field.element = TRY(in.bytes(kFrameBytesMax));
+        const ByteView before = packed.substr(0, packed.size() - in.rest().size());
+        const PackedCell next = take_cell(in);
+        if (next.tag == field.tag && next.element == field.element && next.owner() == field.owner) {
+            return {before, next.dot, in.rest()};
         }
-        const model::Dot dot = TRY(model::Dot::decode(in));
-        effect.field.owner = crdt::is_shared(effect.field.tag) ? model::Origin() : dot.origin;
-        effect.cell = TRY(crdt::decode_cell(TRY(in.bytes(kFrameBytesMax)), dot));
-        state.put(std::move(effect));
     }
-    return {};
+    return {.before = packed};
 }
 
 }  // namespace
 
-void pack(const crdt::KeyState& state, Bytes& into) {
-    base::Encoder out;
-    out.bytes(state.summary == crdt::Summary{} ? Bytes() : crdt::encode_summary(state.summary));
+void pack(const crdt::KeyState& state, base::Encoder& out) {
+    put(state.summary, out);
     for (const crdt::Effect& effect : state.all()) {
-        out.fixed(static_cast<std::uint8_t>(effect.field.tag));
-        if (crdt::has_element(effect.field.tag)) {
-            out.bytes(effect.field.element);
-        }
-        effect.cell.dot.encode(out);
-        out.bytes(crdt::encode_cell(effect.cell));
+        put(effect, out);
     }
-    into += out.view();
+}
+
+void pack(const crdt::Effect& only_cell, base::Encoder& out) {
+    out.bytes({});
+    put(only_cell, out);
 }
 
 void unpack(ByteView packed, crdt::KeyState& into) {
-    CHECK(add_to(into, packed));
+    base::Decoder in(packed);
+    if (const ByteView summary = sure(in.bytes(kFrameBytesMax)); !summary.empty()) {
+        into.summary = sure(crdt::decode_summary(summary));
+    }
+    while (!in.rest().empty()) {
+        const PackedCell next = take_cell(in);
+        into.put({.field = {next.tag, base::Bytes(next.element), next.owner()},
+                  .cell = sure(crdt::decode_cell(next.cell, next.dot))});
+    }
 }
 
-std::optional<crdt::Cell> lone_value(ByteView packed) {
+bool put_if_newer(ByteView packed, const crdt::Effect& effect, base::Encoder& out) {
+    const Around there = find(packed, effect.field);
+    if (there.dot > effect.cell.dot) {
+        return false;  // The effect lies beneath it in the history.
+    }
+    out.raw(there.before);
+    put(effect, out);
+    out.raw(there.behind);
+    return true;
+}
+
+bool drop(ByteView packed, const RowName& row, base::Encoder& out) {
+    const Around there = find(packed, row.field);
+    if (there.dot != row.dot) {
+        return false;
+    }
+    out.raw(there.before);
+    out.raw(there.behind);
+    return true;
+}
+
+void put_summary(ByteView packed, const crdt::Summary& summary, base::Encoder& out) {
     base::Decoder in(packed);
-    const Result<ByteView> summary = in.bytes(kFrameBytesMax);
-    const Result<std::uint8_t> tag = in.fixed<std::uint8_t>();
-    if (!summary || !summary->empty() || !tag) {
+    sure(in.bytes(kFrameBytesMax));
+    put(summary, out);
+    out.raw(in.rest());
+}
+
+std::optional<model::ValueView> lone_value(ByteView packed) {
+    base::Decoder in(packed);
+    if (!sure(in.bytes(kFrameBytesMax)).empty() || in.rest().empty()) {
         return std::nullopt;
     }
-    if (crdt::has_element(static_cast<crdt::Tag>(*tag))) {
-        CHECK(in.bytes(kFrameBytesMax));
-    } else if (*tag != static_cast<std::uint8_t>(crdt::Tag::kRegister)) {
-        return std::nullopt;
-    }
-    const Result<model::Dot> dot = model::Dot::decode(in);
-    const Result<ByteView> bytes = in.bytes(kFrameBytesMax);
-    CHECK(dot && bytes);
-    if (!in.rest().empty()) {
-        return std::nullopt;
-    }
-    Result<crdt::Cell> cell = crdt::decode_cell(*bytes, *dot);
-    CHECK(cell);
+    const PackedCell first = take_cell(in);
     const bool is_alone =
-        cell->kind == crdt::Kind::kValue && cell->clears.empty() && cell->absorbed.empty();
-    return is_alone ? std::optional(*std::move(cell)) : std::nullopt;
+        in.rest().empty() && (first.tag == crdt::Tag::kRegister || crdt::has_element(first.tag));
+    const auto value = is_alone ? crdt::plain_value(first.cell) : std::nullopt;
+    return value ? std::optional(model::ValueView{*value, first.dot}) : std::nullopt;
 }
 
 }  // namespace distkv::storage

@@ -40,10 +40,11 @@ namespace distkv::world {
     X(kLogHoleFound, kGroups, "a start found entries of a group damaged")                        \
     X(kReplicaLost, kGroups, "a replica did not start, because it may have forgotten a promise") \
     X(kPersistRefused, kGroups, "the log refused what a group wanted to be durable")             \
+    X(kEntryShared, kPartitions, "a request joined the entry of another one")                    \
     X(kWritesTakenBack, kRegions, "a branch took back its latest writes")                        \
     X(kCutGivenUp, kRegions, "a successor could not take back the writes above its cut")
 
-enum class MarkArea : std::uint8_t { kNetwork, kClocks, kGroups, kRegions };
+enum class MarkArea : std::uint8_t { kNetwork, kClocks, kGroups, kPartitions, kRegions };
 
 enum class Mark : std::uint8_t {
 #define X(name, area, what) name,

@@ -1,0 +1,29 @@
+// Private to the module.
+#pragma once
+
+#include <cstdint>
+#include <set>
+
+#include "coordinator/coordinator.h"
+
+namespace distkv::coordinator {
+
+// The number of a request that waits for its answer: what is below the lowest needs none any more.
+class Coordinator::Number {
+public:
+    Number(std::set<std::uint64_t>& outstanding, std::uint64_t number)
+        : outstanding_(outstanding), number_(number) {
+        outstanding_.insert(number_);
+    }
+    ~Number() { outstanding_.erase(number_); }
+    Number(const Number&) = delete;
+    Number& operator=(const Number&) = delete;
+
+    [[nodiscard]] std::uint64_t lowest() const { return *outstanding_.begin(); }
+
+private:
+    std::set<std::uint64_t>& outstanding_;
+    std::uint64_t number_;
+};
+
+}  // namespace distkv::coordinator
