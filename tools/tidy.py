@@ -83,7 +83,8 @@ GLOBAL = re.compile(
     r"^(?:static\s+|inline\s+|constinit\s+)*"
     r"(?!(?:const|constexpr|using|typedef|friend|extern|template|static_assert|class|struct|union"
     r"|enum|namespace|concept|return|requires|goto|export)\b)"
-    r"[A-Za-z_][\w:]*(?:<[^=;]*>)?[\s*&]+[A-Za-z_]\w*(?:\[\w*\])*\s*(?:[={].*)?$", re.DOTALL)
+    r"[A-Za-z_][\w:]*(?:<(?:[^=;()]|\([^=;()]*\))*>)?"
+    r"[\s*&]+[A-Za-z_]\w*(?:\[\w*\])*\s*(?:[={].*)?$", re.DOTALL)
 SHARED = re.compile(r"\bshared_ptr<(?!const\b)|\bmake_shared<(?!const\b)")
 
 
