@@ -182,14 +182,14 @@ class Table:
 def beside_redis(table):
     bare, ours, theirs = BareLoop(1), DistKv(1), Redis()
     try:
-        for depth, target in ((1, 0.8), (16, 0.5)):
+        for depth, target in ((1, 0.8), (16, 0.55)):
             table.compare(f"SET 100 B, 1 node, pipeline {depth}, Redis", target, ours, theirs,
                           "--workload", "set", "--pipeline", depth, bare=bare)
         if any(table.options.only in f"GET 100 B, 1 node, pipeline {n}, Redis" for n in (1, 16)):
             for servers in (ours, theirs, bare):
                 servers.load("--workload", "get", "--keys", KEYS, "--load", "--pipeline", 64,
                              "--for", "1s")
-        for depth, target in ((1, 0.7), (16, 0.4)):
+        for depth, target in ((1, 1.0), (16, 0.8)):
             table.compare(f"GET 100 B, 1 node, pipeline {depth}, Redis", target, ours, theirs,
                           "--workload", "get", "--keys", KEYS, "--pipeline", depth, bare=bare)
     finally:
@@ -201,7 +201,7 @@ def beside_redis(table):
 def beside_etcd(table):
     bare, ours, theirs = BareLoop(3), DistKv(3), Etcd()
     try:
-        for clients, target in ((1, 1.5), (64, 5), (256, 6)):
+        for clients, target in ((1, 2), (64, 2.8), (256, 2.5)):
             table.compare(f"put 1 KiB, 3 nodes, {clients} clients, etcd", target, ours, theirs,
                           "--workload", "set", "--size", 1024, "--clients", clients, bare=bare)
         table.compare("get 1 KiB, 3 nodes, 64 clients, etcd", 6, ours, theirs, "--workload", "get",

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How many instructions a SET takes: one node, durable, under callgrind.
+"""How many instructions and allocations a SET takes: one node, durable, under callgrind.
 
 Usage: tools/instructions.py FOLDER    FOLDER is made; PROGRAM is another distkv than build/distkv.
 16 clients set some of 30,000 keys at random, 16 at a time, to 100 bytes. Removing what they replaced
@@ -8,6 +8,7 @@ counts; what the node does when nobody asks is taken off. FOLDER gets callgrind.
 """
 import pathlib
 import random
+import re
 import shutil
 import socket
 import subprocess
@@ -39,7 +40,7 @@ def run(clients, keys, value):
 
 
 def counted(node, folder, name, work):
-    """The instructions of the whole process while `work` goes on, and its seconds."""
+    """The instructions and allocations of the whole process during `work`, and its seconds."""
     control = ["callgrind_control", str(node.process.pid)]
     subprocess.run([*control, "-i", "on"], check=True, capture_output=True)
     began = time.monotonic()
@@ -50,8 +51,9 @@ def counted(node, folder, name, work):
     subprocess.run([*control, f"--dump={name}"], check=True, capture_output=True)
     dumped, = set(folder.glob("callgrind.out*")) - before
     dumped = dumped.rename(folder / f"callgrind.{name}")
-    lines = [line for line in dumped.read_text().splitlines() if line.startswith("totals:")]
-    return int(lines[-1].split()[1]), took
+    text = dumped.read_text()
+    allocations = re.findall(r"^cfn=operator new\(.*\ncalls=(\d+)", text, re.MULTILINE)
+    return int(re.findall(r"^totals: (\d+)", text, re.MULTILINE)[-1]), sum(map(int, allocations)), took
 
 
 def main():
@@ -67,7 +69,7 @@ def main():
     program = folder / "distkv"
     subprocess.run(["strip", "-g", "-o", program, real_nodes.PROGRAM], check=True)
     real_nodes.PROGRAM = program
-    callgrind = ["valgrind", "--tool=callgrind", "--instr-atstart=no",
+    callgrind = ["valgrind", "--tool=callgrind", "--instr-atstart=no", "--compress-strings=no",
                  f"--callgrind-out-file={folder}/callgrind.out"]
     node = real_nodes.Node(1, folder, folder / "data", real_nodes.free_ports(3), [], enter=callgrind)
     node.start()
@@ -77,12 +79,14 @@ def main():
                    for _ in range(CLIENTS)]
         run(clients, range(KEYS), b"a" * 100)
         time.sleep(REPLACED_GOES)
-        idle, idle_took = counted(node, folder, "idle", lambda: time.sleep(10))
+        *idle, idle_took = counted(node, folder, "idle", lambda: time.sleep(10))
         keys = random.Random(1).choices(range(KEYS), k=SETS)
-        sets, took = counted(node, folder, "set", lambda: (run(clients, keys, b"b" * 100),
-                                                           time.sleep(REPLACED_GOES)))
-        print(f"{(sets - idle / idle_took * took) / SETS:,.0f} instructions a SET; "
-              f"{SETS:,} SETs, {took:.0f} s, idle {idle / idle_took:,.0f} a second")
+        *sets, took = counted(node, folder, "set", lambda: (run(clients, keys, b"b" * 100),
+                                                            time.sleep(REPLACED_GOES)))
+        instructions, allocations = ((busy - anyway / idle_took * took) / SETS
+                                     for busy, anyway in zip(sets, idle))
+        print(f"{instructions:,.0f} instructions and {allocations:.1f} allocations a SET; "
+              f"{SETS:,} SETs, {took:.0f} s")
     finally:
         node.kill()
 
