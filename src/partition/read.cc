@@ -31,7 +31,7 @@ bool shows_the_home(const GroupState& state, const model::Context& context, bool
 }  // namespace
 
 // It makes the checks of read_now() and try_read(), each once. Such a string stays as it is until
-// somebody writes it, so the time of day does not matter.
+// the next write, so the time of day does not matter.
 std::optional<model::ValueView> Partitions::get_now(GroupId id, std::uint64_t policy_version,
                                                     const model::Context& context,
                                                     model::SlotId slot, base::ByteView key) {

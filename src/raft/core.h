@@ -100,7 +100,7 @@ public:
     base::Result<Position> propose(time::MonoTime now, std::vector<Body> bodies);
 
     // Adds to the body of the entry at `at`. Returns false, and adds nothing, unless that entry is
-    // the last, and was proposed since effects were last taken: only then has nobody seen it.
+    // the last, and was proposed since effects were last taken: no disk or follower has it yet.
     [[nodiscard]] bool extend(Position at, base::ByteView more);
 
     // Something was stepped since they were last taken. (It may turn out to be nothing.)

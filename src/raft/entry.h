@@ -36,8 +36,8 @@ enum class EntryKind : std::uint8_t {
     kMembership = 3,  // Body: a Membership, whole.
 };
 
-// An entry is held by the log, by messages under way and by whoever applies it. They share its
-// bytes, which may be 16 MiB, and which never change once they are shared.
+// The log, messages under way and the state machine share the bytes of an entry, which may be
+// 16 MiB. The bytes never change once they are shared.
 class Body {
 public:
     Body() = default;

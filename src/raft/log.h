@@ -37,7 +37,7 @@ public:
 
     // The next index must be last + 1.
     void append(Entry entry);
-    // Adds to the body of the last entry, which nobody else may hold.
+    // Adds to the body of the last entry. The log must be its only holder.
     void extend_last(base::ByteView more);
     // `from` and beyond goes. Must be above the cut.
     void truncate(std::uint64_t from);

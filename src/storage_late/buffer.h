@@ -2,7 +2,7 @@
 //
 // A buffer only grows, so a count of changes names one of its states for ever. Adding a row copies
 // its bytes and notes it under the hash of its key, and of its element if it has one. Rows are put
-// in order only when somebody looks for them: those of one element, those of one key, or all.
+// in order only when a reader looks for them: those of one element, those of one key, or all.
 //
 // It belongs to the reactor. Once nothing is added any more, any thread may call sorted().
 #pragma once

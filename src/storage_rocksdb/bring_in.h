@@ -34,8 +34,8 @@ private:
 };
 using StateRef = std::shared_ptr<const State>;
 
-// Filters may only be asked by who stays in one part. Whoever brings blocks in for somebody must
-// walk as that one will: who asks filters passes other blocks.
+// A walk may ask filters only if it stays in one part. A prefetch must walk as its reader will,
+// because a walk that asks filters passes other blocks.
 rocksdb::ReadOptions walking(bool in_one_part);
 
 // Blocks that stay in memory for as long as somebody has this.

@@ -1,5 +1,5 @@
-// Filters that know the parts of keys (storage/part.h), not only rows. Whoever looks for the first
-// row of a new key or element is told so by the filters, and searches no memtable and no file.
+// Filters that know the parts of keys (storage/part.h), not only rows. A lookup of a new key or
+// element ends at the filters, and searches no memtable and no file.
 #pragma once
 
 #include <rocksdb/slice_transform.h>
@@ -18,7 +18,7 @@ public:
     [[nodiscard]] rocksdb::Slice Transform(const rocksdb::Slice& row) const override;
 };
 
-// Whether who walks from `from` to before `until` may ask the filters.
+// Whether a walk from `from` to before `until` may ask the filters.
 bool may_be_filtered(base::ByteView from, base::ByteView until);
 
 }  // namespace distkv::storage_rocksdb
