@@ -371,9 +371,9 @@ TEST(LateOnRocks, ABufferThatAFullDiskRefusesIsKept) {
 TEST(LateOnRocks, OnePrefetchPassesAllThatTheBufferHasRemoved) {
     const TemporaryDirectory root;
     on_one_node([&](World& world) -> Task<void> {
-        auto rocks = (co_await open(world, small_options(root.path() + "/store"))).value();
+        // A large memtable makes one file, so no compaction can replace what was prefetched.
+        auto rocks = (co_await open(world, {.directory = root.path() + "/store"})).value();
         co_await fill(*rocks);
-        EXPECT_TRUE(co_await rocks->compact({}));  // No file is replaced from here on.
         const auto engine = storage_late::write_late(world, std::move(rocks));
         Batch removals;
         for (int i = 0; i < 9000; ++i) {
@@ -384,6 +384,7 @@ TEST(LateOnRocks, OnePrefetchPassesAllThatTheBufferHasRemoved) {
         std::vector<storage::Range> ranges(1, {"key", "kez"});
         EXPECT_TRUE(co_await engine->prefetch_ranges(std::move(ranges), 100, nullptr));
         EXPECT_EQ(engine->first("key", "kez")->key, key(9000));
+        EXPECT_EQ(engine->stats().compactions, 0U);
     });
 }
 
@@ -410,10 +411,15 @@ Task<void> write_and_read(World& world, std::string directory, bool& ended) {
     co_await fill(**opened);
     EXPECT_GE((*opened)->durable().value, 10'000U);
     EXPECT_TRUE((co_await (*opened)->compact({})).has_value());
-    std::vector<base::Bytes> keys(1, key(5000));
-    EXPECT_TRUE((co_await (*opened)->prefetch(std::move(keys), nullptr)).has_value());
-    EXPECT_EQ((*opened)->get(key(5000), nullptr)->value, "value 5000");
     EXPECT_GT((*opened)->stats().compactions, 0U);
+    // RocksDB may go on with compactions of its own, which replace the prefetched file.
+    storage::Lookup found{.presence = Presence::kWouldBlock};
+    while (found.presence == Presence::kWouldBlock) {
+        std::vector<base::Bytes> keys(1, key(5000));
+        EXPECT_TRUE((co_await (*opened)->prefetch(std::move(keys), nullptr)).has_value());
+        found = (*opened)->get(key(5000), nullptr).value();
+    }
+    EXPECT_EQ(found.value, "value 5000");
     // A cancelled task leaves its work behind, which must outlive the engine.
     {
         world::Scope scope(world.scheduler());
