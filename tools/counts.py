@@ -2,10 +2,12 @@
 """Prints `passed failed skipped` for a folder that holds ctest.xml and gtest's JSON files.
 
 A gtest program counts with its cases, any other ctest as one. A program that dies writes no JSON,
-or one that knows nothing of its death: it counts as a failure then.
+or one that knows nothing of its death: it counts as a failure then. Each failure is also named in
+one line on stderr.
 """
 import json
 import pathlib
+import re
 import sys
 import xml.etree.ElementTree as xml
 
@@ -24,6 +26,15 @@ def cases(report):
     return passed, failed, skipped
 
 
+def failures(report):
+    """One line for each failed case of a gtest program, with the start of its first complaint."""
+    for suite in report["testsuites"]:
+        for case in suite["testsuite"]:
+            if "failures" in case:
+                why = " ".join(case["failures"][0]["failure"].split())
+                yield f"failed: {suite['name']}.{case['name']}: {why[:400]}"
+
+
 def main():
     folder = pathlib.Path(sys.argv[1])
     totals = [0, 0, 0]
@@ -31,11 +42,18 @@ def main():
         ran_well = test.get("status") == "run"
         report = folder / f"{test.get('name')}.json"
         if report.exists():
-            counted = list(cases(json.loads(report.read_text())))
+            told = json.loads(report.read_text())
+            counted = list(cases(told))
+            for line in failures(told):
+                print(line, file=sys.stderr)
             if not ran_well and counted[1] == 0 or sum(counted) == 0:
                 counted[1] += 1
         else:
             counted = [1, 0, 0] if ran_well else [0, 1, 0]
+            if not ran_well:
+                said = test.findtext("system-out", "").splitlines()
+                last = [line for line in said if re.match(r"\[ RUN|SUMMARY|.*CHECK", line)][-2:]
+                print(f"failed: {test.get('name')} died:", *last, file=sys.stderr)
         totals = [a + b for a, b in zip(totals, counted)]
     print(*totals)
 

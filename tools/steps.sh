@@ -277,6 +277,10 @@ run_steps() {
         skipped=$((skipped + STEP_SKIPPED))
     done
     say
+    # Often only the end of the output is kept, so the failed cases stand there again.
+    for name in "${!broken[@]}"; do
+        grep -s -m 10 '^failed: ' "build/log/$name.txt" || true
+    done
     [[ ${#broken[@]} -eq 0 ]] || say "broken: ${!broken[*]} (logs in build/log)"
     say "$(clock $((SECONDS - started))) in all, $skipped skipped"
     say "$passed passed, $failed failed"
