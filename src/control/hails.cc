@@ -99,8 +99,8 @@ Excuses Hails::excuses_of(NodeId node) const {
     return found == heard_.end() ? Excuses() : found->second.excuses;
 }
 
-// The directory's group has all nodes, so its members say how many clocks there are, also before
-// this node remembers whose. Who founds a cluster is alone in it: its contacts are none yet.
+// The directory's group has all nodes, so its members say how many clocks there are, even before
+// this node knows their ids. The founder of a cluster is alone in it, whatever its contacts say.
 void Hails::judge_clocks(DirectoryClient& client) {
     const AddressBook& addresses = client.addresses();
     ClockRound round{.others = addresses.others(),
@@ -115,17 +115,11 @@ void Hails::judge_clocks(DirectoryClient& client) {
         }
         round.clocks = std::max(round.clocks, everyone.size());
     }
-    // Where a group here has a majority it must be able to go on, whatever became of the others.
     round.decides = std::ranges::any_of(host_.groups(), [&](GroupId id) {
         const shard::Group& group = *host_.find(id);
-        const raft::Membership& members = group.core.membership();
-        const bool alone = members.everyone() == std::vector{group.replica};
-        if (!members.is_voter(group.replica) || (alone && id != kDirectoryGroup)) {
-            return false;
-        }
-        return members.is_quorum([&](raft::ReplicaId replica) {
+        return settles_the_time(id, group.core.membership(), group.replica, [&](auto replica) {
             const auto at = addresses.address_of(id, replica);
-            return replica == group.replica || (at && clocks_.offset_of(at->node));
+            return at && clocks_.offset_of(at->node);
         });
     });
     round.clocks = std::max(round.clocks, round.others.size() + 1);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/mutant.h"
+#include "directory/contents.h"
 #include "time/duration_text.h"
 #include "time/skew_guard.h"
 
@@ -27,6 +28,15 @@ ClockFacts facts_of(clock::DurableClock& clock) {
             .reading = reading,
             .goes_by = clock.time_at(reading) - reading.wall,
             .standing = clock.standing()};
+}
+
+bool settles_the_time(base::GroupId group, const raft::Membership& members, raft::ReplicaId own,
+                      const std::function<bool(raft::ReplicaId)>& is_heard) {
+    if (members.is_quorum([&](raft::ReplicaId id) { return id == own; })) {
+        return group == directory::kDirectoryGroup;
+    }
+    return members.is_voter(own) &&
+           members.is_quorum([&](raft::ReplicaId id) { return id == own || is_heard(id); });
 }
 
 void PeerClocks::take(NodeId node, time::MonoTime sent, const ClockFacts& facts) {

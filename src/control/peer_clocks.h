@@ -2,17 +2,25 @@
 // it: what time this node goes by, and whose clock people should look at.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 
 #include "clock/durable_clock.h"
 #include "control/question.h"
+#include "raft/membership.h"
 #include "time/agreed_time.h"
 
 namespace distkv::control {
 
 // What this node tells others of its clock.
 ClockFacts facts_of(clock::DurableClock& clock);
+
+// Returns true if this group lets a starting node choose a time without the silent nodes. A group
+// whose majority has been heard must be able to go on. The only voter of a partition has compared
+// its clock with no other, so it does not count, even if it has learners.
+bool settles_the_time(base::GroupId group, const raft::Membership& members, raft::ReplicaId own,
+                      const std::function<bool(raft::ReplicaId)>& is_heard);
 
 struct ClockRound {
     std::vector<base::NodeId> others;

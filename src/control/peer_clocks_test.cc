@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "directory/contents.h"
 #include "sim/one_node.h"
 #include "world/scope.h"
 
@@ -107,6 +108,21 @@ TEST(PeerClocks, ARestartBeginsAnewAndWhatCameBeforeItIsForgotten) {
         const auto offset = clocks.offset_of({2});
         EXPECT_TRUE(offset && offset->contains(0s) && !offset->contains(10s));
     });
+}
+
+// Found by `distkv sim cluster --regions 3 --seed 1241`: the home had a learner, and its only voter
+// started alone, 16 s ahead.
+TEST(PeerClocks, TheOnlyVoterOfAPartitionDoesNotSettleTheTime) {
+    constexpr base::GroupId kPartition{6};
+    constexpr raft::ReplicaId kOwn{1};
+    const auto none = [](raft::ReplicaId) { return false; };
+    const auto second = [](raft::ReplicaId id) { return id.value == 2; };
+    const raft::Membership one{.voters = {{kOwn}}, .outgoing = {}, .learners = {{{2}}}};
+    EXPECT_FALSE(settles_the_time(kPartition, one, kOwn, none));
+    EXPECT_TRUE(settles_the_time(directory::kDirectoryGroup, one, kOwn, none));
+    const raft::Membership three{.voters = {{kOwn}, {{2}}, {{3}}}, .outgoing = {}, .learners = {}};
+    EXPECT_FALSE(settles_the_time(kPartition, three, kOwn, none));
+    EXPECT_TRUE(settles_the_time(kPartition, three, kOwn, second));
 }
 
 }  // namespace
