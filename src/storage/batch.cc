@@ -10,13 +10,15 @@ constexpr std::size_t kBytesAtFirst = 1000;
 
 }  // namespace
 
-void Batch::add(const Change& change) {
+void Batch::reserve_at_first() {
     if (sizes_.empty()) {
         sizes_.reserve(kChangesAtFirst);
         bytes_.reserve(kBytesAtFirst);
     }
-    sizes_.push_back({change.kind, change.key.size(), change.value.size()});
-    bytes_.append(change.key).append(change.value);
+}
+
+void Batch::add(const Change& change) {
+    add(change.kind, [&](base::Bytes& into) { into.append(change.key); }, change.value);
 }
 
 std::vector<Batch::Change> Batch::changes() const {

@@ -2,6 +2,7 @@
 // one wins. A batch copies what it is given into one run of bytes.
 #pragma once
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -28,6 +29,15 @@ public:
     }
     void add(const Change& change);
 
+    // As add(), but `write_key` appends the key to the batch's own bytes. That saves a buffer.
+    void add(Kind kind, std::invocable<base::Bytes&> auto write_key, base::ByteView value) {
+        reserve_at_first();
+        const std::size_t before = bytes_.size();
+        write_key(bytes_);
+        sizes_.push_back({kind, bytes_.size() - before, value.size()});
+        bytes_.append(value);
+    }
+
     // The views are valid until the batch changes or moves.
     [[nodiscard]] std::vector<Change> changes() const;
     [[nodiscard]] std::size_t size() const { return sizes_.size(); }
@@ -44,6 +54,8 @@ private:
         std::size_t key;
         std::size_t value;
     };
+
+    void reserve_at_first();
 
     std::vector<Sizes> sizes_;
     base::Bytes bytes_;  // Key, value, key, value, ...

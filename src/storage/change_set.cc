@@ -165,6 +165,18 @@ KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Ef
 
 namespace {
 
+void put_version(Batch& batch, const model::KeyName& name, const crdt::Effect& effect) {
+    const auto key = [&](Bytes& into) {
+        put_version_key(name, effect.field, effect.cell.dot, into);
+    };
+    batch.add(Batch::Kind::kPut, key, crdt::encode_cell(effect.cell));
+}
+
+void remove_version(Batch& batch, const model::KeyName& name, const RowName& row) {
+    const auto key = [&](Bytes& into) { put_version_key(name, row.field, row.dot, into); };
+    batch.add(Batch::Kind::kRemove, key, {});
+}
+
 void add_summary_to(Batch& batch, const KeyChange& change) {
     if (change.summary == crdt::Summary{}) {
         batch.remove(summary_key(change.name));
@@ -177,8 +189,7 @@ void add_summary_to(Batch& batch, const KeyChange& change) {
 
 void add_to(Batch& batch, const KeyChange& change) {
     for (const crdt::Effect& effect : change.effects) {
-        batch.put(version_key(change.name, effect.field, effect.cell.dot),
-                  crdt::encode_cell(effect.cell));
+        put_version(batch, change.name, effect);
     }
     add_summary_to(batch, change);
 }
@@ -190,8 +201,7 @@ void add_present_to(Batch& batch, const KeyChange& change) {
             return row.dot == effect.cell.dot && row.field == effect.field;
         });
         if (stays) {
-            batch.put(version_key(change.name, effect.field, effect.cell.dot),
-                      crdt::encode_cell(effect.cell));
+            put_version(batch, change.name, effect);
         } else {
             ++unborn;
         }
@@ -202,7 +212,7 @@ void add_present_to(Batch& batch, const KeyChange& change) {
                 return effect.cell.dot == row.dot && effect.field == row.field;
             });
         if (stored) {
-            batch.remove(version_key(change.name, row.field, row.dot));
+            remove_version(batch, change.name, row);
         }
     }
     add_summary_to(batch, change);
@@ -235,7 +245,7 @@ Result<void> remove_superseded(base::ByteView names, model::SpaceId space, Batch
         const std::uint64_t rows = TRY(in.varint());
         for (std::uint64_t i = 0; i < rows; ++i) {
             TRY(decode_row_name(in, row.field, row.dot));
-            batch.remove(version_key(name, row.field, row.dot));
+            remove_version(batch, name, row);
         }
     }
     return {};

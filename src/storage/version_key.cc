@@ -20,6 +20,8 @@ using model::Origin;
 
 namespace {
 
+constexpr std::size_t kRestOfNameBytes = 48;  // Room for all but the key and the element.
+
 template <std::unsigned_integral T>
 void put_big_endian(Bytes& out, T value) {
     std::array<char, sizeof(T)> bytes;
@@ -149,7 +151,7 @@ model::SlotId slot_of(ByteView bytes) {
 
 Bytes key_prefix(const KeyName& name) {
     Bytes out;
-    out.reserve(name.key.size() + 48);  // With what follows it in a version's name.
+    out.reserve(name.key.size() + kRestOfNameBytes);
     put_key_prefix(name.space, name.slot, name.key, out);
     return out;
 }
@@ -182,15 +184,22 @@ Bytes field_prefix(const KeyName& name, const Field& field) {
 }
 
 Bytes version_key(const KeyName& name, const Field& field, const model::Dot& dot) {
-    Bytes out = field_prefix(name, field);
-    out += static_cast<char>(Section::kVersion);
-    put_big_endian(out, ~dot.hlc.word);
+    Bytes out;
+    out.reserve(name.key.size() + field.element.size() + kRestOfNameBytes);
+    put_version_key(name, field, dot, out);
+    return out;
+}
+
+void put_version_key(const KeyName& name, const Field& field, const model::Dot& dot, Bytes& into) {
+    put_key_prefix(name.space, name.slot, name.key, into);
+    put_field(into, field);
+    into += static_cast<char>(Section::kVersion);
+    put_big_endian(into, ~dot.hlc.word);
     if (crdt::is_shared(field.tag)) {
-        put_origin(out, dot.origin, 0xff);
+        put_origin(into, dot.origin, 0xff);
     } else {
         CHECK(dot.origin == field.owner, "a version of another origin than its field's owner");
     }
-    return out;
 }
 
 Bytes intent_key(const KeyName& name, const Field& field) {

@@ -51,6 +51,9 @@ struct VersionKey {
 
 base::Bytes version_key(const model::KeyName& name, const crdt::Field& field,
                         const model::Dot& dot);
+// The same, appended to `into`.
+void put_version_key(const model::KeyName& name, const crdt::Field& field, const model::Dot& dot,
+                     base::Bytes& into);
 base::Bytes intent_key(const model::KeyName& name, const crdt::Field& field);
 base::Bytes summary_key(const model::KeyName& name);
 
