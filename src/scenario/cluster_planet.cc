@@ -120,6 +120,7 @@ KvUsers::Options ClusterPlanet::users_options() {
                                  }};
     options.looks_nearby = run_.branches;
     options.homes_fail = run_.disasters;
+    options.pipelines_increments = run_.applications;
     return options;
 }
 

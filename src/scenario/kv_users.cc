@@ -25,6 +25,7 @@ constexpr time::Duration kConnects = 1s;
 constexpr std::int64_t kEpoch = 4'000'000'000;
 constexpr std::uint64_t kKeysAtATime = 3;
 constexpr std::uint64_t kCounters = 4;
+constexpr std::uint64_t kIncrementsMax = 4;  // Of one pipeline.
 constexpr std::uint64_t kPairs = 2;
 constexpr std::uint64_t kLooksBack = 4;  // Half epochs.
 
@@ -188,16 +189,25 @@ Task<void> KvUsers::swap_register(Client& client, Op op, std::string key) {
     history_.finish(place, op);
 }
 
+// The increments of one pipeline travel as one request. Their sums must ascend.
 Task<void> KvUsers::use_counter(Client& client) {
-    const std::uint64_t key = client.world.rng().below(kCounters);
+    base::Rng& rng = client.world.rng();
+    const std::uint64_t key = rng.below(kCounters);
+    const std::size_t count = options_.pipelines_increments ? 1 + rng.below(kIncrementsMax) : 1;
     auto& all = history_.increments[key];
-    const std::size_t place = all.size();
-    all.push_back({.called = options_.now(), .returned = {}, .sum = 0});
-    const auto reply = co_await ask(client, {"INCR", options_.prefix + "c" + text(key)});
-    if (reply && reply->kind == RespValue::Kind::kInteger) {
-        auto& its = history_.increments[key].at(place);
-        its.returned = options_.now();
-        its.sum = reply->integer;
+    std::size_t place = all.size();
+    all.insert(all.end(), count, {.called = options_.now(), .returned = {}, .sum = 0});
+    const std::vector<Words> requests(count, {"INCR", options_.prefix + "c" + text(key)});
+    std::int64_t last_sum = 0;
+    for (const auto& reply : co_await client.connection.ask_all(requests, kPatience)) {
+        note(reply);
+        auto& increment = history_.increments[key].at(place++);
+        if (reply && reply->kind == RespValue::Kind::kInteger) {
+            increment.returned = options_.now();
+            increment.sum = reply->integer;
+            const bool ascends = std::exchange(last_sum, reply->integer) < reply->integer;
+            history_.pipelines_torn += ascends || options_.homes_fail ? 0 : 1;
+        }
     }
 }
 

@@ -26,6 +26,7 @@ public:
         std::function<void()> answered = [] {};
         bool looks_nearby = false;  // Some read what whoever is near has, however old.
         bool homes_fail = false;
+        bool pipelines_increments = false;
     };
     explicit KvUsers(Options options) : options_(std::move(options)) {}
 
