@@ -1,5 +1,6 @@
 // What this machine shows: the sources that bound the error of its clock, and then the clock.
 #include "distkv/clock.h"
+#include "os/child.h"
 #include "os/clock_sources.h"
 #include "os/node.h"
 #include "world/world.h"
@@ -14,7 +15,7 @@ Exit run_clock(const ClockQuestion& question, const Output& output) {
         return complain(output, Exit::kRefused, node.error().detail);
     }
     (*node)->start([&sight](world::World& world) -> world::Task<void> {
-        sight.mono = world.mono_now();
+        sight.mono = os::mono_now();  // The sources' clock. A world's also counts a suspend.
         sight.wall = world.wall_now();
         co_return;
     });
