@@ -33,7 +33,6 @@ struct Host::Found {
     Mark mark;  // The machine's.
     raft::Start start;
     std::size_t log_bytes = 0;
-    std::size_t unflushed_bytes = 0;
     bool destroyed = false;  // What was begun before the crash is finished.
 };
 
@@ -287,11 +286,8 @@ Task<Result<void>> Host::read_entries(Found& found) {
         for (const storage_log::Record& record : *records) {
             raft::Entry entry =
                 CO_TRY(raft::decode_from_log({record.index, record.term}, record.body));
-            const std::size_t bytes = raft::cost_of(entry);
-            found.log_bytes += bytes;
-            if (entry.index > start.applied) {
-                found.unflushed_bytes += bytes;
-            } else if (entry.kind == raft::EntryKind::kNormal) {
+            found.log_bytes += raft::cost_of(entry);
+            if (entry.index <= start.applied && entry.kind == raft::EntryKind::kNormal) {
                 entry.body = {};
             }
             start.entries.push_back(std::move(entry));
