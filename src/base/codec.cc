@@ -27,7 +27,7 @@ void Encoder::long_varint(std::uint64_t value) {
     raw(to_varint(value, room));
 }
 
-// One byte stands at `at` for the length of all that follows.
+// One byte is reserved at `at` for the length of all that follows.
 void Encoder::put_length(std::size_t at) {
     const std::size_t size = out_.size() - at - 1;
     if (size < kMore) {

@@ -35,7 +35,7 @@ public:
     void bytes(ByteView value);
     void raw(ByteView value) { out_.append(value); }
 
-    // As bytes() of what `write` adds to this encoder, without a second buffer.
+    // Like bytes() for the output of `write`, which writes into this encoder: no second buffer.
     void nested(std::invocable auto write) {
         const std::size_t at = out_.size();
         out_.push_back('\0');
@@ -43,7 +43,7 @@ public:
         put_length(at);
     }
 
-    // Begins anew. It keeps its buffer, unless that has grown large.
+    // Empties the encoder. Keeps its buffer, unless that has grown large.
     void clear();
 
     [[nodiscard]] const Bytes& view() const { return out_; }
@@ -56,8 +56,8 @@ private:
     Bytes out_;
 };
 
-// Reads what Encoder wrote. Input is a stranger's: every read checks the bounds and answers with
-// kCorrupt, naming what was expected.
+// Reads what Encoder wrote. The input is untrusted: every read checks the bounds, and fails with a
+// kCorrupt that names what was expected.
 class Decoder {
 public:
     explicit Decoder(ByteView input) : left_(input) {}
@@ -88,7 +88,7 @@ public:
         return take(size);
     }
 
-    // The version byte that opens every struct; one that we do not know is kCorrupt.
+    // Reads the version byte that opens every struct. An unknown version is kCorrupt.
     Result<std::uint8_t> version(std::uint8_t known_max);
 
     // Trailing bytes are an error: they would be lost silently on the next write.

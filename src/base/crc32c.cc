@@ -62,7 +62,7 @@ std::uint32_t crc32c_portable(ByteView data, std::uint32_t seed) {
 
 std::uint32_t crc32c(ByteView data, std::uint32_t seed) {
 #if defined(__x86_64__)
-    if (__builtin_cpu_supports("sse4.2") != 0) {  // Reads a word; no guard of a static is cheaper.
+    if (__builtin_cpu_supports("sse4.2") != 0) {  // One load: as cheap as a static's guard.
         return crc32c_instruction(data, seed);
     }
 #endif

@@ -11,7 +11,7 @@ namespace distkv::base {
 // Continues from `seed`: crc32c(b, crc32c(a)) == crc32c(a + b).
 std::uint32_t crc32c(ByteView data, std::uint32_t seed = 0);
 
-// The table version, always available, so that tests can hold the two against each other.
+// The table version, always available, so that tests can compare the two.
 std::uint32_t crc32c_portable(ByteView data, std::uint32_t seed = 0);
 
 }  // namespace distkv::base

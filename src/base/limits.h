@@ -1,4 +1,4 @@
-// Every bound that a stranger or a neighbour can run into, in one place, each with its reason.
+// Every limit that a client or another node can run into, in one place, each with its reason.
 #pragma once
 
 #include <cstddef>
@@ -10,11 +10,11 @@ inline constexpr std::size_t kValueBytesMax = std::size_t{16} << 20;
 inline constexpr std::size_t kFrameBytesMax = kValueBytesMax + (std::size_t{1} << 20);
 static_assert(kFrameBytesMax > kValueBytesMax, "a frame carries a value and its envelope");
 
-// What of a store's files stays in memory. A lookup succeeds only if the blocks that it needs fit,
-// so it must hold a few of the largest values.
+// The cache for blocks of a store's files. A lookup succeeds only if the blocks that it needs fit,
+// so the cache must hold a few of the largest values.
 inline constexpr std::size_t kBlockCacheBytesMin = 3 * kValueBytesMax;
 
-// A key. It stands in every version of its cells, and an index of the store holds many.
+// A key is repeated in every version of its cells, and an index of the store holds many keys.
 inline constexpr std::size_t kKeyBytesMax = std::size_t{64} << 10;
 
 // Bytes waiting for one peer. Two frames of the largest kind, so that one can be filled while the
@@ -32,14 +32,14 @@ inline constexpr std::size_t kReactorInboxMax = 65536;
 // One read or append of a file: large enough to saturate a disk, small enough to stay in a budget.
 inline constexpr std::size_t kFileChunkBytesMax = std::size_t{64} << 20;
 
-// Calls of other nodes that are served at one time: far more than a reactor finishes in a second.
+// Concurrent calls from other nodes: far more than a reactor finishes in a second.
 inline constexpr std::size_t kCallsServedMax = 16384;
 
 // Peers of one node: three regions of a few hundred machines, each connected to each.
 inline constexpr std::size_t kPeersMax = 1024;
 
-// Open connections that one listener has accepted. What Redis allows when nobody says otherwise:
-// each costs a descriptor, and the kernel's buffers of a slow one a few MiB.
+// Open connections that one listener has accepted; the default of Redis. Each costs a descriptor,
+// and a slow one costs a few MiB of kernel buffers.
 inline constexpr std::size_t kStreamsPerListenerMax = 10'000;
 
 // Reactors of one node: one per core of the largest machines.
@@ -51,17 +51,17 @@ inline constexpr std::size_t kGroupsMax = 16'384;
 // A configuration file (a planet, a tree of services) that a person wrote.
 inline constexpr std::size_t kConfigBytesMax = std::size_t{1} << 20;
 
-// One record of the shared log: an entry that carries the largest value and what stands around it.
+// One record of the shared log: an entry that carries the largest value, plus overhead.
 inline constexpr std::size_t kLogRecordBytesMax = kFrameBytesMax;
 
-// Records handed to the log at once: one of the largest kind and room for others, in one append
-// together with a block's worth of what waited before.
+// Records submitted to the log at once: one of the largest size, and room for others. They must fit
+// in one append together with a block's worth of earlier submissions.
 inline constexpr std::size_t kLogSubmissionBytesMax = 2 * kLogRecordBytesMax;
 static_assert(kLogSubmissionBytesMax + (std::size_t{2} << 20) <= kFileChunkBytesMax,
               "a block is one append");
 
-// Concurrent values of one key: what Riak refuses at. A client that never reads before it writes
-// makes one a write, and every read then carries all of them.
+// Concurrent values of one key; Riak has the same limit. A client that never reads before it writes
+// adds one with each write, and every read then carries all of them.
 inline constexpr std::size_t kSiblingsMax = 100;
 
 // The position of a list's element is part of a key, and keys are compared byte by byte. One level
@@ -76,42 +76,42 @@ inline constexpr std::size_t kCommandElementsMax = 16384;
 
 // Elements of collections that one request may walk over. Its node does nothing else meanwhile.
 inline constexpr std::size_t kElementsWalkedMax = 250'000;
-// The same of bytes of values that its commands read,
+// Likewise, the bytes of values that the commands of one request may read.
 inline constexpr std::size_t kBytesReadMax = std::size_t{256} << 20;
-// and of elements in a read of the past, which loads keys whole.
+// Likewise, the elements in a read of the past, which loads keys whole.
 inline constexpr std::size_t kPastElementsMax = 25'000;
 
-// A request to a shard, or its reply: a value and a key of the largest kind and what stands around
-// them, with room in the frame for the envelope of the call.
+// A request to a shard, or its reply: the largest value and key, plus overhead. It leaves room in
+// the frame for the envelope of the call.
 inline constexpr std::size_t kRequestBytesMax = kFrameBytesMax - (std::size_t{64} << 10);
 static_assert(kRequestBytesMax >= kValueBytesMax + (2 * kKeyBytesMax),
               "the largest value can be written and read");
 
-// What an error tells a client. Nobody reads more.
+// The text of an error that is sent to a client.
 inline constexpr std::size_t kErrorTextBytesMax = 1024;
-// Arguments of one RESP request, as Redis. The places of so many take 24 MiB for as long as the
+// Arguments of one RESP request, as in Redis. Their positions take 24 MiB for as long as the
 // request lasts; an MSET of this size is split by shard anyway.
 inline constexpr std::size_t kRespArgumentsMax = 1'048'576;
 
-// One argument: a value, and room so that the command, which knows what it is, can refuse a longer
-// one in its own words and go on.
+// One argument. It exceeds the largest value, so that the command itself can refuse a value that is
+// too long with its own error, and the connection goes on.
 inline constexpr std::size_t kRespBulkBytesMax = kValueBytesMax + (std::size_t{1} << 20);
 
 // All of one RESP request, headers included: it is held whole before it is executed.
 inline constexpr std::size_t kRespRequestBytesMax = std::size_t{64} << 20;
 static_assert(kRespRequestBytesMax >= 2 * kRespBulkBytesMax, "two of the largest values fit");
 
-// A command as a person types it, on one line, as Redis.
+// An inline command, as a person types it on one line. The same as in Redis.
 inline constexpr std::size_t kRespInlineBytesMax = std::size_t{64} << 10;
 
-// "*1048576\r\n": the longest integer has 20 characters, the rest is a stranger's joke.
+// A header such as "*1048576\r\n". The longest integer has 20 characters.
 inline constexpr std::size_t kRespHeaderBytesMax = 32;
 
-// Before a client has said who it is, as Redis: HELLO with a name and a password fits, little else.
+// Before a client has authenticated, as in Redis: HELLO with a name and password fits, little else.
 inline constexpr std::size_t kRespStrangerArgumentsMax = 10;
 inline constexpr std::size_t kRespStrangerBytesMax = std::size_t{16} << 10;
 
-// What a client takes as one reply. A tree weighs about 100 bytes for each of its values, which may
+// One reply, as a client parses it. The parsed tree takes about 100 bytes for each value, which may
 // be three bytes on the wire. No reply of Redis is nested half as deep.
 inline constexpr std::size_t kRespReplyBytesMax = std::size_t{128} << 20;
 inline constexpr std::size_t kRespReplyItemsMax = std::size_t{1} << 20;
@@ -119,8 +119,8 @@ inline constexpr std::size_t kRespReplyDepthMax = 32;
 // A simple string, an error, a number.
 inline constexpr std::size_t kRespReplyLineBytesMax = std::size_t{64} << 10;
 
-// The line that a request over HTTP begins with: a key of the largest kind, every byte as %XX, and
-// room for the path around it and a query.
+// The first line of an HTTP request: the largest key with every byte as %XX, and room for the path
+// around it and a query.
 inline constexpr std::size_t kHttpStartLineBytesMax = 3 * kKeyBytesMax + (std::size_t{16} << 10);
 
 // Header fields and trailers of one message, all lines together: what browsers send with large
@@ -128,10 +128,10 @@ inline constexpr std::size_t kHttpStartLineBytesMax = 3 * kKeyBytesMax + (std::s
 inline constexpr std::size_t kHttpFieldBytesMax = std::size_t{32} << 10;
 inline constexpr std::size_t kHttpFieldsMax = 128;
 
-// The line before a chunk: sixteen digits, and extensions, which nobody uses.
+// The line before a chunk: sixteen digits, and extensions, which are unused in practice.
 inline constexpr std::size_t kHttpChunkLineBytesMax = 256;
 
-// What is parsed out of a path and a query, and the list of an If-Match.
+// The parts of a path and a query, and the tags in an If-Match.
 inline constexpr std::size_t kHttpTargetPartsMax = 256;
 inline constexpr std::size_t kHttpEntityTagsMax = 64;
 

@@ -47,11 +47,11 @@ private:
 
 class Log {
 public:
-    // Receives the finished line without a newline. Its owner adds the time and decides the place.
+    // Receives the finished line without a newline. The sink adds the time and writes the line.
     using Sink = std::function<void(std::string_view line)>;
 
     Log(LogLevel level_min, Sink sink);
-    Log(const LogDial& dial, Sink sink);  // Which must outlive it.
+    Log(const LogDial& dial, Sink sink);  // `dial` must outlive the log.
 
     void debug(std::string_view event, std::initializer_list<LogField> fields) const;
     void info(std::string_view event, std::initializer_list<LogField> fields) const;
@@ -66,13 +66,13 @@ private:
     void line(LogLevel level, std::string_view event, std::initializer_list<LogField> fields) const;
 
     LogLevel level_min_ = LogLevel::kInfo;
-    const LogDial* dial_ = nullptr;  // Decides, where there is one.
+    const LogDial* dial_ = nullptr;  // If set, it overrides level_min_.
     Sink sink_;
 };
 
 // "a b" becomes "\"a b\"": a field stays one word, and control bytes stay out of terminals.
 std::string quoted_if_needed(std::string_view value);
-std::string quoted(std::string_view value);  // Always.
+std::string quoted(std::string_view value);  // Always adds quotes.
 
 // Writes whole lines to the standard error stream, one write each, so that the lines of several
 // threads do not mix.

@@ -1,6 +1,6 @@
 // Planted bugs. Each proves that some checker would notice: a test switches one on by name and
-// shows the checker catching it. Only what the tests of the release preset link holds them; in all
-// else MUTANT(name) is the constant false and leaves no trace in the program.
+// shows the checker catching it. They exist only in the libraries that the tests of the release
+// preset link. Elsewhere MUTANT(name) is the constant false and leaves no trace in the program.
 //
 // To plant one: add its name here, use it in the .cc file where the bug would be, and write the
 // test that catches it (compiled with `#if DISTKV_MUTANTS`).

@@ -1,5 +1,5 @@
-// How much slower than a release this build runs, about: what tests of many seeds divide by, so
-// that they take as long in every build.
+// Roughly how much slower this build runs than a release. Tests of many seeds divide their count by
+// it, so that they take equally long in every build.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +18,7 @@ inline constexpr std::uint64_t kSlowness = DISTKV_SLOWNESS;
 inline constexpr std::uint64_t kSlowness = 1;
 #endif
 
-// As many as take as long here as `seeds` do in a release; at least one.
+// Returns how many seeds take as long in this build as `seeds` do in a release; at least one.
 constexpr std::uint64_t seeds_here(std::uint64_t seeds) {
     return std::max<std::uint64_t>(1, seeds / kSlowness);
 }

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t kWordMax = 40;  // Longer words are never near a name of ours.
 
-// Letters in another order are one slip.
+// The edit distance, except that the same letters in another order count as one edit.
 std::size_t slips(std::string_view word, std::string_view candidate) {
     std::string a(word);
     std::string b(candidate);
@@ -45,7 +45,7 @@ std::string suggestion(std::string_view word, std::span<const std::string> candi
     std::size_t least = std::max<std::size_t>(1, word.size() / 3) + 1;
     for (const std::string& candidate : candidates) {
         const std::size_t far = slips(word, candidate);
-        // Who writes the beginning of a name means that name.
+        // A word that is a prefix of a name probably means that name.
         const bool begun = word.size() >= 3 && candidate.starts_with(word);
         if (far < least || (begun && nearest == nullptr)) {
             nearest = &candidate;

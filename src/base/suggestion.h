@@ -1,4 +1,4 @@
-// For errors about a name that is not known: the one that was probably meant.
+// Suggests the name that was probably meant, for errors about an unknown name.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@ namespace distkv::base {
 // The least number of letters to insert, delete or replace.
 std::size_t edit_distance(std::string_view a, std::string_view b);
 
-// "did you mean 'gossip'?", or nothing when no candidate is near.
+// Returns "did you mean 'gossip'?", or an empty string if no candidate is near.
 std::string suggestion(std::string_view word, std::span<const std::string> candidates);
 
 }  // namespace distkv::base

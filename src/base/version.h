@@ -1,4 +1,4 @@
-// The software's version, as people, clients and metrics are told it.
+// The software's version, as reported to people, clients and metrics.
 #pragma once
 
 #include <string_view>

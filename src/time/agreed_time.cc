@@ -14,7 +14,8 @@ struct Overlap {
     OffsetInterval where;
 };
 
-// Where most of them overlap, and of equals the earliest. It begins where one of them does.
+// Returns the range where most intervals overlap; in a tie, the earliest. Such a range begins where
+// one of the intervals does.
 Overlap most_agree(const std::vector<OffsetInterval>& all) {
     Overlap best;
     for (const OffsetInterval& first : all) {
@@ -33,7 +34,7 @@ Overlap most_agree(const std::vector<OffsetInterval>& all) {
     return best;
 }
 
-// What those go by who have such a standing.
+// Returns the time that most nodes with this standing go by.
 Overlap most_go_by(const std::vector<ToldClock>& told, Standing standing, Duration good) {
     std::vector<OffsetInterval> times;
     for (const ToldClock& clock : told) {

@@ -1,5 +1,5 @@
 // Deadline budgets: how much time a request has left. The budget travels with the request and
-// shrinks at every hop, so that nobody works on what nobody waits for any more.
+// shrinks at every hop, so that no node works on a request that its caller has given up.
 //
 // It travels as a duration, never as a point in time: clocks of two machines cannot be compared.
 #pragma once
@@ -13,7 +13,7 @@ namespace distkv::time {
 // answer, also when the child times out.
 inline constexpr std::int64_t kChildPercentMax = 95;
 
-// How long somebody waits who did not say how long.
+// The timeout for a caller that gave none.
 inline constexpr Duration kPatience = 30s;
 
 struct Hop {
@@ -23,9 +23,9 @@ struct Hop {
 
 class Budget {
 public:
-    Budget() = default;  // Nothing is left: somebody forgot to say how much there is.
+    Budget() = default;  // A budget that was never set has no time left.
 
-    // `left`: from a message, or kPatience. Below zero is nothing left.
+    // `left` comes from a message, or is kPatience. A negative value means that no time is left.
     static Budget starting(MonoTime now, Duration left) { return Budget(shifted(now, left)); }
 
     [[nodiscard]] MonoTime deadline() const { return deadline_; }
@@ -34,8 +34,8 @@ public:
     }
     [[nodiscard]] bool spent(MonoTime now) const { return now >= deadline_; }
 
-    // What the callee may use of it, counted from the arrival of the request; kRetry, with the
-    // arithmetic, when the hop cannot be made in time.
+    // Returns the time that the callee may use, counted from the arrival of the request. Fails with
+    // kRetry, showing the arithmetic, if the hop cannot be made in time.
     [[nodiscard]] base::Result<Duration> child(MonoTime now, Hop hop) const;
 
 private:

@@ -1,5 +1,4 @@
-// Events of many nodes put in an order in which no effect stands before its cause, for people who
-// look for what went wrong.
+// Sorts the events of many nodes so that no effect comes before its cause, for debugging.
 //
 // One event causes another when the other names it as a parent (a message received, a transaction
 // resumed), or when both are of one node and it was stamped first. Two events with no chain of
@@ -26,7 +25,7 @@ struct EventId {
 struct TracedEvent {
     EventId id;
     Stamp stamp;
-    std::vector<EventId> parents;  // Those that are not in the list are counted, and ignored.
+    std::vector<EventId> parents;  // Parents missing from the list are counted, and ignored.
 };
 
 struct OrderedEvent {

@@ -16,7 +16,7 @@ using base::fail;
 constexpr std::size_t kFields = 14;
 constexpr std::size_t kLineBytesMax = 1024;
 constexpr double kNanosPerSecond = 1e9;
-constexpr double kBinaryNoise = 1e-3;  // Of nanoseconds, from decimals that are no binary fraction.
+constexpr double kBinaryNoise = 1e-3;  // In ns: the error of a decimal read as a double.
 constexpr double kSecondsMax = 9e9;    // Fits 64 bits of nanoseconds.
 
 constexpr std::array<std::string_view, 4> kLeapNames{"Normal", "Insert second", "Delete second",

@@ -25,12 +25,12 @@ struct ChronyReading {
     std::string reference;
     std::uint32_t stratum = 0;
     WallTime reference_time;  // When the clock was last corrected.
-    Duration offset{0};       // Of the system clock from chrony's best knowledge.
+    Duration offset{0};       // Of the system clock from chrony's best estimate.
     Duration root_delay{0};
     Duration root_dispersion{0};
     Duration update_interval{0};
     LeapStatus leap = LeapStatus::kNotSynchronised;
-    MonoTime read_at;  // When chronyc was asked; set by whoever did.
+    MonoTime read_at;  // When chronyc was asked; the caller supplies it.
 
     // The bound of RFC 5905: |offset| + root dispersion + root delay / 2.
     [[nodiscard]] Duration root_distance() const;

@@ -1,4 +1,4 @@
-// One node's verdict on everybody's clock, its own included: which are provably off?
+// One node's verdict on all clocks, its own included: which are provably off?
 //
 // Let n clocks take part, own wall = o, true time = t (nobody knows it), tau = t - o. A clock is
 // *good* when it is within epsilon of t. For each clock i there is an interval containing
@@ -37,12 +37,12 @@ namespace distkv::time {
 
 struct PeerClock {
     base::NodeId node;
-    // (peer's wall) - (our wall), nothing when unmeasured.
+    // (peer's wall) - (our wall), or nullopt if unmeasured.
     std::optional<OffsetInterval> offset;
 };
 
 struct ClockVerdict {
-    // False: S is empty or fewer than a majority are measured; nothing can be said of anybody.
+    // False if S is empty or fewer than a majority are measured. No clock is judged then.
     bool determined = false;
     std::size_t clocks = 0;
     std::size_t measured = 0;  // Our own is always measured.

@@ -113,7 +113,7 @@ Result<Epsilon> from_declared(const EpsilonOptions& options, MonoTime now) {
     }
     return Epsilon{.bound = *options.declared,
                    .as_of = now,
-                   .drift = Drift{},  // The operator's word covers drift.
+                   .drift = Drift{},  // The declared bound covers drift.
                    .limit = options.limit,
                    .source = ClockSource::kDeclared,
                    .why = "the operator declares " + to_text(*options.declared)};

@@ -1,15 +1,15 @@
-// Which bound on the error of this machine's wall clock can be trusted? Readings are gathered by
-// whoever may read files and run programs; here they are judged.
+// Decides which bound on the error of this machine's wall clock can be trusted. Code that may read
+// files and run programs gathers the readings; this file only judges them.
 //
-// In this order, the first that can be trusted wins. One that is silent (absent, stale, void) is
-// passed over; one that speaks against the clock (disrupted, not synchronised, over the limit) ends
-// the search, because a weaker source cannot refute it:
+// The first trustworthy source in this order wins. A silent source (absent, stale, void) is
+// skipped. A source that speaks against the clock (disrupted, not synchronised, over the limit)
+// ends the search, because a weaker source cannot refute it:
 //   1. the ClockBound segment: a daemon that keeps a sound bound,
 //   2. chrony's root distance,
 //   3. a bound the operator declares, and answers for.
-// The kernel's own figure (ntp_adjtime) is evidence for people and never trusted: systemd-timesyncd
-// sets its maximum error to zero at every step, and a kernel nobody disciplines reports whatever
-// was there last.
+// The kernel's own figure (ntp_adjtime) is shown to people but never trusted: systemd-timesyncd
+// sets its maximum error to zero at every step, and a kernel that no daemon disciplines reports
+// whatever was there last.
 //
 // Without a trustworthy bound, or with one over the limit, the answer is an error that says why and
 // what can be done: promises about wall time (commit-wait) stop. Leases and bounded reads rest on
@@ -46,21 +46,21 @@ struct ClockReadings {
         base::fail(base::Errc::kNotFound, "was not looked for");
     base::Result<ChronyReading> chrony = base::fail(base::Errc::kNotFound, "was not looked for");
     base::Result<KernelReading> kernel = base::fail(base::Errc::kNotFound, "was not looked for");
-    // What a VMClock device says now: another value than the segment's marker means that the
-    // virtual machine was moved since.
+    // The current marker of a VMClock device. If it differs from the segment's marker, the virtual
+    // machine has been moved since.
     std::optional<std::uint64_t> disruption_marker;
 };
 
 struct EpsilonOptions {
-    // Over it, promises about wall time are off.
+    // Above this bound, the node makes no promises about wall time.
     Duration limit = 250ms;
     // How fast this machine's clock may drift between corrections.
     Drift drift = kServerDrift;
     // The part of the drift that chrony itself adds to the root dispersion: its `maxclockerror`.
     Drift chrony_maxclockerror = ppm(1);
-    // A chrony reading older than this says nothing any more.
+    // An older chrony reading is ignored.
     Duration chrony_age_max = 10min;
-    // The operator's word.
+    // A bound that the operator declares.
     std::optional<Duration> declared;
 };
 
@@ -74,14 +74,14 @@ struct Epsilon {
     ClockSource source = ClockSource::kDeclared;
     std::string why;
 
-    // kRetry when void or over the limit by now.
+    // Returns the bound at `now`. Fails with kRetry if it is void or over the limit by then.
     [[nodiscard]] base::Result<Duration> at(MonoTime now) const;
 };
 
 struct SourceVerdict {
     ClockSource source;
     bool trusted = false;
-    std::string why;  // In either case.
+    std::string why;  // The reason, whether trusted or not.
 };
 
 struct SourcesVerdict {
@@ -89,11 +89,11 @@ struct SourcesVerdict {
     base::Result<Epsilon> epsilon;
 };
 
-// Everything about every source, for people.
+// Returns the verdict on every source, for display.
 SourcesVerdict judge_sources(const ClockReadings& readings, const EpsilonOptions& options,
                              MonoTime now, WallTime wall);
 
-// Only the outcome.
+// Like judge_sources(), but returns only the outcome.
 base::Result<Epsilon> epsilon(const ClockReadings& readings, const EpsilonOptions& options,
                               MonoTime now, WallTime wall);
 

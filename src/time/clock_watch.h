@@ -3,11 +3,11 @@
 //
 // Between two jumps, for any two readings fed: |change of (wall - mono)| <= drift x (mono between
 // them) + tolerance. Comparing with the last reading alone would let a clock creep away by the
-// tolerance each time, so all readings since the last jump are held against each other; since each
-// allows a straight line, the lowest and the highest line stand for all of them.
+// tolerance each time, so a reading is compared with all readings since the last jump. Each of
+// those allows a straight line, so the lowest and the highest line stand for all of them.
 //
-// Feed it before every stamp, so that nothing is stamped with a leap that nobody has looked at,
-// with readings taken together: mono, wall, mono again, repeated when the two monos are apart.
+// Feed it before every stamp, so that no stamp comes from an unnoticed leap. Take the readings
+// together: mono, wall, mono again, and repeat if the two monos are far apart.
 #pragma once
 
 #include <optional>
@@ -27,7 +27,7 @@ class ClockWatch {
 public:
     explicit ClockWatch(ClockWatchOptions options = {}) : options_(options) {}
 
-    // By how much the wall has jumped, beyond what drift allows; the sign is the direction.
+    // Returns the jump of the wall beyond what drift allows, if any. Negative is backwards.
     std::optional<Duration> feed(MonoTime mono, WallTime wall);
 
 private:
@@ -37,8 +37,8 @@ private:
     };
 
     ClockWatchOptions options_;
-    std::optional<Reading> lowest_;   // Whose allowed line upwards is the lowest now.
-    std::optional<Reading> highest_;  // Whose allowed line downwards is the highest now.
+    std::optional<Reading> lowest_;   // The reading that gives the tightest upper limit now.
+    std::optional<Reading> highest_;  // The reading that gives the tightest lower limit now.
 };
 
 }  // namespace distkv::time

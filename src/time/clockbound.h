@@ -13,8 +13,8 @@
 // Both times are of CLOCK_MONOTONIC (its coarse reading: up to a tick early, which only makes a
 // bound look older), so the MonoTime they are compared with must come from that clock.
 //
-// The segment is a seqlock: whoever copies the bytes reads the generation before and after, and
-// tries again when it was odd or has changed. Only this parser knows where the generation stands.
+// The segment is a seqlock: a reader checks the generation before and after it copies the bytes,
+// and retries if it was odd or has changed. Only this parser knows the offset of the generation.
 #pragma once
 
 #include <cstdint>
@@ -43,8 +43,8 @@ struct ClockBoundReading {
 
 inline constexpr std::size_t kClockBoundSegmentBytes = 80;
 
-// Of one copy of the segment. kRetry while the writer is active, kCorrupt when it is not such a
-// segment. Two copies that parse with the same generation bracket a consistent one.
+// Parses one copy of the segment. Fails with kRetry while the writer is active, and with kCorrupt
+// if it is no such segment. Two copies with the same generation bracket a consistent one.
 base::Result<ClockBoundReading> parse_clockbound(base::ByteView segment);
 
 }  // namespace distkv::time

@@ -1,4 +1,4 @@
-// For tests: the error of a Result, also where there is none by mistake.
+// For tests: returns the error of a Result, or a placeholder if it unexpectedly succeeded.
 #pragma once
 
 #include "base/result.h"

@@ -67,7 +67,7 @@ constexpr std::array<std::string_view, 12> kTwelveCities{
 
 constexpr std::size_t kNameBytesMax = 64;
 
-// Name and aliases, one at a time.
+// Calls `visit` with the name, then with each alias.
 template <class Visit>
 void each_name(const Place& place, Visit visit) {
     visit(place.name);

@@ -48,13 +48,13 @@ std::span<const Place> gazetteer();
 // Twelve cities on all continents, as the simulated planet uses them.
 std::span<const std::string_view> twelve_cities();
 
-// As names are written here: "us-east" for "US_EAST".
+// Normalises a name: "us-east" for "US_EAST".
 std::string spelled(std::string_view name);
 
 // By name or alias, in any case; the error suggests the nearest spelling.
 base::Result<Place> find_place(std::string_view name);
 
-// Two names of one place. What is not known is called only so.
+// Whether both names mean one place. An unknown name matches only itself.
 bool is_same_place(std::string_view a, std::string_view b);
 
 // A name of the gazetteer, or "lat,lon".

@@ -15,11 +15,11 @@
 //     }
 //
 // A wall beyond the ceiling (the disk is slow, or the wall jumped) does not stop stamping: stamps
-// are taken from just under the ceiling and count up; only when none is left the answer is kRetry.
+// are taken from just under the ceiling and count up. Only when none is left is the answer kRetry.
 // A wall that was ahead once leaves the clock ahead for good: stamps then count up until true time
 // has caught up. So an owner that doubts its own wall (ClockWatch, the clock judge) must not hand
 // it in, and must not make a ceiling from it durable.
-// Judging whether a remote stamp may be believed at all is the skew guard's task, before receive().
+// The skew guard, not this clock, judges whether a remote stamp is believable, before receive().
 #pragma once
 
 #include <algorithm>
@@ -29,8 +29,8 @@
 namespace distkv::time {
 
 struct HlcClockOptions {
-    // How far ahead of the wall a ceiling is asked for. Longer means fewer disk writes, and a
-    // longer time that a restarted node is ahead of its wall clock.
+    // How far ahead of the wall a new ceiling lies. A longer window means fewer disk writes, but a
+    // restarted node stays ahead of its wall clock for longer.
     Duration ceiling_window = 2s;
 };
 
@@ -54,15 +54,15 @@ public:
     [[nodiscard]] bool needs_ceiling(WallTime wall) const;
     [[nodiscard]] Hlc wanted_ceiling(WallTime wall) const;
 
-    // `durable` is safely on disk. Lower ones than the present (writes that finished out of order)
-    // change nothing.
+    // Call when `durable` is safely on disk. A ceiling below the current one (from writes that
+    // finished out of order) changes nothing.
     void raise_ceiling(Hlc durable) { ceiling_ = std::max(ceiling_, durable); }
 
 private:
     base::Result<Hlc> next_above(WallTime wall, Hlc above) {
         const Hlc at_wall = Hlc::at(wall);
         const Hlc next = at_wall > above ? at_wall : Hlc{above.word + 1};
-        if (next >= ceiling_ || next < above) [[unlikely]] {  // The second only at the last word.
+        if (next >= ceiling_ || next < above) [[unlikely]] {  // next < above means overflow.
             return under_ceiling(next, above);
         }
         return last_ = next;

@@ -1,5 +1,5 @@
-// What a clock with error bounds can say: true time is somewhere in [earliest, latest]. Questions
-// about order get a definite answer or "unknown", never a guess (TrueTime; Corbett et al., 2012).
+// The reading of a clock with error bounds: true time is in [earliest, latest]. Questions about
+// order get a definite answer or "unknown", never a guess (TrueTime; Corbett et al., 2012).
 #pragma once
 
 #include <algorithm>

@@ -26,7 +26,7 @@ struct LightCounts {
     std::uint64_t checked = 0;
     std::uint64_t early = 0;     // Sooner than light, perhaps within the epsilons.
     std::uint64_t proven = 0;    // Sooner than light beyond both epsilons: a clock is wrong.
-    std::uint64_t rejected = 0;  // Of those proven, by policy.
+    std::uint64_t rejected = 0;  // Proven arrivals that the policy rejected.
     Duration earliest_by{0};     // The largest amount by which one was too early.
 };
 
@@ -35,7 +35,7 @@ struct Arrival {
     WallTime sent;      // By the sender's wall.
     WallTime received;  // By ours.
     Duration floor;     // light_floor of the distance.
-    // The bounds on both clocks, together; Duration::max() when one of them has none, and then
+    // The sum of both clocks' error bounds. Duration::max() if either has no bound, and then
     // nothing is ever proven.
     Duration epsilons;
 };
@@ -44,7 +44,7 @@ class LightMonitor {
 public:
     explicit LightMonitor(LightPolicy policy = LightPolicy::kCount) : policy_(policy) {}
 
-    // kInvalid, naming the sender, when the message is to be rejected.
+    // Fails with kInvalid, naming the sender, if the message is to be rejected.
     base::Result<void> check(const Arrival& arrival);
 
     [[nodiscard]] const std::map<base::NodeId, LightCounts>& counts() const { return counts_; }
@@ -61,7 +61,7 @@ struct Event {
 
 enum class Cone : std::uint8_t {
     kTimelike,   // Light had the time: the earlier may have influenced the later.
-    kSpacelike,  // It had not: neither can have influenced the other.
+    kSpacelike,  // Light had too little time: neither can have influenced the other.
     kUnknown,    // The uncertainty of the times is too large to say.
 };
 
@@ -69,13 +69,13 @@ std::string_view name_of(Cone cone);
 
 struct ConeVerdict {
     Cone cone = Cone::kUnknown;
-    // Of the two events, when timelike: -1 the first came first, 1 the second, 0 not known.
+    // Which event came first, when timelike: -1 the first, 1 the second, 0 not known.
     int first = 0;
     double distance_metres = 0;
-    Duration light{0};      // What light in fibre needs.
+    Duration light{0};      // Travel time of light in fibre.
     Duration apart_min{0};  // The least and the most time that can lie between the events.
     Duration apart_max{0};
-    std::string arithmetic;  // The same as a sentence.
+    std::string arithmetic;  // The calculation, as a sentence.
 };
 
 ConeVerdict light_cone(const Event& a, const Event& b);

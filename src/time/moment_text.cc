@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 
 constexpr std::string_view kShape = "2026-11-20T10:15:00.080Z";
 
-// `digits` of them, taken off the front, and the letter that has to follow.
+// Takes a number of `digits` digits off the front of `text`, and then `follows`.
 bool take(std::string_view& text, std::size_t digits, std::string_view follows, int& out) {
     if (text.size() < digits + follows.size() || text.substr(digits, follows.size()) != follows ||
         text[0] == '-') {
@@ -77,7 +77,7 @@ Result<Hlc> parse_past(std::string_view text, WallTime now) {
     if (const auto stamp = parse_hlc(text)) {
         return *stamp;
     }
-    // All of that microsecond.
+    // Includes all stamps of that microsecond.
     const auto whole = [](WallTime moment) { return Hlc::at(moment).end_of_micro(); };
     if (text.starts_with('-')) {
         return whole(now - TRY(parse_duration(text.substr(1))));

@@ -7,7 +7,7 @@
 namespace distkv::time {
 namespace {
 
-// Far beyond any real clock, and small enough that no sum below can leave 64 bits unnoticed.
+// Far beyond any real clock, and small enough that no sum below can overflow unnoticed.
 constexpr Duration kPlausible{std::int64_t{1} << 61};
 constexpr Duration kApartMax = std::chrono::hours(1);
 

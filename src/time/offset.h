@@ -1,10 +1,10 @@
 // How far a peer's wall clock is from ours, bounded from ordinary traffic, without trusting either.
 //
-// Both machines have a monotonic clock that nobody sets, beside a wall clock that jumps, stands
-// still and is set back. So the distance is taken in two parts: E = (peer's mono) - (our mono),
-// which only drifts and is bounded by conversation, and the peer's lead = (its wall) - (its mono),
-// which the peer reads itself and sends with every message. However its wall behaves, one message
-// tells where it now stands.
+// Both machines have a monotonic clock that is never set, and a wall clock that may jump, stand
+// still or be set back. So the offset is measured in two parts. E = (peer's mono) - (our mono) only
+// drifts, and an exchange of messages bounds it. The peer's lead = (its wall) - (its mono) is read
+// by the peer and sent with every message. However its wall behaves, one message tells where it now
+// stands.
 //
 //   * Heard: the peer's message, sent when its mono showed p, arrives at our mono r. It left at
 //     least `floor` earlier (light in fibre; zero where unknown), so at r its mono shows at least
@@ -14,11 +14,11 @@
 //     showed at least s + floor at that moment:
 //         E <= p - s - floor
 //
-// A conversation gives both sides; their distance is the round trip minus 2 x floor minus the time
-// the peer thought. Each side ages: between two moments E moves by at most `mono_drift` times the
-// time between them. An echo says nothing about *when* the peer's mono showed p, only that it was
+// An exchange gives both bounds ("sides"). They differ by the round trip minus 2 x floor minus the
+// peer's processing time. Each side ages: between two moments E moves by at most `mono_drift` times
+// the time between them. An echo does not say *when* the peer's mono showed p, only that it was
 // after s; so that side ages from s, which is the larger age. The lead ages too, by `wall_drift`,
-// from the peer's reading on: at most E's upper bound ago.
+// from the peer's reading on, whose age E's upper bound limits.
 //
 // Claim: if floors and drifts are true, the bounds contain the truth at all times except between a
 // step of the peer's wall (against its own mono, beyond drift) and the arrival of its first message
@@ -73,14 +73,14 @@ struct ClockReading {
 struct OffsetOptions {
     // Of two monotonic clocks against each other.
     Drift mono_drift = kServerDrift + kServerDrift;
-    // Of the peer's wall against its own monotonic clock, while nobody sets it.
+    // Of the peer's wall against its own monotonic clock, while the wall is not being set.
     Drift wall_drift = kServerDrift;
 };
 
 struct OffsetCounts {
     std::uint64_t used = 0;
     std::uint64_t overtaken = 0;       // Older than one already seen; its lead was not taken.
-    std::uint64_t impossible = 0;      // Not readings of clocks, or an echo of what was not sent.
+    std::uint64_t impossible = 0;      // Implausible readings, or an echo of what was not sent.
     std::uint64_t contradictions = 0;  // Sides that exclude each other.
     std::uint64_t steps = 0;           // Times that the peer's wall was seen to have stepped.
 };
@@ -90,13 +90,13 @@ class OffsetBounds {
 public:
     explicit OffsetBounds(OffsetOptions options = {}) : options_(options) {}
 
-    // A message for which the peer read its clocks on sending arrived at our `received`.
+    // Records a message that arrived at our `received`. The peer read `at_send` when it sent it.
     void heard(const ClockReading& at_send, MonoTime received, Duration floor);
 
     // The peer says: your message, sent at your monotonic `sent`, reached me at `at_receive`.
     void echoed(MonoTime sent, const ClockReading& at_receive, MonoTime now, Duration floor);
 
-    // (peer's wall - our wall) when our clocks show these; nothing until both sides are known.
+    // Returns (peer's wall - our wall) at reading `ours`; nullopt until both sides are known.
     [[nodiscard]] std::optional<OffsetInterval> at(const ClockReading& ours) const;
 
     [[nodiscard]] const OffsetCounts& counts() const { return counts_; }

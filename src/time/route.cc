@@ -11,7 +11,7 @@ namespace {
 using base::Errc;
 using base::fail;
 
-constexpr std::size_t kRegionsMax = 256;  // All pairs are looked at: 256 take a second.
+constexpr std::size_t kRegionsMax = 256;  // All pairs are examined, which takes a second for 256.
 constexpr double kRouteFactorMax = 100;
 
 std::string quoted(std::string_view name) {
@@ -77,7 +77,7 @@ base::Result<void> RouteGraph::add_link(std::string_view a, std::string_view b,
     if (links_.contains(pair)) {
         return fail(Errc::kInvalid, "the link " + pair.a + " - " + pair.b + " exists");
     }
-    // Each link on its own obeys light too, whatever was measured.
+    // No link is faster than light, whatever was measured.
     const Duration floor = light_floor(regions_.at(pair.a), regions_.at(pair.b));
     Link link{scaled(floor, profile.route_factor), {}, false};
     link.one_way_p99 = scaled(link.one_way, kTailFactor);
@@ -119,7 +119,7 @@ base::Result<void> RouteGraph::mend(std::string_view a, std::string_view b) {
     return set_cut(a, b, false);
 }
 
-// Dijkstra; the frontier is small, so the best of it is found by looking at all.
+// Dijkstra. The frontier is small, so a linear search finds its best entry.
 std::map<std::string, Path, std::less<>> RouteGraph::paths_from(std::string_view from) const {
     std::map<std::string, Path, std::less<>> done;
     std::map<std::string, Path, std::less<>> frontier;
@@ -177,7 +177,7 @@ std::optional<Path> RouteGraph::diameter() const {
     std::optional<Path> longest;
     for (const auto& [from, at] : regions_) {
         for (const auto& [to, path] : paths_from(from)) {
-            // Each pair once, and the first of equals in the order of names.
+            // Each pair once. In a tie, the first in the order of names wins.
             if (from < to && (!longest || path.one_way > longest->one_way)) {
                 longest = path;
             }

@@ -21,15 +21,14 @@
 namespace distkv::time {
 
 struct LinkProfile {
-    double route_factor =
-        kRouteFactor;  // Length of the cable by length of the straight line; >= 1.
+    double route_factor = kRouteFactor;   // Cable length divided by the straight distance; >= 1.
     std::optional<MeasuredRtt> measured;  // Overrides what the length suggests.
 };
 
 struct Path {
     std::vector<std::string> regions;  // From one end to the other, both included.
     Duration one_way{0};      // Expected: half of the median round trips measured, else the cables.
-    Duration one_way_p99{0};  // If every link of it is slow at once.
+    Duration one_way_p99{0};  // If every link on the path is slow at once.
     Duration floor{0};        // Light straight between the ends; no cut and no cable changes it.
 
     bool operator==(const Path&) const = default;
@@ -46,21 +45,21 @@ class RouteGraph {
 public:
     base::Result<void> add_region(std::string_view name, Coordinates at);
     base::Result<void> add_link(std::string_view a, std::string_view b, LinkProfile profile = {});
-    // A link between every two regions that have none yet.
+    // Adds a link between every two regions that have none yet.
     base::Result<void> link_all(LinkProfile profile = {});
 
     base::Result<void> cut(std::string_view a, std::string_view b);
     base::Result<void> mend(std::string_view a, std::string_view b);
 
-    // kNotFound when there is no way.
+    // Fails with kNotFound if there is no path.
     [[nodiscard]] base::Result<Path> shortest(std::string_view a, std::string_view b) const;
     // The shortest path to every region that can be reached, `from` itself included.
     [[nodiscard]] std::map<std::string, Path, std::less<>> paths_from(std::string_view from) const;
-    // The longest of the shortest paths; nothing below two connected regions.
+    // The longest of the shortest paths, or nullopt if no two regions are connected.
     [[nodiscard]] std::optional<Path> diameter() const;
     [[nodiscard]] std::vector<RegionPair> unreachable() const;
-    // Of the whole cluster: from the diameter, and the largest floor between any two regions that
-    // can reach each other.
+    // Timeouts for the whole cluster, from the diameter and the largest floor between any two
+    // regions that can reach each other.
     [[nodiscard]] std::optional<Timeouts> timeouts() const;
 
     [[nodiscard]] const std::map<std::string, Coordinates, std::less<>>& regions() const {
@@ -84,7 +83,7 @@ private:
 struct Rerouted {
     RegionPair pair;
     Path before;
-    std::optional<Path> after;  // Nothing: cut off.
+    std::optional<Path> after;  // nullopt if the cut separates the pair.
 };
 
 struct CutReport {

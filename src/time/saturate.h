@@ -1,5 +1,5 @@
-// Arithmetic on readings that strangers sent: a clock may claim any 64-bit number, and a signed
-// overflow would be undefined. Sums stop at the ends of the range instead.
+// Saturating arithmetic for untrusted clock readings: a peer may send any 64-bit number, and a
+// signed overflow would be undefined. Sums stop at the ends of the range instead.
 #pragma once
 
 #include <cmath>

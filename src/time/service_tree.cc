@@ -11,7 +11,7 @@ using base::Errc;
 using base::fail;
 using base::Result;
 
-// What a person writes fits easily; recursion and sums stay bounded.
+// Ample for a hand-written tree. They bound the recursion and the sums.
 constexpr std::size_t kServicesMax = 10'000;
 constexpr std::size_t kDepthMax = 64;
 constexpr Duration kDurationMax = 24h;

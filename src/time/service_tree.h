@@ -5,7 +5,7 @@
 //                 when they are called at the same time)
 //   floor(s)    = 2 x light one way from its caller
 //
-// A timeout is what the caller of s waits for s, the way included. It is
+// A timeout is how long the caller of s waits for s, travel included. It is
 //   impossible    below required(s): no implementation can ever keep it; refused,
 //   tight         below required(s) x safety: no buffer for queues, retransmission, routes; or the
 //                 children together want more than 95 % of it,
@@ -27,9 +27,9 @@ namespace distkv::time {
 struct Service {
     std::string name;
     Coordinates at;
-    std::string region;  // For people.
+    std::string region;  // For display only.
     Duration processing{0};
-    std::optional<Duration> timeout;  // Not given: suggested; the root's is the patience.
+    std::optional<Duration> timeout;  // Default: the suggestion, or `patience` for the root.
     bool parallel = false;            // Calls its children at the same time.
     std::vector<Service> children;
 };
@@ -38,7 +38,7 @@ struct ServiceTreeOptions {
     Duration patience = kPatience;
     double safety = 2.0;
     std::int64_t child_percent_max = kChildPercentMax;
-    // Where the requests come from; without it the way to the root counts nothing.
+    // Where the requests come from. If unset, the trip to the root takes no time.
     std::optional<Coordinates> client;
 };
 
@@ -67,11 +67,11 @@ struct ServiceTreeReport {
     Compliance compliance = Compliance::kCompliant;  // The worst of all rows.
 };
 
-// kInvalid only for what cannot be computed: bad places, negative times, a tree too large.
+// Fails (kInvalid) only on unusable input: bad places, negative times, a tree too large.
 base::Result<ServiceTreeReport> check_services(const Service& root,
                                                const ServiceTreeOptions& options);
 
-// For whoever takes a configuration: kInvalid with the arithmetic when a budget is impossible.
+// Validates a configuration: fails with kInvalid and the arithmetic if a budget is impossible.
 base::Result<void> refuse_impossible(const ServiceTreeReport& report);
 
 }  // namespace distkv::time

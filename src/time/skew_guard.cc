@@ -23,8 +23,8 @@ base::Result<void> SkewGuard::validate(SkewLimits limits) {
 }
 
 base::Result<SkewVerdict> SkewGuard::judge(WallTime own, Hlc remote, base::NodeId from) const {
-    // Through Hlc, because that is what our own wall could have produced: at least 1970, at most
-    // 2112; so the difference cannot overflow either.
+    // Convert our wall through Hlc, which clamps it to 1970..2112 like any stamp of ours. So the
+    // difference cannot overflow either.
     const Duration ahead = remote.physical() - Hlc::at(own).physical();
     if (ahead > limits_.refusal && !MUTANT(skew_guard_off)) {
         return fail(Errc::kInvalid, "stamp " + to_string(Stamp{remote, from}) + " is " +

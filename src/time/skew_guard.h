@@ -6,9 +6,9 @@
 //                          has lost its promises
 //                          about wall time
 //
-// The guard keeps no state, so a refused stamp cannot have contaminated anything; whoever asks must
-// ask before HlcClock::receive(). It stands where stamps enter a node and where they are made,
-// never on log entries: those were judged once, and every replica must apply the same ones.
+// The guard keeps no state, so a refused stamp cannot contaminate anything. Ask it before
+// HlcClock::receive(). It applies where stamps enter a node and where they are made, never to log
+// entries: those were judged once, and every replica must apply the same ones.
 //
 // Stamps in the past are never refused. They cannot push our clock (receive() takes the maximum),
 // an honest message may be old by any queue or partition, and a slow clock hurts only its owner:
@@ -36,12 +36,12 @@ enum class SkewVerdict : std::uint8_t {
 
 class SkewGuard {
 public:
-    // 0 <= lease <= refusal; for limits that a person wrote, ask validate() first.
+    // Requires 0 <= lease <= refusal. Call validate() first on limits from a configuration.
     explicit SkewGuard(SkewLimits limits = {});
 
     static base::Result<void> validate(SkewLimits limits);
 
-    // Of a stamp made by `from` that reached us when our wall said `own`. kInvalid when refused.
+    // Judges a stamp of `from` that arrived when our wall showed `own`. kInvalid means refused.
     [[nodiscard]] base::Result<SkewVerdict> judge(WallTime own, Hlc remote,
                                                   base::NodeId from) const;
 

@@ -11,7 +11,7 @@ namespace {
 constexpr Duration kHeartbeatMin = 20ms;
 constexpr Duration kElectionMin = 150ms;
 constexpr Duration kRpcMin = 100ms;
-// What the far side may need beside the network: a queue, an fsync.
+// Time that the remote node may need besides the network: a queue, an fsync.
 constexpr Duration kServiceAllowance = 50ms;
 
 }  // namespace

@@ -19,7 +19,7 @@ inline constexpr double kRouteFactor = 2.5;
 // Without a measurement, the slowest percent is assumed to take this much longer than the median.
 inline constexpr double kTailFactor = 1.5;
 
-// What lies between two places, or across a whole cluster (then its diameter).
+// The distance between two places, or across a whole cluster (its diameter).
 struct Span {
     Duration floor_one_way{0};  // Light, straight.
     Duration route_one_way{0};  // Light along the cables: floor x route factor.

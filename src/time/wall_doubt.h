@@ -1,11 +1,11 @@
-// What to stamp with while our own wall clock has just leapt ahead and nobody has confirmed it.
+// Chooses the time to stamp with while a forward leap of our own wall clock is unconfirmed.
 //
 // A hybrid clock never goes back, so one stamp taken from a wall that was an hour ahead for a
 // moment would leave the node ahead, and refused by its peers, for that hour. So a forward jump
 // beyond a limit (ClockWatch measures jumps against the monotonic clock) is held back: stamps go on
 // as if the wall had not jumped, until a majority of clocks agrees with ours. If the jump was right
 // (a machine that had started with a wrong date), that takes one round of the judge; meanwhile
-// stamps are behind, which harms nobody.
+// stamps are behind, which is harmless.
 //
 // A wall that was wrong when the node started is not seen: there is nothing to compare it with.
 #pragma once
@@ -22,10 +22,10 @@ public:
         CHECK(unquestioned >= Duration(0));
     }
 
-    // Our wall moved by this much against our monotonic clock, beyond its drift.
+    // Call when our wall has moved by this much against our monotonic clock, beyond its drift.
     void jumped(Duration by);
 
-    // A majority of clocks agrees with ours, or there is no other clock.
+    // Call when a majority of clocks agrees with ours, or there is no other clock.
     void confirmed() { held_back_ = Duration(0); }
 
     [[nodiscard]] bool doubted() const { return held_back_ > Duration(0); }
