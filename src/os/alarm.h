@@ -1,5 +1,5 @@
-// Timers of the connections themselves. Apart from those of tasks, so that the scheduler's census
-// counts only what node code has started.
+// Timers for connections. They are separate from the timers of tasks, so that the scheduler's
+// census counts only what node code has started.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// The yardstick of frames_bench.cc and streams_bench.cc, and nothing else: sockets, epoll and
+// The baseline for frames_bench.cc and streams_bench.cc, and nothing else: sockets, epoll and
 // framing as one writes them by hand, without bounds, errors, reconnecting, tasks or timers. Not
 // part of the product.
 #pragma once
@@ -22,7 +22,7 @@
 
 namespace distkv::os::bare {
 
-// A payload of one's own, as C makes it; a view when `owned` is off.
+// A malloc'ed copy of a payload, or a view if `owned` is false.
 struct Payload {
     bool owned;
     char* bytes;
@@ -191,7 +191,7 @@ struct Crowd {
         fds.push_back(fd);
     }
 
-    // For what fits into the socket's buffer, as all of this does.
+    // Only for data that fits into the socket's buffer, as all data here does.
     static void put(int fd, const char* bytes, std::size_t size) {
         const ssize_t sent = ::send(fd, bytes, size, MSG_NOSIGNAL);
         CHECK(sent == static_cast<ssize_t>(size) || errno == EPIPE || errno == ECONNRESET);

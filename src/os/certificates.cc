@@ -36,13 +36,13 @@ std::string pem_of(EVP_PKEY* key) {
     return text_of(memory);
 }
 
-// Nobody is asked for a password.
+// Keeps OpenSSL from prompting for a password.
 int no_password(char* /*into*/, int /*size*/, int /*writing*/, void* /*data*/) {
     return -1;
 }
 
 struct Signer {
-    X509* certificate;  // Its own: it signs itself.
+    X509* certificate;  // For a self-signed certificate, that certificate itself.
     EVP_PKEY* key;
 };
 

@@ -14,13 +14,13 @@ struct Credentials {
 
 struct CertificateWish {
     std::string name;
-    unsigned days;  // So long it is valid, from an hour ago: clocks differ.
+    unsigned days;  // Valid for this many days. Validity starts an hour ago, since clocks differ.
 };
 
 Credentials make_authority(const CertificateWish& wish);
 
-// For both sides of a connection; `name` becomes its DNS name. kInvalid: that is no authority, or
-// its key is that of another one.
+// Makes a certificate for both sides of a connection; `name` becomes its DNS name. Fails with
+// kInvalid if `authority` is no authority, or its key does not match its certificate.
 base::Result<Credentials> make_certificate(const Credentials& authority,
                                            const CertificateWish& wish);
 

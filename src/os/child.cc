@@ -34,18 +34,18 @@ Result<std::array<Fd, 2>> make_pipe() {
     return std::array<Fd, 2>{Fd(ends[0]), Fd(ends[1])};
 }
 
-// May say no too early.
+// May return false before the timeout.
 bool is_readable(const Fd& fd, time::Duration patience) {
     pollfd ready{.fd = fd.get(), .events = POLLIN, .revents = 0};
-    // Less than nothing would mean for ever to poll().
+    // poll() takes a negative timeout to mean for ever.
     const auto ms = std::clamp<std::int64_t>((patience + 999us) / 1ms, 0, INT_MAX);
     return ::poll(&ready, 1, static_cast<int>(ms)) > 0;
 }
 
 }  // namespace
 
-// No signal is blocked there, whatever this process has done. SIGPIPE must not end us when the
-// child has gone, and is not ignored there because of that.
+// The child starts with no signal blocked, whatever this process has blocked. We ignore SIGPIPE, so
+// that a dead child cannot end us, but the child gets the default action.
 Result<Child> Child::start(const std::vector<std::string>& words) {
     std::array<Fd, 2> input = TRY(make_pipe());
     std::array<Fd, 2> output = TRY(make_pipe());
@@ -141,7 +141,7 @@ void Child::kill() {
 void Child::end(time::Duration patience) {
     input_.reset();
     const time::MonoTime until = mono_now() + patience;
-    // Whoever ends wants to be read to the end first; then it has gone, or will in a moment.
+    // Drain the child's output, so that it can exit. After the end of output, poll for its exit.
     bool has_more = true;
     while (pid_ > 0 && mono_now() < until) {
         std::array<char, 4096> buffer{};

@@ -1,5 +1,5 @@
-// Another process, talked to by lines: what it reads from its standard input and writes to its
-// standard output. Its standard error is ours.
+// A child process. We exchange lines with it over its standard input and output. It shares our
+// standard error.
 #pragma once
 
 #include <sys/types.h>
@@ -22,19 +22,19 @@ public:
     Child(Child&& other) noexcept;
     Child& operator=(Child&&) = delete;
 
-    // Kills it, if it still runs.
+    // Kills the child if it still runs.
     ~Child();
 
-    // kNotFound: it has gone.
+    // Sends a line. Fails with kNotFound if the child has exited.
     base::Result<void> tell(std::string line);
 
-    // kRetry: nothing for so long. kNotFound: it has gone.
+    // Reads a line. Fails with kRetry on a timeout, and with kNotFound if the child has exited.
     base::Result<std::string> hear(time::Duration patience);
 
-    // At once, and waits until it has gone.
+    // Kills the child at once, and waits until it has exited.
     void kill();
 
-    // Closes its input, which asks it to end; kills it when it does not.
+    // Closes the child's input, which asks it to exit. Kills it after `patience`.
     void end(time::Duration patience);
 
     [[nodiscard]] pid_t pid() const { return pid_; }
@@ -46,15 +46,15 @@ private:
     void reap();
 
     pid_t pid_ = -1;
-    Fd input_;   // Of the child; we write.
-    Fd output_;  // Of the child; we read.
+    Fd input_;   // We write to the child's standard input.
+    Fd output_;  // We read the child's standard output.
     std::string heard_;
 };
 
 // The path of the program that is running.
 std::string own_path();
 
-// The same clock as every world's mono_now().
+// Reads CLOCK_MONOTONIC. A reactor's mono_now() differs: it also counts time in suspend.
 time::MonoTime mono_now();
 
 }  // namespace distkv::os

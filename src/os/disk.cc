@@ -29,7 +29,7 @@ public:
     OsFile(world::World& world, Mailbox& home, FileThreads& threads, SharedFile file)
         : world_(world), home_(home), threads_(threads), file_(std::move(file)) {}
 
-    // close() may block as well, and comes behind what has been cancelled.
+    // close() may block too, so it runs on the io thread, behind any cancelled operations.
     ~OsFile() override {
         threads_.io.push([file = std::move(file_)] {});
     }
@@ -52,15 +52,15 @@ public:
     Task<Result<Bytes>> read(std::uint64_t offset, std::size_t size) override {
         CO_TRY(check_chunk(size));
         co_return co_await on_io([file = file_, offset, size] {
-            // Room only for what can be there.
+            // Allocate no more than the file holds.
             const std::uint64_t end = file->size;
             const std::uint64_t left = offset < end ? end - offset : 0;
             return read_bytes(*file, offset, std::min<std::uint64_t>(size, left));
         });
     }
 
-    // One hop to another thread, not two; and none between two of them, for the thread does them in
-    // order.
+    // One hop to another thread, not two. Consecutive calls need no hop between them, because the
+    // thread runs them in order.
     Task<Result<void>> write_synced(std::uint64_t offset, Bytes data, std::size_t zeros) override {
         CO_TRY(check_chunk(data.size()));
         const SyncedWrite write(*this);
@@ -83,7 +83,7 @@ public:
     [[nodiscard]] std::uint64_t size() const override { return file_->size; }
 
 private:
-    // At most one operation that changes the file may be under way,
+    // Checks that at most one operation changes the file at a time.
     class Change {
     public:
         explicit Change(OsFile& file) : file_(file) {
@@ -98,7 +98,7 @@ private:
         OsFile& file_;
     };
 
-    // or several of these.
+    // The exception: several synced writes may overlap with each other.
     class SyncedWrite {
     public:
         explicit SyncedWrite(OsFile& file) : file_(file) {

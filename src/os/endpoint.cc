@@ -39,7 +39,7 @@ base::Result<Addresses> look_up(const Endpoint& endpoint, int flags) {
 }
 
 void set_option(const Fd& socket, int level, int name, int value) {
-    // Options tune; a kernel without one of them still carries bytes.
+    // The options only tune, so a kernel that lacks one is no error.
     static_cast<void>(::setsockopt(socket.get(), level, name, &value, sizeof value));
 }
 

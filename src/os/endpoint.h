@@ -1,4 +1,4 @@
-// The sockets that follow from where somebody listens.
+// Resolves endpoints, and makes sockets that listen on them or connect to them.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ std::string to_string(const SocketAddress& address);  // "10.0.0.7:51234"
 base::Result<std::vector<SocketAddress>> resolve(const Endpoint& endpoint);
 
 // Nonblocking sockets, closed on exec.
-base::Result<Fd> listen_at(const Endpoint& endpoint);  // Resolves.
+base::Result<Fd> listen_at(const Endpoint& endpoint);  // Resolves the name, and so may block.
 base::Result<Fd> listen_at(const SocketAddress& address);
 base::Result<std::uint16_t> port_of(const Fd& listener);
 std::string peer_of(const Fd& connection);  // "10.0.0.7:51234", or "?" when it has broken.
@@ -35,14 +35,14 @@ std::string peer_of(const Fd& connection);  // "10.0.0.7:51234", or "?" when it 
 struct SocketOptions {
     // After so long without an acknowledgement the connection counts as broken.
     unsigned unacknowledged_ms_max = 10'000;
-    // An idle connection asks after so long whether the other side is still there. 0: the kernel
-    // decides, two hours.
+    // An idle connection sends a keepalive probe after this time. With 0 the kernel decides: two
+    // hours.
     int keepalive_s = 0;
     int send_buffer_bytes = 0;  // 0: the kernel decides, which is best outside of tests.
     int receive_buffer_bytes = 0;
 };
 
-// A connection that is being made: writable, or hung up, when it is decided.
+// Starts connecting. The socket becomes writable, or hangs up, when the outcome is known.
 base::Result<Fd> begin_connect(const SocketAddress& to, const SocketOptions& options);
 base::Result<void> finish_connect(const Fd& socket);
 void prepare_socket(const Fd& socket, const SocketOptions& options);

@@ -1,4 +1,4 @@
-// What the system said, as words.
+// Turns an errno into text.
 #pragma once
 
 #include <string>

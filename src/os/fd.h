@@ -1,4 +1,4 @@
-// A file descriptor and the duty to close it.
+// Owns a file descriptor, and closes it.
 #pragma once
 
 #include <unistd.h>

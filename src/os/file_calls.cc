@@ -24,7 +24,7 @@ using base::Errc;
 constexpr mode_t kFileMode = 0640;
 constexpr mode_t kFolderMode = 0750;
 
-// `otherwise` says what it means when nothing better is known.
+// `otherwise` is the code for an errno that has no specific one.
 std::unexpected<base::Error> failed(std::string_view what, const std::string& path, int error,
                                     Errc otherwise) {
     Errc code = otherwise;
@@ -38,7 +38,7 @@ std::unexpected<base::Error> failed(std::string_view what, const std::string& pa
     return base::fail(code, errno_text("cannot " + std::string(what) + " " + path, error));
 }
 
-// From the same few pages each time, which costs less than to make up as many as are written.
+// Writing the same few pages repeatedly costs less than allocating as many as are written.
 constexpr std::array<char, std::size_t{64} << 10> kZeros{};
 
 base::Result<void> write_zeros(OpenFile& file, std::uint64_t offset, std::size_t count) {
@@ -60,7 +60,7 @@ base::Result<void> make_folders_for(int directory, const std::string& path) {
          slash = path.find('/', slash + 1)) {
         const std::string folder = path.substr(0, slash);
         if (::mkdirat(directory, folder.c_str(), kFolderMode) == 0) {
-            // Else a power cut could take the folder, and every file in it however well synced.
+            // Sync the parent, or a power cut could lose the folder with all its synced files.
             const auto parent = folder.rfind('/');
             TRY(sync_folder(
                 directory, parent == std::string::npos ? std::string() : folder.substr(0, parent)));
@@ -71,7 +71,7 @@ base::Result<void> make_folders_for(int directory, const std::string& path) {
     return {};
 }
 
-// After an error that is no lack of space, what is on the disk is unknown.
+// After any error but lack of space, the contents of the disk are unknown.
 std::unexpected<base::Error> write_failed(OpenFile& file, std::string_view what, int error) {
     const bool full = error == ENOSPC || error == EDQUOT || error == EFBIG;
     if (!full) {
@@ -142,7 +142,7 @@ base::Result<void> write_bytes(OpenFile& file, std::uint64_t offset, base::ByteV
         }
         offset += static_cast<std::uint64_t>(put);
         data.remove_prefix(static_cast<std::size_t>(put));
-        // Also what a failure leaves behind counts: the caller must see it to cut it.
+        // The bytes of a failed write count too: the caller must see them to cut them.
         file.size = std::max(file.size.load(), offset);
     }
     return {};
@@ -151,7 +151,7 @@ base::Result<void> write_bytes(OpenFile& file, std::uint64_t offset, base::ByteV
 base::Result<base::Bytes> read_bytes(const OpenFile& file, std::uint64_t offset, std::size_t size) {
     base::Bytes data;
     int error = 0;
-    // Not the size that it passes: libstdc++ 12 passes the new capacity.
+    // Ignore the size that the callback gets: libstdc++ 12 passes the new capacity.
     data.resize_and_overwrite(size, [&](char* into, std::size_t) {
         std::size_t got = 0;
         while (got < size) {

@@ -14,8 +14,8 @@
 
 namespace distkv::os {
 
-// An open file, shared by the operations under way: the descriptor lives until the last has ended,
-// so that none of them ever touches a number that meanwhile means another file.
+// An open file, shared by the operations in flight. The descriptor lives until the last one has
+// ended, so that none of them uses a number that now means another file.
 struct OpenFile {
     OpenFile(Fd descriptor, std::string name, std::uint64_t bytes)
         : fd(std::move(descriptor)), path(std::move(name)), size(bytes) {}
@@ -28,16 +28,16 @@ struct OpenFile {
     // dirty pages, so nothing that a later sync says can be believed.
     std::atomic<bool> broken = false;
 
-    // A write_synced_bytes() failed; what was to follow it must not be written.
+    // A write_synced_bytes() failed; the writes queued behind it must not take place.
     std::atomic<bool> refusing = false;
 };
 
 using SharedFile = std::shared_ptr<OpenFile>;
 
-// The directory that everything lies below; held by one process at a time.
+// The directory that holds all files of the node. One process at a time may have it open.
 class DataDirectory {
 public:
-    // Made when it does not exist. kRetry when another process has it.
+    // Creates the directory if need be. Fails with kRetry if another process holds it.
     static base::Result<DataDirectory> open(const std::string& path);
 
     [[nodiscard]] int fd() const { return fd_.get(); }
@@ -50,21 +50,21 @@ private:
 
 base::Result<SharedFile> open_file(int directory, const std::string& path, world::OpenMode mode);
 
-// At the end of the file as it is when the call runs.
+// Writes at the end of the file as it is when the call runs.
 base::Result<void> append_bytes(OpenFile& file, base::ByteView data);
 base::Result<void> write_bytes(OpenFile& file, std::uint64_t offset, base::ByteView data);
 base::Result<base::Bytes> read_bytes(const OpenFile& file, std::uint64_t offset, std::size_t size);
 base::Result<void> truncate_file(OpenFile& file, std::uint64_t size);
 base::Result<void> sync_file(OpenFile& file);
 
-// Both. After a failure it does nothing more (kRetry) until truncate_file() has succeeded.
+// Writes, then syncs. After a failure it only returns kRetry, until truncate_file() succeeds.
 base::Result<void> write_synced_bytes(OpenFile& file, std::uint64_t offset, base::ByteView data,
                                       std::size_t zeros);
 
 base::Result<void> remove_file(int directory, const std::string& path);
 base::Result<void> rename_file(int directory, const std::string& from, const std::string& to);
 base::Result<void> sync_folder(int directory, const std::string& path);
-base::Result<std::uint64_t> room_at(int directory);  // Bytes, for users that are not root.
+base::Result<std::uint64_t> room_at(int directory);  // Bytes free for non-root users.
 base::Result<std::vector<std::string>> list_folder(int directory, const std::string& path);
 
 }  // namespace distkv::os

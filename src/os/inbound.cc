@@ -13,9 +13,9 @@ constexpr std::size_t kReadBytes = std::size_t{64} << 10;
 // What one connection may read before the others have had their turn.
 constexpr std::size_t kTurnBytesMax = 4 * kReadBytes;
 
-// Frames that stand ready in the inbox. Decoding is put off until they have been taken: with a few
-// at a time the allocator hands out the same warm memory again (16: no gain; 900, a whole read: 60
-// % more CPU a frame).
+// Decoded frames that may wait in the inbox. Further decoding waits until they are taken: with a
+// few at a time the allocator reuses the same warm memory. (16 gains nothing; 900, a whole read,
+// costs 60 % more CPU a frame.)
 constexpr std::size_t kReadyFramesMax = 8;
 
 }  // namespace
@@ -96,7 +96,7 @@ void Inbound::wait_for_turn() {
     owner_.wants_turn(*this);
 }
 
-// False when enough frames stand ready.
+// Returns false if the inbox holds enough frames.
 base::Result<bool> Inbound::deliver() {
     world::Inbox& inbox = owner_.inbox();
     base::ByteView payload;
@@ -123,7 +123,7 @@ base::Result<bool> Inbound::read_some(std::size_t& budget) {
     const auto moved = TRY(transport_->read(decoder_.space(hello_ ? kReadBytes : 256)));
     decoder_.filled(moved.bytes);
     budget -= std::min(budget, moved.bytes);
-    // Behind the last bytes of a peer that hung up stands the end, for which no new edge comes.
+    // After a hang-up, keep reading: epoll gives no new edge for the end of the stream.
     readable_ = moved.bytes > 0 && (hung_up_ || !moved.blocked);
     return readable_;
 }

@@ -1,4 +1,4 @@
-// A connection that somebody made to us. It says hello, then only sends; we only receive.
+// An accepted connection. After the hellos, the peer only sends and we only receive.
 //
 //     accepted ──► stranger ──── good hello ───► peer ──► closed
 //                      └── late or bad hello, garbage ────►
@@ -22,7 +22,7 @@ public:
     public:
         virtual world::Inbox& inbox() = 0;
 
-        // Has more to do as soon as the inbox has room, or others have had their turn.
+        // The connection has more to do once the inbox has room, or others have had their turn.
         virtual void wants_turn(Inbound& connection) = 0;
         virtual void became_peer(Inbound& connection) = 0;
 
@@ -38,7 +38,7 @@ public:
     Inbound(const Inbound&) = delete;
     Inbound& operator=(const Inbound&) = delete;
 
-    // False when epoll has no room.
+    // Returns false if epoll has no room.
     [[nodiscard]] bool watch();
 
     void on_ready(Ready ready) override;
@@ -46,11 +46,11 @@ public:
     // Delivers and reads on, within a budget.
     void take_turn();
 
-    // Delivers what has been read already. Called while a task takes frames, so it must not read:
-    // that task would never come to an end.
+    // Delivers frames that have been read already. It runs while a task takes frames, so it must
+    // not read the socket: that task might never finish.
     void deliver_on();
 
-    // Says goodbye to the socket; the owner is told.
+    // Closes the socket and tells the owner.
     void close();
 
     [[nodiscard]] const std::optional<wire::Hello>& hello() const { return hello_; }

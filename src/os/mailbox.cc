@@ -45,7 +45,7 @@ void Mailbox::append(Work work, std::unique_lock<std::mutex> held) {
 }
 
 std::vector<Mailbox::Work> Mailbox::take() {
-    if (!has_work_.load(std::memory_order_relaxed)) {  // What is missed, may_sleep() sees.
+    if (!has_work_.load(std::memory_order_relaxed)) {  // may_sleep() sees what this misses.
         return {};
     }
     const std::lock_guard lock(mutex_);

@@ -1,5 +1,5 @@
-// Work for one reactor from other threads: its siblings, the file threads, whoever asks the node
-// to stop. Posting wakes the reactor only when it sleeps; a busy one looks at every pass.
+// Work for one reactor from other threads: its siblings, the file threads, a thread that stops the
+// node. Posting wakes the reactor only if it sleeps; a busy one checks in every pass.
 #pragma once
 
 #include <atomic>
@@ -24,16 +24,16 @@ public:
     Mailbox(const Mailbox&) = delete;
     Mailbox& operator=(const Mailbox&) = delete;
 
-    // Any thread. False, and the work is dropped, when limits::kReactorInboxMax wait already.
+    // Any thread. Returns false, and drops the work, if limits::kReactorInboxMax items wait.
     [[nodiscard]] bool try_post(Work work);
 
     // Any thread; for work that is bounded where it is made: answers, completions.
     void post(Work work);
 
-    // The reactor only, from here on. What has been posted since the last call.
+    // Only the reactor may call the rest. Returns the work posted since the last call.
     std::vector<Work> take();
 
-    // False when there is work to take. Otherwise a later post makes fd() readable.
+    // Returns false if there is work to take. Otherwise a later post makes fd() readable.
     [[nodiscard]] bool may_sleep();
     void awake();
 
@@ -46,7 +46,7 @@ private:
     Fd event_;
     std::mutex mutex_;
     std::vector<Work> waiting_;
-    std::atomic<bool> has_work_ = false;  // So that a busy reactor need not lock to see nothing.
+    std::atomic<bool> has_work_ = false;  // Lets a busy reactor check for work without the lock.
     bool asleep_ = false;
 };
 

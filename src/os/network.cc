@@ -12,7 +12,7 @@
 namespace distkv::os {
 namespace {
 
-// Out of descriptors: how long until the next try. The peers wait in the backlog.
+// Retry delay when out of descriptors. The peers wait in the backlog.
 constexpr time::Duration kAcceptPause = 100ms;
 
 }  // namespace
@@ -236,7 +236,7 @@ void Network::accepted(Fd socket) {
     }
 }
 
-// Strangers who say nothing must not keep the peers out.
+// Connections that never send a hello must not keep real peers out.
 void Network::evict_a_stranger() {
     const auto stranger = std::ranges::find_if(
         inbounds_, [](const auto& connection) { return !connection->hello(); });
@@ -250,8 +250,8 @@ void Network::wants_turn(Inbound& connection) {
     turns_.push_back(&connection);
 }
 
-// A peer's reactor has one connection to us of each kind. If it makes another, the older is dead to
-// it, and what the peer sent in an earlier life must not mix with what it sends now.
+// A peer's reactor has one connection of each kind to us. A new one means that it has given up the
+// old one. Close that: frames from before a restart of the peer must not mix with new ones.
 void Network::became_peer(Inbound& connection) {
     const wire::Hello& hello = *connection.hello();
     Inbound*& slot =

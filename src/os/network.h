@@ -20,7 +20,7 @@ public:
     Network(Peering peering, Fd listener);
     ~Network() override;
 
-    // Whom send() may name, and where they listen. May be called again: peers move.
+    // Sets the endpoint of a peer, which send() needs. Call it again if the peer moves.
     void set_peer(const world::Address& peer, Endpoint endpoint);
 
     base::Result<void> introduce(world::Address peer, std::string endpoint) override;
@@ -56,8 +56,8 @@ private:
     Peering peering_;
     time::MonoTime now_;
     std::map<world::Address, std::unique_ptr<Outbound>> outbounds_;
-    std::map<world::Address, std::unique_ptr<Outbound>> asides_;  // Of those that had large frames.
-    Outbound* last_used_ = nullptr;                               // Frames come in runs.
+    std::map<world::Address, std::unique_ptr<Outbound>> asides_;  // For send_aside().
+    Outbound* last_used_ = nullptr;                               // A cache: frames come in runs.
     std::vector<Outbound*> to_flush_;
 
     std::deque<base::Bytes> to_self_;
@@ -66,8 +66,8 @@ private:
 
     std::unique_ptr<Listener> listener_;
     std::deque<std::unique_ptr<Inbound>> inbounds_;                // Oldest first.
-    std::map<std::pair<world::Address, bool>, Inbound*> callers_;  // And whether it is aside.
-    std::deque<Inbound*> turns_;  // Hold frames back, or have more to read.
+    std::map<std::pair<world::Address, bool>, Inbound*> callers_;  // Key: peer, is_aside.
+    std::deque<Inbound*> turns_;  // Connections that hold frames back, or have more to read.
     std::vector<std::unique_ptr<Inbound>> closed_;
 };
 

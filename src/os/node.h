@@ -34,27 +34,27 @@ struct NodeOptions {
 
     std::string data_directory;  // Empty: none.
 
-    // Reactor i listens at port + i, or each at a free port when it is 0. None: nobody can call.
+    // Reactor i listens at port + i, or at a free port if port is 0. If unset, none listens.
     std::optional<Endpoint> listen;
     std::map<world::Address, Endpoint> peers;
     std::optional<TlsOptions> tls;
     NetworkOptions network;
     StreamOptions streams;
 
-    // How far the wall clock that it sees is ahead of the machine's; called on each look at it.
+    // An offset that is added to the machine's wall clock; called on each reading.
     std::function<time::Duration()> wall_ahead;
 
-    std::optional<std::uint64_t> seed;  // None: from the system's randomness.
+    std::optional<std::uint64_t> seed;  // If unset, the system's randomness supplies it.
     time::Duration grace = 10s;
 
-    // SIGTERM and SIGINT stop the node, and so does SIGHUP, unless it does something else. Blocks
+    // SIGTERM and SIGINT stop the node, and so does SIGHUP unless on_hangup is set. This blocks
     // them in the calling thread and its children, so the process must have no other threads yet.
     bool stop_on_signals = false;
     std::function<void()> on_hangup;  // On the first reactor's thread; must not wait.
-    Together* together = nullptr;     // A signal stops them all. Must outlive the node.
+    Together* together = nullptr;     // Nodes that one signal stops. Must outlive the node.
 
     base::LogLevel log_level = base::LogLevel::kInfo;
-    const base::LogDial* log_dial = nullptr;          // Instead; must outlive the node.
+    const base::LogDial* log_dial = nullptr;          // Overrides log_level; must outlive the node.
     base::Log::Sink log_lines = base::stderr_sink();  // Called from every reactor's thread.
 };
 
@@ -67,13 +67,13 @@ public:
     Node(const Node&) = delete;
     Node& operator=(const Node&) = delete;
 
-    // Where a reactor listens; 0 when it does not.
+    // Returns the port at which a reactor listens, or 0 if it does not listen.
     [[nodiscard]] std::uint16_t port(base::ReactorId reactor) const;
 
-    // Before start(). While it runs, a task calls its own Network's set_peer().
+    // Call before start(). Afterwards a task must call its own Network's set_peer() instead.
     void set_peer(const world::Address& peer, const Endpoint& endpoint);
 
-    // While it runs, on a thread that may wait: see TlsContext.
+    // Call while the node runs, on a thread that may block. See TlsContext::reload().
     base::Result<void> reload_certificates();
 
     void start(Main main);

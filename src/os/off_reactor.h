@@ -1,4 +1,4 @@
-// Runs a blocking call on a worker thread and brings its answer home.
+// Runs a blocking call on a worker thread, and posts its result back to the reactor.
 #pragma once
 
 #include <type_traits>

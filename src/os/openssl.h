@@ -1,4 +1,4 @@
-// Owners for what OpenSSL hands out, and its complaints as text. Only for the files of TLS.
+// Smart pointers for OpenSSL objects, and its errors as text. Only the TLS files include this.
 #pragma once
 
 #include <array>

@@ -210,8 +210,8 @@ base::Result<void> Outbound::read_hello() {
     return expect_silence();
 }
 
-// The peer sends its hello and nothing more, so a read finds out whether it is gone; under TLS it
-// also lets the transport do what it must.
+// The peer sends nothing after its hello, so a read only detects that it has gone. Under TLS the
+// read also lets the transport handle its own messages.
 base::Result<void> Outbound::expect_silence() {
     std::array<char, 64> buffer;
     const auto moved = TRY(transport_->read(buffer));
@@ -248,8 +248,7 @@ void Outbound::fail(const base::Error& why) {
     if (why.code == base::Errc::kInvalid || why.code == base::Errc::kCorrupt) {
         ++peering_.counters.hellos_refused;
     }
-    // A peer that stays away is one line, not one for each attempt; one that does not want us is
-    // another.
+    // Log an unreachable peer once, not for each attempt. Log a peer that refuses us once, too.
     if (was_open || !std::exchange(was_greeting ? refusal_logged_ : absence_logged_, true)) {
         peering_.world.log().warn(was_open       ? "peer_disconnected"
                                   : was_greeting ? "peer_refused"

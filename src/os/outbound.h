@@ -1,6 +1,6 @@
-// A connection on which this reactor sends to one reactor of another node: one for most, another
-// for large frames, which would hold up the others. It is made when there is something to send, and
-// made again, later and later, while there still is.
+// A connection on which this reactor sends to one reactor of another node. Large frames get a
+// second one, so that they do not hold up the others. It connects when there is something to send,
+// and reconnects with a growing backoff while there still is.
 //
 //            send()              resolved             connected         hello answered
 //     idle ─────────► resolving ─────────► connecting ─────────► hello ─────────► open
@@ -31,11 +31,11 @@ public:
     [[nodiscard]] const world::Address& peer() const { return peer_; }
     [[nodiscard]] const Endpoint& endpoint() const { return endpoint_; }
 
-    // The peer has moved; a connection that stands stays until it breaks. How often it was not at
-    // its old place says nothing about the new one.
+    // Call when the peer has moved. An open connection stays until it breaks. The backoff is reset,
+    // since failures at the old endpoint say nothing about the new one.
     void set_endpoint(Endpoint endpoint);
 
-    // False, and nothing is queued, when the outbox is full.
+    // Returns false, and queues nothing, if the outbox is full.
     [[nodiscard]] bool send(base::Bytes&& payload, time::MonoTime now) {
         flush_wanted_ = true;
         return peering_.options.one_way_more == nullptr ? outbox_.push(std::move(payload), now)

@@ -19,7 +19,7 @@ constexpr std::size_t kChunkBytesMax = std::size_t{64} << 10;
 // From here on, copying a payload costs more than a piece of its own.
 constexpr std::size_t kOwnChunkBytesMin = std::size_t{16} << 10;
 
-// Frames of one chunk grow old together, so a chunk is closed when its first is this old.
+// The frames of a chunk expire together, so a chunk is closed when its first frame is this old.
 constexpr time::Duration kChunkSpanMax = 100ms;
 
 }  // namespace

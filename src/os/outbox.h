@@ -15,17 +15,17 @@ namespace distkv::os {
 
 class Outbox {
 public:
-    // False when it is full: nothing was queued.
+    // Returns false, and queues nothing, if the outbox is full.
     [[nodiscard]] bool push(base::Bytes&& payload, time::MonoTime now);
 
-    // What to write next; how many pieces that is.
+    // Fills `pieces` with what to write next, and returns their number.
     std::size_t gather(std::span<base::ByteView> pieces) const;
     void sent(std::size_t bytes);
 
-    // The connection broke: a frame that was sent in part begins again, those before it are gone.
+    // Call when the connection breaks. A partly sent frame is sent anew; earlier ones are gone.
     void rewind();
 
-    // Counts the frames dropped; a frame that was begun is not dropped.
+    // Returns the number of frames dropped. A partly sent frame is never dropped.
     std::size_t drop_older_than(time::MonoTime oldest);
 
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
@@ -50,9 +50,9 @@ private:
     void push_large(base::Bytes payload, time::MonoTime now);
 
     std::deque<Chunk> chunks_;
-    Chunk* open_ = nullptr;          // The last one, when it takes small frames.
-    std::unique_ptr<char[]> spare_;  // The memory of a chunk that is done.
-    std::size_t sent_ = 0;           // Of the first chunk.
+    Chunk* open_ = nullptr;          // The last chunk, while it takes small frames.
+    std::unique_ptr<char[]> spare_;  // The memory of a sent chunk, kept for reuse.
+    std::size_t sent_ = 0;           // Bytes of the first chunk that have been sent.
     std::size_t bytes_ = 0;
 };
 

@@ -27,17 +27,17 @@ namespace distkv::os {
 using namespace std::chrono_literals;
 
 struct NetworkOptions {
-    // For the first round trip, which takes 0.4 s at most on earth. Left to itself the kernel asks
-    // again after one, three and seven seconds: a link that works again would wait for that.
+    // Timeout for the first round trip, which takes at most 0.4 s on earth. The kernel alone would
+    // retry after one, three and seven seconds, and a repaired link would have to wait for that.
     time::Duration connect_limit = 1s;
 
-    // Then, until both hellos are known to be good. Two transatlantic round trips (TLS, hello) take
-    // 0.2 s; a lost packet costs another second.
+    // Timeout from then until both hellos are accepted. Two transatlantic round trips (TLS, hello)
+    // take 0.2 s; a lost packet costs another second.
     time::Duration hello_limit = 5s;
 
-    // Between attempts to reach a peer: doubled each time, a random part of it added to keep the
-    // peers of a node that restarts from arriving all at once. With connect_limit it is what a link
-    // that works again may have to wait for its first frame.
+    // The pause between attempts to reach a peer. It doubles each time, with jitter, so that the
+    // peers of a restarted node do not arrive all at once. With connect_limit, it bounds how long a
+    // repaired link waits for its first frame.
     time::Duration backoff_min = 20ms;
     time::Duration backoff_max = 500ms;
 
@@ -45,16 +45,15 @@ struct NetworkOptions {
     // up by then, and an outbox full of them would delay what is still wanted.
     time::Duration frame_age_max = 5s;
 
-    // How much longer than the network takes frames are under way to whoever listens there;
-    // nothing: they get lost. May change its mind at any time. For planets in one process, and
-    // tests.
+    // Extra one-way delay for frames to an endpoint; nullopt drops them. The answer may change at
+    // any time. For planets in one process, and for tests.
     std::function<std::optional<time::Duration>(const Endpoint&)> one_way_more = nullptr;
 
     std::size_t inbound_max = base::limits::kPeersMax;
 
-    // Nodes send each other something many times a second, so that a cut is noticed soon. By the
-    // kernel's acknowledgements, since a node that is busy or stands still has no use for a new
-    // connection. Shorter cuts the kernel bridges: it tries again after 1.6 s at most.
+    // Nodes send to each other many times a second, so a cut is noticed soon. The kernel's
+    // acknowledgements decide, since a new connection would not help a node that is busy or paused.
+    // The kernel bridges shorter cuts: it retransmits after at most 1.6 s.
     SocketOptions socket{.unacknowledged_ms_max = 3'000};
 };
 
@@ -63,13 +62,13 @@ struct NetworkCounters {
     std::uint64_t frames_received = 0;
     std::uint64_t frames_stale = 0;  // Dropped at frame_age_max.
     std::uint64_t connects = 0;      // Outbound connections that reached the right peer.
-    std::uint64_t disconnects = 0;   // Of these, how many broke.
+    std::uint64_t disconnects = 0;   // Those of `connects` that broke.
     std::uint64_t connect_failures = 0;
     std::uint64_t accepts = 0;
     std::uint64_t hellos_refused = 0;  // Wrong cluster, wrong node, wrong certificate.
     std::uint64_t hellos_late = 0;
     std::uint64_t malformed = 0;  // Inbound connections closed for what they sent.
-    std::uint64_t evicted = 0;    // Strangers that made room for another connection.
+    std::uint64_t evicted = 0;    // Connections without a hello that were closed to make room.
 };
 
 class Inbound;
@@ -80,15 +79,15 @@ struct Peering {
     Poller& poller;
     Alarms& alarms;
     NetworkOptions options;
-    const TlsContext* tls;  // None: plain.
+    const TlsContext* tls;  // Null without TLS.
     base::ClusterId cluster;
     world::Address me;
     std::uint64_t incarnation;
     base::Rng rng;
     NetworkCounters counters;
-    world::LineBudget strangers{};  // Lines about whoever knocks.
+    world::LineBudget strangers{};  // Limits log lines about unidentified connections.
 
-    // Runs the first function on a thread that may block, the second here with its answer.
+    // Resolves the endpoint on a thread that may block, then calls the function on this reactor.
     using Addresses = base::Result<std::vector<SocketAddress>>;
     std::function<void(Endpoint, std::function<void(Addresses)>)> resolve_off_reactor;
 

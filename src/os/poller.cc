@@ -13,7 +13,7 @@
 namespace distkv::os {
 namespace {
 
-// With few sockets a pass, the disk and the peers start on the first requests while we read the
+// Few sockets in a pass let the disk and the peers start on the first requests while we read the
 // next. Three nodes take a tenth more writes than with 64.
 constexpr int kEventsMax = 16;
 
@@ -64,7 +64,7 @@ int Poller::wait_nanos(std::span<epoll_event> events, std::optional<time::Durati
 
 int Poller::wait_millis(std::span<epoll_event> events,
                         std::optional<time::Duration> timeout) const {
-    // Up, else a reactor would spin until the timer is due.
+    // Round up, or a reactor would spin until the timer is due.
     const auto millis =
         timeout ? std::chrono::ceil<std::chrono::milliseconds>(*timeout).count() : -1;
     const auto most = std::clamp<std::int64_t>(millis, timeout ? 0 : -1, INT_MAX);

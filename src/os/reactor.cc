@@ -12,8 +12,8 @@ namespace {
 // Tasks resumed in one pass. Then sockets and timers have a turn, however busy the tasks are.
 constexpr int kTasksPerPass = 256;
 
-// A busy reactor asks for ready sockets this often: a system call in every pass would cost more
-// than the pass, and whoever waits for a socket loses less than a wake-up takes.
+// A busy reactor polls its sockets this often. A system call in every pass would cost more than the
+// pass, and this delay is shorter than a wake-up.
 constexpr time::Duration kPollEvery = 20us;
 
 time::Duration read_clock(clockid_t clock) {
@@ -67,11 +67,11 @@ void Reactor::run(const Main& main) {
         pass();
         if (running && scope_.size() == 0) {
             running = false;
-            siblings_.main_ended();  // Maybe the last: then the mailbox keeps us from sleeping.
+            siblings_.main_ended();  // If it is the last, the mailbox keeps us from sleeping.
         }
         sleep_until_something_happens();
     }
-    network_->end_pass();  // The last words of the last task.
+    network_->end_pass();  // Sends what the last task has queued.
 }
 
 void Reactor::pass() {

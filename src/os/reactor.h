@@ -25,7 +25,7 @@ struct Siblings {
     std::vector<std::unique_ptr<Mailbox>> mailboxes;
     std::atomic<std::size_t> mains_running = 0;
 
-    // Counts a main function out; the last one wakes all, so that their loops end.
+    // Call when a main function has ended. The last call wakes all reactors, so their loops end.
     void main_ended();
 };
 
@@ -33,7 +33,7 @@ class Reactor final : public world::World, private world::Reactors {
 public:
     struct Identity {
         base::ReactorId reactor;
-        time::Duration grace;  // Between a polite request to stop and the end.
+        time::Duration grace;  // The time from a request to stop until tasks are cancelled.
         std::function<time::Duration()> wall_ahead;  // See NodeOptions.
     };
 
@@ -52,7 +52,7 @@ public:
     // Returns when the main functions of all reactors have ended. Siblings are served until then.
     void run(const Main& main);
 
-    // On this reactor's thread. The second request no longer waits.
+    // Call on this reactor's thread. A second call skips the grace period.
     void begin_stop();
 
     time::MonoTime mono_now() override;

@@ -1,8 +1,8 @@
-// One thing that a socket may be ready for (reading, writing, accepting), and the task that does
-// it.
+// Tracks whether a socket is ready for one kind of operation (reading, writing, accepting), and the
+// task that performs it.
 //
-// Readiness is believed until the kernel says otherwise: whoever wants something tries first, and
-// waits only when the kernel had nothing. Epoll then tells once (see poller.h).
+// The socket counts as ready until the kernel says otherwise: a task tries first, and waits only if
+// the kernel had nothing. Epoll then reports once (see poller.h).
 #pragma once
 
 #include <algorithm>
@@ -21,8 +21,8 @@ struct Readiness {
     std::size_t spent = 0;  // Bytes since the task last waited.
     world::Signal changed;
 
-    // A socket that always has more would keep its task running, and all others waiting: after so
-    // much it rests. Small pieces count for more than they are, since each is a system call.
+    // A socket that always has more would let its task starve all others, so the task yields after
+    // this many bytes. A small piece counts as kPieceBytesMin, since each is a system call.
     static constexpr std::size_t kTurnBytesMax = std::size_t{256} << 10;
     static constexpr std::size_t kPieceBytesMin = std::size_t{4} << 10;
 

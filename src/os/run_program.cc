@@ -51,7 +51,7 @@ base::Result<pid_t> spawn(const Program& program, const Fd& output) {
     return child;
 }
 
-// True when the output has come to its end before the limit.
+// Returns true if the output ended before the time limit.
 bool read_all(const Fd& from, const Program& program, std::string& output) {
     const Clock::time_point end = Clock::now() + program.limit;
     std::array<char, 4096> buffer;

@@ -12,7 +12,7 @@ namespace distkv::os {
 
 struct Program {
     std::vector<std::string> words;  // The program, looked up on the path, and its arguments.
-    time::Duration limit;            // Then it is killed.
+    time::Duration limit;            // The program is killed after this time.
     std::size_t output_bytes_max;    // The rest is dropped.
 };
 

@@ -1,5 +1,5 @@
-// How many of those whom a listener let in are still there. Either may go first: a node that stops
-// listening still finishes what it has begun.
+// Counts the open connections that a listener has accepted. The listener or a connection may be
+// destroyed first: a node that stops listening still finishes what it has begun.
 #pragma once
 
 #include <cstddef>

@@ -74,7 +74,7 @@ world::Task<base::Result<base::Bytes>> Stream::read(std::size_t bytes_max) {
     }
 }
 
-// Nothing: the kernel has no more at present.
+// Returns nullopt if the kernel has no more data for now.
 base::Result<std::optional<base::Bytes>> Stream::try_read(std::size_t bytes_max) {
     std::vector<char>& landing = streaming_.landing;
     const std::size_t wanted = std::min(bytes_max, landing.size());
@@ -85,8 +85,8 @@ base::Result<std::optional<base::Bytes>> Stream::try_read(std::size_t bytes_max)
     if (got > 0) {
         const auto bytes = static_cast<std::size_t>(got);
         reading_.spend(bytes);
-        // Less than was asked for: that was all. But for the end behind the last bytes of somebody
-        // who hung up, no new edge comes.
+        // A short read has drained the socket. But keep reading after a hang-up: epoll gives no new
+        // edge for the end of the stream.
         reading_.ready = bytes == wanted || hung_up_;
         return base::Bytes(landing.data(), bytes);
     }

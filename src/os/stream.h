@@ -1,4 +1,4 @@
-// A connection over TCP: with a client that called us, or with whom we have called.
+// A TCP connection, either accepted from a client or made by us.
 //
 // The socket is added to epoll once, for its whole life. A batch of requests costs one recv and its
 // answers one send; epoll_wait is shared with all others. docs/decisions/0003-epoll.md has figures.
@@ -25,8 +25,8 @@ namespace distkv::os {
 struct StreamOptions {
     std::size_t accepted_max = base::limits::kStreamsPerListenerMax;  // Of each listener.
 
-    // A client may stand still for a minute, as Redis' clients may, before what it does not take
-    // breaks its connection; a machine that vanished is noticed as soon.
+    // A client may stall for a minute, as in Redis, before unread data breaks its connection. A
+    // machine that has vanished is noticed after the same time.
     SocketOptions socket{.unacknowledged_ms_max = 60'000, .keepalive_s = 60};
 };
 
@@ -37,14 +37,14 @@ struct Streaming {
     Alarms& alarms;
     StreamOptions options;
 
-    // What is written in a pass is sent together at its end. Each send wakes somebody on the other
-    // side: sent one by one, answers come back as requests one by one, and each costs a wait.
+    // The writes of a pass are sent together at its end. Each send wakes the other side: if answers
+    // went one by one, requests would come back one by one, and each would cost a wait.
     world::Signal pass_ends{world.scheduler()};
 
-    world::LineBudget lines{};  // About whoever knocks.
+    world::LineBudget lines{};  // Limits log lines about incoming connections.
 
-    // Where reads land before they become Bytes of their size. One read is no larger: that gains
-    // nothing on loopback (see inbound.cc).
+    // Reads land here, and are then copied into Bytes of their size. Larger reads gain nothing on
+    // loopback (see inbound.cc).
     std::vector<char> landing = std::vector<char>(std::size_t{64} << 10);
 };
 
@@ -55,13 +55,13 @@ public:
     Stream(Streaming& streaming, Fd socket, const SocketAddress& peer, Made made);
     ~Stream() override;
 
-    // Once, before anything else.
+    // Call once, before anything else.
     base::Result<void> watch();
 
-    // Of a connection that is being made: waits until it is. Once, before reading and writing.
+    // Waits until an outgoing connection is established. Call once, before reading or writing.
     world::Task<base::Result<void>> connected();
 
-    // The place that it takes in its listener's count.
+    // Counts this stream towards its listener's limit.
     [[nodiscard]] Seat& seat() { return seat_; }
 
     world::Task<base::Result<base::Bytes>> read(std::size_t bytes_max) override;
@@ -81,7 +81,7 @@ private:
     Seat seat_;
     Readiness reading_;
     Readiness writing_;
-    std::string broken_;  // Why; the kernel says it only once.
+    std::string broken_;  // Why the connection broke; the kernel reports it only once.
     bool watched_ = false;
     bool hung_up_ = false;
     bool finished_ = false;

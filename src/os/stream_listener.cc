@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Out of descriptors: how long until the next try. Callers wait in the backlog.
+// Retry delay when out of descriptors. Clients wait in the backlog.
 constexpr time::Duration kAcceptPause = 100ms;
 
 }  // namespace
@@ -59,7 +59,7 @@ world::Task<base::Result<std::unique_ptr<world::Stream>>> StreamListener::accept
     }
 }
 
-// Nobody is there, or whoever was is not let in.
+// Returns null if no connection waits, or if it was refused.
 std::unique_ptr<world::Stream> StreamListener::try_accept() {
     SocketAddress peer;
     sockaddr_storage from{};

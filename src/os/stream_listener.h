@@ -1,4 +1,4 @@
-// Accepts connections, one for each call: whoever is not asked for waits in the kernel's backlog.
+// Accepts one connection for each call. The others wait in the kernel's backlog.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ public:
     StreamListener(Streaming& streaming, Fd socket, std::uint16_t port);
     ~StreamListener() override;
 
-    // Once, before anything else.
+    // Call once, before anything else.
     base::Result<void> watch();
 
     world::Task<base::Result<std::unique_ptr<world::Stream>>> accept() override;

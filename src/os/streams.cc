@@ -43,7 +43,7 @@ Result<std::unique_ptr<world::Listener>> Streams::listen_there(const SocketAddre
 
 Task<Result<std::unique_ptr<world::Stream>>> Streams::connect(std::string endpoint) {
     auto addresses = CO_TRY(co_await addresses_of(std::move(endpoint)));
-    // A name may stand for several addresses, of which not each has somebody who listens.
+    // A name may resolve to several addresses, and not all of them may have a listener.
     Result<std::unique_ptr<world::Stream>> stream =
         base::fail(Errc::kRetry, "the name has no address");
     for (SocketAddress& address : addresses) {

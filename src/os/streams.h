@@ -27,7 +27,7 @@ public:
     world::Task<base::Result<std::unique_ptr<world::Stream>>> connect(
         std::string endpoint) override;
 
-    // Whoever has something to send runs next.
+    // Wakes the tasks that have something to send.
     void end_pass() { streaming_.pass_ends.wake_all(); }
     [[nodiscard]] bool has_more() const { return streaming_.pass_ends.has_waiters(); }
 

@@ -25,7 +25,7 @@ std::unexpected<base::Error> bad_file(const std::string& what, const std::string
 
 constexpr std::string_view kNodeName = "node-";
 
-// Those DNS names of a certificate that are of nodes.
+// Returns those DNS names of a certificate that name nodes.
 std::vector<std::string> nodes_named_in(const X509* certificate) {
     std::vector<std::string> nodes;
     const Names names(static_cast<GENERAL_NAMES*>(
@@ -110,12 +110,12 @@ public:
     }
 
 private:
-    // A read may have to wait for a write and the other way round (handshake, key update); whoever
-    // owns the transport tries both when the socket is ready for either.
+    // A read may have to wait for a write and the other way round (handshake, key update). So the
+    // transport's owner tries both when the socket is ready for either.
     [[nodiscard]] std::optional<Moved> blocked_after(int status, Moved moved) const {
         const int why = ::SSL_get_error(session_.get(), status);
         if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE || moved.bytes > 0) {
-            // An error behind bytes that came through shows again at the next call.
+            // If bytes came through before an error, the next call reports the error again.
             moved.blocked = why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE;
             return moved;
         }
@@ -180,8 +180,8 @@ base::Result<Context> context_of(const TlsOptions& options) {
     CHECK(context != nullptr, "out of memory");
     SSL_CTX* raw = context.get();
     CHECK(::SSL_CTX_set_min_proto_version(raw, TLS1_3_VERSION) == 1);
-    // Connections live long, so resuming one is not worth the tickets; a peer that dies without a
-    // farewell is ordinary; renegotiation does not exist in 1.3.
+    // Connections live long, so resuming one is not worth the tickets. A peer that dies without
+    // closing its session is ordinary. Renegotiation does not exist in 1.3.
     ::SSL_CTX_set_options(raw, SSL_OP_NO_TICKET | SSL_OP_IGNORE_UNEXPECTED_EOF);
     CHECK(::SSL_CTX_set_num_tickets(raw, 0) == 1);
     ::SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);
@@ -210,8 +210,8 @@ base::Result<void> check_ours(const Context& context, base::NodeId node) {
 
 struct TlsContext::State {
     const TlsOptions options;
-    Context context;     // A session keeps the one that it began with.
-    std::mutex mutex{};  // For it.
+    Context context;     // A session keeps the context that it began with.
+    std::mutex mutex{};  // Guards `context`.
 
     [[nodiscard]] Session session(const Fd& socket) {
         const std::lock_guard lock(mutex);

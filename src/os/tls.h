@@ -11,25 +11,25 @@
 namespace distkv::os {
 
 struct TlsOptions {
-    std::string ca_file;           // PEM; who may sign peers. No other authority is trusted.
+    std::string ca_file;           // PEM; the authority that signs peers. No other is trusted.
     std::string certificate_file;  // PEM; ours, then the chain above it.
     std::string key_file;          // PEM.
 };
 
 class TlsContext {
 public:
-    // Reads the files at once, so that a wrong one is an error at the start and not at night.
+    // Reads the files at once, so that a wrong one fails at startup and not later.
     static base::Result<std::unique_ptr<TlsContext>> load(const TlsOptions& options);
     ~TlsContext();
     TlsContext(const TlsContext&) = delete;
     TlsContext& operator=(const TlsContext&) = delete;
 
-    // That our certificate can be this node's. One with DNS names like "node-7" speaks for those
-    // nodes alone; one without speaks for any, so whoever steals it can be any.
+    // Checks that our certificate is valid for this node. One with DNS names like "node-7" is valid
+    // for those nodes only. One without is valid for any, so a thief could pose as any.
     [[nodiscard]] base::Result<void> check_speaks_for(base::NodeId node) const;
 
-    // Any thread. Reads the files again, for connections to come; those that stand go on. After an
-    // error all is as it was.
+    // Any thread. Reads the files again, for new connections; open ones go on. On an error nothing
+    // changes.
     base::Result<void> reload(base::NodeId node);
 
     // Any thread.

@@ -1,6 +1,6 @@
-// Nodes of one process that stop together: only one of them can hear the signals that ask the
-// process to end, and when one fails, the others are of no use. A node that comes later, when all
-// have been asked to stop, is asked at once.
+// Nodes of one process that stop together: only one of them can receive the process's stop signals,
+// and when one fails, the others are of no use. A node that joins after stop() is asked to stop at
+// once.
 #pragma once
 
 #include <mutex>

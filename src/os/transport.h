@@ -27,12 +27,12 @@ public:
     Transport(const Transport&) = delete;
     Transport& operator=(const Transport&) = delete;
 
-    // kRetry with the reason when the connection is over, at its regular end too.
+    // Fails with kRetry and the reason when the connection has ended, even normally.
     virtual base::Result<Moved> read(std::span<char> into) = 0;
     // At most kPiecesMax pieces.
     virtual base::Result<Moved> write(std::span<const base::ByteView> pieces) = 0;
 
-    // That the peer has proved to be this node, where the transport can tell.
+    // Checks that the peer has proved to be this node, if the transport can tell.
     virtual base::Result<void> check_peer_is(base::NodeId node) = 0;
 
     [[nodiscard]] const Fd& socket() const { return socket_; }

@@ -32,7 +32,7 @@ void Worker::run() {
         queue_.pop_front();
         lock.unlock();
         work();
-        work = nullptr;  // What it holds goes here, not under the lock.
+        work = nullptr;  // Destroy its captures outside the lock.
         lock.lock();
     }
 }

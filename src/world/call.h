@@ -12,8 +12,8 @@
 
 namespace distkv::world {
 
-// `work(World& there)` runs there without waiting. kRetry: the other reactor's inbox was full and
-// nothing happened. A caller that is cancelled in between does not stop the work.
+// `work(World& there)` runs on that reactor and must not wait. Fails with kRetry if its inbox was
+// full; nothing has happened then. Cancelling the caller does not stop the work.
 template <class Work, class T = std::invoke_result_t<Work, World&>>
 Task<base::Result<T>> call(World& here, base::ReactorId to, Work work) {
     struct Answer : PendingCalls::Call {

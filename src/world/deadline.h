@@ -1,4 +1,4 @@
-// Work that has to be finished by a moment, or is dropped.
+// Runs a task until a deadline, and cancels it if it has not finished by then.
 #pragma once
 
 #include <string>
@@ -36,9 +36,9 @@ struct DeadlineRace {
     }
 };
 
-// What `work` answers, or, when the deadline comes first, kUnknown: work was dropped in its middle,
-// and whether its effects took place is for the caller to find out. When both happen in the same
-// moment, whichever the scheduler resumes first decides.
+// Returns the result of `work`, or kUnknown if the deadline comes first. The work is then cancelled
+// midway, and the caller must find out whether it took effect. If both happen at the same moment,
+// whichever the scheduler resumes first decides.
 template <class T>
 DeadlineRace<T> with_deadline(Scheduler& scheduler, time::MonoTime due,
                               Task<base::Result<T>> work) {

@@ -12,7 +12,7 @@ std::string directory_of(const std::string& path) {
 
 }  // namespace
 
-// Write aside, sync, rename over, sync the directory: the order is the atomicity.
+// Write a temporary file, sync, rename, sync the directory. This order makes it atomic.
 Task<base::Result<void>> Disk::replace(std::string path, base::Bytes contents) {
     const std::string aside = path + ".new";
     {

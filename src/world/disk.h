@@ -1,14 +1,14 @@
 // Files of one node, below its data directory. Paths are relative, with '/' between parts, no part
 // "." or "..".
 //
-// What is durable: bytes of a file after sync() has answered; a name (created, renamed, removed)
-// after sync_directory() of its directory has; directories themselves are durable when the first
-// file in them has been opened. Anything else may or may not survive a power cut, in
-// any combination, except that replace() is atomic and durable as a whole.
+// Durability: the bytes of a file are durable once sync() has returned. A name (created, renamed,
+// removed) is durable once sync_directory() of its directory has returned. A directory is durable
+// once its first file has been opened. Anything else may or may not survive a power cut, in any
+// combination, except that replace() is atomic and durable as a whole.
 //
 // Errors: kFull when there is no space (nothing was written, or a prefix of it, which the caller
 // must cut); kNotFound; kCorrupt when the device cannot read; kUnknown when a write or a sync
-// failed: what is on the disk is then anybody's guess, also for bytes written earlier and not yet
+// failed: the contents of the disk are then undefined, also for bytes written earlier and not yet
 // synced, and a second sync() that succeeds proves nothing about them.
 //
 // A cancelled operation may still take place, whole or in part, until the file is closed.
@@ -38,15 +38,15 @@ public:
 
     virtual Task<base::Result<void>> append(base::Bytes data) = 0;
 
-    // write(), then sync(), in one go where that is cheaper: a log waits for both. Of several, each
-    // begins only when the one before it is durable, so that the disk need not wait for the caller
-    // between two. After one that failed, all fail with nothing written (kRetry), until a
-    // truncate() has cut what it left. So many zeros follow the data.
+    // write(), then sync(), in one step where that is cheaper: a log waits for both. Calls may be
+    // queued: each begins only when the previous one is durable, and the disk need not wait for the
+    // caller in between. After a failure, all calls fail with kRetry and write nothing, until a
+    // truncate() has cut what the failed one left. `zeros` zero bytes follow the data.
     virtual Task<base::Result<void>> write_synced(std::uint64_t offset, base::Bytes data,
                                                   std::size_t zeros) = 0;
     virtual Task<base::Result<void>> write(std::uint64_t offset, base::Bytes data) = 0;
 
-    // Fewer bytes than asked for only at the end of the file.
+    // Returns fewer bytes than asked for only at the end of the file.
     virtual Task<base::Result<base::Bytes>> read(std::uint64_t offset, std::size_t size) = 0;
     virtual Task<base::Result<void>> sync() = 0;
     virtual Task<base::Result<void>> truncate(std::uint64_t size) = 0;
@@ -54,9 +54,9 @@ public:
 };
 
 enum class OpenMode : std::uint8_t {
-    kExisting,  // kNotFound when there is none.
-    kCreate,    // Existing or new, directories on the way included.
-    kExclusive  // New; kInvalid when there is one.
+    kExisting,  // Fails with kNotFound if the file does not exist.
+    kCreate,    // Creates the file, and the directories above it, if need be.
+    kExclusive  // Creates the file. Fails with kInvalid if it exists.
 };
 
 class Disk {
@@ -71,18 +71,18 @@ public:
     virtual Task<base::Result<void>> rename(std::string from, std::string to) = 0;
     virtual Task<base::Result<void>> sync_directory(std::string directory) = 0;
 
-    // Bytes that can still be written, about; others may use the device, too.
+    // Roughly how many bytes can still be written. Other programs may use the device, too.
     virtual Task<base::Result<std::uint64_t>> room() = 0;
 
     // Names in a directory ("" is the data directory), sorted; sub-directories end in '/'.
-    // kNotFound when nothing was ever created there; the same or nothing when all of it is gone.
+    // kNotFound if nothing was ever created there; kNotFound or an empty list if all of it is gone.
     virtual Task<base::Result<std::vector<std::string>>> list(std::string directory) = 0;
 
-    // Puts `contents` in the place of a small file: afterwards, and after a power cut at any
-    // moment, the file holds all of the old or all of the new.
+    // Replaces a small file atomically: after a power cut at any moment, the file holds all of the
+    // old contents or all of the new.
     Task<base::Result<void>> replace(std::string path, base::Bytes contents);
 
-    // A whole small file, up to `bytes_max`.
+    // Reads a whole small file. Fails with kInvalid if it is larger than `bytes_max`.
     Task<base::Result<base::Bytes>> read_all(std::string path, std::size_t bytes_max);
 };
 

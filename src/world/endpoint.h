@@ -1,4 +1,4 @@
-// Where somebody listens, as people write it.
+// A network address to listen on or connect to, in the form that people write.
 #pragma once
 
 #include <cstdint>

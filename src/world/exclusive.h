@@ -1,4 +1,4 @@
-// That one task at a time does something that cannot be shared: a second one stops the process.
+// Checks that only one task at a time uses something. A second one stops the process.
 #pragma once
 
 #include "base/check.h"

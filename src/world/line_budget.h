@@ -1,5 +1,5 @@
-// How many log lines somebody may cause. Whoever can knock at the door could otherwise fill the
-// disk with what we write about it.
+// A rate limit for log lines that outsiders can cause. Without it, any client that can connect
+// could fill the disk with our log.
 //
 //     if (const auto left_out = budget.admit(world.mono_now())) {
 //         log.warn("stranger_refused", {{"why", why}, {"left_out", *left_out}});
@@ -19,7 +19,7 @@ public:
     static constexpr std::uint64_t kBurst = 10;
     static constexpr time::Duration kRefill = std::chrono::seconds(1);
 
-    // Nothing when this line is to be left out; else how many were since the last that was not.
+    // Returns nullopt to drop this line, else how many were dropped since the last one logged.
     std::optional<std::uint64_t> admit(time::MonoTime now) {
         if (!since_ || now < *since_) {
             since_ = now;

@@ -1,5 +1,5 @@
-// The actors of one reactor, found by their type: how work that arrives from a sibling reactor gets
-// at them (it may carry values only). At most one of each type at a time.
+// Finds the actors of one reactor by their type. Work from a sibling reactor may carry only values,
+// so it reaches the actors this way. There is at most one of each type at a time.
 //
 //     world.locals().find<Gossip>()      nullptr when there is none (not started, or ended)
 #pragma once
@@ -12,7 +12,7 @@ namespace distkv::world {
 
 class Locals {
 public:
-    // Makes `actor` known for as long as this object lives.
+    // Registers `actor` for as long as this object lives.
     template <class T>
     class Entry {
     public:

@@ -1,9 +1,9 @@
 // Frames between reactors of different nodes.
 //
-// Delivery is best effort, and protocols above must be correct without more: a frame may be lost,
-// arrive twice (at one start of the receiver, for what was under way to a process ends with it), or
-// arrive after a later one; it never arrives damaged (both worlds check a sum) and never in part.
-// Nothing here says whether the peer is up: only an answer does.
+// Delivery is best effort, and the protocols above must not assume more. A frame may be lost,
+// arrive after a later one, or arrive twice (but only within one run of the receiver: frames in
+// flight to a process are lost with it). It never arrives damaged (both worlds check a sum) or in
+// part. Nothing here says whether the peer is up: only an answer does.
 #pragma once
 
 #include <compare>
@@ -44,7 +44,7 @@ public:
     [[nodiscard]] std::size_t size() const { return size_; }
     [[nodiscard]] bool empty() const { return size_ == 0; }
 
-    // The slot of the new last frame, to be filled.
+    // Appends a slot, and returns it for the caller to fill.
     Frame& push() {
         if (size_ == slots_.size()) {
             grow();
@@ -61,12 +61,12 @@ public:
 private:
     void grow();
 
-    std::vector<Frame> slots_;  // Its size is a power of two, or nothing.
+    std::vector<Frame> slots_;  // Its size is a power of two, or zero.
     std::size_t first_ = 0;
     std::size_t size_ = 0;
 };
 
-// What has arrived and not yet been taken, bounded by limits::kInbox...; one task receives.
+// Frames that have arrived and are not taken yet, bounded by limits::kInbox...; one task receives.
 class Inbox {
 public:
     explicit Inbox(Scheduler& scheduler) : scheduler_(scheduler) {}
@@ -139,8 +139,8 @@ public:
     Network(const Network&) = delete;
     Network& operator=(const Network&) = delete;
 
-    // Where a peer can be reached, "host:port" (see stream.h), before send() may name it. Peers
-    // move: called again, it replaces what was known. kInvalid: no endpoint, or one peer too many.
+    // Sets a peer's endpoint, "host:port" (see stream.h), which send() needs. Call it again if the
+    // peer moves. Fails with kInvalid if the endpoint is malformed or there are too many peers.
     virtual base::Result<void> introduce(Address peer, std::string endpoint) = 0;
 
     // Queues a frame and returns at once. Errors: kRetry when the outbox towards that peer is full
@@ -148,8 +148,8 @@ public:
     // introduced yet; kInvalid when the frame is too large.
     virtual base::Result<void> send(Address to, base::Bytes payload) = 0;
 
-    // The same for what is large and belongs to nothing before or behind it: it does not hold up
-    // what send() sends, and either may overtake the other.
+    // Like send(), for a large frame that is independent of the frames around it. It does not hold
+    // up the frames of send(), and either may overtake the other.
     virtual base::Result<void> send_aside(Address to, base::Bytes payload) {
         return send(to, std::move(payload));
     }
@@ -157,7 +157,7 @@ public:
     // Waits until the outbox towards a peer is at most half full.
     virtual Task<void> room(Address to) = 0;
 
-    // The next frame; waits for one. One task of a reactor receives.
+    // Waits for the next frame. Only one task of a reactor may receive.
     Inbox::Receive receive() { return {inbox_, {}}; }
 
 protected:

@@ -1,6 +1,6 @@
-// Runs a blocking call on a thread that may block, and brings its answer home. A number travels,
-// not a pointer: a task that was cancelled in between is simply not found, and the answer is
-// dropped. The call itself then still takes place.
+// Runs a blocking call on another thread, and returns its result on this reactor. The result is
+// addressed by a number, not a pointer: if the task was cancelled meanwhile, it is not found and
+// the result is dropped. The call itself still takes place.
 //
 //     const Status done = co_await off_reactor(world, [store] { return store->flush(); });
 #pragma once
@@ -16,7 +16,7 @@
 
 namespace distkv::world {
 
-// `start` gets a function to call on some other thread; what that returns is to be posted home.
+// `start` gets a function to call on another thread, and must post its result to this reactor.
 // `work` must own all that it uses.
 template <class Start, class Work, class T = std::invoke_result_t<Work>>
 Task<T> off_reactor_through(World& here, Start start, Work work) {

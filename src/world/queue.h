@@ -1,4 +1,4 @@
-// A bounded queue between tasks of one reactor. Full means wait: memory is not a queue.
+// A bounded queue between tasks of one reactor. When it is full, push() waits.
 #pragma once
 
 #include <cstddef>

@@ -28,11 +28,11 @@ public:
     [[nodiscard]] virtual std::size_t count() const = 0;
     [[nodiscard]] virtual base::ReactorId self() const = 0;
 
-    // False when the other's inbox is full (limits::kReactorInboxMax); the work is then dropped.
+    // Returns false, and drops the work, if the target's inbox is full (limits::kReactorInboxMax).
     [[nodiscard]] virtual bool post(base::ReactorId to, Work work) = 0;
 
-    // The answer to work that `to` posted here. Always finds room: there are no more answers than
-    // calls under way, and those are bounded where they are made.
+    // Posts the answer to work that `to` posted here. It ignores the inbox limit: there are no more
+    // answers than calls in flight, and those are bounded where they are made.
     virtual void answer(base::ReactorId to, Work work) = 0;
 };
 

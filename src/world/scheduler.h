@@ -1,5 +1,5 @@
 // Runs the tasks of one reactor: those that are ready, in order, and those whose timer is due. The
-// same code in the real and in the simulated world; only who calls it, and what `now` is, differ.
+// real and the simulated world share this code; only its caller and the source of `now` differ.
 //
 //     spawned ──► ready ──► running ──► waiting ──► ready ...     (a Waiter in some list)
 //                    │          │           │
@@ -22,15 +22,14 @@ class Scope;
 
 class Scheduler {
 public:
-    // With `disorder`, a woken task goes to either end of the queue at random: the order in which
-    // unrelated tasks run is nobody's promise, and the simulator makes sure that nobody relies on
-    // it.
+    // With `disorder`, a woken task goes to either end of the queue at random. Unrelated tasks may
+    // run in any order, and the simulator uses this to find code that relies on one.
     explicit Scheduler(base::Rng* disorder = nullptr) : disorder_(disorder) {}
     ~Scheduler();
     Scheduler(const Scheduler&) = delete;
     Scheduler& operator=(const Scheduler&) = delete;
 
-    // Moves a waiter from where it waits to the queue of those to be resumed.
+    // Moves a waiter from its wait list to the ready queue.
     void wake(Waiter& waiter);
 
     void arm(Timer& timer, time::MonoTime due) { timers_.arm(timer, due); }
@@ -39,11 +38,11 @@ public:
     // Wakes every task whose timer is due.
     void fire_timers(time::MonoTime now);
 
-    // Ends doomed scopes, then resumes one ready task. False when there was none.
+    // Ends cancelled scopes, then resumes one ready task. Returns false if none was ready.
     bool run_one();
     [[nodiscard]] bool has_ready() const;
 
-    // What is alive; all zero once every scope has ended.
+    // Counts of live tasks and timers. Both are zero once every scope has ended.
     struct Census {
         std::size_t tasks;
         std::size_t timers;

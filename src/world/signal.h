@@ -1,5 +1,5 @@
-// How one task tells others that something changed. The teller says nothing about what: whoever is
-// woken looks again, because by the time it runs the world may have moved on.
+// Lets one task tell others that something changed. The signal carries no data: a woken task checks
+// its condition again, because the state may have changed by the time it runs.
 //
 //     while (queue.empty()) { co_await changed.wait(); }
 #pragma once
@@ -16,7 +16,7 @@ public:
     class Wait {
     public:
         explicit Wait(Signal& signal) : signal_(signal) {}
-        // Woken and then cancelled: the wake-up belongs to the next in line.
+        // A task that is woken and then cancelled passes its wake-up to the next waiter.
         ~Wait() {
             if (waiter_.ready()) {
                 waiter_.unlink();

@@ -1,5 +1,5 @@
-// Connections with clients: bytes in order, in both directions, with anybody. (Nodes speak to each
-// other by frames, see network.h.)
+// Connections with clients: ordered byte streams in both directions. (Nodes speak to each other by
+// frames, see network.h.)
 //
 // An endpoint is "host:port". In the machine's world the host is an address or a name; on the
 // simulated planet it is "node-7", and each node has all ports.
@@ -24,20 +24,20 @@ public:
     Stream(const Stream&) = delete;
     Stream& operator=(const Stream&) = delete;
 
-    // What has come, at least one byte; waits for it. No bytes: the other side has finished, or has
-    // closed. kUnknown: the connection is broken.
+    // Waits for at least one byte, and returns what has arrived. An empty result means that the
+    // other side has finished or closed. Fails with kUnknown if the connection is broken.
     virtual Task<base::Result<base::Bytes>> read(std::size_t bytes_max) = 0;
 
-    // Returns when the system has taken all of it, which says nothing about the other side. A
-    // reader that does not read makes its writer wait. kUnknown: the connection is broken, and how
-    // much has arrived is not known; nor is it when a write was cancelled in its middle.
+    // Returns when the system has taken all bytes; the other side may not have them yet. It waits
+    // while the reader does not read. Fails with kUnknown if the connection is broken. After that,
+    // or after a cancelled write, it is unknown how much has arrived.
     virtual Task<base::Result<void>> write(base::Bytes bytes) = 0;
 
-    // No more may be written. What was written still arrives, if the connection holds: who must
-    // know that it did waits for the other side's end before closing.
+    // Ends the writing side. Bytes already written still arrive if the connection holds. To be sure
+    // that they did, wait for the other side to finish before closing.
     virtual Task<base::Result<void>> finish() = 0;
 
-    [[nodiscard]] virtual std::string peer() const = 0;  // For people: "10.0.0.7:51234".
+    [[nodiscard]] virtual std::string peer() const = 0;  // For display: "10.0.0.7:51234".
 };
 
 class Listener {
@@ -47,7 +47,7 @@ public:
     Listener(const Listener&) = delete;
     Listener& operator=(const Listener&) = delete;
 
-    // The next connection; waits for one. One task accepts. An error: there will be no more.
+    // Waits for the next connection. Only one task may accept. After an error no more will come.
     virtual Task<base::Result<std::unique_ptr<Stream>>> accept() = 0;
     [[nodiscard]] virtual std::uint16_t port() const = 0;
 };
@@ -59,10 +59,10 @@ public:
     Streams(const Streams&) = delete;
     Streams& operator=(const Streams&) = delete;
 
-    // Port 0: any free one. kInvalid: no such endpoint, or somebody else has it.
+    // Port 0 picks a free port. Fails with kInvalid if the endpoint is bad or in use.
     virtual Task<base::Result<std::unique_ptr<Listener>>> listen(std::string endpoint) = 0;
 
-    // kRetry: nobody is there (yet). Bounded in time by whoever asks.
+    // Fails with kRetry if nothing listens there (yet). The caller must supply the timeout.
     virtual Task<base::Result<std::unique_ptr<Stream>>> connect(std::string endpoint) = 0;
 };
 

@@ -8,7 +8,7 @@ namespace distkv::world {
 
 namespace {
 
-// Then others have a turn, whatever else has come.
+// After this many frames the switchboard yields to other tasks, even if more have arrived.
 constexpr int kFramesAtOnce = 64;
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Which of a reactor's actors a frame is for. The first byte of every frame names its format, and
-// so whose it is; the switchboard receives all frames and hands each to its actor.
+// Routes frames to the actors of a reactor. The first byte of every frame names its format, and so
+// its actor. The switchboard receives all frames and hands each to that actor.
 #pragma once
 
 #include <array>
@@ -12,7 +12,7 @@
 
 namespace distkv::world {
 
-// On the wire, so a number is never used again for something else.
+// These numbers are on the wire, so never reuse one for something else.
 enum class FrameFormat : std::uint8_t {
     kGroups = 1,  // shard/frame.h
     kCalls = 2,   // peer/calls.h
@@ -26,20 +26,20 @@ public:
 
     explicit Switchboard(World& world) : world_(world) {}
 
-    // Once for each format, before run().
+    // Call once for each format, before run().
     void connect(FrameFormat format, Actor actor);
 
-    // For as long as it runs it is the one who receives.
+    // While it runs, it is the reactor's only receiver of frames.
     Task<void> run();
 
-    // Frames for nobody.
+    // Counts frames for which no actor is connected.
     [[nodiscard]] std::uint64_t refused() const { return refused_; }
 
 private:
     void hand_over(const Frame& frame);
 
     World& world_;
-    std::array<Actor, kFrameFormatsEnd> actors_;  // None at 0.
+    std::array<Actor, kFrameFormatsEnd> actors_;  // Index 0 is unused.
     std::uint64_t refused_ = 0;
 };
 

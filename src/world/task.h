@@ -1,4 +1,4 @@
-// Task<T>: a conversation with the world that reads from top to bottom.
+// Task<T>: a coroutine that waits on the world, so that asynchronous code reads top to bottom.
 //
 //     Task<Result<Bytes>> fetch(World& world, ...) {
 //         CO_TRY(co_await file.sync());
@@ -28,7 +28,7 @@ class Root;
 void root_finished(Root& root);  // scheduler.cc
 
 struct PromiseBase {
-    std::coroutine_handle<> continuation;  // Who awaits us; none for the outermost frame.
+    std::coroutine_handle<> continuation;  // The awaiting frame; null for the outermost frame.
     Root* root = nullptr;                  // The spawned task that we are part of.
 
     struct Final {

@@ -43,7 +43,7 @@ public:
     [[nodiscard]] std::optional<time::MonoTime> next_due() const;
     [[nodiscard]] std::size_t size() const { return heap_.size(); }
 
-    // Takes the first timer that is due at `now`; none when there is none.
+    // Removes and returns the first timer that is due at `now`, or null if there is none.
     Timer* take_due(time::MonoTime now);
 
 private:

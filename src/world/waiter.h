@@ -18,7 +18,7 @@ public:
     Waiter(const Waiter&) = delete;
     Waiter& operator=(const Waiter&) = delete;
 
-    // Remembers whom to resume. Called from await_suspend.
+    // Remembers which coroutine to resume. Call it from await_suspend.
     template <class Promise>
     void capture(std::coroutine_handle<Promise> waiting) {
         handle_ = waiting;
@@ -50,7 +50,7 @@ private:
     bool ready_ = false;
 };
 
-// Waiters in order. Must outlive none of them: a list that dies unlinks those still in it, and they
+// A queue of waiters. It should outlive them: its destructor unlinks those still in it, and they
 // then wait for ever, or until their own scope ends.
 class WaitList {
 public:
@@ -59,7 +59,7 @@ public:
         while (!empty()) {
             front().unlink();
         }
-        head_.next_ = head_.prev_ = nullptr;  // The head is no member of another list.
+        head_.next_ = head_.prev_ = nullptr;  // So that the head's destructor unlinks nothing.
     }
     WaitList(const WaitList&) = delete;
     WaitList& operator=(const WaitList&) = delete;

@@ -1,6 +1,6 @@
-// Everything that one reactor of a node can see and do of the outside. Node code takes a World& and
-// nothing else: no clocks, sockets, files or threads of its own. There are two kinds of world: the
-// machine's (src/os) and the simulated planet's (src/sim). Nobody asks which.
+// One reactor's interface to everything outside. Node code takes a World& and nothing else: no
+// clocks, sockets, files or threads of its own. There are two kinds of world: the machine's
+// (src/os) and the simulated planet's (src/sim). Node code never asks which.
 #pragma once
 
 #include <functional>
@@ -37,16 +37,16 @@ public:
 
     [[nodiscard]] virtual time::MonoTime mono_now() = 0;
     [[nodiscard]] virtual time::WallTime wall_now() = 0;
-    // When what runs now could have begun at the earliest: the reactor looked at the clock before
-    // it looked for work. Costs nothing; how long somebody has waited is counted from here.
+    // The earliest time at which the running work could have begun: the reactor reads the clock
+    // before it looks for work. The call is free. Waiting times are counted from here.
     [[nodiscard]] virtual time::MonoTime pass_began() { return mono_now(); }
     [[nodiscard]] virtual Network& network() = 0;
     [[nodiscard]] virtual Streams& streams() = 0;
     [[nodiscard]] virtual Disk& disk() = 0;
     [[nodiscard]] virtual Reactors& reactors() = 0;
 
-    // Calls the function on a thread that may block (a simulated one blocks nobody), then runs what
-    // it returned on this reactor. Use off_reactor().
+    // Calls the function on a thread that may block (the simulator does not really block), then
+    // runs what it returned on this reactor. Use off_reactor().
     using BlockingWork = std::move_only_function<Reactors::Work()>;
     virtual void start_blocking(BlockingWork work) = 0;
 
@@ -76,8 +76,8 @@ public:
     // Lets other ready tasks, and the outside, have a turn.
     [[nodiscard]] Sleep yield() { return sleep_until(mono_now()); }
 
-    // Raised when the node is asked to stop politely. It then has a moment to finish; what is left
-    // after that is cancelled.
+    // True once the node is asked to stop gracefully. It then has a grace period to finish, after
+    // which the remaining tasks are cancelled.
     [[nodiscard]] bool stopping() const { return stopping_; }
     [[nodiscard]] Signal& stop_signal() { return stop_signal_; }
     void ask_to_stop();
