@@ -29,7 +29,7 @@ public:
     // How far the wall clock is ahead of the truth.
     [[nodiscard]] time::Duration error(TrueTime at) const { return wall(at) - true_wall(at); }
 
-    // The furthest it has ever shown.
+    // The latest time that the wall clock has ever shown.
     [[nodiscard]] time::WallTime latest_shown(TrueTime at) const;
 
     void jump(TrueTime at, time::Duration by);
@@ -45,7 +45,7 @@ public:
     [[nodiscard]] std::optional<TrueTime> last_step(TrueTime now) const;
 
 private:
-    [[nodiscard]] time::Duration oscillator(TrueTime at) const;  // Elapsed, as it counts.
+    [[nodiscard]] time::Duration oscillator(TrueTime at) const;  // Elapsed time by this clock.
     void stepping(TrueTime at);
 
     Options options_;

@@ -80,7 +80,7 @@ void DiskImage::apply(const NameChange& change) {
     }
 }
 
-// The changes before number `until` that concern the directory, with those that they build on.
+// Makes durable the directory's changes before number `until`, and those that they build on.
 void DiskImage::sync_names(const std::string& directory, std::uint64_t until) {
     std::set<std::string> concerned;
     const auto concerns = [&](const std::string& path) {
@@ -104,8 +104,7 @@ void DiskImage::sync_names(const std::string& directory, std::uint64_t until) {
 }
 
 void DiskImage::crash() {
-    // A file system writes its journal in order: some first part of the name changes is on the
-    // disk.
+    // A file system writes its journal in order, so some prefix of the name changes survives.
     const std::size_t kept = stage_.rng.below(unsynced_names_.size() + 1);
     for (std::size_t i = 0; i < unsynced_names_.size(); ++i) {
         if (i < kept) {
@@ -249,7 +248,7 @@ public:
         co_return inode_->content.substr(offset, size);
     }
 
-    // What is synced is what had been written when sync was called.
+    // Covers only what had been written when sync() was called.
     Task<Result<void>> sync() override {
         Stage& stage = disk_.image_.stage_;
         const std::uint64_t covered = inode_->synced + inode_->unsynced.size();
@@ -316,7 +315,7 @@ private:
         SimFile& file_;
     };
 
-    // In the queue of those that write and sync.
+    // A place in the queue of write_synced() calls.
     class Turn {
     public:
         explicit Turn(SimFile& file) : file_(file) { file_.queue_.push_back(this); }

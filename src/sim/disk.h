@@ -28,11 +28,11 @@ public:
 
     void set_full(bool full) { full_ = full; }
 
-    // Called once, when the next write has begun: crashes are worth most in the middle of one.
+    // Calls `act` once, when the next write has begun: a crash in mid-write tests the most.
     void on_next_write(std::function<void()> act) { on_next_write_ = std::move(act); }
 
-    // Flips one bit of one file at rest. False when there is no file with content.
-    bool flip_bit(const std::string& directory = {});  // Of a file there; or anywhere.
+    // Flips one bit of one file at rest. Returns false if no file has content.
+    bool flip_bit(const std::string& directory = {});  // An empty `directory` means any.
 
     [[nodiscard]] base::NodeId node() const { return node_; }
     [[nodiscard]] std::uint64_t bits_flipped() const { return bits_flipped_; }
@@ -41,23 +41,23 @@ private:
     friend class Disk;
     friend class SimFile;
 
-    struct Write {  // A truncation when it has no data.
+    struct Write {  // A write, or a truncation to `offset`.
         std::uint64_t offset = 0;
         base::Bytes data;
         bool truncate = false;
     };
     struct Inode {
         base::Bytes content;  // What readers see.
-        base::Bytes durable;  // What is safe.
+        base::Bytes durable;  // What survives a crash.
         std::deque<Write> unsynced;
-        std::uint64_t synced = 0;  // Writes before the first of `unsynced`, ever.
+        std::uint64_t synced = 0;  // The number of writes before the first of `unsynced`.
     };
     using InodeRef = std::shared_ptr<Inode>;  // A file may be open after its name is gone.
     struct NameChange {
-        std::uint64_t number = 0;  // Of all changes of names, ever.
+        std::uint64_t number = 0;  // Sequence number among all changes of names.
         std::string path;
-        InodeRef now;              // None: removed.
-        std::string renamed_from;  // Empty: not renamed.
+        InodeRef now;              // Null if the name was removed.
+        std::string renamed_from;  // Empty unless this is a rename.
     };
 
     static void apply(base::Bytes& content, const Write& write);
@@ -75,7 +75,7 @@ private:
     std::map<std::string, InodeRef> names_;
     std::map<std::string, InodeRef> durable_names_;
     std::vector<NameChange> unsynced_names_;  // In order, like the journal of a file system.
-    std::uint64_t name_changes_ = 0;          // Ever.
+    std::uint64_t name_changes_ = 0;          // The total so far.
     bool full_ = false;
     std::uint64_t bits_flipped_ = 0;
     std::function<void()> on_next_write_;
@@ -96,7 +96,7 @@ public:
 private:
     friend class SimFile;
 
-    // How long an operation takes; draws slowness.
+    // Sleeps for as long as an operation takes, which the slow-disk fault may lengthen.
     [[nodiscard]] world::World::Sleep latency(time::Duration usual);
     void done(std::string_view what);
 

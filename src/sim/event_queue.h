@@ -21,8 +21,8 @@ public:
         schedule(now_ + delay, std::move(event));
     }
 
-    // Runs the next event, unless it lies after `until`. False when there was none to run; time
-    // then stands at `until`.
+    // Runs the next event, unless it lies after `until`. Returns false if there was none to run;
+    // time then stands at `until`.
     bool run_next(TrueTime until);
 
     [[nodiscard]] TrueTime now() const { return now_; }

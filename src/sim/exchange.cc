@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 constexpr std::uint16_t kFreePortsFrom = 32768;  // As Linux does.
 constexpr std::size_t kWaitingMax = 1024;        // For accept(), as the machine's backlog.
 
-// How long it may take until somebody notices that the other side fell silent.
+// The longest time until one side notices that the other has fallen silent.
 constexpr time::Duration kSilenceMax = 10s;
 
 template <class T>
@@ -120,11 +120,11 @@ void Exchange::send_garbage(base::NodeId from, base::NodeId to, base::ByteView b
     arrange(number);
 }
 
-// The first thing of a call has come.
+// The connection request has arrived.
 void Exchange::knock(std::uint64_t number) {
     Call& call = calls_.at(number);
     if (call.sides[1].gone) {
-        return;  // The node died while this was on its way. Its next life does not know the call.
+        return;  // The node died while this was in flight, and a restart does not know the call.
     }
     const auto found = listeners_.find({.node = call.sides[1].node, .number = call.port});
     if (found == listeners_.end() || found->second.waiting.size() >= kWaitingMax) {
@@ -224,7 +224,7 @@ void Exchange::step(std::uint64_t number, std::size_t side, TrueTime at) {
     const Pipe::News news = call->pipes[side].step();
     const std::size_t other = 1 - side;
     if (call->sides[other].gone && news.bytes) {
-        call->pipes[other].reset();  // Nobody is there any more to read this.
+        call->pipes[other].reset();  // The reader is gone.
     }
     call->answered = call->answered || (side == 1 && news.opened);
     if (news.gave_up) {
@@ -247,7 +247,7 @@ void Exchange::step(std::uint64_t number, std::size_t side, TrueTime at) {
     }
 }
 
-// Whatever runs then may end the call.
+// The code that is woken may end the call.
 void Exchange::wake(End end) {
     if (Call* const call = find(end.call); call != nullptr && call->sides[end.side].wake) {
         const Wake wake = call->sides[end.side].wake;
@@ -279,7 +279,7 @@ void Exchange::close(End end) {
     forget_if_over(end.call);
 }
 
-// At once: the other side hears of it as soon as the link allows.
+// Closes abruptly: the other side gets a reset as soon as the link allows.
 void Exchange::hang_up(std::uint64_t number, std::size_t side) {
     Call& call = calls_.at(number);
     call.sides[side].gone = true;
@@ -311,8 +311,8 @@ void Exchange::node_died(base::NodeId node) {
     }
 }
 
-// What is on its way still arrives. A program that was killed is missed at once, a machine without
-// power when somebody wonders about the silence.
+// Data in flight still arrives. The other side notices a killed process at once, but a machine
+// without power only after a silence.
 void Exchange::lose(std::uint64_t number, std::size_t side) {
     Call& call = calls_.at(number);
     call.sides[side].gone = true;

@@ -1,11 +1,11 @@
-// All connections of the planet, and who listens where: the part of every kernel that a program
-// sees as listen(), connect() and accept(). A connection is a Call with two sides; side 0 called.
+// All connections and listeners of the planet: the part of every kernel that a program sees as
+// listen(), connect() and accept(). A connection is a Call with two sides; side 0 is the caller.
 //
 //     connect() ─► knocks ─► at the listener: waits for accept() ─► open ─► over
 //                    │                                               │
-//                    └── nobody there: refused                       ├ both closed
+//                    └── no listener: refused                        ├ both closed
 //                                                                    └ broken: reset, crash,
-//                                                                    patience
+//                                                                      timeout
 //
 // A side that is gone (closed, or its node died) hears nothing more. A side is told of a change by
 // its Wake, in an event of its own: never while node code runs.
@@ -46,32 +46,32 @@ public:
 
     Exchange(Stage& stage, Fabric& fabric) : stage_(stage), fabric_(fabric) {}
 
-    // Port 0: a free one. kInvalid: somebody listens there already.
+    // Port 0 picks a free port. Fails with kInvalid if the port is in use.
     base::Result<Port> listen(Port at, Wake wake);
     void stop_listening(Port at);
     std::optional<End> accept(Port at);
 
-    // kRetry: there is no such node.
+    // Fails with kRetry if there is no such node.
     base::Result<End> connect(base::NodeId from, Port to);
 
-    // Who holds an end says how to be told, and in the end that it is gone.
+    // The holder of an end registers its Wake with hold(), and finally calls close().
     void hold(End end, Wake wake);
     void close(End end);
 
     // True once the other side has answered; kRetry when it has refused.
     base::Result<bool> is_open(End end) const;
 
-    // Nothing: wait. No bytes: the other side has finished. kUnknown: broken.
+    // nullopt means wait; no bytes, that the other side has finished; kUnknown, that it is broken.
     base::Result<std::optional<base::Bytes>> read(End end, std::size_t bytes_max);
-    // How much of it was taken; 0: wait.
+    // Returns how many bytes were taken; 0 means wait.
     base::Result<std::size_t> write(End end, base::ByteView bytes);
     base::Result<void> finish(End end);
     [[nodiscard]] std::string peer(End end) const;
 
-    // The program or its machine is gone: whoever was connected finds out sooner or later.
+    // The process or its machine is gone. The other sides find out sooner or later.
     void node_died(base::NodeId node);
 
-    // A stranger calls and says things that make no sense. False when nobody listens.
+    // send_garbage() connects and sends nonsense. It requires has_listener(to).
     [[nodiscard]] bool has_listener(base::NodeId node) const;
     void send_garbage(base::NodeId from, base::NodeId to, base::ByteView bytes);
 
@@ -84,7 +84,7 @@ private:
         Wake wake;
         bool gone = false;
         bool broken = false;
-        std::optional<TrueTime> step_at;  // Of the pipe that it writes to.
+        std::optional<TrueTime> step_at;  // The next step of the pipe that this side writes to.
     };
     struct Call {
         std::array<Side, 2> sides;
@@ -94,7 +94,7 @@ private:
     };
     struct Listening {
         Wake wake;
-        std::deque<std::uint64_t> waiting;  // Calls that nobody has accepted yet.
+        std::deque<std::uint64_t> waiting;  // Calls that have not been accepted yet.
     };
 
     std::uint64_t make_call(base::NodeId from, Port to);

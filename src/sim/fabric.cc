@@ -100,7 +100,7 @@ void Fabric::launch(TrueTime at, world::Address to, world::Frame frame) {
         at, [this, to, frame = std::move(frame)]() mutable { arrive(to, std::move(frame)); });
 }
 
-// One start of the receiver may get both; a later one never gets what an earlier one had.
+// Sends a duplicate, which is dropped if the receiver restarts before it arrives.
 void Fabric::launch_copy(TrueTime at, world::Address to, world::Frame frame) {
     stage_.events.schedule(at, [this, to, start = starts_[to], frame = std::move(frame)]() mutable {
         if (starts_[to] == start) {

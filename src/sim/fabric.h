@@ -19,13 +19,13 @@ namespace distkv::sim {
 
 struct LinkShape {
     time::Duration delay{};       // One way.
-    time::Duration jitter_max{};  // Of every frame, weather or not.
+    time::Duration jitter_max{};  // Applies to every frame, whatever the weather.
     std::uint64_t bytes_per_second = 125'000'000;
 };
 
 class Fabric {
 public:
-    // False when the receiver has no room just now; the frame is then offered again later, before
+    // Returns false if the receiver has no room now. The frame is then offered again later, before
     // those behind it.
     using Deliver = std::function<bool(const world::Frame& frame)>;
 
@@ -41,7 +41,7 @@ public:
     }
     void detach(world::Address at) { receivers_.erase(at); }
 
-    // Bytes that nobody sent, as if from `from`.
+    // Delivers forged bytes as if they came from `from`.
     void inject(world::Address from, world::Address to, base::Bytes payload) {
         arrive(to, {from, std::move(payload)});
     }
@@ -54,10 +54,10 @@ public:
     void mend(base::NodeId from, base::NodeId to);
     [[nodiscard]] bool is_cut(base::NodeId from, base::NodeId to) const;
 
-    // From now on, until called with 1, a link has this fraction of its bandwidth.
+    // Divides the link's bandwidth by `divisor`, until called again with 1.
     void slow_down(base::NodeId from, base::NodeId to, std::uint64_t divisor);
 
-    // What streams go by (see pipe.h); frames have all of it from send().
+    // For streams (see pipe.h). For frames, send() takes all this into account.
     [[nodiscard]] bool knows(base::NodeId from, base::NodeId to) const {
         return links_.contains({from, to});
     }
@@ -74,8 +74,8 @@ private:
         LinkShape shape;
         std::uint64_t slowdown = 1;
         TrueTime busy_until{};    // The sender's end is occupied with earlier frames.
-        TrueTime last_arrival{};  // Keeps order,
-        TrueTime latest{};        // but for those that the reorder fault has held back.
+        TrueTime last_arrival{};  // Keeps frames in order. Ignores those held back.
+        TrueTime latest{};        // Includes frames that the reorder fault has held back.
 
         [[nodiscard]] std::uint64_t bytes_per_second() const {
             return std::max<std::uint64_t>(1, shape.bytes_per_second / slowdown);
@@ -92,7 +92,7 @@ private:
     std::map<Pair, Link> links_;
     std::map<Pair, int> cuts_;
     std::map<world::Address, Deliver> receivers_;
-    std::map<world::Address, std::uint64_t> starts_;  // Of receivers, counted.
+    std::map<world::Address, std::uint64_t> starts_;  // How often each receiver has started.
     // Arrived, and not yet taken by a receiver without room.
     std::map<std::pair<base::NodeId, world::Address>, std::deque<world::Frame>> held_up_;
 };

@@ -115,7 +115,7 @@ void Nemesis::slow_link(Node& victim) {
     later(a_while(), [this, from, to] { fabric_.slow_down(from, to, 1); });
 }
 
-// From a peer that runs another program, or from nobody that is known; or to a port for clients.
+// Sends garbage as a frame from a known or an unknown node, or to a port for clients.
 void Nemesis::send_garbage(Node& victim) {
     if (!victim.up()) {
         return;
@@ -217,7 +217,7 @@ void Nemesis::flip_bit(Node& victim) {
 
 // ---- clocks
 
-// Nobody noticed, because the node was down. Only where somebody keeps the time for all.
+// Sets a clock wrong while its node is down. Only in runs where some clocks stay good.
 void Nemesis::set_wrong(Node& victim) {
     if (stage_.good_clocks.empty() || !stage_.may_err(victim.id()) ||
         !stage_.weather.has(Fault::kClockOffset) || !stage_.rng.chance(kStartsWrongPpm)) {
@@ -252,7 +252,7 @@ void Nemesis::freeze(Node& victim) {
     later(a_while(), [this, &victim] { victim.clock().thaw(stage_.now()); });
 }
 
-// ---- the end of it
+// ---- healing
 
 void Nemesis::heal() {
     healed_ = true;
@@ -268,7 +268,7 @@ void Nemesis::heal() {
         }
         node->clock().correct(stage_.now());
         node->resume();
-        if (node->stopping()) {  // Nobody would start it when it has ended.
+        if (node->stopping()) {  // Nothing else would restart it once it has stopped.
             node->kill();
         }
         if (!node->up()) {

@@ -37,7 +37,7 @@ void Node::start() {
         reactors_.push_back(std::make_unique<Reactor>(*this, i, stage_.rng.next()));
     }
     for (const auto& reactor :
-         reactors_) {  // Only now: programs may talk to their siblings at once.
+         reactors_) {  // After all exist: programs may talk to their siblings at once.
         reactor->spawn_program();
     }
 }
@@ -77,7 +77,7 @@ void Node::stop() {
 void Node::kill() {
     stage_.trace.add(stage_.now(), TraceKind::kCrash, id(), starts_);
     paused_ = stopping_ = false;
-    exchange_.node_died(id());  // Before its streams end: they have no time to say goodbye.
+    exchange_.node_died(id());  // First, so that its streams cannot close gracefully.
     reactors_.clear();
 }
 

@@ -48,7 +48,7 @@ public:
     void kill();   // The program dies; what it wrote stays, synced or not.
     void pause();
     void resume();
-    void stop();  // Asks politely; a program that does not end within the grace is ended.
+    void stop();  // Asks the program to stop, and kills it after the grace period.
 
     [[nodiscard]] bool up() const { return !reactors_.empty(); }
     [[nodiscard]] bool paused() const { return paused_; }

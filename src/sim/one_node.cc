@@ -17,7 +17,7 @@ bool run_on_one_node(const Program& program) {
     Planet planet(one_calm_node(1h), [&](world::World& world) -> world::Task<void> {
         co_await program(world);
         ended = true;
-        co_await world.sleep_for(2h);  // Whoever returns is started again.
+        co_await world.sleep_for(2h);  // If the program returned, it would be started again.
     });
     planet.run([&ended] { return ended; });
     return ended;

@@ -1,4 +1,4 @@
-// The smallest planet: one node that nothing happens to, for whatever needs a World and no faults.
+// The smallest planet: one node without faults, for any code that just needs a World.
 #pragma once
 
 #include "sim/planet.h"
@@ -7,7 +7,7 @@ namespace distkv::sim {
 
 PlanetOptions one_calm_node(time::Duration length, std::uint64_t seed = 1);
 
-// Runs `program` there, once. False when it has not ended after an hour.
+// Runs `program` there, once. Returns false if it has not ended after an hour.
 [[nodiscard]] bool run_on_one_node(const Program& program);
 
 }  // namespace distkv::sim

@@ -12,11 +12,11 @@ namespace {
 using namespace std::chrono_literals;
 using time::Duration;
 
-// What a writer and a reader have between them: from little to what Linux gives a busy connection.
+// The window between writer and reader: from small up to what Linux gives a busy connection.
 constexpr std::size_t kWindowMin = std::size_t{16} << 10;
 constexpr std::uint64_t kWindowSteps = 5;
 
-// A writer is woken when it can write a good piece, not for every byte: as Linux does.
+// As in Linux, a writer is woken only when a good part of the window is free.
 constexpr std::size_t kRoomShare = 4;
 
 // From single bytes to what a network card takes at once.
@@ -194,7 +194,7 @@ void Pipe::land(const Segment& segment, News& news) {
     }
 }
 
-// False when the link is cut: it is tried again a little later.
+// Returns false if the link is cut, and moves `at` to a retry a little later.
 bool Pipe::passes(base::NodeId from, base::NodeId to, TrueTime& at, Deadline& gives_up_at) {
     if (!fabric_.is_cut(from, to)) {
         gives_up_at.reset();

@@ -9,7 +9,7 @@
 //       ▲                                                           │
 //       └── room ◄────────────── answers on the way ◄───────────────┘
 //
-// A pipe does nothing by itself: whoever owns it calls step() when due() says so.
+// A pipe does nothing by itself: its owner calls step() at the time that due() returns.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ public:
     struct Way {
         base::NodeId from;
         base::NodeId to;
-        std::uint64_t number;  // In the trace.
+        std::uint64_t number;  // Identifies the pipe in the trace.
     };
     Pipe(Stage& stage, Fabric& fabric, Way way);
 
@@ -35,9 +35,9 @@ public:
     // some, and its answer has come back.
     [[nodiscard]] std::size_t room() const { return window_ - in_use_; }
     void put(base::ByteView bytes);
-    void open();    // Knocks, or answers a knock: the first thing that goes through.
-    void finish();  // The end, behind all that was put.
-    void reset();   // The end, behind what is on its way; the rest is dropped.
+    void open();    // Sends or answers a connection request; the first segment.
+    void finish();  // Ends the stream after all bytes that were put.
+    void reset();   // Ends the stream after the bytes in flight; drops the rest.
     void stop();    // Nothing more leaves this end.
 
     // The reader's end.
@@ -48,7 +48,7 @@ public:
 
     [[nodiscard]] std::optional<TrueTime> due() const;
 
-    // What a step has brought.
+    // What happened during a step.
     struct News {
         bool opened = false;
         bool bytes = false;
@@ -74,7 +74,7 @@ private:
         TrueTime at;
         std::size_t bytes;
     };
-    using Deadline = std::optional<TrueTime>;  // None: nothing is held up.
+    using Deadline = std::optional<TrueTime>;  // nullopt while nothing is held up.
 
     void launch();
     void launch_bytes();
@@ -99,8 +99,8 @@ private:
     Deadline answers_give_up_at_;
     bool finished_ = false;
     bool end_unsent_ = false;
-    bool stopped_ = false;  // What is put leaves no more,
-    bool cut_off_ = false;  // nor does anything else.
+    bool stopped_ = false;  // Bytes that are put are no longer sent.
+    bool cut_off_ = false;  // Nothing at all is sent any more.
     bool ended_ = false;
 };
 

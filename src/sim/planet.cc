@@ -16,7 +16,7 @@ constexpr Duration kSameSiteDelay = 100us;
 constexpr std::size_t kReactorsPerNodeMax = 3;
 constexpr Duration kUptimeMax = std::chrono::hours(24 * 400);
 
-// Weather must stand before the nemesis reads it.
+// The weather must be set before the nemesis reads it.
 Stage make_stage(const PlanetOptions& options) {
     Stage stage(options.seed);
     stage.weather = options.weather.value_or(
@@ -135,7 +135,7 @@ RunReport Planet::report() {
     RunReport report;
     report.seed = options_.seed;
     report.length = options_.length;
-    // As it stood when the run ended: to end the nodes is no part of it.
+    // Take these first: ending the nodes is not part of the run.
     report.trace_hash = stage_.trace.hash();
     report.events = stage_.events.events_run();
     report.faults = stage_.faults;

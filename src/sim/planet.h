@@ -42,11 +42,11 @@ struct PlanetOptions {
     // How wrong a healthy clock may be at the beginning.
     time::Duration clock_error_max{};
 
-    // The clocks of these nodes stay right, whatever the weather. Then the others may also have
-    // gone wrong while a node was down.
+    // The clocks of these nodes stay right, whatever the weather. If there are any, the clocks of
+    // the other nodes may also go wrong while their node is down.
     std::set<base::NodeId> good_clocks{};
 
-    // The weather begins only after so long.
+    // The weather begins only after this time.
     time::Duration calm_for{};
 };
 
@@ -57,7 +57,7 @@ public:
     Planet(const Planet&) = delete;
     Planet& operator=(const Planet&) = delete;
 
-    // To the end, or until `stop` says so; `stop` is asked after every event.
+    // Runs to the end, or until `stop` returns true; `stop` is called after every event.
     void run(const std::function<bool()>& stop = {});
 
     [[nodiscard]] Stage& stage() { return stage_; }
@@ -72,8 +72,7 @@ public:
     // The rare paths that the nodes of this run have passed.
     [[nodiscard]] const world::MarkCounts& marks_at_the_end();
 
-    // What the planet knows of the run that has ended; the scenario adds what it saw. Ends all
-    // nodes.
+    // Ends all nodes, and returns the planet's report on the run. The scenario adds what it saw.
     [[nodiscard]] RunReport report();
 
 private:

@@ -20,7 +20,7 @@ constexpr time::Duration kPassTakes = 1us;  // A timer that is due at once still
 constexpr time::Duration kRoomCheckedEvery = 1ms;
 constexpr std::uint64_t kStepsPerPassMax = 1'000'000;
 
-// Into the diary of the run, where somebody keeps one: what matters to checkers is in its trace.
+// Logs into the diary of the run, if there is one. What matters to checkers is in the trace.
 base::Log log_of(const Stage& stage, base::NodeId node) {
     if (!stage.diary) {
         return {base::LogLevel::kOff, {}};
@@ -49,7 +49,7 @@ world::World::Parts parts_of(const Stage& stage, base::NodeId node, std::size_t 
 SimNetwork::SimNetwork(Stage& stage, Fabric& fabric, world::World& world, world::Address self)
     : Network(world.scheduler()), stage_(stage), fabric_(fabric), world_(world), self_(self) {}
 
-// Everybody on the planet knows where everybody is, unless the run says otherwise.
+// Simulated nodes can reach each other without this, unless peers_are_strangers is set.
 base::Result<void> SimNetwork::introduce(world::Address peer, std::string endpoint) {
     static_cast<void>(TRY(parse_port(endpoint)));
     introduced_.insert(peer.node);
@@ -151,8 +151,8 @@ void Reactor::run() {
         }
     } while (!messages_.empty());
     if (program_ended_) {
-        // The program of one reactor has ended: the whole process ends, as a process does. Not from
-        // here, since that deletes the reactor that is running.
+        // When the program of one reactor ends, the whole process ends. Do it in a later event,
+        // since it deletes the reactor that is running.
         stage_.events.schedule_in({}, [ref = ref()] {
             if (ref.find() != nullptr) {
                 ref.node.kill();
@@ -223,7 +223,7 @@ void Reactor::send_to(base::ReactorId to, Work work) {
     });
 }
 
-// The work is done somewhen between now and its answer; it dies with the node.
+// The work runs at some time between now and its answer. It dies with the node.
 void Reactor::start_blocking(BlockingWork work) {
     const TrueTime at = stage_.now() + kBlockingTakes + stage_.up_to(kBlockingTakes);
     ++messages_on_the_way_;

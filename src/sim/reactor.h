@@ -27,7 +27,7 @@ public:
     base::Result<void> send(world::Address to, base::Bytes payload) override;
     world::Task<void> room(world::Address to) override;
 
-    // False when the inbox is full.
+    // Returns false if the inbox is full.
     bool deliver(const world::Frame& frame);
 
 private:
@@ -68,8 +68,8 @@ private:
     void take_messages();
     void schedule_wake();
 
-    // Events outlive reactors, so they hold the one that they are for by this, and do nothing once
-    // it is gone.
+    // Events outlive reactors, so an event holds its reactor by a Ref, and does nothing once the
+    // reactor is gone.
     struct Ref {
         Node& node;
         std::uint64_t start;

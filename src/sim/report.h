@@ -12,7 +12,7 @@
 
 namespace distkv::sim {
 
-// What the clients of a run saw. An operation whose outcome nobody knows is unknown, not failed.
+// The operations that the clients of a run saw. One without a known outcome is unknown, not failed.
 struct Operations {
     std::uint64_t definite = 0;
     std::uint64_t unknown = 0;

@@ -19,19 +19,19 @@ struct Stage {
     EventQueue events;
     Trace trace;
     FaultCounts faults{};
-    world::MarkCounts marks{};  // Of worlds that have ended.
+    world::MarkCounts marks{};  // Summed over the worlds that have ended.
     base::Rng rng;
     Weather weather = Weather::calm();
-    bool peers_are_strangers = false;    // Until they are introduced, as with sockets.
+    bool peers_are_strangers = false;    // Peers must be introduced first, as with sockets.
     std::set<base::NodeId> good_clocks;  // Their walls never err.
-    base::NodeId ran_last;               // Whose program has run last; a checker may reset it.
-    Trace::Lines diary;                  // What nodes log, with its time; empty: nobody reads it.
+    base::NodeId ran_last;               // The node whose program ran last; a checker may reset it.
+    Trace::Lines diary;  // Receives the nodes' log lines with their time; may be empty.
 
     [[nodiscard]] TrueTime now() const { return events.now(); }
 
     [[nodiscard]] bool may_err(base::NodeId node) const { return !good_clocks.contains(node); }
 
-    // A wall clock was wrong at some time.
+    // Whether any wall clock was wrong at some time.
     [[nodiscard]] bool walls_erred() const {
         return count(Fault::kClockOffset) + count(Fault::kClockJumpForward) +
                    count(Fault::kClockJumpBack) + count(Fault::kClockFreeze) >

@@ -22,7 +22,7 @@ public:
           changed_(streams.world_.scheduler()) {
         exchange_.hold(end, [this, &streams] {
             changed_.wake_all();
-            streams.run_();  // May be the end of this stream.
+            streams.run_();  // May destroy this stream.
         });
     }
     ~SimStream() override {

@@ -30,7 +30,7 @@ enum class TraceKind : std::uint8_t {
 
 class Trace {
 public:
-    // Receives one line per event; for people who look for the reason of a difference.
+    // Receives one line per event, for finding out why two runs differ.
     using Lines = std::function<void(std::string_view line)>;
     void print_to(Lines lines) { lines_ = std::move(lines); }
 

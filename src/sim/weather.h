@@ -27,12 +27,12 @@ struct Weather {
     std::uint32_t disk_slow_ppm = 0;
     time::Duration disk_slow_max{};
 
-    // Of crashes, partitions, jumps and the like: mean time between two such events.
+    // Mean time between two troubles: crashes, partitions, clock jumps and the like.
     time::Duration trouble_every{};
 
     // Knobs that are no faults, but whose values shift what can happen.
     std::size_t outbox_bytes_max = 0;
-    std::size_t sector_bytes = 512;  // A device writes so much whole or not at all.
+    std::size_t sector_bytes = 512;  // The unit that a device writes atomically.
 
     [[nodiscard]] bool has(Fault fault) const { return on[static_cast<std::size_t>(fault)]; }
 
@@ -42,7 +42,7 @@ struct Weather {
     static Weather draw(base::Rng rng, time::Duration run_length);
 };
 
-// What every oscillator of the simulated planet keeps to, and what its nodes are told.
+// The drift bound that every simulated oscillator keeps, and that the nodes are told.
 inline constexpr time::Drift kDeclaredDrift = time::kServerDrift;
 
 }  // namespace distkv::sim
