@@ -20,7 +20,7 @@ std::unexpected<base::Error> no_list() {
                       "expected \"*\" or entity tags in double quotes, with commas between");
 }
 
-// Takes the tag that `rest` begins with. Commas may stand in it, so a list cannot be cut at them.
+// Takes the first tag off `rest`. A tag may contain commas, so a list cannot be split at them.
 base::Result<EntityTag> take_tag(base::ByteView& rest) {
     EntityTag tag{.weak = rest.starts_with("W/")};
     rest.remove_prefix(tag.weak ? 2 : 0);

@@ -1,5 +1,5 @@
-// Versions of what is at a URL, as HTTP names them (RFC 9110 8.8.3, 13.1): ETag: "v7", If-Match:
-// "v7", W/"v8", If-None-Match: *.
+// Entity tags: HTTP's names for the versions of a resource (RFC 9110 8.8.3, 13.1).
+//     ETag: "v7"     If-Match: "v7", W/"v8"     If-None-Match: *
 #pragma once
 
 #include <optional>
@@ -22,7 +22,7 @@ base::Bytes to_text(const EntityTag& tag);
 
 // The list of an If-Match or If-None-Match; views of its field.
 struct EntityTags {
-    bool any = false;  // "*": whatever there is, if there is something.
+    bool any = false;  // "*": matches any version, if the resource exists.
     std::vector<EntityTag> tags;
 
     // If-Match compares strongly: a weak tag is equal to nothing. If-None-Match compares weakly.
@@ -34,7 +34,7 @@ struct EntityTags {
 
 base::Result<EntityTags> parse_entity_tags(base::ByteView list);
 
-// Of all fields of this name together; nothing when there is none.
+// Parses all fields of this name as one list. Returns nullopt if there is no such field.
 base::Result<std::optional<EntityTags>> find_entity_tags(HttpFields fields, base::ByteView name);
 
 }  // namespace distkv::wire

@@ -64,7 +64,7 @@ base::Error FrameDecoder::damage() const {
     const std::size_t length = word_at(0);
     const std::string what = "a frame of " + std::to_string(length) + " bytes";
     if (length > payload_bytes_max_) {
-        // How a TLS connection begins, and how it is refused.
+        // The first bytes of a TLS handshake, and of a TLS alert.
         const base::ByteView begin{buffer_.data(), 2};
         if (begin == "\x16\x03" || begin == "\x15\x03") {
             return {base::Errc::kCorrupt,

@@ -1,5 +1,5 @@
-// Bytes between peers, cut into frames. Pure: whoever owns a socket feeds what it reads and sends
-// what this returns.
+// Cuts the bytes between peers into frames. Pure: the owner of a socket feeds in what it reads, and
+// sends what this returns.
 //
 //     0        4        8
 //     +--------+--------+-------- ... ----+
@@ -29,7 +29,7 @@ namespace distkv::wire {
 
 inline constexpr std::size_t kFrameHeaderBytes = 8;
 
-// What stands before a payload.
+// Returns the header for a payload.
 std::array<char, kFrameHeaderBytes> frame_header(base::ByteView payload);
 
 // Writes header and payload to a place with room for both.
@@ -37,7 +37,7 @@ void write_frame(char* to, base::ByteView payload);
 
 void append_frame(base::Bytes& out, base::ByteView payload);
 
-// The length of the frame whose header these bytes begin with, header included. For bytes that we
+// Returns the size of the frame at the start of `encoded`, header included. Only for bytes that we
 // encoded ourselves.
 std::size_t frame_size_at(base::ByteView encoded);
 
@@ -47,8 +47,8 @@ class FrameDecoder {
 public:
     explicit FrameDecoder(std::size_t payload_bytes_max) : payload_bytes_max_(payload_bytes_max) {}
 
-    // Frames that begin later may carry this much. A connection starts with a small limit, so that
-    // a stranger cannot make us hold much before we know who it is.
+    // Sets the limit for later frames. A connection starts with a small limit, so that an
+    // unidentified peer cannot make us buffer much.
     void set_payload_bytes_max(std::size_t bytes) { payload_bytes_max_ = bytes; }
 
     // Room for the next read, at least `bytes_min`; filled() says how much of it was used.
@@ -57,16 +57,16 @@ public:
 
     void feed(base::ByteView bytes) { buffer_.feed(bytes); }
 
-    // The next whole frame's payload, valid until the next call of any other member; none when more
-    // bytes are needed; kCorrupt when the stream is damaged, now and for ever.
+    // Returns the next whole frame's payload, valid until the next call of any other member, or
+    // nullopt if more bytes are needed. Fails with kCorrupt, for good, if the stream is damaged.
     base::Result<std::optional<base::ByteView>> next();
 
-    // The same for a hot loop, which makes no Result for every frame; damage() says what is wrong.
+    // Like next(), for hot loops: it builds no Result for each frame. damage() returns the error.
     enum class Found : std::uint8_t { kFrame, kNothingYet, kDamage };
     Found find(base::ByteView& payload) {
         const std::size_t held = buffer_.size();
         if (held < kFrameHeaderBytes) {
-            // A length alone is judged at once: what is too long is not waited for.
+            // Check the length as soon as it is here: do not wait for a frame that is too long.
             return held >= sizeof(std::uint32_t) && word_at(0) > payload_bytes_max_
                        ? Found::kDamage
                        : Found::kNothingYet;

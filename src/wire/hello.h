@@ -20,7 +20,7 @@
 
 namespace distkv::wire {
 
-// Grows when peers of two releases could no longer understand each other.
+// Raise it when peers of two releases could no longer understand each other.
 inline constexpr std::uint8_t kPeerProtocolVersion = 1;
 
 inline constexpr std::size_t kHelloBytes = 53;
@@ -35,7 +35,7 @@ struct Party {
 struct Hello {
     base::ClusterId cluster;
     Party from;
-    std::uint64_t incarnation = 0;  // Differs between two lives of one node.
+    std::uint64_t incarnation = 0;  // Changes with every start of the node.
     Party to;
     bool is_aside =
         false;  // The second connection, for large frames (world/network.h, send_aside).
@@ -48,7 +48,7 @@ base::Bytes encode_hello(const Hello& hello);
 // kCorrupt when these are not the bytes of a hello, kInvalid when the peer speaks another version.
 base::Result<Hello> decode_hello(base::ByteView payload);
 
-// What `mine` and `theirs` disagree about, as kInvalid: another cluster, or not whom we meant.
+// Fails with kInvalid if `theirs` comes from another cluster, or is not addressed to `me`.
 base::Result<void> check_hello(const Hello& theirs, base::ClusterId cluster, Party me);
 
 }  // namespace distkv::wire

@@ -6,7 +6,7 @@
 //   http_target.h     what a path and a query say
 //   entity_tag.h      ETag, If-Match, If-None-Match
 //   problem.h         what an error looks like (RFC 9457)
-// All of them are pure: whoever owns a connection feeds what it reads and sends what these write.
+// All are pure: the owner of a connection feeds in what it reads, and sends what these write.
 #pragma once
 
 #include <optional>
@@ -27,7 +27,7 @@ struct HttpField {
 };
 using HttpFields = std::span<const HttpField>;
 
-// A request that cannot be taken, and the status to answer before closing.
+// Why a request is refused, and the status to answer with before closing.
 struct HttpError {
     int status = 400;
     std::string what;
@@ -37,8 +37,8 @@ struct HttpError {
 
 // How the client of a request wants to be answered.
 struct HttpManner {
-    bool keep_alive = true;  // False: the connection ends behind the answer.
-    bool is_1_0 = false;     // Knows no chunks, and is told that the connection stays.
+    bool keep_alive = true;  // If false, the connection closes after the answer.
+    bool is_1_0 = false;     // HTTP/1.0: no chunks, and keep-alive must be announced.
     bool head_only = false;  // HEAD: the head that GET would have had, and no body.
 
     bool operator==(const HttpManner&) const = default;
@@ -46,11 +46,11 @@ struct HttpManner {
 
 [[nodiscard]] bool same_name(base::ByteView left, base::ByteView right);
 
-// The first field of this name.
+// Returns the value of the first field of this name.
 [[nodiscard]] std::optional<base::ByteView> find_field(HttpFields fields, base::ByteView name);
 
-// Whether a field of this name, a list with commas, has this item (Connection: close). Letters'
-// case does not matter.
+// Whether a field of this name has this item in its comma-separated list (Connection: close). Case
+// does not matter.
 [[nodiscard]] bool has_item(HttpFields fields, base::ByteView name, base::ByteView item);
 
 // Takes the first item off a list with commas, without blanks around it.
@@ -58,7 +58,7 @@ base::ByteView take_item(base::ByteView& list);
 
 [[nodiscard]] bool is_token(base::ByteView text);  // RFC 9110 5.6.2: methods, names of fields.
 
-// Without blanks and tabs at both ends.
+// Strips blanks and tabs from both ends.
 [[nodiscard]] base::ByteView trimmed(base::ByteView text);
 
 // "Not Found"; empty for a status that has no name here.

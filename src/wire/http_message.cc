@@ -86,7 +86,7 @@ bool HttpMessageReader::read_phase() {
     return false;
 }
 
-// The line at at_, without its end.
+// Takes the line at at_, without its line ending.
 bool HttpMessageReader::take_line(const LineBound& bound, Place& line) {
     const base::ByteView rest = buffer_.view().substr(at_);
     const std::size_t end = std::min(rest.size(), bound.bytes_left);
@@ -150,7 +150,7 @@ bool HttpMessageReader::read_field() {
             431, "There are more than " + std::to_string(limits_.fields_max) + " header fields.");
     }
     if (trails) {
-        ++trailers_;  // Nobody asked for any: looked at, and dropped.
+        ++trailers_;  // Trailers are validated, and dropped.
     } else {
         places_.push_back(field);
     }
@@ -198,8 +198,8 @@ std::optional<HttpFraming> HttpMessageReader::framing(bool is_1_0) {
             }
         }
     }
-    // RFC 9112 6.3 lets equal lengths pass. No client sends two, and what stands in between may
-    // read the other one.
+    // RFC 9112 6.3 allows two equal lengths. But no client sends two, and an intermediary may read
+    // the other one.
     if (lengths > 1 || encodings > 1) {
         fail(400, "Content-Length or Transfer-Encoding stands there twice.");
         return std::nullopt;
@@ -257,7 +257,7 @@ bool HttpMessageReader::read_chunk_line() {
     if (!take_line({kBytesMax, kBytesMax, 400, "The line before a chunk is"}, place)) {
         return false;
     }
-    // Extensions mean nothing to us, but they are no place to hide things in either.
+    // We ignore extensions, but still check their bytes.
     const base::ByteView line = view(place);
     const auto bytes = parse_unsigned(line.substr(0, line.find(';')), 16);
     if (!bytes || !std::ranges::all_of(line, is_field_byte)) {
@@ -312,8 +312,8 @@ bool HttpMessageReader::read_until_close() {
     return true;
 }
 
-// What stood between chunks is given up before more is received: a body in chunks of one byte takes
-// no more memory than any other.
+// Drops the framing between chunks before more is received, so that a body in chunks of one byte
+// takes no more memory than any other.
 void HttpMessageReader::compact() {
     if (phase_ >= Phase::kChunkLine && phase_ <= Phase::kTrailers) {
         const std::size_t end = body_.begin + body_.length;

@@ -8,9 +8,9 @@
 //                                                ^`------------------ next -----'     ^
 //                                                 `-> kTrailers ----------------------'
 //
-// Nothing is passed on that two parties could read in two ways (request smuggling): lines end with
-// CR LF and nothing else, names touch their colons, folded lines and lengths that contradict each
-// other are errors. What is found depends on the bytes alone, never on how they arrive.
+// To prevent request smuggling, it accepts nothing that two parties could read differently: lines
+// must end with CR LF, no blank may precede a colon, and folded lines and contradictory lengths are
+// errors. The result depends on the bytes alone, never on how they arrive.
 #pragma once
 
 #include <cstddef>
@@ -40,7 +40,7 @@ struct HttpFraming {
     std::optional<std::uint64_t> length;
     bool chunked = false;
 
-    // One is announced; of chunks it may turn out to be empty.
+    // Whether a body is announced. A chunked one may turn out to be empty.
     [[nodiscard]] bool has_body() const { return chunked || length.value_or(0) > 0; }
 };
 
@@ -53,19 +53,19 @@ public:
     [[nodiscard]] const HttpLimits& limits() const { return limits_; }
     void set_body_bytes_max(std::size_t bytes) { limits_.body_bytes_max = bytes; }
 
-    // kStartLine: the first line is there; judge it, and read on. kHead: so are the fields; say how
-    // the body is framed, then read on. kWhole: so is the body; drop() the message when it has been
-    // dealt with. kError is for ever.
+    // kStartLine: the first line is complete; check it, and read on. kHead: the fields are
+    // complete; say how the body is framed, then read on. kWhole: the body is complete; drop() the
+    // message after handling it. kError is permanent.
     enum class Step : std::uint8_t { kStartLine, kHead, kWhole, kNothingYet, kError };
     Step read();
     void drop();
 
-    // After kHead. Refuses what is too long.
+    // Call one of these after kHead. A body that is too long is refused.
     void expect_length(std::uint64_t bytes);
     void expect_chunks();
     void expect_until_close();
 
-    // The other side sends no more; read on. An error, if that leaves a message in pieces.
+    // Call at the end of the stream, then read on. An incomplete message is then an error.
     void close() { closed_ = true; }
 
     // Views of the message, valid until the buffer is fed.
@@ -73,7 +73,7 @@ public:
     [[nodiscard]] HttpFields fields();
     [[nodiscard]] base::ByteView body() const;
 
-    // Content-Length and Transfer-Encoding; none, and an error, where they contradict.
+    // Reads Content-Length and Transfer-Encoding. Fails the message (nullopt) if they conflict.
     std::optional<HttpFraming> framing(bool is_1_0);
 
     void fail(int status, std::string what);
@@ -101,13 +101,13 @@ private:
         Place value;
     };
     struct LineBound {
-        std::size_t bytes_left;  // Its end included.
-        std::size_t bytes_max;   // What the limit was to begin with.
-        int status;              // Of the error when there is no end within it.
+        std::size_t bytes_left;  // Including the line ending.
+        std::size_t bytes_max;   // The original limit.
+        int status;              // The error status if the line exceeds the limit.
         std::string_view what;
     };
 
-    // Each reads on from at_; false: nothing more can be done with what there is.
+    // Each reads on from at_, and returns false if it can make no more progress.
     bool read_phase();
     bool read_start_line();
     bool read_field();
@@ -133,14 +133,14 @@ private:
     bool closed_ = false;
 
     // Places count from the first byte of the message; the buffer may move.
-    std::size_t at_ = 0;        // What follows is yet to be read.
-    std::size_t searched_ = 0;  // Bytes behind at_ that hold no LF.
+    std::size_t at_ = 0;        // The first byte not read yet.
+    std::size_t searched_ = 0;  // Bytes after at_ that are known to hold no LF.
     Place start_line_;
     std::vector<FieldPlace> places_;
     std::size_t field_bytes_ = 0;  // Of fields and trailers so far.
     std::size_t trailers_ = 0;
-    Place body_;                 // Of chunks: those so far, moved together.
-    std::uint64_t missing_ = 0;  // Of the body, or of the chunk.
+    Place body_;                 // If chunked: the chunks so far, moved together.
+    std::uint64_t missing_ = 0;  // Bytes still to come of the body, or of the chunk.
 
     std::vector<HttpField> fields_;  // Views of places_.
     std::optional<HttpError> error_;

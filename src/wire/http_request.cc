@@ -85,7 +85,7 @@ void HttpRequestDecoder::judge_line() {
     }
 }
 
-// The head is there: is it one to go on with, and how long is the body?
+// Validates the complete head, and determines the length of the body.
 void HttpRequestDecoder::judge_head() {
     const Line first = line();
     const bool is_1_0 = first.version == "HTTP/1.0";
@@ -115,7 +115,7 @@ void HttpRequestDecoder::judge_head() {
 void HttpRequestDecoder::check_expectation() {
     const auto expected = find_field(reader_.fields(), "Expect");
     waits_ = false;
-    if (!expected || manner_.is_1_0) {  // RFC 9110 10.1.1: of 1.0 it is to be ignored.
+    if (!expected || manner_.is_1_0) {  // RFC 9110 10.1.1: ignore it in HTTP/1.0.
         return;
     }
     if (!same_name(*expected, "100-continue")) {

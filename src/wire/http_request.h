@@ -1,4 +1,4 @@
-// What a client asks over HTTP/1.0 or 1.1, cut out of a stream that arrives in pieces of any size.
+// Decodes HTTP/1.0 and 1.1 requests from a stream that arrives in pieces of any size.
 // A request is handed out when all of its body is there; nothing of it is copied.
 //
 //     decoder.feed(bytes);                   // or space(), filled()
@@ -20,10 +20,10 @@ struct HttpRequest {
     base::ByteView method;  // As sent: methods are case-sensitive.
     base::ByteView target;  // As sent; parse_http_target() says what it means.
     HttpFields fields;
-    base::ByteView body;  // Without the marks of its chunks.
+    base::ByteView body;  // Without chunk framing.
     HttpManner manner;
     HttpFraming framing;
-    bool waits = false;  // Of kHead: no body comes before kHttpContinue.
+    bool waits = false;  // With kHead: the client sends no body before kHttpContinue.
 };
 
 class HttpRequestDecoder {
@@ -38,14 +38,14 @@ public:
     void feed(base::ByteView bytes) { reader_.buffer().feed(bytes); }
 
     enum class Found : std::uint8_t {
-        // `request`, valid until the next call of any member.
+        // `request` is complete, and valid until the next call of any member.
         kRequest,
-        // The head of a request that has a body, told before it: `request` lacks the body. Refuse
-        // it (401, 412, 413) and close, before more is held for it; or send kHttpContinue, if it
-        // waits for that, and go on.
+        // The head of a request that has a body; `request` lacks the body so far. Either refuse it
+        // (401, 412, 413) and close, before the body is buffered, or go on, after sending
+        // kHttpContinue if the client waits for that.
         kHead,
         kNothingYet,
-        // Now and for ever: answer what error() says, and close.
+        // Permanent: answer with error(), and close.
         kError
     };
     Found find(HttpRequest& request);
@@ -61,7 +61,7 @@ private:
         base::ByteView target;
         base::ByteView version;
     };
-    // The first line again: views of it do not outlast what is received.
+    // Splits the first line anew, since views of it do not survive further input.
     [[nodiscard]] Line line() const;
     void judge_line();
     void judge_head();
@@ -70,9 +70,9 @@ private:
 
     HttpMessageReader reader_;
     HttpManner manner_;    // Of the request whose head was read last.
-    HttpFraming framing_;  // The same.
+    HttpFraming framing_;  // Of the same request.
     bool waits_ = false;
-    bool must_be_dropped_ = false;  // It was handed out.
+    bool must_be_dropped_ = false;  // The current request has been handed out.
 };
 
 }  // namespace distkv::wire

@@ -50,7 +50,7 @@ base::Result<std::optional<HttpResponse>> HttpResponseDecoder::next() {
     }
 }
 
-// "HTTP/1.1 200 OK"; what stands behind the status is for people, and may be missing.
+// "HTTP/1.1 200 OK". The text after the status is for people, and may be missing.
 void HttpResponseDecoder::judge_line() {
     const base::ByteView line = reader_.start_line();
     const base::ByteView status = line.substr(std::min(line.size(), kVersionBytes + 1));

@@ -1,6 +1,5 @@
-// What a server answers over HTTP/1.1, cut out of a stream that arrives in pieces of any size. For
-// a client's side: joining a cluster, benchmarks, tests. Interim answers (100 Continue) are passed
-// over.
+// Decodes HTTP/1.1 responses from a stream that arrives in pieces of any size. For a client's side:
+// joining a cluster, benchmarks, tests. Interim responses (100 Continue) are skipped.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +17,7 @@ struct HttpResponse {
     int status = 0;
     HttpFields fields;
     base::ByteView body;
-    bool keep_alive = true;  // False: nothing more can be asked on this connection.
+    bool keep_alive = true;  // If false, this connection takes no more requests.
 };
 
 class HttpResponseDecoder {
@@ -29,14 +28,14 @@ public:
     void filled(std::size_t bytes) { reader_.buffer().filled(bytes); }
     void feed(base::ByteView bytes) { reader_.buffer().feed(bytes); }
 
-    // The next answer is to a HEAD: it speaks of a body that does not come.
+    // The next response answers a HEAD: it describes a body that does not come.
     void expect_head_only() { head_only_ = true; }
 
-    // The other side sends no more, which ends a body without a length.
+    // Call at the end of the stream, which ends a body without a length.
     void close() { reader_.close(); }
 
-    // The next whole response, valid until the next call of any member; none when more bytes are
-    // needed; kCorrupt, now and for ever, when this is no HTTP or more of it than the limits allow.
+    // Returns the next whole response, valid until the next call of any member, or nullopt if more
+    // bytes are needed. Fails with kCorrupt, for good, if this is no HTTP or exceeds the limits.
     base::Result<std::optional<HttpResponse>> next();
 
 private:
@@ -48,7 +47,7 @@ private:
     bool keep_alive_ = true;
     bool is_1_0_ = false;
     bool head_only_ = false;
-    bool must_be_dropped_ = false;  // It was handed out.
+    bool must_be_dropped_ = false;  // The current response has been handed out.
 };
 
 }  // namespace distkv::wire

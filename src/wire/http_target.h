@@ -1,6 +1,6 @@
-// What the target of an HTTP request says: "/v1/keys/a%2Fb?level=eventual" is the segments "v1",
-// "keys", "a/b" and the parameter "level" = "eventual". Keys may hold any bytes: %XX is each of
-// them, so a slash inside a segment is %2F, and "." and ".." mean themselves.
+// Parses the target of an HTTP request: "/v1/keys/a%2Fb?level=eventual" is the segments "v1",
+// "keys", "a/b" and the parameter "level" = "eventual". Keys may hold any bytes, written as %XX: a
+// slash inside a segment is %2F, and "." and ".." have no special meaning.
 #pragma once
 
 #include <optional>
@@ -28,13 +28,13 @@ struct HttpTarget {
     bool operator==(const HttpTarget&) const = default;
 };
 
-// Of a path, of a whole URL as proxies send it (whose host is not looked at), or of "*". A plus is
-// a blank in a query, as forms have it, and itself in a path. kInvalid: a '%' without two
-// hexadecimal digits behind it, another form, or too many parts.
+// Accepts a path, a whole URL as proxies send it (the host is ignored), or "*". A plus means a
+// blank in a query, as in forms, but not in a path. Fails with kInvalid on any other form, on a '%'
+// without two hexadecimal digits after it, and on too many parts.
 base::Result<HttpTarget> parse_http_target(base::ByteView target);
 
-// Appends "/" and the segment, or "?" or "&" and the parameter, everything that could be
-// misunderstood as %XX.
+// Appends "/" and the segment, or "?" or "&" and the parameter. Bytes that could be misunderstood
+// are encoded as %XX.
 void append_path_segment(base::Bytes& target, base::ByteView segment);
 void append_query_parameter(base::Bytes& target, base::ByteView name, base::ByteView value);
 

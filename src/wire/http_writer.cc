@@ -48,7 +48,7 @@ void append_status_line(base::Bytes& out, int status) {
     out += kEnd;
 }
 
-// What is not said is what the version of the client means anyway.
+// Omits the field if the default of the client's HTTP version is right.
 void append_connection(base::Bytes& out, const HttpManner& manner) {
     if (!manner.keep_alive) {
         append_field(out, "Connection", "close");
@@ -63,7 +63,7 @@ void append_http_answer(base::Bytes& out, const HttpAnswer& answer) {
     append_status_line(out, answer.status);
     append_fields(out, answer.fields);
     append_connection(out, answer.manner);
-    // RFC 9110 8.6: 204 has no length; 304 would speak of what GET had sent.
+    // RFC 9110 8.6: 204 has no length, and that of a 304 would describe the body of a GET.
     const bool bodiless = answer.status == 204 || answer.status == 304;
     if (!bodiless) {
         append_field(out, "Content-Length", std::to_string(answer.body.size()));
@@ -88,7 +88,7 @@ void HttpStreamWriter::begin(base::Bytes& out, const HttpAnswer& answer) {
 
 void HttpStreamWriter::piece(base::Bytes& out, base::ByteView bytes) {
     if (bytes.empty() || manner_.head_only) {
-        return;  // A chunk of nothing would be the end.
+        return;  // An empty chunk would end the body.
     }
     if (manner_.is_1_0) {
         out += bytes;

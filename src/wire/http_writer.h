@@ -1,5 +1,5 @@
-// Encodes responses and requests over HTTP/1.1. What frames a message (Content-Length,
-// Transfer-Encoding, Connection) is written here and is nobody else's to say.
+// Encodes responses and requests over HTTP/1.1. It writes the fields that frame a message
+// (Content-Length, Transfer-Encoding, Connection) itself; callers must not supply them.
 #pragma once
 
 #include "base/bytes.h"
@@ -7,7 +7,7 @@
 
 namespace distkv::wire {
 
-// What a client that waits with its body is sent.
+// The interim response for a client that waits before it sends its body.
 inline constexpr base::ByteView kHttpContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 
 // CR, LF and other control characters in a value become blanks, so that no value can pretend to be
@@ -20,9 +20,8 @@ struct HttpAnswer {
 };
 void append_http_answer(base::Bytes& out, const HttpAnswer& answer);
 
-// An answer that is written as it comes about: begin, any number of pieces, end. For a client of
-// HTTP/1.0, which knows no chunks, the end of the connection is the end, so `manner` says
-// afterwards that it must be closed.
+// Writes an answer incrementally: begin, any number of pieces, end. HTTP/1.0 has no chunks, so for
+// such a client the body ends with the connection, and keep_alive() returns false.
 class HttpStreamWriter {
 public:
     // `answer.body` is not used.

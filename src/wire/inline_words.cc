@@ -40,7 +40,7 @@ bool InlineWords::at_blank() const {
     return read_ == line_.size() || is_blank(line_[read_]);
 }
 
-// The byte or the escape at read_, inside double quotes.
+// Consumes the byte or the escape at read_, inside double quotes.
 void InlineWords::take_escaped() {
     char byte = line_[read_++];
     if (byte == '\\' && read_ + 2 < line_.size() && line_[read_] == 'x') {
@@ -58,8 +58,8 @@ void InlineWords::take_escaped() {
     line_[written_++] = byte;
 }
 
-// From behind the opening quote to behind the closing one; false when there is none, or when
-// something is glued to it.
+// Consumes from after the opening quote through the closing one. Returns false if there is no
+// closing quote, or if something other than a blank follows it.
 bool InlineWords::take_quoted(char quote) {
     while (read_ < line_.size()) {
         if (line_[read_] == quote) {

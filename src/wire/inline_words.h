@@ -1,6 +1,6 @@
-// Splits a command as a person types it into words, with the rules of redis-cli: blanks separate;
-// "..." holds together and knows \xHH \n \r \t \b \a and \ before anything else; '...' holds
-// together and knows \'. What follows a closing quote must be a blank.
+// Splits a typed command into words, by the rules of redis-cli. Blanks separate words. "..."
+// quotes, with the escapes \xHH \n \r \t \b \a and \ before anything else. '...' quotes, with the
+// escape \'. A blank must follow a closing quote.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@ namespace distkv::wire {
 
 class InlineWords {
 public:
-    // Words are unquoted where they stand: `line` is overwritten, and the words are views of it.
+    // Words are unquoted in place: `line` is overwritten, and the words are views of it.
     explicit InlineWords(std::span<char> line) : line_(line) {}
 
     enum class Found : std::uint8_t { kWord, kEnd, kUnbalancedQuotes };

@@ -14,7 +14,7 @@
 namespace distkv::wire {
 namespace {
 
-// Boost.JSON writes 1.5 as 1.5E0, which is right and unpleasant.
+// Boost.JSON would write 1.5 as 1.5E0, which is valid but ugly.
 void append_number(std::string& text, double number) {
     std::array<char, 32> digits{};
     const auto [end, error] = std::to_chars(digits.data(), digits.data() + digits.size(), number);

@@ -1,5 +1,5 @@
-// JSON for machines: a value, its text on one line, and the reading of a text. Names keep the order
-// in which they were added.
+// JSON for machines: a value type, a one-line serialiser and a parser. Members keep the order in
+// which they were added.
 #pragma once
 
 #include <cstdint>
@@ -34,13 +34,13 @@ public:
 
     [[nodiscard]] std::string line() const;
 
-    // What it is, if it is that; a number only if it is whole and not negative.
+    // Each is empty unless the value has that type. number() needs a whole, non-negative one.
     [[nodiscard]] const std::string* text() const { return std::get_if<std::string>(&value_); }
     [[nodiscard]] std::optional<std::uint64_t> number() const;
     [[nodiscard]] std::optional<bool> yes() const;
     [[nodiscard]] const Array* items() const { return std::get_if<Array>(&value_); }
     [[nodiscard]] const Object* members() const { return std::get_if<Object>(&value_); }
-    // The first member of that name; null: none, or no object.
+    // Returns the first member of that name, or null if there is none or this is no object.
     [[nodiscard]] const Json* find(std::string_view name) const;
 
 private:
@@ -51,7 +51,7 @@ private:
         value_;
 };
 
-// kInvalid, saying where it ends to be JSON. Somebody who nests very deep is refused as well.
+// Fails with kInvalid, saying where the text stops being JSON. Very deep nesting is refused too.
 base::Result<Json> parse_json(std::string_view text);
 
 }  // namespace distkv::wire

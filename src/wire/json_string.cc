@@ -36,7 +36,7 @@ Lead lead_of(unsigned char byte) {
     return {};
 }
 
-// Of text that begins with a byte above 0x7f.
+// `text` must begin with a byte above 0x7f.
 Character character_at(base::ByteView text) {
     const Lead lead = lead_of(static_cast<unsigned char>(text[0]));
     std::size_t bytes = 1;

@@ -7,7 +7,7 @@
 namespace distkv::wire {
 namespace {
 
-// A buffer that something large has blown up is given back once it is empty.
+// A buffer that has grown beyond this is freed once it is empty.
 constexpr std::size_t kKeptBytesMax = std::size_t{256} << 10;
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Bytes that have been received and not yet taken, in one piece. Every decoder of a stream keeps
-// what it was fed in one of these.
+// A contiguous buffer of bytes that have been received and not yet taken. Every stream decoder
+// keeps its input in one.
 //
 // Bytes are moved at most a constant number of times however they arrive: the room doubles, and
 // what is left moves to the front only when space runs out behind. What has been taken stays in
@@ -33,7 +33,7 @@ public:
         begin_ += bytes;
     }
 
-    // Closes the gap when bytes `from` to `to` of what is held are wanted no more.
+    // Removes the bytes from `from` to `to`, and closes the gap.
     void erase(std::size_t from, std::size_t to);
 
 private:

@@ -2,7 +2,7 @@
 //   resp_request.h   decodes what clients ask (a server's side)
 //   resp_writer.h    encodes what is answered, in either version
 //   resp_reply.h     decodes what is answered (a client's side)
-// All of them are pure: whoever owns a connection feeds what it reads and sends what these write.
+// All are pure: the owner of a connection feeds in what it reads, and sends what these write.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace distkv::wire {
 
-// What a client understands: 2 until it says HELLO 3.
+// The protocol version of a client: 2 until it sends HELLO 3.
 enum class RespVersion : std::uint8_t { k2 = 2, k3 = 3 };
 
 // A request as a client encodes it: an array of bulk strings.

@@ -1,7 +1,7 @@
 // The lines that RESP is made of: "$5\r\n", "*2\r\n", ":-7\r\n". Shared by both decoders.
 //
-// What is found depends on the bytes alone, never on how they arrive: a line that is not whole yet
-// can become anything, and nothing is said about it before.
+// The result depends on the bytes alone, never on how they arrive: a line is not judged before it
+// is complete.
 #pragma once
 
 #include <algorithm>
@@ -21,8 +21,8 @@ enum class RespLine : std::uint8_t {
     kBareReturn  // A CR that no LF follows.
 };
 
-// The line that `bytes` begin with, without its end; `next` is where the following one begins. The
-// first `searched` bytes are known to hold no CR.
+// Sets `line` to the first line of `bytes`, without its ending, and `next` to the start of the
+// following one. The first `searched` bytes are known to hold no CR.
 inline RespLine take_resp_line(base::ByteView bytes, std::size_t bytes_max, base::ByteView& line,
                                std::size_t& next, std::size_t searched = 0) {
     const std::size_t end = std::min(bytes.size(), bytes_max);
@@ -43,7 +43,7 @@ inline RespLine take_resp_line(base::ByteView bytes, std::size_t bytes_max, base
     return RespLine::kWhole;
 }
 
-// A number in its only form: no plus, no leading zeros, no "-0", 64 bits.
+// Accepts only the canonical form: no plus, no leading zeros, no "-0", 64 bits.
 std::optional<std::int64_t> parse_resp_integer(base::ByteView text);
 
 }  // namespace distkv::wire

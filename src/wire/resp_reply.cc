@@ -72,7 +72,7 @@ bool is_big_number(base::ByteView text) {
     return !digits.empty() && digits.find_first_not_of("0123456789") == base::ByteView::npos;
 }
 
-// False when the line is none for a value of this kind.
+// Returns false if the line is invalid for a value of this kind.
 bool set_scalar(RespValue& value, base::ByteView line) {
     switch (value.kind) {
         case Kind::kInteger: {
@@ -126,8 +126,8 @@ base::Result<std::optional<RespValue>> RespReplyDecoder::next() {
     return std::unexpected(*error_);
 }
 
-// The value just read goes to the innermost list that waits for one, which may complete that one,
-// and so on. True when nothing waits any more.
+// Adds the value just read to the innermost open list. That may complete the list, and so on
+// outwards. Returns true if the whole reply is complete.
 bool RespReplyDecoder::close_what_is_whole() {
     while (!open_.empty()) {
         open_.back().value.items.push_back(std::move(value_));
@@ -137,7 +137,7 @@ bool RespReplyDecoder::close_what_is_whole() {
         Open whole = std::move(open_.back());
         open_.pop_back();
         if (whole.is_attribute) {
-            attributes_ = std::move(whole.value.attributes);  // Of an attribute before this one.
+            attributes_ = std::move(whole.value.attributes);  // From an earlier attribute.
             for (RespValue& item : whole.value.items) {
                 attributes_.push_back(std::move(item));
             }
@@ -185,7 +185,7 @@ base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_value() {
     return step;
 }
 
-// Makes value_ one of this kind that takes so many bytes of the stream, if the limits allow it.
+// Starts a new value_ of this kind, and counts it and its `bytes` against the limits.
 base::Result<void> RespReplyDecoder::begin(Kind kind, std::size_t bytes) {
     taken_ += bytes;
     ++items_;
@@ -248,7 +248,7 @@ base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_items(char type, bas
         std::cmp_greater(*announced, limits_.items_max)) {
         return corrupt("an invalid count");
     }
-    // An attribute takes along what the ones before it said of the same value.
+    // An attribute carries along the earlier attributes of the same value.
     TRY(begin(is_null ? Kind::kNull : *kind_with_items(type), next));
     searched_ = 0;
     buffer_.take(next);
@@ -264,7 +264,7 @@ base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_items(char type, bas
     if (open_.size() == limits_.depth_max) {
         return too_many(limits_.depth_max, "levels");
     }
-    // The count is a stranger's word: items are appended as they come.
+    // The count is untrusted, so reserve nothing: items are appended as they come.
     open_.push_back({std::exchange(value_, {}), items, is_attribute});
     return Step::kOpened;
 }

@@ -1,6 +1,5 @@
-// What a server answers over RESP, in either version, cut out of a stream that arrives in pieces of
-// any size and made into trees of values. For a client's side: the cli, benchmarks, simulated
-// clients, tests.
+// Decodes RESP replies of either version into trees of values, from a stream that arrives in pieces
+// of any size. For a client's side: the cli, benchmarks, simulated clients, tests.
 #pragma once
 
 #include <cstddef>
@@ -32,15 +31,15 @@ struct RespValue {
         kVerbatim,  // `text` begins with its format and a colon.
         kMap,       // `items` are key, value, key, value.
         kSet,
-        kPush,  // Told without being asked: not the answer to anything.
+        kPush,  // Unsolicited: not the answer to any request.
     };
 
     Kind kind = Kind::kNull;
-    std::int64_t integer = 0;  // Of kBoolean: 0 or 1.
+    std::int64_t integer = 0;  // For kBoolean: 0 or 1.
     double real = 0;
     base::Bytes text;
     std::vector<RespValue> items;
-    std::vector<RespValue> attributes;  // What came with it, as `items` of a map.
+    std::vector<RespValue> attributes;  // RESP3 attributes, laid out as `items` of a map.
 
     bool operator==(const RespValue&) const = default;
 };
@@ -63,11 +62,11 @@ public:
     void filled(std::size_t bytes) { buffer_.filled(bytes); }
     void feed(base::ByteView bytes) { buffer_.feed(bytes); }
 
-    // The next whole reply; none when more bytes are needed; kCorrupt, now and for ever, when this
-    // is not RESP, or more of it than the limits allow.
+    // Returns the next whole reply, or nullopt if more bytes are needed. Fails with kCorrupt, for
+    // good, if this is not RESP or exceeds the limits.
     base::Result<std::optional<RespValue>> next();
 
-    // Bytes held, and values begun, that belong to no reply handed out yet.
+    // Whether no bytes are buffered and no reply is partly read.
     [[nodiscard]] bool idle() const { return buffer_.size() == 0 && open_.empty(); }
 
 private:
@@ -80,7 +79,7 @@ private:
 
     enum class Step : std::uint8_t { kValue, kOpened, kNothingYet };
     base::Result<Step> read_value();
-    // `line` is the first one, without its type; what follows it begins at `next`.
+    // `line` is the value's first line, without its type byte. The rest begins at `next`.
     base::Result<Step> read_scalar(char type, base::ByteView line);
     base::Result<Step> read_bytes(char type, base::ByteView line, std::size_t next);
     base::Result<Step> read_items(char type, base::ByteView line, std::size_t next);
@@ -91,7 +90,7 @@ private:
     ReceiveBuffer buffer_;
     std::vector<Open> open_;             // Outermost first.
     RespValue value_;                    // The one just read.
-    std::vector<RespValue> attributes_;  // Of the value that begins next.
+    std::vector<RespValue> attributes_;  // For the next value.
     std::size_t taken_ = 0;              // Bytes of the reply that is being read.
     std::size_t items_ = 0;
     std::size_t searched_ = 0;  // Bytes at the front that hold no CR.

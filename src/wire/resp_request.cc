@@ -18,8 +18,8 @@ constexpr std::size_t kEndBytes = 2;  // CR LF
 // Places and views for this many arguments stay with an idle connection.
 constexpr std::size_t kKeptArgumentsMax = 1024;
 
-// Nearly every number: up to eight digits, whole. Returns the bytes of digits and line end; 0: look
-// more closely.
+// Fast path for a complete number of up to eight digits. Returns the bytes of digits and line
+// ending, or 0 if the slow path must decide.
 std::size_t quick_number(const char* bytes, std::size_t left, std::int64_t& number) {
     constexpr std::size_t kDigitsMax = 8;
     const std::size_t end = std::min(left, kDigitsMax);
@@ -150,7 +150,7 @@ RespRequestDecoder::Step RespRequestDecoder::read_array_header() {
             (limits_.stranger ? "unauthenticated multibulk length" : "invalid multibulk length") +
             at_most(limits_.arguments_max));
     }
-    // The count is a stranger's word: room is made for what arrives, not for what is announced.
+    // The count is untrusted: make room for what arrives, not for what is announced.
     bulks_missing_ = static_cast<std::size_t>(count);
     places_.clear();
     return Step::kWhole;
@@ -280,8 +280,8 @@ RespArguments RespRequestDecoder::hand_out() {
     return views_;
 }
 
-// What a request with many arguments has left behind. Not before the next one is looked for: the
-// caller has views.
+// Frees the memory of a request with many arguments. This must wait for the next find(), because
+// the caller holds views until then.
 void RespRequestDecoder::give_back_room() {
     views_ = {};
     if (bulks_missing_ == 0) {

@@ -1,14 +1,14 @@
-// What a client asks over RESP, cut out of a stream that arrives in pieces of any size:
+// Decodes RESP requests from a stream that arrives in pieces of any size:
 //
 //     *2\r\n$3\r\nGET\r\n$1\r\na\r\n     an array of bulk strings, as libraries send it
 //     GET "a\x00b"\r\n                   inline, as a person types it: blanks separate, quotes hold
 //                                        together, \xHH \n \r \t \b \a inside double quotes
 //
-// Empty lines, empty arrays and null arrays ask nothing and are passed over, as Redis does. Where
-// Redis does not look (the LF of a header, the CRLF behind a bulk) this looks.
+// Empty lines, empty arrays and null arrays are skipped, as in Redis. Unlike Redis, this checks the
+// LF of a header and the CRLF after a bulk.
 //
 // Nothing is copied: an argument is a view of what was received. Nothing is allocated either, once
-// the largest request so far has been seen; what only a large one needed is given back.
+// the largest request so far has been seen. Memory that only a large one needed is freed.
 //
 //     decoder.feed(bytes);                   // or space(), filled()
 //     RespArguments request;
@@ -30,7 +30,7 @@
 
 namespace distkv::wire {
 
-// The name of a command, then what it is given; never empty.
+// The name of a command, then its arguments; never empty.
 using RespArguments = std::span<const base::ByteView>;
 
 struct RespLimits {
@@ -38,9 +38,9 @@ struct RespLimits {
     std::size_t bulk_bytes_max = base::limits::kRespBulkBytesMax;
     std::size_t inline_bytes_max = base::limits::kRespInlineBytesMax;
     std::size_t request_bytes_max = base::limits::kRespRequestBytesMax;
-    bool stranger = false;  // Only for how an error is worded.
+    bool stranger = false;  // Not authenticated. Only changes the wording of errors.
 
-    // Before a client has said who it is.
+    // The limits before a client has authenticated.
     static RespLimits for_strangers();
 };
 
@@ -48,7 +48,7 @@ class RespRequestDecoder {
 public:
     explicit RespRequestDecoder(RespLimits limits) { set_limits(limits); }
 
-    // For what is decoded from now on.
+    // Applies to what is decoded from now on.
     void set_limits(const RespLimits& limits);
 
     // Room for the next read, at least `bytes_min`; filled() says how much of it was used.
@@ -56,15 +56,15 @@ public:
     void filled(std::size_t bytes) { buffer_.filled(bytes); }
     void feed(base::ByteView bytes) { buffer_.feed(bytes); }
 
-    // The next whole request. The span is valid until the next find(); the bytes that it shows stay
-    // in place until space() or feed(), so all that was read at once may be kept by its views.
-    // kError, now and for ever: error() says what is wrong, in Redis's words, and the connection is
+    // Finds the next whole request. The span is valid until the next find(). The bytes that it
+    // shows stay in place until space() or feed(), so the caller may keep views of all requests of
+    // one read. kError is permanent: error() describes it in Redis's words, and the connection is
     // of no more use.
     enum class Found : std::uint8_t { kRequest, kNothingYet, kError };
     Found find(RespArguments& request);
     [[nodiscard]] const base::Error& error() const { return *error_; }
 
-    // The same where speed does not matter.
+    // Like find(), for callers to which speed does not matter.
     base::Result<std::optional<RespArguments>> next();
 
     // Bytes held that belong to no request handed out yet.
@@ -85,7 +85,7 @@ private:
     Step read_bulks();
     Step read_bulk_header();
     Step read_inline();
-    // Of "*12\r\n", from behind the first byte; `name` is Redis's for such a number.
+    // Reads the number of "*12\r\n", after the first byte. `name` is Redis's name for it.
     Step read_number(std::int64_t& number, std::string_view name, std::string_view too_long);
     Step fail(std::string what);
     RespArguments hand_out();
@@ -95,7 +95,7 @@ private:
     ReceiveBuffer buffer_;
 
     // How far the request at the front has been read.
-    std::size_t at_ = 0;  // What follows is yet to be read (inline: searched for LF).
+    std::size_t at_ = 0;  // The first byte not read yet (inline: not searched for LF).
     std::size_t bulks_missing_ = 0;
     std::int64_t bulk_bytes_ = -1;  // Of the bulk whose header has been read.
     std::vector<Place> places_;

@@ -25,7 +25,7 @@ Result<std::optional<RespSkimmer::Reply>> RespSkimmer::next(ByteView& in) {
     if (broken_) {
         return fail(Errc::kCorrupt, "a reply behind one that was none");
     }
-    broken_ = true;  // Unless we get to an end below.
+    broken_ = true;  // Reset below, unless an error returns early.
     if (missing_ == 0) {
         items_ = 0;
     }
@@ -48,7 +48,7 @@ Result<std::optional<RespSkimmer::Reply>> RespSkimmer::next(ByteView& in) {
     return reply_;
 }
 
-// False: it is not whole yet, and what there is of it is held.
+// Returns false, and keeps the partial line in held_, if the line is not complete yet.
 Result<bool> RespSkimmer::take_line(ByteView& in, ByteView& line) {
     if (std::exchange(held_is_over_, false)) {
         held_.clear();
@@ -82,7 +82,7 @@ Result<bool> RespSkimmer::take_line(ByteView& in, ByteView& line) {
     }
 }
 
-// `line`: the first one of a value.
+// `line` is the first line of a value.
 Result<void> RespSkimmer::begin_value(ByteView line) {
     if (line.empty() || kTypes.find(line[0]) == ByteView::npos) {
         return fail(Errc::kCorrupt, "a reply of no known type");
@@ -115,7 +115,7 @@ Result<void> RespSkimmer::begin_value(ByteView line) {
     return {};
 }
 
-// The rest of a bulk, if there is one. False: more is needed.
+// Skips the rest of a bulk, if there is one. Returns false if more bytes are needed.
 Result<bool> RespSkimmer::take_bulk(ByteView& in) {
     if (skipping_ > kEndBytes) {
         const std::size_t bytes = std::min(skipping_ - kEndBytes, in.size());

@@ -1,6 +1,6 @@
-// What a server answers over RESP version 2, passed over: how each reply began and where it ended.
-// For clients that ask a million times a second and want to know no more than whether it went well;
-// resp_reply.h makes values of replies, which costs ten times as much.
+// Skims RESP 2 replies: it reports only how each one begins, and finds its end. For clients that
+// ask a million times a second and only need to know whether it went well. resp_reply.h builds
+// values from replies, which costs ten times as much.
 //
 // Nothing is copied but a line that arrives in pieces, however large a reply is.
 #pragma once
@@ -17,12 +17,12 @@ class RespSkimmer {
 public:
     struct Reply {
         char type;            // '+', '-', ':', '$' or '*'.
-        bool is_null;         // Of '$' and '*'.
-        base::ByteView line;  // Of '+', '-' and ':', what was said; until the next call.
+        bool is_null;         // For '$' and '*'.
+        base::ByteView line;  // The text of '+', '-' and ':'; valid until the next call.
     };
 
-    // Takes from the front of `in` up to the end of a reply. None: `in` is empty, more is needed.
-    // kCorrupt: this is not RESP 2, or more of it than base/limits.h allows; for good.
+    // Consumes `in` up to the end of a reply. Returns nullopt if `in` ran out first. Fails with
+    // kCorrupt, for good, if this is not RESP 2 or exceeds the bounds of base/limits.h.
     base::Result<std::optional<Reply>> next(base::ByteView& in);
 
 private:

@@ -16,7 +16,7 @@ constexpr std::size_t kHeaderBytesMax = 1 + 20 + 2;  // Type, 64 bits in decimal
 template <class Integer>
 char* write_header(char* to, char type, Integer value) {
     *to++ = type;
-    if (value >= 0 && value <= 9) {  // Most of them.
+    if (value >= 0 && value <= 9) {  // The common case.
         *to++ = static_cast<char>('0' + value);
     } else {
         to = std::to_chars(to, to + kHeaderBytesMax, value).ptr;

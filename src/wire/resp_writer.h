@@ -11,8 +11,8 @@
 //     set, push of n     ~n, >n               *n
 //     attribute          |n                   nothing
 //
-// What announces n things (array, map, set, push, attribute) is followed by the calls that write
-// them; nobody counts.
+// After an array, map, set, push or attribute of n items, the caller must write those items. The
+// writer does not count them.
 #pragma once
 
 #include <cstddef>
@@ -43,7 +43,7 @@ public:
     void integer(std::int64_t value);
     void bulk(base::ByteView bytes);
     void null();
-    void null_array();  // Of an EXEC that did not happen: version 2 has a null of its own for it.
+    void null_array();  // For an aborted EXEC: version 2 has a separate null for it.
     void boolean(bool value);
     // As "%.17g", like Redis 7.0: integers below 1e17 have no exponent. "inf", "-inf", "nan".
     void real(double value);
@@ -51,7 +51,7 @@ public:
     // `format` has three letters, "txt" or "mkd".
     void verbatim(base::ByteView format, base::ByteView text);
 
-    // A whole reply that another writer of the same version has made.
+    // Appends a whole reply that another writer of the same version has made.
     void encoded(base::ByteView reply) {
         if (reply.starts_with('-')) {
             note_error(reply.substr(1));
@@ -64,8 +64,8 @@ public:
     void map(std::size_t pairs);
     void set(std::size_t items);
     void push(std::size_t items);
-    // Pairs that tell about the reply that follows them. False: the client knows no attributes,
-    // nothing was written, and the pairs must not be.
+    // Begins pairs that describe the reply after them. Returns false, and writes nothing, if the
+    // client knows no attributes. The caller must then skip the pairs.
     [[nodiscard]] bool attribute(std::size_t pairs);
 
 private:
