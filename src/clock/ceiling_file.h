@@ -19,8 +19,8 @@ public:
     // `name`: the file's name without the ending of the copy.
     CeilingFile(world::World& world, const std::string& name);
 
-    // Zero when neither copy exists. kCorrupt when none can be read: then nobody knows how far the
-    // clock had come, and the node must not stamp.
+    // Returns zero if neither copy exists. Fails with kCorrupt if neither can be read: it is then
+    // unknown how far the clock had come, and the node must not stamp.
     world::Task<base::Result<time::Hlc>> load();
 
     // On an error either copy may hold either ceiling; the old one still counts.

@@ -48,7 +48,7 @@ Task<void> DurableClock::catch_up() {
     co_await world_.sleep_for(std::clamp(ahead, time::Duration::zero(), window));
 }
 
-// Meanwhile time goes on from where an earlier life may have been.
+// Meanwhile, the time runs on from where an earlier run may have been.
 void DurableClock::ask_first() {
     if (MUTANT(clock_start_is_believed)) {
         return;
@@ -88,7 +88,7 @@ Task<void> DurableClock::keep() {
             static_cast<void>(co_await raise(clock_.wanted_ceiling(wall)));
             continue;
         }
-        // Either answer, woken or not, means: look again.
+        // Woken or timed out, check again.
         static_cast<void>(co_await world::with_deadline(
             world_.scheduler(), world_.mono_now() + kLookEvery, wait_until_wanted()));
     }
@@ -110,9 +110,8 @@ Task<Result<void>> DurableClock::rest() {
     co_return Result<void>();
 }
 
-// Before the time is known there is nothing to keep a ceiling above but the last one, and each
-// start would take stamps further ahead. So it is raised by no more than makes this start another
-// incarnation.
+// Before the time is known, a new ceiling could only build on the last one, and each start would
+// push stamps further ahead. So raise it only enough to give this start a new incarnation.
 Task<void> DurableClock::begin() {
     while (!co_await raise(clock_.ceiling().ahead_by(1us))) {
     }
@@ -123,7 +122,7 @@ Task<void> DurableClock::begin() {
     may_stamp_ = true;
 }
 
-// False: the disk has not taken it, and has had time to recover.
+// Returns false if the write failed, after a pause that lets the disk recover.
 Task<bool> DurableClock::raise(time::Hlc ceiling) {
     const Result<void> saved = co_await file_.save(ceiling);
     if (!saved) {
@@ -199,7 +198,7 @@ void DurableClock::watch(const time::ClockReading& reading) {
     }
     strayed_ = time::saturating_add(strayed_, *jump);
     if (!lead_ && std::chrono::abs(strayed_) > unquestioned_) {
-        standing_ = std::min(standing_, time::Standing::kAlone);  // Nobody has agreed on this.
+        standing_ = std::min(standing_, time::Standing::kAlone);  // The new time is unconfirmed.
     }
     world_.log().warn("wall_clock_jumped", {{"by_us", time::to_micros(*jump)}});
 }

@@ -1,5 +1,5 @@
-// How long many things took: counts in buckets of which four make a doubling, so a quantile read
-// from them is off by a quarter at most. To record one is a handful of instructions.
+// A latency histogram with four buckets for each doubling, so a quantile read from it is off by at
+// most a quarter. Recording takes a handful of instructions.
 //
 //     0 .. 4.1 us | .. 5.1 | .. 6.1 | .. 7.2 | .. 8.2 | .. 10.2 | ...  .. 17.2 s | longer
 //
@@ -18,12 +18,12 @@ namespace distkv::metrics {
 
 class Histogram {
 public:
-    // What is shorter than a system call, or longer than patience, needs no closer look.
+    // Durations shorter than a system call, or very long ones, need no finer buckets.
     static constexpr unsigned kShortestBits = 12;  // Of nanoseconds.
     static constexpr unsigned kLongestBits = 34;
     static constexpr unsigned kStepBits = 2;
 
-    // The first holds what is shorter than all, the last what is longer.
+    // Plus two: the first bucket holds all shorter durations, the last all longer ones.
     static constexpr std::size_t kBuckets =
         2 + (std::size_t{kLongestBits - kShortestBits} << kStepBits);
 
@@ -38,7 +38,7 @@ public:
         return time::Duration(static_cast<std::int64_t>(nanos_));
     }
 
-    // The longest that a bucket holds; the last one has no such end.
+    // The upper bound of a bucket. The last bucket has none.
     static constexpr time::Duration end_of(std::size_t bucket) {
         const std::uint64_t steps = (std::uint64_t{1} << kStepBits) + (bucket & kStepMask);
         return time::Duration(static_cast<std::int64_t>(

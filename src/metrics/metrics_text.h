@@ -1,5 +1,5 @@
-// What a node counts, as Prometheus reads it (text exposition 0.0.4). A family is begun once, and
-// all its samples follow:
+// Writes metrics in the text format of Prometheus (exposition 0.0.4). Begin a family once, then
+// write all its samples:
 //
 //     text.family("distkv_connections", Kind::kGauge, "Clients that are connected.");
 //     text.sample({{"protocol", "resp"}}, open);
@@ -8,7 +8,7 @@
 //     # TYPE distkv_connections gauge
 //     distkv_connections{protocol="resp"} 7
 //
-// Names say the unit, and of counters that they only grow: distkv_log_bytes_total,
+// A name gives the unit, and that of a counter ends in _total: distkv_log_bytes_total,
 // distkv_request_seconds.
 #pragma once
 

@@ -1,5 +1,5 @@
-// What travels with a request, from the client through every layer to the replica that answers it.
-// Layers read what is theirs and pass the rest on.
+// The context of a request. It travels from the client through every layer to the replica that
+// answers. Each layer reads its own fields and passes the rest on.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +14,10 @@
 
 namespace distkv::model {
 
-// Who asks, for people: it stands beside what it wrote.
+// Identifies the client for people. It is recorded with the client's writes.
 struct Client {
-    base::Bytes name;  // As it calls itself, else its address; at most kClientNameBytesMax.
-    RegionId region;   // Where it is; 0: not known.
+    base::Bytes name;  // The name it gives itself, else its address; at most kClientNameBytesMax.
+    RegionId region;   // 0 if not known.
 
     bool operator==(const Client&) const = default;
 };
@@ -26,25 +26,25 @@ inline constexpr std::size_t kClientNameBytesMax = 64;
 struct Context {
     KeyspaceId keyspace;  // At least 1.
     Level level = Level::kStrong;
-    std::uint64_t age_max_ms = 0;    // Of kBounded.
-    time::Hlc seen;                  // Of kSession.
-    std::optional<time::Hlc> as_of;  // A read of the past: what there was at that moment.
+    std::uint64_t age_max_ms = 0;    // For kBounded.
+    time::Hlc seen;                  // For kSession.
+    std::optional<time::Hlc> as_of;  // If set, reads the state as of that moment.
     Client client;
     WriteLevel write_level = WriteLevel::kKeyspace;
 
-    // Not encoded: the node that the client has asked sees to it.
+    // Not encoded: the node that the client has asked handles it.
     OnLag on_lag = OnLag::kRedirect;
 
-    // Until when somebody waits for the answer. Not encoded: each call between nodes says how much
-    // time is left, because their clocks differ.
+    // The deadline of the request. Not encoded: each call between nodes says how much time is left,
+    // because their clocks differ.
     time::Budget budget;
 
-    // Where layers add what they did; null: nobody wants to know. Encoded is only whether somebody
-    // does. It stands until the request is answered.
+    // If not null, layers add what they did to it. Only its presence is encoded. It must live until
+    // the request is answered.
     Explanation* explanation = nullptr;
 
-    // Where it is written what the answer is worth; null: nobody wants to know. Not encoded. It
-    // stands until the request is answered.
+    // If not null, receives the level that the answer reached. Not encoded. It must live until the
+    // request is answered.
     Certificate* certificate = nullptr;
 
     bool operator==(const Context& other) const {

@@ -1,5 +1,5 @@
-// What stands before the effects in every entry of a shard's log. All of it is there from the first
-// day, so that a log written by one version can be read by the next; most of it is empty in most
+// The header before the effects in every entry of a shard's log. All parts exist from the first
+// release, so that a log written by one version can be read by the next. Most are empty in most
 // entries, and an empty part costs one bit.
 //
 //     byte    version, 1
@@ -25,16 +25,16 @@
 
 namespace distkv::model {
 
-// Names one proposal for ever, so that a retry across leaders happens once.
+// Identifies one proposal for ever, so that a retry across leaders takes effect once.
 struct ProposalId {
-    std::uint64_t coordinator = 0;  // The node that asks,
-    std::uint64_t incarnation = 0;  // in which of its lives,
-    std::uint64_t sequence = 0;     // counting from 1; 0: none.
+    std::uint64_t coordinator = 0;  // The node that asks.
+    std::uint64_t incarnation = 0;  // Which start of that node.
+    std::uint64_t sequence = 0;     // Counts from 1; 0 means no id.
 
     auto operator<=>(const ProposalId&) const = default;
 };
 
-// Sixteen bytes that nobody looks into; all zero: none.
+// An opaque id of sixteen bytes. All zero means no id.
 template <class Tag>
 struct WideId {
     std::array<std::uint8_t, 16> bytes{};

@@ -1,5 +1,5 @@
-// What happens in a partition, for nodes whose clients wait for it. Events ride on the log: each
-// replica has the same ones under the same stamps, so a listener can go on at any of them.
+// The events of a partition, for nodes whose clients wait for them. Events travel in the log: each
+// replica has the same ones under the same stamps, so a listener can continue at any replica.
 // See docs/decisions/0030-events.md.
 #pragma once
 
@@ -35,14 +35,14 @@ struct EventQuery {
     std::uint64_t policy_version = 0;
     SlotId slot;
     Topic topic = Topic::kChanges;
-    time::Hlc after;  // Zero: answers at once, with no events, where a listener can begin.
+    time::Hlc after;  // If zero, the answer comes at once, with no events, and says where to begin.
 
     bool operator==(const EventQuery&) const = default;
 };
 
 struct EventPage {
     time::Hlc until;          // Never zero. The next query asks for what comes after it.
-    std::uint64_t epoch = 0;  // Of the home. When it changes, writes may have been taken back.
+    std::uint64_t epoch = 0;  // The home's epoch. If it changes, writes may have been taken back.
     bool is_from_home = false;
     bool has_gap = false;  // Events before these are missing.
     std::vector<Event> events;

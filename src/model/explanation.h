@@ -1,5 +1,5 @@
-// What became of a request, step by step: each layer adds what it decided and how long that took.
-// Only of requests whose client asked for it; the others carry none.
+// A trace of a request, step by step: each layer adds what it decided and how long that took. A
+// request carries one only if its client asked for it.
 //
 //     byte    version, 1
 //     varint  steps, at most kStepsMax, then of each: bytes layer, bytes what, varint microseconds,
@@ -29,7 +29,7 @@ public:
         bool operator==(const Step&) const = default;
     };
 
-    // What comes beyond kStepsMax is left out.
+    // Steps beyond kStepsMax are dropped.
     void add(Step step) {
         if (steps_.size() < kStepsMax) {
             steps_.push_back(std::move(step));

@@ -1,9 +1,9 @@
-// Which formats may be written: of log entries, of the directory, of messages between nodes.
+// Feature levels gate the formats of log entries, the directory and messages between nodes.
 //
-// While a cluster is upgraded, nodes with former programs serve beside those with the new one. So
-// what a program brings is written only when every member has said that it can read it: then the
-// directory raises the cluster's level (directory::Cluster::feature_level), for ever. What a level
-// allows, everybody can read; what was written at a lower one is read with defaults.
+// During an upgrade, nodes with older programs serve beside those with the new one. So a new format
+// is written only when every member has said that it can read it: then the directory raises the
+// cluster's level (directory::Cluster::feature_level), for ever. Every node can read what the level
+// allows; data written at a lower level is read with defaults.
 //
 //     level   what it brought
 //     1       the first formats
@@ -13,15 +13,15 @@
 //             regions; branches, streams, standbys, failovers, cuts and orphans; collections;
 //             shared settings; sizes of partitions, memory limits; saved states with later rows
 //
-// Whoever adds a format adds it to the highest level while no program that is out there knows that
-// one, and else adds a level.
+// Add a new format to the highest level if no deployed program knows that level yet. Otherwise add
+// a level.
 #pragma once
 
 #include <cstdint>
 
 namespace distkv::model {
 
-// The highest that this program can read.
+// The highest level that this program can read.
 inline constexpr std::uint64_t kFeatureLevelKnown = 2;
 
 }  // namespace distkv::model

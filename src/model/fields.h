@@ -1,4 +1,4 @@
-// Reads the fields of what a stranger encoded, one by one; an error says which field it was.
+// Decodes untrusted input field by field. An error names the field.
 #pragma once
 
 #include <concepts>
@@ -28,7 +28,7 @@ public:
     base::Result<base::Bytes> bytes(std::string_view what, std::size_t bytes_max) {
         return base::Bytes(TRY(said(what, in_.bytes(bytes_max))));
     }
-    // How many of a kind follow.
+    // Reads a count of the items that follow.
     base::Result<std::uint64_t> count(std::string_view what, std::uint64_t count_max) {
         const std::uint64_t count = TRY(varint(what));
         if (count > count_max) {
@@ -37,7 +37,7 @@ public:
         return count;
     }
     base::Result<bool> flag(std::string_view what) { return TRY(byte(what, 1)) == 1; }
-    // One of an enum whose values go from 0 up to the last.
+    // Reads an enum whose values go from 0 up to `last`.
     template <class Choice>
         requires std::is_enum_v<Choice>
     base::Result<Choice> choice(std::string_view what, Choice last) {
@@ -68,7 +68,7 @@ private:
     base::Decoder& in_;
 };
 
-// The error of a part, in the words of the whole: "operation 3: ...".
+// Prefixes an error with the part that caused it: "operation 3: ...".
 inline std::unexpected<base::Error> error_in(std::string_view what, std::uint64_t number,
                                              base::Error error) {
     error.detail.insert(0, std::string(what) + " " + std::to_string(number) + ": ");

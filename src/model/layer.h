@@ -5,7 +5,7 @@
 
 namespace distkv::model {
 
-// Which of the two a read was answered from: all of it from the memory tier, or not.
+// Where a read was answered from: the memory tier if it had everything, else the store.
 inline constexpr std::string_view kMemoryLayer = "memory";
 inline constexpr std::string_view kStoreLayer = "store";
 

@@ -83,7 +83,7 @@ void Certificate::add(const Certificate& part) {
     if (worth(part) > worth(*this)) {
         *this = part;
     }
-    age_us = age;  // Of the oldest part, which may have reached its level.
+    age_us = age;  // The oldest part's age, even if another part has the weaker level.
 }
 
 }  // namespace distkv::model

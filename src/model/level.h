@@ -22,9 +22,9 @@ enum class Level : std::uint8_t {
 // Says what happens when the nearest branch has not received those writes.
 enum class OnLag : std::uint8_t {
     kRedirect = 0,   // The home answers.
-    kWait = 1,       // The nearest answers as soon as it has.
-    kDowngrade = 2,  // The nearest answers with what it has.
-    kFail = 3,       // Nobody answers.
+    kWait = 1,       // The nearest branch answers once it has them.
+    kDowngrade = 2,  // The nearest branch answers with what it has.
+    kFail = 3,       // The read fails.
 };
 
 // Says who must have a write before it is acknowledged.
@@ -37,18 +37,18 @@ enum class WriteLevel : std::uint8_t {
 std::string_view name_of(Level level);  // "strong"
 std::string_view name_of(OnLag on_lag);
 
-// In small letters. kInvalid: there is none of that name; levels that come later are told apart.
+// Names are lowercase. An unknown one is kInvalid; a planned level gets a message of its own.
 base::Result<Level> parse_level(std::string_view name);
 base::Result<OnLag> parse_on_lag(std::string_view name);
 
 // Says which level an answer reached, how old it may be, and which node gave it.
 struct Certificate {
-    Level level = Level::kStrong;             // That was reached.
-    std::optional<std::uint64_t> age_us = 0;  // At most so old is it; nothing: nobody knows.
+    Level level = Level::kStrong;             // The level reached.
+    std::optional<std::uint64_t> age_us = 0;  // Upper bound on its age; nullopt if unknown.
     time::Hlc at;                             // The latest write that it covers.
-    base::NodeId node;                        // Who answered; 0: nobody yet.
+    base::NodeId node;                        // The node that answered; 0 if none yet.
 
-    // Another part of the same answer: what is worth less, counts.
+    // Merges in another part of the same answer. The weaker part counts.
     void add(const Certificate& part);
     bool operator==(const Certificate&) const = default;
 };

@@ -1,5 +1,5 @@
-// How large a keyspace may become, and what goes when it is full: Redis's `maxmemory` and
-// `maxmemory-policy` (docs/caches.md).
+// How large a keyspace may become, and which keys are evicted when it is full: Redis's `maxmemory`
+// and `maxmemory-policy` (docs/caches.md).
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ struct MemoryLimit {
     Eviction eviction = Eviction::kNone;
 
     [[nodiscard]] bool is_set() const { return bytes > 0; }
-    // Whether a key may be evicted that has an expiry, or has none.
+    // Whether a key may be evicted; `expires` says whether it has an expiry.
     [[nodiscard]] bool may_evict(bool expires) const {
         return eviction != Eviction::kNone && (expires || eviction >= Eviction::kAllkeysLru);
     }

@@ -1,8 +1,8 @@
-// What can be asked of one key, in words that belong to no protocol, and what is answered.
+// The operations on one key, and their answers, independent of any protocol.
 //
-// What each does is what Redis 7 does; src/commands evaluates them. Only the leader turns "in ten
-// seconds" into a moment (Lifetime::Kind::kFor): whoever takes it from a client may be slow to pass
-// it on. An action that a reply calls an error has done nothing.
+// Each does what Redis 7 does; src/commands evaluates them. Only the leader turns "in ten seconds"
+// into a moment (Lifetime::Kind::kFor), since the node that takes it from a client may be slow to
+// pass it on. An action that answers with an error has done nothing.
 #pragma once
 
 #include <cstdint>
@@ -17,13 +17,13 @@
 
 namespace distkv::model {
 
-// When a key goes by itself, as a command sets it.
+// When a key expires, as a command sets it.
 struct Lifetime {
     enum class Kind : std::uint8_t {
-        kStays = 0,  // It has none; what it had is taken away.
-        kKeeps = 1,  // As it was.
-        kFor = 2,    // So many milliseconds from now on; not positive: it goes at once.
-        kUntil = 3,  // Milliseconds since 1970; a moment that has come: it goes at once.
+        kStays = 0,  // Never; any expiry is removed.
+        kKeeps = 1,  // The expiry is unchanged.
+        kFor = 2,    // `ms` milliseconds from now; at once if that is not positive.
+        kUntil = 3,  // At `ms` milliseconds since 1970; at once if that has passed.
     };
     Kind kind = Kind::kStays;
     std::int64_t ms = 0;  // Of kFor and kUntil.
@@ -31,12 +31,12 @@ struct Lifetime {
     bool operator==(const Lifetime&) const = default;
 };
 
-// Whether a key is there, and since when it has been as it is: 0@0.0 when it is not. Every write
-// that changes what people see of a key gives it a greater one.
+// The version of a key, or 0@0.0 if it is missing. Every write that visibly changes a key gives it
+// a greater version.
 using Version = Dot;
 
-// Of a key that is missing, what a transaction may watch: that nobody has written to it later than
-// that, not even what is gone again. 0@0.0 only wants it to be missing. No key has such a version.
+// The version with which a transaction watches a missing key: no write may be later than `at`, even
+// one that was deleted again. 0@0.0 only requires it to be missing. No key has such a version.
 inline Version absent_since(time::Hlc at) {
     return {.hlc = at, .origin = {}};
 }
@@ -44,38 +44,38 @@ inline bool is_absence(const Version& version) {
     return version.origin == Origin{};
 }
 
-// Reads its value, if it is a string. Answers MaybeBytes.
+// Reads the value of a string. Answers MaybeBytes.
 struct Get {
     bool operator==(const Get&) const = default;
 };
-// Its length. Answers a number; 0 of no key.
+// Answers the length of a string, or 0 if the key is missing.
 struct GetLength {
     bool operator==(const GetLength&) const = default;
 };
-// Bytes `from` to `to`, both included; negative ones count from the end, -1 is the last. Answers
-// bytes, none of no key (as Redis: an empty string, not nothing).
+// Answers bytes `from` to `to`, both included; negative ones count from the end, -1 is the last. A
+// missing key gives an empty string, not nil, as in Redis.
 struct GetRange {
     std::int64_t from = 0;
     std::int64_t to = -1;
     bool operator==(const GetRange&) const = default;
 };
-// What it is and when it goes. Of a key of any type. Answers KeyInfo.
+// Reads the type and expiry of a key of any type. Answers KeyInfo.
 struct Look {
     bool operator==(const Look&) const = default;
 };
 
-// Over a key of any type. Answers MaybeBytes: nothing, or with `wants_old` what it was; whether it
-// was done says `did_nothing`.
+// Overwrites a key of any type. Answers MaybeBytes: the old value with `wants_old`, else nullopt.
+// `did_nothing` tells whether the condition failed.
 struct Set {
     enum class When : std::uint8_t { kAlways = 0, kAbsent = 1, kPresent = 2, kEquals = 3 };
     base::Bytes value;
     When when = When::kAlways;
-    base::Bytes equals;  // Of kEquals: the string it must be now; another type is an error.
+    base::Bytes equals;  // For kEquals: the string it must be now; another type is an error.
     Lifetime lifetime;
-    bool wants_old = false;  // Then it must have been a string or nothing.
+    bool wants_old = false;  // If set, the key must be a string or missing.
     bool operator==(const Set&) const = default;
 };
-// These keep the lifetime that there is, and begin with an empty string or with zero.
+// The following keep the key's lifetime, and treat a missing key as an empty string or zero.
 //
 // Adds to the end, answers the new length.
 struct Append {
@@ -94,8 +94,8 @@ struct Increment {
     std::int64_t by = 0;
     bool operator==(const Increment&) const = default;
 };
-// By a number as it was written, decimal or what else Redis reads; answers the sum as text, with at
-// most 17 digits behind the point and no exponent.
+// `by` is a number as text, decimal or any other form that Redis reads. Answers the sum as text,
+// with at most 17 digits after the point and no exponent.
 struct IncrementReal {
     base::Bytes by;
     bool operator==(const IncrementReal&) const = default;
@@ -109,15 +109,15 @@ struct GetAndExpire {
     Lifetime lifetime;
     bool operator==(const GetAndExpire&) const = default;
 };
-// Of a key of any type; answers whether there was one: 1 or 0.
+// Deletes a key of any type. Answers 1 if it existed, else 0.
 struct Remove {
     bool operator==(const Remove&) const = default;
 };
-// Of a key of any type; answers whether it was done: 1 or 0. kStays is PERSIST: done when there was
-// something to take away, whatever `when` says. kKeeps does nothing.
+// Sets the expiry of a key of any type. Answers 1 if it did, else 0. kStays is PERSIST: it answers
+// 1 if there was an expiry to remove, whatever `when` says. kKeeps does nothing.
 struct Expire {
-    // kGreater, kLess: than the present expiry; none is the greatest of all. (XX with GT is
-    // kGreater.)
+    // kGreater and kLess compare with the present expiry; no expiry counts as the greatest. (XX
+    // with GT is kGreater.)
     enum class When : std::uint8_t {
         kAlways = 0,
         kHasNone = 1,
@@ -131,15 +131,15 @@ struct Expire {
     bool operator==(const Expire&) const = default;
 };
 
-// Of a key whose time has come, takes away what is left of it; nobody sees a difference. Answers
-// whether there was anything: 1 or 0; or kMore, if a large collection needs another turn.
+// Removes the remains of an expired key; clients see no difference. Answers 1 if there were any,
+// else 0; or kMore, if a large collection needs another turn.
 struct Reap {
     static constexpr std::int64_t kMore = 2;
     bool operator==(const Reap&) const = default;
 };
 
-// Of a key of any type, how many milliseconds it has left. Answers a number: -1 when it stays, -2
-// when there is no such key. (Only who looks at the key knows what time it is there.)
+// Answers how many milliseconds a key of any type has left: -1 if it has no expiry, -2 if it is
+// missing. (Only the node that reads the key knows the time there.)
 struct GetTimeLeft {
     bool operator==(const GetTimeLeft&) const = default;
 };
@@ -176,16 +176,16 @@ struct KeyInfo {
     bool operator==(const KeyInfo&) const = default;
 };
 
-// The bytes of a command's answer; nothing: there was no such key, or nothing was asked for.
+// The bytes of a command's answer; nullopt if the key is missing or no value was asked for.
 using MaybeBytes = std::optional<base::Bytes>;
 
 struct OpReply {
-    // An error is the answer of this one action (a string where a number was asked for), which then
-    // did nothing; the others of the request are not affected. It is kInvalid, and its text is what
-    // Redis would send: "ERR ...", "WRONGTYPE ...".
+    // An error (say, a string where a number was needed) concerns this one action, which then did
+    // nothing. The other actions of the request are not affected. The error is kInvalid, and its
+    // text is what Redis would send: "ERR ...", "WRONGTYPE ...".
     std::variant<MaybeBytes, std::int64_t, KeyInfo, base::Error> answer;
-    Version version;  // Of the key, afterwards.
-    // Of Set and Expire: the condition did not hold. Of a Call: see commands/blocking.h.
+    Version version;  // The key's version after the action.
+    // For Set and Expire: the condition did not hold. For a Call, see commands/blocking.h.
     bool did_nothing = false;
     bool operator==(const OpReply&) const = default;
 };

@@ -1,4 +1,4 @@
-// Who wrote: a region, in one of its incarnations.
+// The origin of a write: a region, in one of its incarnations.
 //
 // A region gets a new incarnation, from the directory, whenever it may have forgotten stamps that
 // others have seen: restored from a backup, or back after having been declared dead. Within one
@@ -33,7 +33,7 @@ struct Origin {
     static base::Result<Origin> decode(base::Decoder& in);
 };
 
-// The name of one write: no two writes of a shard have the same.
+// Identifies one write: no two writes of a shard have the same dot.
 struct Dot {
     time::Hlc hlc;
     Origin origin;

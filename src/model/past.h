@@ -28,19 +28,19 @@ struct PastQuery {
 };
 
 struct PastVersion {
-    time::Hlc at;      // Since when the key was so.
-    KeyInfo info;      // Type 0: it was gone.
-    MaybeBytes value;  // Of a string.
+    time::Hlc at;      // When this version began.
+    KeyInfo info;      // Type 0 means that the key was gone.
+    MaybeBytes value;  // Only for a string.
 
     bool operator==(const PastVersion&) const = default;
 };
 
 struct PastPage {
-    time::Hlc kept_from;   // Nothing is known of what was before. 0: there was nothing.
+    time::Hlc kept_from;   // Nothing is known before this stamp. 0 if there was nothing before.
     bool goes_on = false;  // There are older versions.
     std::vector<PastVersion> versions;
 
-    // It shows nothing that was written later, nor removed later if it shows nothing.
+    // The page reflects no write later than this stamp and, if it is empty, no later removal.
     [[nodiscard]] time::Hlc newest() const {
         return std::max(kept_from, versions.empty() ? time::Hlc{} : versions.front().at);
     }

@@ -43,7 +43,7 @@ Result<Lifetime> decode_lifetime(Fields& in) {
     return lifetime;
 }
 
-// What stands behind the byte of each action.
+// Encodes the fields that follow the byte of each action.
 class ActionEncoder {
 public:
     explicit ActionEncoder(base::Encoder& out) : out_(out) {}
@@ -95,7 +95,7 @@ private:
     base::Encoder& out_;
 };
 
-// The same way back: fills the action that the byte named.
+// The inverse: fills in the action that the byte named.
 class ActionDecoder {
 public:
     explicit ActionDecoder(Fields& in) : in_(in) {}
@@ -225,7 +225,7 @@ Result<void> check_count(std::string_view what, std::size_t count) {
     return {};
 }
 
-// What the fields of fixed and of variable size come to beside keys and values, at most.
+// Upper bounds on the encoded size of all fields other than keys and values.
 constexpr std::size_t kRequestHeadBytesMax = 128;
 constexpr std::size_t kPartHeadBytesMax = 64;
 

@@ -1,8 +1,8 @@
-// What a coordinator asks of one shard, and what comes back. The operations of one request take
-// effect together, in order, each seeing what those before it did; nobody sees a part of them.
+// A coordinator's request to one shard, and the reply. The operations of one request take effect
+// atomically and in order; each sees what those before it did.
 //
-// Both travel in frames between nodes. What is decoded keeps the limits, whoever sent it; whoever
-// makes a request asks check() first, because only there is somebody to whom it can be said.
+// Both travel in frames between nodes. Decoding enforces the limits on any sender. The maker of a
+// request calls check() first, because only there can a violation be reported to the client.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ inline constexpr base::ByteView kCrossSlot =
     "CROSSSLOT Keys in request don't hash to the same slot. Give them the same {hash tag}, or use "
     "a keyspace of one partition, such as SELECT 1";
 
-// Nothing of the request happens unless the key is still as it was.
+// The request does nothing unless the key still has this version.
 struct Watched {
     base::Bytes key;
     Version version;  // Or absent_since().
@@ -31,12 +31,12 @@ struct Watched {
 
 struct Request {
     Context context;
-    std::uint64_t policy_version = 0;  // Of the keyspace, as the asker knows it.
-    ProposalId id;  // Of a request that writes: with it a repetition does nothing twice.
+    std::uint64_t policy_version = 0;  // The keyspace's policy version, as the asker knows it.
+    ProposalId id;                 // Set if the request writes, so that a retry does nothing twice.
     std::uint64_t needs_from = 0;  // The asker needs no more answers to requests below this one.
     std::vector<Watched> watched;
     std::vector<Op> ops;
-    // Instead of all that: every key of the partition that holds this slot goes, and their past.
+    // If set, the request instead deletes all keys of this slot's partition, and their past.
     std::optional<SlotId> clears;
     bool is_repeated = false;  // An earlier attempt at this write may still be on its way.
     bool operator==(const Request&) const = default;
@@ -45,36 +45,36 @@ struct Request {
     [[nodiscard]] bool has_call() const;
 };
 
-// What one operation came to, of several that each answer for themselves.
+// The outcome of one operation, among several that are answered independently.
 struct Done {
     OpReply reply;
     time::Hlc at;                         // When it happened, or as of when it was read.
-    std::optional<std::uint64_t> age_us;  // As a Reply's.
+    std::optional<std::uint64_t> age_us;  // See Reply::age_us.
     bool operator==(const Done&) const = default;
 };
 
 struct Reply {
-    bool watched_changed = false;  // Then nothing happened, and there are no answers.
-    std::vector<OpReply> answers;  // Of each operation.
+    bool watched_changed = false;  // If true, nothing happened and there are no answers.
+    std::vector<OpReply> answers;  // One for each operation.
     time::Hlc at;                  // When it happened, or as of when it was read.
-    // Of a branch in another region than the home: what was acknowledged before that is there.
+    // The reply shows all writes acknowledged this long ago. Set by a branch; the home may set 0.
     std::optional<std::uint64_t> age_us;
-    // Of a write: bit n is set if region n, which is not the home, had it when it was acknowledged.
+    // For a write: bit n is set if region n, not the home, had it when it was acknowledged.
     std::uint64_t replicated_to = 0;
     bool operator==(const Reply&) const = default;
 };
 
-// kInvalid, naming what is wrong, unless decode_request() takes what encode() makes of it: so many
-// watched keys and operations, keys and values of such a size, and all of it within
-// limits::kRequestBytesMax.
+// Fails with kInvalid, naming the problem, unless decode_request() would accept the encoded
+// request. It checks the number of watched keys and operations, the sizes of keys and values, and
+// the total against limits::kRequestBytesMax.
 base::Result<void> check(const Request& request);
 
-// What its key and its values take.
+// The bytes of the operation's key and values.
 std::size_t bytes_of(const Op& op);
 
-// At most how many bytes an answer takes in a Reply. Whoever collects answers stops before they
-// come to more than limits::kRequestBytesMax: thousands of reads in one request may each ask for
-// the largest value.
+// An upper bound on the bytes of an answer in a Reply. Code that collects answers must stop before
+// they exceed limits::kRequestBytesMax: thousands of reads in one request may each ask for the
+// largest value.
 std::size_t bytes_max_of(const OpReply& answer);
 
 // Integers, varints and bytes are those of base/codec.h; "flag" is a byte that is 0 or 1.
@@ -96,9 +96,13 @@ std::size_t bytes_max_of(const OpReply& answer);
 //         1 get_length     nothing
 //         2 get_range      signed varint from, signed varint to
 //         3 look           nothing
-//         4 set            bytes value; byte when; of kEquals: bytes equals; lifetime; flag wants
-//         old 5 append         bytes tail 6 set_range      varint offset, bytes part 7 increment
-//         signed varint by 8 increment_real bytes by 9 get_and_remove nothing
+//         4 set            bytes value; byte when; of kEquals: bytes equals; lifetime;
+//                          flag wants old
+//         5 append         bytes tail
+//         6 set_range      varint offset, bytes part
+//         7 increment      signed varint by
+//         8 increment_real bytes by
+//         9 get_and_remove nothing
 //        10 get_and_expire lifetime
 //        11 remove         nothing
 //        12 expire         lifetime, byte when
@@ -112,7 +116,7 @@ std::size_t bytes_max_of(const OpReply& answer);
 // increment_real have at most kValueBytesMax; the whole has at most kRequestBytesMax.
 inline constexpr std::uint8_t kRequestVersion = 2;
 base::Bytes encode(const Request& request, std::uint8_t version = kRequestVersion);
-// A request that wants an explanation adds to that one; null: it gets none.
+// If the request wants an explanation, its context points to `explanation`, which may be null.
 base::Result<Request> decode_request(base::ByteView bytes, Explanation* explanation = nullptr);
 
 //     byte    version: 2 if it says its age, 3 if it names regions, else 1
@@ -129,7 +133,7 @@ base::Result<Request> decode_request(base::ByteView bytes, Explanation* explanat
 //         dot the version
 //         flag did nothing
 //
-// Longer texts of errors are cut when they are encoded.
+// Longer error texts are truncated when they are encoded.
 base::Bytes encode(const Reply& reply);
 base::Result<Reply> decode_reply(base::ByteView bytes);
 

@@ -1,10 +1,9 @@
-// A walk through the keys of a partition, page by page, for whoever remembers nothing between two
-// pages but one word of 64 bits.
+// A scan of the keys of a partition, page by page. The caller keeps only a 64-bit cursor between
+// two pages.
 //
-// Every key that is there from the first page to the last is in one of them at least once. Pages
-// end between two slots where they can; a slot with very many keys is cut behind a key, which is
-// named by a hash, because a key does not fit into the word. If it is gone by then, the slot begins
-// anew.
+// Every key that exists from the first page to the last appears at least once. Pages end between
+// two slots where they can. A slot with very many keys is split after a key, which the cursor names
+// by a hash, because a key does not fit. If that key is gone by then, the slot begins anew.
 //
 //     question: byte version, 1; varint keyspace, policy version, place, keys wanted at least
 //     answer:   byte version: 2 if it says as of when it is, else 1; varint keys in the partition;
@@ -23,8 +22,8 @@
 
 namespace distkv::model {
 
-// Slot in the upper 14 bits; below them the hash of the key behind which to go on, 0: the slot
-// begins.
+// The cursor. The upper 14 bits are the slot. The rest is the hash of the key to continue after, or
+// 0 for the start of the slot.
 struct ScanPlace {
     std::uint64_t word = 0;
 
@@ -46,7 +45,7 @@ struct Scan {
     KeyspaceId keyspace;
     std::uint64_t policy_version = 0;
     ScanPlace from;
-    std::uint64_t keys_min = 0;  // 0: only how many there are.
+    std::uint64_t keys_min = 0;  // 0 asks only for the number of keys.
     bool operator==(const Scan&) const = default;
 };
 
@@ -59,26 +58,26 @@ struct ScannedKey {
 struct Usage {
     std::uint64_t expiring = 0;  // Keys with an expiry, and deleted ones that are being swept.
     std::uint64_t bytes = 0;     // Of keys and values.
-    std::uint64_t evicted = 0;   // Keys, ever.
+    std::uint64_t evicted = 0;   // Keys evicted so far.
     bool operator==(const Usage&) const = default;
 };
 struct ScanPage {
     std::uint64_t keys_there = 0;   // Expired ones count until they are reaped.
-    std::optional<ScanPlace> next;  // Nothing: the partition ends here.
+    std::optional<ScanPlace> next;  // nullopt at the end of the partition.
     std::vector<ScannedKey> keys;
-    time::Hlc at;  // It shows nothing that was written later. 0: not known.
+    time::Hlc at;  // The page shows no write later than this. 0 if not known.
     Usage usage = {};
     bool operator==(const ScanPage&) const = default;
 };
 
-// Of a whole keyspace.
+// The counts of a whole keyspace.
 struct KeyCount {
     std::uint64_t keys = 0;  // Expired ones count until they are reaped.
-    time::Hlc at;            // As a ScanPage's.
+    time::Hlc at;            // See ScanPage::at.
     Usage usage = {};
 };
 
-// All keys of a page, and how many; beyond it a page ends within a slot.
+// Limits on the number and the total size of a page's keys. Beyond them it ends within a slot.
 inline constexpr std::size_t kScanKeysMax = 4096;
 inline constexpr std::size_t kScanBytesMax = std::size_t{1} << 20;
 

@@ -70,7 +70,7 @@ struct Token {
     std::uint64_t checked = 0;
 };
 
-// Behind the version, without the checksum.
+// `bytes` starts after the version, and excludes the checksum.
 Result<Token> decode(ByteView bytes) {
     base::Decoder decoder(bytes);
     Fields in(decoder);

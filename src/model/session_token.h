@@ -1,6 +1,6 @@
-// A session as clients carry it from one node to another: a short text without meaning to them. It
-// says up to when they have seen everything, so that wherever they read next, they find what they
-// have written, and nothing older than what they have read.
+// An opaque token with which a client carries its session from one node to another. It holds the
+// stamp up to which the client has seen everything. So wherever the client reads next, it finds its
+// own writes, and nothing older than what it has read.
 //
 //     base64url, without padding, of:
 //     byte    version, 1
@@ -12,7 +12,7 @@
 // Today there is one source: 0, for whatever was home. Its epoch is SessionToken::checked. Of
 // several sources the greatest stamp and the least epoch count, which never asks for too little.
 //
-// It proves nothing: who makes one up can only make reads slower, by asking for what is not there.
+// It is not authenticated: a forged token can only slow reads down, by asking for missing writes.
 #pragma once
 
 #include <cstddef>
@@ -37,7 +37,7 @@ struct SessionToken {
 
 std::string to_token(base::ClusterId cluster, time::Hlc seen, std::uint64_t checked = 0);
 
-// kInvalid, and the text says which: it is no token, it is damaged, it is of another cluster.
+// Fails with kInvalid, saying why: the text is no token, is damaged, or is from another cluster.
 base::Result<SessionToken> parse_token(base::ClusterId cluster, std::string_view text);
 
 }  // namespace distkv::model

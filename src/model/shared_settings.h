@@ -13,7 +13,7 @@
 
 namespace distkv::model {
 
-// Names and texts together. The directory is one file of at most 16 MiB, which is written whole.
+// Limit on names and texts together: the directory is one file of at most 16 MiB, written whole.
 inline constexpr std::size_t kSharedBytesMax = std::size_t{1} << 20;
 inline constexpr std::size_t kSharedSettingsMax = 4096;
 
@@ -23,7 +23,7 @@ struct SettingChange {
     enum class Only : std::uint8_t { kAlways, kIfAbsent, kIfPresent };
 
     std::string name;
-    std::optional<std::string> text;  // None: the name is removed.
+    std::optional<std::string> text;  // nullopt removes the name.
     Only only = Only::kAlways;
 
     bool operator==(const SettingChange&) const = default;
@@ -31,7 +31,7 @@ struct SettingChange {
 
 struct SharedSettings {
     std::map<std::string, std::string, std::less<>> texts;
-    std::uint64_t version = 0;  // Grows with each change: what is made of the texts can be kept.
+    std::uint64_t version = 0;  // Grows with each change, so that derived data can be cached.
 
     // Makes all changes, in order, or none. kNotFound: a name is not as `only` requires.
     // kInvalid: the settings would be too many or too large.

@@ -1,4 +1,4 @@
-// A value where it lies in memory. It is valid until anything is written or loaded.
+// A view of a value in memory. It is valid until anything is written or loaded.
 #pragma once
 
 #include "base/bytes.h"

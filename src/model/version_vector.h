@@ -32,7 +32,7 @@ public:
     // How this one stands to the other.
     [[nodiscard]] Causality compared_to(const VersionVector& other) const;
 
-    [[nodiscard]] time::Hlc newest() const;  // Of all origins; 0: nothing was seen.
+    [[nodiscard]] time::Hlc newest() const;  // The maximum over all origins; 0 if empty.
 
     void raise(const Dot& dot);  // Never lowers.
     void join(const VersionVector& other);

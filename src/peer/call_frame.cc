@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint8_t kVersion = 1;
 enum class Kind : std::uint8_t { kQuestion = 1, kAnswer = 2 };
 
-// Longer than anybody waits; what is above it is a mistake.
+// Longer than any real timeout; a larger value is an error.
 constexpr std::uint64_t kPatienceMicrosMax = std::uint64_t{24} * 3600 * 1'000'000;
 constexpr std::size_t kDetailBytesMax = 4096;
 

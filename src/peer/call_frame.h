@@ -1,15 +1,14 @@
-// What two nodes say to each other in a call.
+// The frames of a call between two nodes.
 //
 //     byte    format, 2 (world/switchboard.h)
 //     byte    version, 1
 //     byte    1: a question
-//       varint number, byte service, varint microseconds that the asker waits, the question: the
-//       rest
+//       varint number, byte service, varint timeout in microseconds, the question: the rest
 //     byte    2: an answer
 //       varint number, byte 0, the answer: the rest
 //       varint number, byte code of an error (1 to 7), the detail: the rest
 //
-// The body of a question that goes round by a third node (kPassOn, kForAnother):
+// The body of a question that is relayed by a third node (kPassOn, kForAnother):
 //     varint node, varint reactor, byte service, the question: the rest
 #pragma once
 
@@ -23,14 +22,14 @@
 
 namespace distkv::peer {
 
-// Who is asked. On the wire, so a number is never used again for something else.
+// The service that is asked. These numbers are on the wire, so never reuse one.
 enum class Service : std::uint8_t {
     kPartitions = 1,
     kDirectory = 2,
     kAudits = 3,
     kNews = 4,
-    kPassOn = 5,      // The third node: shall ask whoever is named.
-    kForAnother = 6,  // Whoever was named: is asked by a third, for another.
+    kPassOn = 5,      // Asks the third node to relay a question to the node named.
+    kForAnother = 6,  // A relayed question, as its target gets it from the third node.
     kStreams = 7,
     kCopies = 8,
     kRelays = 9,
@@ -54,7 +53,7 @@ struct Answer {
     base::Result<base::Bytes> outcome;
 };
 
-// What goes round by a third node. To the third it says who is to be asked, from there who asks.
+// A question relayed by a third node. `other` is the target in kPassOn, the asker in kForAnother.
 struct Errand {
     world::Address other;
     Service service = Service::kPartitions;

@@ -75,7 +75,7 @@ Task<Result<Bytes>> Calls::ask(Address to, Service service, Bytes body, time::Du
     return ask_directly(to, service, std::move(body), patience);
 }
 
-// In a detour of its own it would go round for ever.
+// The relay takes no detour of its own, or a question could circle for ever.
 Task<Result<Bytes>> Calls::pass_on(Address from, Bytes body, time::Budget budget) {
     Errand errand = CO_TRY(decode_errand(body));
     const Address to = std::exchange(errand.other, from);
@@ -172,11 +172,11 @@ Task<Result<void>> Calls::finish() {
 }
 
 void Calls::send(Address to, const Answer& answer) {
-    // As good as lost when there is no room: the asker waits, and then knows nothing.
+    // If the outbox is full, the answer is lost: the asker times out with kUnknown.
     static_cast<void>(send(to, encode(answer)));
 }
 
-// Calls know no order. Over an ocean a large one would hold up heartbeats for a second.
+// Calls are unordered, so a large one goes aside: over an ocean it would delay heartbeats a second.
 Result<void> Calls::send(Address to, Bytes frame) {
     return frame.size() > kLargeBytes ? world_.network().send_aside(to, std::move(frame))
                                       : world_.network().send(to, std::move(frame));

@@ -1,12 +1,11 @@
-// Questions between nodes, each with a time that the asker waits, and at most one answer.
+// Calls between nodes: a question with a timeout, and at most one answer.
 //
-// A question may be lost, or come when nobody waits for the answer any more; so may an answer. It
-// is served once, though it may come twice. Whoever asks and hears nothing knows nothing.
+// A question or an answer may be lost, or arrive after the timeout. A question is served once, even
+// if it arrives twice. An asker that gets no answer does not know whether it was served.
 //
-// Where the way to a node is cut, a question goes round by a third node; never by more than one.
+// If the link to a node is cut, a third node relays the question; never more than one.
 //
-//     here ── kPassOn ──► third ── kForAnother ──► whoever is asked: serves it as if asked from
-//     here
+//     here ── kPassOn ──► third ── kForAnother ──► target: serves it as if asked from here
 #pragma once
 
 #include <array>
@@ -29,40 +28,40 @@ struct CallCounts {
     std::uint64_t asked = 0;
     std::uint64_t unanswered = 0;
     std::uint64_t served = 0;
-    std::uint64_t repeated = 0;  // Came again, and were not served again.
+    std::uint64_t repeated = 0;  // Duplicates, which were not served again.
     std::uint64_t too_many = 0;  // Refused: too many were being served.
     std::uint64_t refused = 0;   // Frames that were malformed, or for a service that is not here.
 };
 
 class Calls {
 public:
-    // Ended when the asker no longer waits. An error's code and detail go to the asker.
+    // A handler is cancelled at the asker's timeout. An error's code and detail go to the asker.
     using Handler = std::function<world::Task<base::Result<base::Bytes>>(
         world::Address from, base::Bytes question, time::Budget budget)>;
 
     Calls(world::World& world, world::Switchboard& switchboard);
 
-    // Through whom a node can be asked that is not heard at present; nothing: it is heard, or there
-    // is nobody.
+    // Returns a node that can relay to `to`, if `to` is silent at present. Returns nullopt if `to`
+    // is heard, or if there is no such node.
     using Detour = std::function<std::optional<world::Address>(world::Address to)>;
     void set_detour(Detour detour) { detour_ = std::move(detour); }
 
-    // Once for each service, before frames are received.
+    // Call once for each service, before frames are received.
     void serve(Service service, Handler handler);
 
-    // kUnknown: no answer within `patience`. kRetry: the question has not left this node.
-    // kRedirect: nobody reaches that node, or it is about to stop; it has done nothing. Any other
-    // error is the answer. Of one to this node itself, too.
+    // Fails with kUnknown if no answer comes within `patience`, with kRetry if the question has not
+    // left this node, and with kRedirect if the target is unreachable or about to stop, and has
+    // done nothing. Any other error is the answer. `to` may be this node itself.
     world::Task<base::Result<base::Bytes>> ask(world::Address to, Service service, base::Bytes body,
                                                time::Duration patience);
 
-    // That node has fallen silent: whoever waits for it knows nothing (kUnknown), at once.
+    // Call when a node has fallen silent. All calls that wait for it fail at once with kUnknown.
     void give_up(world::Address silent);
 
-    // Refuses what comes from now on (kRedirect), and returns when what came before is answered.
+    // Refuses new questions (kRedirect), and returns when the earlier ones are answered.
     world::Task<base::Result<void>> finish();
 
-    // Ends the calls that are being served when it is destroyed. It must go before their handlers.
+    // Its destructor cancels the calls that are being served. Destroy it before their handlers.
     class Serving {
     public:
         explicit Serving(Calls& calls) : calls_(calls) {}

@@ -6,7 +6,7 @@ namespace distkv::peer {
 
 namespace {
 
-// More questions than one start ever asks; far less than what lies between two that were drawn.
+// More questions than one start ever asks, and far less than the gap between two random starts.
 constexpr std::uint64_t kOfOneStart = std::uint64_t{1} << 40U;
 
 std::uint64_t distance(std::uint64_t one, std::uint64_t other) {

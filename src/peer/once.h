@@ -1,4 +1,4 @@
-// Which questions of one asker came before, so that a copy that the network made of one is not
+// Detects duplicates among the questions of one asker. A duplicate from the network must not be
 // served: it could do, much later, what the asker has been told did not happen.
 #pragma once
 
@@ -11,17 +11,17 @@ namespace distkv::peer {
 
 class Once {
 public:
-    // Whether it came for the first time. One that comes behind tens of thousands of later ones
-    // counts as repeated.
+    // Whether this number arrives for the first time. One that arrives after tens of thousands of
+    // later ones counts as a duplicate.
     bool is_first(std::uint64_t number);
 
 private:
     static constexpr std::size_t kWindow = std::size_t{1} << 16U;
 
-    // Each start of the asker counts on from a number drawn by lot.
+    // Each start of the asker numbers its questions upwards from a random number.
     struct Start {
         std::uint64_t newest = 0;
-        std::bitset<kWindow> came;  // By the rest of the number.
+        std::bitset<kWindow> came;  // Indexed by the number modulo kWindow.
     };
     Start& start_of(std::uint64_t number);
 
