@@ -36,7 +36,7 @@ Result<void> check_amount(std::int64_t amount) {
                 "a bounded counter moves by amounts above zero, not by " + std::to_string(amount));
 }
 
-// Whether the writer may use so much alone.
+// Checks that the writer may use `wanted` without asking others.
 Result<void> check_slice(const Books& books, std::int64_t wanted, const Lease& lease,
                          const Writer& writer) {
     const std::int64_t used = narrow(books.used(writer.dot.origin));

@@ -1,6 +1,6 @@
 // A counter that never goes below zero, in any region, although regions do not ask each other
-// (escrow: O'Neil, 1986; as a CRDT: Balegas et al., 2015). Who increments makes rights, who
-// decrements spends rights, and rights can be given to others:
+// (escrow: O'Neil, 1986; as a CRDT: Balegas et al., 2015). An increment creates rights, a decrement
+// spends them, and an origin can give rights to others:
 //
 //     rights of i = granted by i + given to i + taken by i
 //                 - spent by i - given by i - taken from i
@@ -12,14 +12,14 @@
 // alone: its *slice*, the total that it may ever have spent and given. Only because of it can the
 // rights of a dead region be taken over, while that region, if it is only cut off, goes on selling:
 //
-//   1. A slice never shrinks, and is never above what is known to have come to the origin and was
-//      not taken from it: held + used of bounded_rights(), asked where all reclaims from that
-//      origin have been seen.
+//   1. A slice never shrinks, and never exceeds the origin's known income less what was taken from
+//      it: held + used of bounded_rights(), asked at a replica that has seen all reclaims from that
+//      origin.
 //   2. An origin uses at most its slice, and only while its lease runs.
-//   3. Reclaiming takes at most what came to the dead origin beyond its slice. What is not known of
-//      it can only be more income: its own grants and what others gave it.
-//   4. Of one dead origin there is one reclaimer at a time. The authority names the next one with
-//      the reclaims before it, and it waits until it has seen them.
+//   3. A reclaim takes at most the dead origin's income beyond its slice. Anything unknown about
+//      that origin can only be more income: its own grants and what others gave it.
+//   4. A dead origin has one reclaimer at a time. The authority tells the next one about the
+//      earlier reclaims, and it waits until it has seen them.
 //
 // By 1 and 3, income less what was taken never falls below the slice, and by 2 use stays within the
 // slice: no rights are ever negative, so what was spent is at most what was granted, in truth. When
@@ -27,8 +27,8 @@
 // If it returns in a new incarnation, the old one's slice is reclaimed once all that the old one
 // did is known: its slice is then what it used.
 //
-// Deleting the key is the authority's, after all leases have ended: a row that was written at the
-// same time survives whole, and without the others' rows it may come to too little.
+// Only the authority may delete the key, after all leases have ended: a concurrently written row
+// survives whole, and without the other rows it may add up to too little.
 #pragma once
 
 #include <cstdint>
@@ -50,7 +50,7 @@ struct Gift {
 struct DeadOrigin {
     model::Origin from;
     std::int64_t leased_total = 0;  // Its slice, as the authority recorded it.
-    model::VersionVector earlier;   // The reclaims before, by others.
+    model::VersionVector earlier;   // The earlier reclaims, by others.
 };
 
 struct Rights {
@@ -60,7 +60,7 @@ struct Rights {
 
 base::Result<std::int64_t> bounded_value(const KeyState& state, time::Hlc now);
 
-// As far as is known here.
+// The rights as far as this replica knows.
 base::Result<Rights> bounded_rights(const KeyState& state, const model::Origin& origin,
                                     time::Hlc now);
 
@@ -68,8 +68,8 @@ base::Result<Rights> bounded_rights(const KeyState& state, const model::Origin& 
 base::Result<Outcome<std::int64_t>> bounded_increment(const KeyState& state, std::int64_t amount,
                                                       const Writer& writer);
 
-// Reply: the value. kInvalid when the slice or the lease does not allow it; kRetry when it does,
-// but what it stands on has not arrived here yet.
+// Reply: the value. Fails with kInvalid if the slice or the lease does not allow it, and with
+// kRetry if they do, but the rights behind the slice have not arrived here yet.
 base::Result<Outcome<std::int64_t>> bounded_decrement(const KeyState& state, std::int64_t amount,
                                                       const Lease& lease, const Writer& writer);
 

@@ -3,8 +3,8 @@
 // commutative and associative by construction. All meaning lies in what a writer puts into its own
 // cell and in how readers join the cells (liveness.h).
 //
-// Why the join: a writer that has collected what it once cleared no longer names it, and a region
-// that has not collected yet would see it again.
+// The join is needed because a writer that has collected what it once cleared no longer names it,
+// and a region that has not collected yet would see it again.
 //
 // On disk and wire, behind a key that names field and dot:
 //
@@ -38,7 +38,7 @@ struct Amount {
     bool operator==(const Amount&) const = default;
 };
 
-// How much of another cell's amount was taken away, by somebody who saw it at that stamp.
+// How much of another cell's amount was taken away, by a writer that saw it at that stamp.
 struct Absorbed {
     time::Hlc at;
     Amount amount;
@@ -63,8 +63,7 @@ struct Cell {
     model::VersionVector clears;
 
     Amount amount;
-    time::Hlc
-        began;  // Since when its owner has been adding: a cell that was collected begins anew.
+    time::Hlc began;  // When its owner began adding: a cell that was collected begins anew.
     Absorptions absorbed;
 
     bool operator==(const Cell&) const = default;
@@ -86,7 +85,7 @@ base::Result<Cell> decode_cell(base::ByteView bytes, const model::Dot& dot);
 // Returns the value of an encoded cell that holds nothing else; otherwise nullopt.
 std::optional<base::ByteView> plain_value(base::ByteView bytes);
 
-// For each origin the newer of both.
+// Keeps the newer of both for each origin.
 void join(Absorptions& into, const Absorptions& other);
 
 }  // namespace distkv::crdt

@@ -1,12 +1,12 @@
-// The frame of a command that knows its type: it runs on what people can see, refuses keys of other
-// types, and a key that it creates has no expiry, whatever an earlier key of that name had.
+// The wrapper for a command on one type. The command runs on the visible state and refuses keys of
+// other types. A key that it creates has no expiry, whatever an earlier key of that name had.
 #pragma once
 
 #include "crdt/writer.h"
 
 namespace distkv::crdt {
 
-// Whether there is anything to read; kInvalid when the key has another type.
+// Whether the key exists with this type. Fails with kInvalid if it has another type.
 inline base::Result<bool> exists_as(const KeyState& state, Type type, time::Hlc now) {
     const Type found = type_at(state, now);
     if (found != type) {

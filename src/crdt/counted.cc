@@ -64,7 +64,7 @@ Result<Outcome<std::int64_t>> add_to_counted(const KeyState& state, Tag tag, Byt
     if (added_here) {
         outcome.effects.push_back(*std::move(added_here));
     } else {
-        // The sum fits, what this origin added to it does not: it is set instead.
+        // The sum fits, but this origin's own total overflows: set the value instead.
         set_counted(state, tag, element, writer, std::to_string(sum), outcome.effects);
     }
     return outcome;

@@ -1,5 +1,5 @@
-// A text to which numbers may be added: a string, a field of a map. Where the text is an integer,
-// or there is none, what shows is the sum; increments made beside a text that is no integer do not.
+// A text that can be incremented: a string, or a field of a map. If the text is an integer or
+// missing, readers see the sum. If it is no integer, concurrent increments do not show.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace distkv::crdt {
 // As Redis reads it: decimal, no sign but '-', no leading zeros, no blanks.
 std::optional<std::int64_t> parse_integer(base::ByteView text);
 
-// What shows of the element under that tag (of what was set); nothing: it does not show.
+// Returns the visible text of an element, or nullopt. `tag` is the tag of what was set.
 std::optional<base::Bytes> counted_text(const KeyState& state, Tag tag, base::ByteView element,
                                         const Header& header);
 
@@ -22,11 +22,11 @@ base::Result<Outcome<std::int64_t>> add_to_counted(const KeyState& state, Tag ta
                                                    base::ByteView element, std::int64_t by,
                                                    const Writer& writer);
 
-// The text in the place of all that is seen, amounts included.
+// Replaces all that the writer sees, amounts included, with the text.
 void set_counted(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
                  base::Bytes text, Effects& effects);
 
-// False: nothing shows, nothing is written.
+// Returns false, and writes nothing, if the element does not show.
 bool remove_counted(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
                     Effects& effects);
 

@@ -11,16 +11,16 @@
 
 namespace distkv::crdt {
 
-// kInvalid, naming the limit, when there are too many or one is too large.
+// These fail with kInvalid, naming the limit, if there are too many elements or one is too large.
 base::Result<void> check_elements(std::span<const base::Bytes> elements);
 base::Result<void> check_count(std::size_t elements);
 base::Result<void> check_element(base::ByteView element);
 base::Result<void> check_value(base::ByteView value);
 
-// In order, each once: one command that names an element twice means it once.
+// Sorts and removes duplicates: a command that names an element twice means it once.
 std::vector<base::ByteView> each_once(std::span<const base::Bytes> elements);
 
-// The elements of a whole state that show under the tag, ascending; what was only added to counts.
+// The visible elements under the tag, ascending, also those only added to. Needs the whole key.
 std::vector<base::Bytes> visible_elements(const KeyState& state, Tag tag);
 
 }  // namespace distkv::crdt

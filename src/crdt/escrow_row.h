@@ -19,9 +19,9 @@ using Shares = std::map<model::Origin, std::int64_t>;
 
 struct EscrowRow {
     std::int64_t granted = 0;  // Rights that its owner made, by incrementing.
-    std::int64_t spent = 0;    // Those that it used up, by decrementing.
-    Shares given;              // Those that it handed to others.
-    Shares taken;              // Those that it took over from origins that are dead.
+    std::int64_t spent = 0;    // Rights that it used up, by decrementing.
+    Shares given;              // Rights that it handed to others.
+    Shares taken;              // Rights that it took over from dead origins.
 
     bool operator==(const EscrowRow&) const = default;
 };
@@ -42,7 +42,7 @@ struct Books {
     [[nodiscard]] EscrowRow row(const model::Origin& origin) const;
     [[nodiscard]] Wide value() const;  // Granted and not spent, as far as is known here.
 
-    // What came to the origin and was not taken from it; and what it has used or handed on.
+    // income(): what came to the origin and was not taken from it. used(): what it spent or gave.
     [[nodiscard]] Wide income(const model::Origin& origin) const;
     [[nodiscard]] Wide used(const model::Origin& origin) const;
     [[nodiscard]] Wide rights(const model::Origin& origin) const {

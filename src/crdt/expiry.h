@@ -1,5 +1,5 @@
-// When a key goes by itself. Of concurrent settings the longest wins, and to persist beats them
-// all; a setting that has seen others replaces them.
+// The expiry of a key. Among concurrent settings the longest wins, and PERSIST beats them all. A
+// setting that has seen others replaces them.
 #pragma once
 
 #include <cstdint>
@@ -9,17 +9,17 @@
 
 namespace distkv::crdt {
 
-// EXPIREAT, in milliseconds since 1970; a time that has come deletes the key. Whether there is such
-// a key.
+// EXPIREAT, in milliseconds since 1970. A time that has passed deletes the key. Reply: whether the
+// key exists.
 base::Result<Outcome<bool>> expire_at(const KeyState& state, std::uint64_t at_ms,
                                       const Writer& writer);
 
-// PERSIST. Whether there was an expiry to take away.
+// PERSIST. Reply: whether there was an expiry to remove.
 base::Result<Outcome<bool>> persist(const KeyState& state, const Writer& writer);
 
 struct Expiry {
     bool exists = false;
-    std::optional<std::uint64_t> at_ms;  // Nothing: it stays.
+    std::optional<std::uint64_t> at_ms;  // nullopt if the key does not expire.
 
     bool operator==(const Expiry&) const = default;
 };

@@ -2,8 +2,8 @@
 // collection, and who owns it. An owned cell is written by its owner only, so that a reader merges
 // at most one cell an origin; the register alone is shared, and its greatest dot wins.
 //
-// Tags are written to disk and order the cells of a key there. A string is read by coming to the
-// first cell of its key: everything that would change what the register means stands before it.
+// Tags are written to disk and order the cells of a key there. A string is read by seeking to the
+// first cell of its key: everything that would change what the register means sorts before it.
 #pragma once
 
 #include <compare>
@@ -48,10 +48,10 @@ constexpr bool has_element(Tag tag) {
 }
 bool is_known(Tag tag);
 
-// What people see. When concurrent writers gave one key different types, all their cells are kept,
-// the greater type shows and the others are reported: what holds many writes beats what holds few.
-// (The earliest was tried on paper: the cells that would have to remember who was first are cleared
-// by removals that did not see the later writes.)
+// The type that clients see. If concurrent writers gave one key different types, all their cells
+// are kept; the greater type shows, and the others are reported. Types that hold many writes beat
+// those that hold few. (Letting the earliest win was rejected: the cells that would have to
+// remember who was first are cleared by removals that did not see the later writes.)
 enum class Type : std::uint8_t {
     kNone = 0,
     kString = 1,
@@ -70,12 +70,12 @@ inline constexpr std::size_t kTypes = 12;
 
 std::string_view name_of(Type type);
 Type type_of(Tag tag);  // kNone for the header.
-Tag tag_of(Type type);  // The one under which its values stand.
+Tag tag_of(Type type);  // The tag that holds the type's values.
 
 struct Field {
     Tag tag = Tag::kRegister;
     base::Bytes element;
-    model::Origin owner;  // Of a shared cell: none.
+    model::Origin owner;  // Zero for a shared cell.
 
     auto operator<=>(const Field&) const = default;
 };

@@ -1,11 +1,11 @@
-// On or off; of concurrent commands, to enable wins. Off is the same as no such key.
+// A flag, on or off. A concurrent enable wins over a disable. Off is the same as no such key.
 #pragma once
 
 #include "crdt/writer.h"
 
 namespace distkv::crdt {
 
-// Whether that changed anything. To enable what is on writes all the same: its dot protects it
+// Reply: whether the flag changed. Enabling a flag that is on still writes: the new dot protects it
 // from a concurrent disable.
 base::Result<Outcome<bool>> flag_enable(const KeyState& state, const Writer& writer);
 base::Result<Outcome<bool>> flag_disable(const KeyState& state, const Writer& writer);

@@ -30,7 +30,7 @@ base::Bytes encode_setting(const Setting& setting) {
 
 namespace {
 
-// All but what it has seen.
+// Decodes all fields but `seen`.
 base::Result<Setting> decode_own_part(base::Decoder& in) {
     static_cast<void>(TRY(in.version(kVersion)));
     const std::uint8_t kind = TRY(in.fixed<std::uint8_t>());
@@ -100,8 +100,8 @@ Header header_of(const KeyState& state) {
     Header header;
     const KeyState::Group cells = state.group(Tag::kHeader);
     if (cells.size() == 1) {
-        // Nobody replaces its setting, so what it has seen itself need not be known. This is the
-        // header of every key with an expiry, as long as one region writes it.
+        // No other cell can replace its setting, so `seen` need not be decoded. This is the header
+        // of every key with an expiry, as long as one region writes it.
         header.cleared = cells[0].cell.clears;
         if (!cells[0].cell.value.empty()) {
             base::Decoder in(cells[0].cell.value);

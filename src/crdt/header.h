@@ -1,9 +1,8 @@
 // The header of a key: what holds for all of its cells. Every origin has a header cell of its own;
 // what holds is the join of all of them.
 //
-//   * "Cleared up to": every value and removal whose dot this vector covers is gone, so that
-//   deleting
-//     a key of a million members is one small write. (Amounts are absorbed one by one instead, see
+//   * "Cleared up to": every value and removal whose dot this vector covers is gone, so deleting a
+//     key of a million members is one small write. (Amounts are absorbed one by one instead, see
 //     cell.h: an increment that the clearing did not see must keep its part, exactly.)
 //   * The expiry. The longest wins between concurrent settings, and to persist beats all of them; a
 //     setting that has seen another replaces it.
@@ -27,8 +26,8 @@
 namespace distkv::crdt {
 
 struct ExpirySetting {
-    // kLifted: there is no expiry, because the value was written anew. kPersists: somebody asked
-    // for it to stay.
+    // kLifted: there is no expiry, because the value was written anew. kPersists: a client asked
+    // for the key to stay.
     enum class Kind : std::uint8_t { kLifted = 0, kExpires = 1, kPersists = 2 };
     Kind kind = Kind::kLifted;
     time::Hlc set;
@@ -44,8 +43,8 @@ base::Result<ExpirySetting> decode_setting(base::ByteView bytes);
 struct Header {
     model::VersionVector cleared;
     std::optional<std::uint64_t> expires_ms;
-    bool any_setting_lives = false;  // To be replaced by whoever writes the value anew.
-    model::Dot newest_setting;       // Of those that live.
+    bool any_setting_lives = false;  // A writer that sets the value anew must replace it.
+    model::Dot newest_setting;       // The newest living setting.
 
     [[nodiscard]] bool expired(time::Hlc now) const;
 };

@@ -1,9 +1,9 @@
-// Counts different elements, nearly (sketch.h). An origin's cell holds its own registers; what
-// shows is the greatest of each register over the cells that live.
+// Estimates the number of distinct elements (sketch.h). An origin's cell holds its own registers;
+// readers take the maximum of each register over the living cells.
 //
-// What others have counted already is written again by an origin that has not counted it itself:
-// else a deletion that saw only the others' cells would take it along. What the origin has counted
-// itself is not: a deletion at the same moment wins over adding it again.
+// An origin writes an element even if other origins have counted it already: otherwise a deletion
+// that saw only their cells would remove it. It does not write an element that it has counted
+// itself, so a concurrent deletion wins over adding that again.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace distkv::crdt {
 
 base::Result<std::uint64_t> sketch_count(const KeyState& state, time::Hlc now);
 
-// Of several keys: join their sketches. Empty when there is no such key.
+// To count several keys, join their sketches. Returns an empty one if there is no such key.
 base::Result<Sketch> sketch_of(const KeyState& state, time::Hlc now);
 
 // Reply: whether the estimate may have changed, or the key is new.

@@ -13,7 +13,7 @@ struct Place {
     const model::Origin* owner;  // Null: before or behind all of them.
 };
 
-// Commands come here many times each: what the tag decides is decided by it alone.
+// Commands call these often, so they compare the tag first.
 bool is_at(const Effect& cell, const Place& place) {
     return cell.field.tag == place.tag && cell.field.element == place.element;
 }

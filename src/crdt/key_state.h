@@ -28,14 +28,14 @@ public:
 
     // The cells of one element, owners ascending.
     [[nodiscard]] Group group(Tag tag, base::ByteView element = {}) const;
-    // Those of all elements.
+    // The cells of all elements.
     [[nodiscard]] Group all(Tag tag) const;
     [[nodiscard]] Group all() const { return cells_; }
 
     // Calls the function once for each element under the tag, in order, with its cells.
     void for_each_group(Tag tag, const std::function<void(Group)>& each) const;
 
-    // In the place of the cell of that field. Use merge() for what came from elsewhere.
+    // Replaces the cell of that field. Use merge() for effects that came from elsewhere.
     void put(Effect effect);
     void erase(const Field& field);
 
@@ -44,7 +44,7 @@ public:
     // How many elements show. Right for a part of a key too, if it was loaded with it.
     Summary summary;
 
-    // Every cell of the key is here. A merge that must count anew asks for that.
+    // Whether every cell of the key is loaded. A merge that must recount requires it.
     bool whole = true;
 
     bool operator==(const KeyState&) const = default;

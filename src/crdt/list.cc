@@ -111,7 +111,7 @@ Popped removal(const KeyState& state, const Effect* shown, const Writer& writer)
             .effects = {remove_value(state, Tag::kListItem, shown->field.element, writer)}};
 }
 
-// The range as numbers of elements from the front, cut to what there is; [0, 0) when empty.
+// Returns the range as half-open offsets from the front, clipped to the list; [0, 0) if empty.
 std::pair<std::uint64_t, std::uint64_t> clip(ListRange range, std::uint64_t length) {
     const auto size = static_cast<std::int64_t>(length);
     const auto from_front = [&](std::int64_t index) {
@@ -190,13 +190,13 @@ Result<Length> list_insert(const KeyState& state, ListPlace place, std::span<con
                            const Writer& writer) {
     TRY(check_values(values));
     return on_typed(state, writer, Type::kList, [&](const KeyState& visible) -> Result<Length> {
-        // After element i is before what follows it: of i, or of what is one nearer to the end.
+        // Inserting after an element is inserting before the next one.
         const std::uint64_t after = place.side == Side::kAfter ? 1 : 0;
         const bool forwards = place.index >= 0;
         const auto index = static_cast<std::uint64_t>(place.index);
         const auto around = forwards ? behind_first(visible, index + after)
                                      : before_last(visible, std::uint64_t{0} - index - after);
-        // Behind the last of nothing there is a place, but no element that was named.
+        // An empty list has a place at its end, but no element -1 to insert after.
         const bool named = place.index != -1 || after == 0 || (around && around->left != nullptr);
         if (!around || !named) {
             return no_element(place.index);

@@ -3,14 +3,14 @@
 // seen, so that two regions may pop one element at the same time (popping is at-least-once), and
 // what was inserted meanwhile stays.
 //
-// Setting writes in place what the writer itself inserted; what others inserted is replaced by a
-// new element beside it. So two concurrent settings of one element both stay, and a setting
+// Setting an element overwrites it in place if the writer's origin inserted it. Otherwise a new
+// element beside it replaces it. So two concurrent settings of one element both stay, and a setting
 // survives a concurrent removal.
 //
 // Indexes count from 0, or from the end: -1 is the last element. A command needs the core cells and
-// those of the elements that it walks over: from the end that an index counts from (of a range: its
-// first) to the place, and one element that shows beyond it. Pushing and popping need the first
-// element that shows, or the last; trimming, those that go.
+// the cells of the elements that it walks over: from the end that its index counts from (for a
+// range, its first index) to the place, and one visible element beyond. Pushing and popping need
+// the first or the last visible element; trimming needs those that it removes.
 #pragma once
 
 #include <cstdint>
@@ -48,13 +48,13 @@ base::Result<Outcome<std::uint64_t>> list_push_back(const KeyState& state,
                                                     std::span<const base::Bytes> values,
                                                     const Writer& writer);
 
-// The values stand in their order before or after the element of that index. Before the index that
-// is the length: at the end.
+// Inserts the values, in order, before or after the element at that index. Inserting before the
+// index that equals the length appends.
 base::Result<Outcome<std::uint64_t>> list_insert(const KeyState& state, ListPlace place,
                                                  std::span<const base::Bytes> values,
                                                  const Writer& writer);
 
-// Reply: the value, or nothing when there is no element.
+// Reply: the value, or nullopt if there is no element.
 base::Result<Outcome<std::optional<base::Bytes>>> list_pop_front(const KeyState& state,
                                                                  const Writer& writer);
 base::Result<Outcome<std::optional<base::Bytes>>> list_pop_back(const KeyState& state,

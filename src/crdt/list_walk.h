@@ -1,4 +1,4 @@
-// Walking over the elements of a list that show. Private to the list.
+// Iterates over the visible elements of a list. Private to the list.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,8 @@ public:
     explicit ListWalk(const KeyState& state)
         : header_(header_of(state)), rest_(state.all(Tag::kListItem)) {}
 
-    // The next element from the front, or from the back, that neither call has given yet; null: no
-    // more. The cell is the one whose value shows.
+    // Return the next element from the front, or from the back, that neither call has returned yet;
+    // null at the end. The cell is the one whose value shows.
     const Effect* next() { return step(true); }
     const Effect* previous() { return step(false); }
 
@@ -25,13 +25,13 @@ private:
     KeyState::Group rest_;
 };
 
-// The elements around a place; null: there is none on that side.
+// The elements around a place; null if there is none on that side.
 struct Neighbours {
     const Effect* left = nullptr;
     const Effect* right = nullptr;
 };
 
-// Behind the first `count` elements, or before the last `count`; nothing when there are fewer.
+// The place after the first `count` elements, or before the last `count`; nullopt if too few.
 std::optional<Neighbours> behind_first(const KeyState& state, std::uint64_t count);
 std::optional<Neighbours> before_last(const KeyState& state, std::uint64_t count);
 

@@ -185,7 +185,7 @@ Summary summarize(const KeyState& state) {
         for (const Effect& cell : group) {
             summary.written.raise(cell.cell.dot);
         }
-        // An element with amounts and a set value is one.
+        // An element with both amounts and a set value counts once.
         const bool counted_already =
             is_amount(tag) && shows(state.group(value_tag(tag), element), header);
         if (!counted_already && shows(group, header)) {

@@ -12,27 +12,27 @@ namespace distkv::crdt {
 
 bool is_covered(const Effect& cell, KeyState::Group group, const Header& header);
 
-// A value that nobody who saw it has replaced or removed. There may be several: they are
-// concurrent.
+// Whether the cell is a value that no writer has seen and replaced or removed. Several may live:
+// they are concurrent.
 bool lives(const Effect& cell, KeyState::Group group, const Header& header);
 
-// The living value with the greatest dot; null: none lives.
+// Returns the living value with the greatest dot, or null if none lives.
 const Effect* winner(KeyState::Group group, const Header& header);
 
-// What all amounts of the group come to that nobody has absorbed. Whole parts are summed without
-// overflow and cut to 64 bits; reals are summed in the order of their origins.
+// The sum of the group's amounts that are not absorbed. Whole parts are summed without overflow and
+// then clamped to 64 bits; reals are summed in the order of their origins.
 struct Sum {
-    bool any = false;  // Somebody added something since it was last absorbed, if only zero.
+    bool any = false;  // Something was added since the last absorption, if only zero.
     Amount amount;
 };
-// Added to `base`, of which the sum may be cut and the parts may not.
+// Includes `base`. Only the total is clamped, not the partial sums.
 Sum sum_of(KeyState::Group amounts, const Header& header, std::int64_t base = 0);
 
-// Of one cell of the group; nothing when all of it was absorbed. (What the header clears is
-// absorbed as well, so that an amount that grew meanwhile keeps the part that nobody saw.)
+// Returns the part of one cell's amount that is not absorbed, or nullopt. (What the header clears
+// is absorbed as well, so that an amount that grew meanwhile keeps its unseen part.)
 std::optional<Amount> unabsorbed(const Effect& cell, KeyState::Group amounts, const Header& header);
 
-// Whether the element shows, given all its cells of the tag that counts it (counting_tag()).
+// Whether the element shows, given all its cells under one tag.
 bool shows(KeyState::Group group, const Header& header);
 
 // Whether the element shows in the state: amounts included, which live under a tag of their own.
@@ -43,11 +43,11 @@ bool string_shows(const KeyState& state, const Header& header);
 // Whether elements of a deleted collection still take room in the store.
 bool has_debris(const KeyState& state);
 
-// What people see of the key at that moment; kNone: there is no such key.
+// The type that clients see at that moment; kNone if there is no such key.
 Type type_at(const KeyState& state, time::Hlc now);
 Type type_at(const KeyState& state, const Header& header, time::Hlc now);  // header_of(state)
 
-// Of a key that exists: a string's length, 8 for a counter, or the bytes of all elements.
+// For a key that exists: a string's length, 8 for a counter, or the bytes of all elements.
 std::uint64_t value_bytes(const KeyState& state, const Header& header);
 
 // The newest stamp of the key, of its elements too.
@@ -56,7 +56,7 @@ time::Hlc last_written(const KeyState& state);
 // Counts the living elements of a whole state.
 Summary summarize(const KeyState& state);
 
-// The tag of what was set for a tag of what was added, and the other way round.
+// These map the tag of what was added to the tag of what was set, and back.
 Tag value_tag(Tag tag);
 std::optional<Tag> amount_tag(Tag tag);
 

@@ -1,5 +1,5 @@
-// Maps: what was set, of which the last writer's value shows, and what was added to it, as with
-// strings. To set a field wins over a concurrent removal of it.
+// Maps. As with strings, a field shows the last writer's value plus what was added to it. Setting a
+// field wins over a concurrent removal of it.
 #pragma once
 
 #include <cstdint>
@@ -18,12 +18,12 @@ struct MapEntry {
     bool operator==(const MapEntry&) const = default;
 };
 
-// How many did not show before. Of a field that stands there twice the later value counts.
+// Reply: how many fields are new. If a field is given twice, the later value counts.
 base::Result<Outcome<std::uint64_t>> map_set(const KeyState& state,
                                              std::span<const MapEntry> entries,
                                              const Writer& writer);
 
-// How many showed.
+// Reply: how many fields were removed.
 base::Result<Outcome<std::uint64_t>> map_remove(const KeyState& state,
                                                 std::span<const base::Bytes> fields,
                                                 const Writer& writer);

@@ -30,7 +30,7 @@ std::string_view name_of(Rule rule) {
 
 namespace {
 
-// What only some types can read.
+// Checks the parts of a cell whose format depends on its type.
 base::Result<void> check_contents(const Field& field, const Cell& cell) {
     if (field.tag == Tag::kListItem) {
         TRY(decode_position(field.element));
@@ -100,11 +100,11 @@ namespace {
 struct Put {
     bool changed = false;
     bool newer = false;
-    std::optional<Cell> gone;  // Of a shared cell that was replaced unseen: it is dropped.
+    std::optional<Cell> gone;  // The replaced version of a shared cell.
 };
 
-// The greater dot stays, and keeps what the other knew of third cells. Its writer knew that too;
-// but where it has collected them, it no longer said so, while a reader may still hold them.
+// The cell with the greater dot stays, and keeps what the other knew of third cells. Its writer
+// knew that too, but omits cells that it has collected, and a reader may still hold those.
 void keep_knowledge(Cell& stays, const Cell& goes) {
     stays.clears.join(goes.clears);
     join(stays.absorbed, goes.absorbed);
@@ -143,14 +143,14 @@ Put put_if_newer(KeyState& state, const Effect& effect) {
     return {.changed = more};
 }
 
-// Two versions of a shared cell, of which one stays.
+// Reports the losing version of a shared cell, unless the winner's writer had seen it.
 void judge_shared(const Field& field, const Cell& stays, const Cell& goes, Merged& merged) {
     if (goes.kind == Kind::kValue && !knew(stays, goes.dot)) {
         merged.dropped.push_back({Rule::kLastWriter, field, goes, stays.dot});
     }
 }
 
-// Of concurrent values of one element, the one that shows beats the others.
+// Among concurrent values of one element, reports those that lose to the one that shows.
 void judge_last_writer(Group group, const Header& header, const Effect& effect, Merged& merged) {
     const Effect* const best = winner(group, header);
     for (const Effect& cell : group) {
@@ -158,7 +158,7 @@ void judge_last_writer(Group group, const Header& header, const Effect& effect, 
             continue;
         }
         if (cell.field == effect.field ||
-            best->field == effect.field) {  // Else it was said before.
+            best->field == effect.field) {  // Otherwise it was reported before.
             merged.dropped.push_back({Rule::kLastWriter, cell.field, cell.cell, best->cell.dot});
         }
     }
@@ -201,8 +201,8 @@ bool type_lives(const KeyState& state, Type type, const Header& header) {
     return type == Type::kString ? string_shows(state, header) : state.summary.of(type) > 0;
 }
 
-// A type that does not show, because the key has a greater one: the type that showed until now, or
-// the one that has just come.
+// Reports a type that is hidden by a greater one: either the type that showed until now, or the one
+// that has just arrived.
 void judge_type(const KeyState& state, const Header& header, const Effect& effect, Type before,
                 Merged& merged) {
     const Type now = greatest(state, header);
@@ -233,7 +233,7 @@ Merged merge_header(KeyState& state, const Effect& effect) {
     return {.changed = changed};
 }
 
-// The cell itself, without what it may do to others.
+// Merges the cell itself, without its effects on other cells.
 Merged merge_cell(KeyState& state, const Effect& effect) {
     Merged merged;
     const Put put = put_if_newer(state, effect);
@@ -285,7 +285,7 @@ bool same_siblings(Group one, Group other, const Header& header) {
     return first && second && *first == *second;
 }
 
-// Whether nothing changes for those that stay when the others go.
+// Whether the remaining cells mean the same once those in `going` are deleted.
 bool same_without(Group group, const std::vector<Field>& going, const Header& header) {
     std::vector<Effect> rest;
     for (const Effect& cell : group) {
@@ -303,7 +303,7 @@ bool same_without(Group group, const std::vector<Field>& going, const Header& he
             ++at;
         }
     }
-    // A cell that stays may hold values that one which goes hides.
+    // A cell that stays may hold values that a deleted one hides.
     if (group.front().field.tag == Tag::kSiblings && !same_siblings(group, rest, header) &&
         !MUTANT(crdt_forgets_hidden_siblings)) {
         return false;
@@ -363,7 +363,7 @@ std::vector<Field> deleted_meanwhile(const KeyState& returning, const KeyState& 
 
 namespace {
 
-// A cell may hold values that do not live; until when it does is not the same everywhere.
+// A cell may hold dead values, and replicas drop those at different times.
 bool digest_siblings(Group group, const Header& header, base::Encoder& out) {
     const auto values = living_siblings(group, header);
     CHECK(values.has_value(), "cells are checked when they come in");

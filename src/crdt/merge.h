@@ -1,5 +1,5 @@
-// Merging an effect, and what a rule dropped on the way; deleting what no reader can need any more;
-// taking a region back that was declared dead.
+// Merges effects and reports what a conflict rule dropped. Also finds cells that no reader can need
+// any more, and takes back a region that was declared dead.
 #pragma once
 
 #include <cstdint>
@@ -17,8 +17,8 @@ enum class Rule : std::uint8_t {
 };
 std::string_view name_of(Rule rule);
 
-// For the conflict log: a value that nobody replaced knowingly and that does not show. Merging an
-// effect again may say it again; the two dots name the pair.
+// For the conflict log: a value that does not show, although no writer knowingly replaced it.
+// Merging an effect again may report it again; the two dots identify the pair.
 struct Dropped {
     Rule rule;
     Field field;
@@ -33,41 +33,41 @@ struct Merged {
     std::vector<Dropped> dropped;
 };
 
-// kCorrupt unless the cell makes sense for its field: to be asked once, when bytes come in.
+// Fails with kCorrupt unless the cell is valid for its field. Call it once, when bytes come in.
 base::Result<void> check_cell(const Field& field, const Cell& cell);
 
 // Whether merging this effect needs every cell of the key: it clears, and there may be cells that
 // it does not cover. Otherwise the core and the cells of the effect's element do.
 bool needs_whole_key(const KeyState& state, const Effect& effect);
 
-// Keeps the summary right. Any order, any repetition comes to the same state. What is to be stored
-// is the cell that is then in the state: it also knows what earlier versions of it knew.
+// Merges in any order, with any repetition, give the same state. Updates the summary. Store the
+// cell that is in the state afterwards: it also holds what its earlier versions knew.
 Merged merge(KeyState& state, const Effect& effect);
 
-// The cells of the element that begin at `group` which may be deleted, because they show nothing
-// and will never matter again. `settled` promises: every effect that it covers has arrived
-// everywhere, and whatever arrives from now on was written by somebody who had seen it.
+// Returns the cells of the element in `group` that may be deleted, because they show nothing and
+// will never matter again. `settled` promises that every effect it covers has arrived everywhere,
+// and that the writer of any effect still to arrive had seen those.
 //
-// While a region is declared dead: for amounts (is_amount()) `settled` must not cover its origins.
-// What it added there unseen is known only as a difference to what was seen.
+// While a region is declared dead, `settled` must not cover its origins for amounts (is_amount()):
+// its unseen additions are known only as a difference to what was seen.
 std::vector<Field> garbage(KeyState::Group group, const Header& header,
                            const model::VersionVector& settled);
 
 // Header cells that may go once everything that they cover is gone: nothing in `state` is covered.
 std::vector<Field> header_garbage(const KeyState& state, const model::VersionVector& settled);
 
-// A region that was declared dead comes back with `returning`. Collection did not wait for it, so
-// what it still has and the survivors have not, though they saw it once, was deleted meanwhile.
-// Everything else is merged as usual, after two things. The survivors have brought each other to
-// one state and have collected all that is settled: what it wrote alone has not seen that, and
-// would meet a removal in one survivor that is gone in another. And `settled` begins anew.
+// A region that was declared dead comes back with `returning`. Collection did not wait for it. So
+// returns the cells that it still has, and that the survivors once saw but no longer have. The rest
+// is merged as usual, after two steps. First the survivors reach one state and collect all that is
+// settled: the region's own writes have not seen that, and would meet a removal in one survivor
+// that is gone in another. Second, `settled` begins anew.
 std::vector<Field> deleted_meanwhile(const KeyState& returning, const KeyState& survivors,
                                      const model::VersionVector& survivors_seen);
 
 // The logical content, for checksums: what shows or may show again, whatever has been collected.
-// False: nothing does, as if there were no such key.
+// Returns false if there is no such content, as if the key were missing.
 bool digest(const KeyState& state, base::Encoder& out);
-// The same of the cells of one element.
+// The same for the cells of one element.
 bool digest(KeyState::Group group, const Header& header, base::Encoder& out);
 
 }  // namespace distkv::crdt

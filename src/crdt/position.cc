@@ -23,7 +23,7 @@ constexpr std::uint8_t kAboveShort = kZero + kShortMax;  // Plus the count of by
 constexpr std::uint8_t kBelowShort = kZero + kShortMin;  // Minus that count.
 constexpr std::uint8_t kNumberBytesMax = 8;
 
-// A depth that the longest key could hold; more is not ours.
+// The depth that the longest key could hold; a deeper position is corrupt.
 constexpr std::size_t kStepsMax = 65536 / 13;
 
 void put_bytes(base::Bytes& out, std::uint64_t value, unsigned count) {
@@ -144,8 +144,8 @@ namespace {
 
 using Limits = std::numeric_limits<std::int64_t>;
 
-// The step of `position` where the path of `of` names its element; null when the path leads
-// elsewhere before.
+// Returns the step of `position` at the depth of the last step of `of`, if it is in the same run.
+// Returns null if the two paths part before that.
 const Step* beside(const Position& position, const Position& of) {
     const std::size_t depth = of.steps.size() - 1;
     if (position.steps.size() <= depth) {
@@ -162,8 +162,8 @@ const Step* beside(const Position& position, const Position& of) {
                                                                                   : nullptr;
 }
 
-// In one gap of the element `of`, or behind it (direction 1), before it (-1) on its outward side of
-// the run.
+// Whether `position` is after (direction 1) or before (-1) the element `of`, either in its gap on
+// that side or further outwards in its run.
 bool hangs_on(const Position& position, const Position& of, int direction) {
     const Step* const step = beside(position, of);
     if (step == nullptr) {

@@ -12,14 +12,14 @@ namespace distkv::crdt {
 
 enum class SetKind : std::uint8_t { kAddWins, kRemoveWins };
 
-// How many did not show before. In an add-wins set a member that shows is written again, even if
+// Reply: how many members are new. In an add-wins set a member that shows is written again, even if
 // the writer's own cell of it lives: a concurrent removal may have seen that cell, and only a new
 // dot wins against it. In a remove-wins set nothing can make it win, so nothing is written.
 base::Result<Outcome<std::uint64_t>> set_add(const KeyState& state, SetKind kind,
                                              std::span<const base::Bytes> members,
                                              const Writer& writer);
 
-// How many showed.
+// Reply: how many members were removed.
 base::Result<Outcome<std::uint64_t>> set_remove(const KeyState& state, SetKind kind,
                                                 std::span<const base::Bytes> members,
                                                 const Writer& writer);

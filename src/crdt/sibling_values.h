@@ -2,9 +2,9 @@
 // replaced, each with the stamp at which it was written.
 //
 // A value lives until the header, or a cell of another origin, clears its stamp. The newest value
-// has the stamp of the cell itself (a cell is only written to add a value), so a cell lives exactly
-// if its newest value does, and what knows cells only counts right. But a cell may live while some
-// of its values do not: who collects cells asks here what they hide.
+// has the stamp of the cell itself (a cell is only written to add a value). So a cell lives exactly
+// if its newest value does, and code that sees only cells counts correctly. But a cell may live
+// while some of its values do not, so collection asks here what a cell hides.
 //
 //     byte    version, 1
 //     varint  number of values, at least one, then of each, stamps ascending:

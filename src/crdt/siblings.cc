@@ -22,8 +22,8 @@ namespace {
 
 constexpr std::uint8_t kContextVersion = 1;
 
-// All that was ever seen of the register by those whose cells are here. It names more than the
-// living values, so that whoever clears a cell also clears what that cell clears.
+// All that the writers of these cells have ever seen of the register. It names more than the living
+// values, so that a write that clears a cell also clears what that cell clears.
 VersionVector seen_of(KeyState::Group group) {
     VersionVector seen;
     for (const Effect& cell : group) {
@@ -33,7 +33,7 @@ VersionVector seen_of(KeyState::Group group) {
     return seen;
 }
 
-// What has been seen here, if only by hearsay, covers the context.
+// Checks that the writes seen here, directly or through other cells, cover the context.
 Result<void> check_arrived(const VersionVector& context, const KeyState& state,
                            const Writer& writer) {
     VersionVector known = seen_of(state.group(Tag::kSiblings));
@@ -128,7 +128,7 @@ Result<Written> write(const KeyState& state, const SiblingWrite& write,
         effect.cell.clears = before->clears;
     }
     effect.cell.clears.join(context);
-    effect.cell.clears.forget(writer.dot.origin);  // Its own are gone with its cell before.
+    effect.cell.clears.forget(writer.dot.origin);  // Its own values go with its previous cell.
     outcome.effects.push_back(std::move(effect));
     return outcome;
 }

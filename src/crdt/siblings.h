@@ -1,4 +1,4 @@
-// A register that keeps all concurrent values until somebody who has read them writes (dotted
+// A register that keeps all concurrent values until a client that has read them writes (dotted
 // version vectors; Preguica et al., 2012). Reading gives the values and a context, an opaque token;
 // writing with it replaces exactly the values that the token covers. Writing without one replaces
 // nothing.
@@ -24,7 +24,7 @@ struct Siblings {
     base::Bytes context;
 };
 
-// `key`: what names it in the cluster, for the context.
+// `key` is the key's name in the cluster; the context is tied to it.
 base::Result<Siblings> read_siblings(const KeyState& state, base::ByteView key, time::Hlc now);
 
 struct SiblingWrite {

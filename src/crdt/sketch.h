@@ -1,6 +1,6 @@
-// How many different things were seen, in 12 KiB: 16384 registers, each the greatest number of
-// leading zeros, in a manner of speaking, among the hashes that fell to it (HyperLogLog; Flajolet
-// et al., 2007). Relative error about 1.04 / sqrt(16384) = 0.8 %.
+// Estimates the number of distinct elements in 12 KiB: 16384 registers, each holding the greatest
+// rank among the hashes that fell to it (HyperLogLog; Flajolet et al., 2007). The relative error is
+// about 1.04 / sqrt(16384) = 0.8 %.
 //
 // The hash is XXH64 with seed 0: its low 14 bits name the register, and the number of trailing
 // zeros of the other 50, plus one, is the rank. It is part of what is stored, as the bytes below:
@@ -32,7 +32,7 @@ public:
     static constexpr unsigned kRankBits = 64 - kIndexBits;
     static constexpr std::uint8_t kRankMax = kRankBits + 1;  // Of a hash whose 50 bits are zeros.
 
-    // Each says whether a register changed.
+    // Both return whether a register changed.
     bool add(base::ByteView element);
     bool join(const Sketch& other);
 

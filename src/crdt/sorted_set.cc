@@ -40,7 +40,7 @@ std::vector<ScoredMember> ranked(const KeyState& state) {
 
 }  // namespace
 
-// Other members of a cluster may write what we do not: such a score counts as zero.
+// A score from another node that is malformed or NaN counts as zero.
 double decode_score(ByteView bytes) {
     base::Decoder in(bytes);
     const auto word = in.fixed<std::uint64_t>();

@@ -1,6 +1,6 @@
-// Sorted sets: a score that was set, of which the last writer's shows, and what was added to it. To
-// add a member wins over a concurrent removal of it; a removal takes away what it saw of the
-// additions. Sums of scores are exact as far as doubles are.
+// Sorted sets. A member's score is the last writer's value plus what was added to it. Adding a
+// member wins over a concurrent removal of it; a removal takes away the increments that it saw.
+// Sums of scores are exact as far as doubles are.
 #pragma once
 
 #include <cstdint>
@@ -25,12 +25,12 @@ double decode_score(base::ByteView bytes);
 // Returns what was set plus what was added; nullopt if the member does not show.
 std::optional<double> score_in(const KeyState& state, base::ByteView member, const Header& header);
 
-// How many did not show before. kInvalid for a score that is not a number.
+// Reply: how many members are new. Fails with kInvalid if a score is NaN.
 base::Result<Outcome<std::uint64_t>> sorted_set_add(const KeyState& state,
                                                     std::span<const ScoredMember> members,
                                                     const Writer& writer);
 
-// The new score. Only finite increments: what was added must have differences.
+// Reply: the new score. The increment must be finite, because amounts are subtracted later.
 base::Result<Outcome<double>> sorted_set_increment(const KeyState& state, base::ByteView member,
                                                    double by, const Writer& writer);
 

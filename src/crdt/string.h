@@ -1,6 +1,6 @@
-// Strings and counters: a register that all share, of which the greatest dot stays, and beside it
-// what each origin has added. SET takes away what it saw of the additions, an addition that it did
-// not see is added to whatever wins. Also DEL, of a key of any type.
+// Strings and counters: a register that all origins share, in which the greatest dot stays, plus
+// what each origin has added. SET takes away the additions that it saw; one that it did not see is
+// added to the winning value. This file also has DEL, for a key of any type.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +11,11 @@
 namespace distkv::crdt {
 
 struct StringSet {
-    bool keeps_ttl = false;                   // Else the value has no expiry, or this one:
-    std::optional<std::uint64_t> expires_ms;  // Since 1970. A time that has come deletes the key.
+    bool keeps_ttl = false;                   // If false, the expiry is expires_ms, or none.
+    std::optional<std::uint64_t> expires_ms;  // Since 1970. A past time deletes the key.
 };
 
-// Over a key of another type it deletes that first, as Redis does.
+// A key of another type is deleted first, as in Redis.
 base::Result<Outcome<bool>> string_set(const KeyState& state, base::Bytes value, StringSet options,
                                        const Writer& writer);
 
@@ -24,7 +24,7 @@ base::Result<std::optional<base::Bytes>> string_get(const KeyState& state, time:
 base::Result<Outcome<std::int64_t>> string_increment(const KeyState& state, std::int64_t by,
                                                      const Writer& writer);
 
-// DEL. Whether there was such a key.
+// DEL. Reply: whether the key existed.
 base::Result<Outcome<bool>> key_remove(const KeyState& state, const Writer& writer);
 
 }  // namespace distkv::crdt

@@ -18,8 +18,8 @@ Field field_of(Tag tag, ByteView element, const Writer& writer) {
     return {tag, base::Bytes(element), is_shared(tag) ? model::Origin{} : writer.dot.origin};
 }
 
-// Of the element, other writers' cells; of a shared cell also what its writer had seen, because the
-// cell itself goes.
+// Returns what a new cell clears: the other writers' cells of the element. For a shared cell it
+// includes what that cell cleared, because the cell itself is replaced.
 model::VersionVector seen_of(const KeyState& state, Tag tag, ByteView element,
                              const Writer& writer) {
     model::VersionVector clears;
@@ -34,8 +34,8 @@ model::VersionVector seen_of(const KeyState& state, Tag tag, ByteView element,
         }
     }
     if (tag == Tag::kStrictMember) {
-        // A removal that hid what it did not see was covered by nobody, may be collected here and
-        // still stand elsewhere.
+        // A removal that hid concurrent additions was never covered. It may have been collected
+        // here and still exist elsewhere.
         clears.join(writer.seen);
     }
     clears.forget(writer.dot.origin);  // Its own earlier ones are seen by definition.
@@ -93,7 +93,7 @@ void absorb_amounts(const KeyState& state, Tag tag, ByteView element, const Writ
         }
         join(own.cell.absorbed, cell.cell.absorbed);
     }
-    // Without a cell of its own until now, it has nothing to give: that cell shows nothing.
+    // If the writer had no cell until now, the new cell must show nothing.
     own.cell.absorbed[writer.dot.origin] = {writer.dot.hlc, own.cell.amount};
     effects.push_back(std::move(own));
 }
@@ -107,7 +107,7 @@ base::Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element
         own.cell.amount = before->amount;
         own.cell.began = before->began;
         own.cell.absorbed = before->absorbed;
-        // Whoever absorbed of it may be collected where this cell has not arrived yet.
+        // A cell that absorbed part of ours may be collected where this one has not arrived yet.
         for (const Effect& other : state.group(tag, element)) {
             const auto taken = other.cell.absorbed.find(writer.dot.origin);
             if (taken != other.cell.absorbed.end() && before->began <= taken->second.at) {
@@ -123,7 +123,7 @@ base::Result<Effect> add_amount(const KeyState& state, Tag tag, ByteView element
     if (mine != own.cell.absorbed.end() && mine->second.at == writer.dot.hlc) {
         mine->second.at = {writer.dot.hlc.word - 1};
     }
-    // The cumulative sum may wrap, as differences of it do (liveness.cc); what is left of it may
+    // The cumulative sum may wrap, as its differences do (liveness.cc). The unabsorbed part may
     // not.
     const Group group = state.group(tag, element);
     const Header header = header_of(state);
@@ -191,7 +191,7 @@ Effects combine(Effects first, Effects then) {
         return std::ranges::any_of(then,
                                    [&](const Effect& late) { return late.field == early.field; });
     });
-    // What clears comes first: the summary then need not be counted anew.
+    // The clearing comes first, so that the summary need not be recounted.
     first.insert(first.end(), std::make_move_iterator(then.begin()),
                  std::make_move_iterator(then.end()));
     return first;

@@ -1,4 +1,4 @@
-// What commands of all types are made of: the cells that a writer writes. Pure; a command reads the
+// The building blocks of all commands: the cells that a writer writes. Pure: a command reads the
 // state and returns effects, which the caller merges into its own state and ships to others.
 #pragma once
 
@@ -16,24 +16,24 @@ struct Writer {
     model::Dot dot;
     const model::VersionVector& seen;
 
-    // What keys live and die by. It never goes back either, but it need not run ahead of the wall
-    // where stamps do.
+    // The time by which keys expire. Like stamps it never goes back, but it need not run ahead of
+    // the wall where they do.
     time::Hlc now = dot.hlc;
 };
 
-// The reply of a command, and what it writes: nothing, when it changes nothing.
+// The reply of a command and its effects, which are empty if it changes nothing.
 template <class Reply>
 struct Outcome {
     Reply reply{};
     Effects effects;
 };
 
-// A value in the place of all that is seen of the element; a removal of all that is seen.
+// These replace all that the writer sees of the element: by a value, or by a removal.
 Effect set_value(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
                  base::Bytes value);
 Effect remove_value(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer);
 
-// Takes away all amounts that are seen of the element. Nothing to do when none is left.
+// Takes away all amounts of the element that the writer sees. Does nothing if none is left.
 void absorb_amounts(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
                     Effects& effects);
 
@@ -48,14 +48,14 @@ Effects clear_key(const KeyState& state, const Writer& writer);
 Effect set_expiry(const KeyState& state, const Writer& writer, ExpirySetting::Kind kind,
                   std::uint64_t at_ms);
 
-// What a command that begins by deleting the key builds on.
+// Returns the state after `clearing`, for a command that begins by deleting the key.
 KeyState cleared(const KeyState& state, const Effects& clearing);
 
 // The effects of a command in two steps: where both write a cell, the later step counts.
 Effects combine(Effects first, Effects then);
 
-// Runs a writing command on what people can see: if the key's time has come, on nothing, and what
-// it writes then deletes the old as well.
+// Runs a writing command on the visible state. If the key has expired, the command sees no key, and
+// its effects also delete the old one.
 template <class Command>
 auto on_visible(const KeyState& state, const Writer& writer, Command command) {
     if (state.group(Tag::kHeader).empty() || !header_of(state).expired(writer.now)) {
