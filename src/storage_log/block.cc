@@ -1,4 +1,4 @@
-// Blocks: made up at the end of the newest segment, written and synced, or taken back.
+// Builds blocks at the end of the newest segment, writes and syncs them, or takes them back.
 #include "storage_log/block.h"
 
 #include <utility>
@@ -16,8 +16,8 @@ using world::Task;
 
 namespace {
 
-// Blocks up to this size are written into zeros that are there already: a sync that need not make
-// the file longer takes two thirds of the time. Larger ones gain a twentieth, which the zeros cost.
+// Blocks up to this size overwrite zeros that are there already: a sync that need not extend the
+// file takes two thirds of the time. Larger blocks gain a twentieth, which the zeros cost.
 constexpr std::size_t kSmallBlockBytes = std::size_t{32} << 10;
 
 }  // namespace
@@ -26,7 +26,7 @@ bool Log::segment_is_full() const {
     return segments_.empty() || segments_.rbegin()->second.bytes >= options_.segment_bytes;
 }
 
-// While nothing else is in the air. Says where the records stand.
+// Requires that no other block is in flight. Returns the places of the records.
 Task<Result<std::vector<Place>>> Log::write_block(const std::vector<const Record*>& records) {
     if (segment_is_full()) {
         CO_TRY(co_await next_segment());
@@ -38,7 +38,7 @@ Task<Result<std::vector<Place>>> Log::write_block(const std::vector<const Record
     co_return std::move(block.places);
 }
 
-// From now on the log ends behind it.
+// Builds a block, and moves the end of the log behind it.
 Log::Block Log::make_block(const std::vector<const Record*>& records) {
     auto& [number, segment] = *segments_.rbegin();
     Block block{.at = {number, segment.bytes}};
@@ -70,7 +70,7 @@ Task<Result<void>> Log::put(Block& block) {
     Result<void> done = base::fail(Errc::kFull, "");
     if (block.zeros_behind) {
         done = co_await put(*file, offset, block.bytes, options_.zeros_ahead);
-        if (!done && done.error().code == Errc::kFull) {  // Or only without the zeros.
+        if (!done && done.error().code == Errc::kFull) {  // There may be room without the zeros.
             if (const Result<void> cut = co_await file->truncate(offset); !cut) {
                 co_return cut;
             }
@@ -95,8 +95,8 @@ Task<Result<void>> Log::put(world::File& file, std::uint64_t offset, base::Bytes
                                      : co_await file.write_synced(offset, std::move(bytes), zeros);
 }
 
-// A prefix of the block may be there. It must be gone, durably, before anybody hears "refused".
-// What was made up behind it was never written. Says what the caller should say.
+// A prefix of the block may be on the disk. It must be removed, durably, before any caller hears
+// "refused". Blocks built behind it were never written. Returns the error to report.
 Task<Error> Log::take_back(Error why, const Block& block) {
     if (why.code != Errc::kFull) {
         co_return why;
@@ -123,7 +123,7 @@ Task<Result<void>> Log::next_segment() {
     if (!segments_.empty()) {
         const Segment& last = segments_.rbegin()->second;
         before = last.bytes;
-        if (last.file->size() > before) {  // Of what it was before, or zeros.
+        if (last.file->size() > before) {  // Old contents of a reused file, or zeros.
             CO_TRY(co_await last.file->truncate(before));
         }
     }
@@ -140,7 +140,7 @@ Task<Result<std::shared_ptr<world::File>>> Log::make_segment(std::string path, B
     while (!spares_.empty()) {
         const Spare spare = std::move(spares_.back());
         spares_.pop_back();
-        // Its name comes after its header: no start is to find the name on what stood there before.
+        // Header first, then rename: recovery must not find old contents under the new name.
         Result<void> made = co_await spare.file->write_synced(0, header, 0);
         if (made) {
             made = co_await world_.disk().rename(spare.path, path);
@@ -156,7 +156,7 @@ Task<Result<std::shared_ptr<world::File>>> Log::make_segment(std::string path, B
     }
     std::shared_ptr<world::File> file =
         CO_TRY(co_await world_.disk().open(std::move(path), world::OpenMode::kCreate));
-    // Left there by an attempt that found no space; it holds nothing.
+    // An attempt that found no space may have left the file; it holds nothing.
     CO_TRY(co_await file->truncate(0));
     CO_TRY(co_await file->write_synced(0, std::move(header), 0));
     co_return file;

@@ -1,4 +1,4 @@
-// A block from when it is made up until it is durable or taken back. For the log itself.
+// A block, from when it is built until it is durable or taken back. Private to the log.
 #pragma once
 
 #include <vector>
@@ -10,10 +10,10 @@ namespace distkv::storage_log {
 struct Log::Block {
     Place at;
     std::size_t size = 0;
-    base::Bytes bytes;  // Gone once they are handed over.
+    base::Bytes bytes;  // Emptied once they are handed to the disk.
     std::vector<Place> places;
-    Summary summary_before;     // As it was, should the block be taken back.
-    bool zeros_behind = false;  // Written into zeros that are to be there first, or with them.
+    Summary summary_before;     // Restored if the block is taken back.
+    bool zeros_behind = false;  // Also write zeros behind it, for later small blocks.
 };
 
 }  // namespace distkv::storage_log

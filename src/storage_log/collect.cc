@@ -1,5 +1,5 @@
-// Gives segments back. Oldest first, always: a record may undo an earlier one (a cut, a truncation,
-// a newer hard state), so none may go while an earlier one stays.
+// Frees segments, always oldest first: a record may undo an earlier one (a cut, a truncation, a
+// newer hard state), so none may go while an earlier one stays.
 #include <algorithm>
 #include <utility>
 
@@ -15,7 +15,7 @@ using world::Task;
 
 namespace {
 
-// Of writers, between two steps of collection; none waits for more than a block's worth of copies.
+// Writers' blocks between two steps of collection. A writer waits for at most one block of copies.
 constexpr std::uint64_t kBlocksPerCollection = 4;
 
 // Freed in one step: small segments may come faster than steps.
@@ -23,7 +23,7 @@ constexpr int kFreedPerStep = 16;
 
 }  // namespace
 
-// Beyond this what is needed of the oldest segment is written again.
+// Above this size, the live records of the oldest segment are copied forward.
 std::uint64_t Log::bytes_wanted() const {
     return options_.garbage_factor * live_bytes_ + 3 * options_.segment_bytes;
 }
@@ -36,14 +36,14 @@ bool Log::oldest_may_go() const {
     return segments_.size() > 1 && !collecting_hurts_ && !holds_damage(segments_.begin()->first);
 }
 
-// Also while there is always more to write, else a busy log would never give anything back; and
-// more often when it has grown too large all the same.
+// Collection also runs while writes keep coming, or a busy log would never free anything. It runs
+// more often if the log has grown too large all the same.
 bool Log::collection_is_due() const {
     const std::uint64_t blocks = bytes() > 2 * bytes_wanted() ? 1 : kBlocksPerCollection;
     return blocks_since_collection_ >= blocks && wants_collection();
 }
 
-// Freed, it could no longer say what is missing.
+// Such a segment must stay: once it is freed, the log could no longer say what is missing.
 bool Log::holds_damage(std::uint64_t segment) const {
     return std::ranges::any_of(recovery_.damage, [&](const Damage& damage) {
         if (damage.at.segment > segment) {
@@ -77,7 +77,7 @@ Task<Result<void>> Log::collect() {
     co_return done;
 }
 
-// A batch of what the segment still holds, with bodies.
+// Returns a batch of the segment's live records, with their bodies.
 Task<Result<std::vector<GroupLog::Live>>> Log::gather(std::uint64_t segment) {
     std::vector<GroupLog::Live> batch;
     std::size_t bytes = 0;
@@ -113,8 +113,8 @@ Task<Result<std::vector<GroupLog::Live>>> Log::gather(std::uint64_t segment) {
     co_return batch;
 }
 
-// Only this writer changes the index, and only when a block is durable: what is live when the block
-// is made up is so when it is written.
+// Only this writer changes the index, and only when a block is durable. So a record that is live
+// when the block is built is still live when it is written.
 Task<Result<void>> Log::copy_forward(std::vector<GroupLog::Live> live) {
     std::erase_if(live, [&](const GroupLog::Live& each) {
         const auto found = groups_.find(each.record.group);
@@ -146,7 +146,7 @@ Task<Result<void>> Log::free_oldest() {
     co_return Result<void>();
 }
 
-// Not while it is read: reads under way keep the file open, and want what it held.
+// Returns false, among other cases, while reads in flight still need the file's contents.
 Task<bool> Log::keep_as_spare(std::uint64_t number, std::shared_ptr<world::File> file) {
     if (spares_.size() >= options_.spare_segments || file.use_count() > 1 ||
         file->size() < options_.segment_bytes) {

@@ -32,8 +32,8 @@ T get(ByteView bytes, std::size_t at) {
     return value;
 }
 
-// Takes the place into the sum, so that bytes which belong elsewhere (an old block that a lost
-// write uncovered, a copy of a log inside a value) are not taken for ours.
+// Includes the place in the checksum, so that bytes which belong elsewhere (an old block that a
+// lost write uncovered, a copy of a log inside a value) are not mistaken for ours.
 std::uint32_t placed_crc(ByteView bytes, std::uint64_t log_id, Place at) {
     const std::uint64_t place[] = {log_id, at.segment, at.offset};
     return base::crc32c(bytes, base::crc32c({reinterpret_cast<const char*>(place), sizeof place}));

@@ -1,4 +1,4 @@
-// The bytes of a segment. Pure: whoever has the file feeds what it reads and writes what this
+// The bytes of a segment. Pure: the owner of the file feeds in what it reads, and writes what this
 // returns.
 //
 //     segment = header, header again, block, block, ...      blocks begin at multiples of 8
@@ -57,7 +57,7 @@ std::string to_string(const Place& place);  // "segment 3 at 4096"
 struct SegmentHeader {
     std::uint64_t log_id = 0;
     std::uint64_t number = 0;
-    std::uint64_t bytes_before = 0;  // Of the segment before it.
+    std::uint64_t bytes_before = 0;  // The size of the previous segment.
 
     bool operator==(const SegmentHeader&) const = default;
 };
@@ -76,7 +76,7 @@ struct SummaryLine {
 };
 
 struct Summary {
-    Place of;  // Where the block begins that this is about.
+    Place of;  // The start of the block that this describes.
     std::vector<SummaryLine> lines;
 
     bool operator==(const Summary&) const = default;
@@ -87,15 +87,15 @@ class BlockBuilder {
 public:
     BlockBuilder(std::uint64_t log_id, Place at, const Summary& about_the_block_before);
 
-    // Room for records of so many bytes, headers included.
+    // Reserves room for this many bytes of records, headers included.
     void reserve(std::size_t bytes) { bytes_.reserve(bytes_.size() + bytes + kBlockAlignment); }
 
-    // Where the record will stand.
+    // Returns the place that the record will have.
     Place add(const Record& record);
 
     [[nodiscard]] std::size_t records() const { return count_; }
 
-    // The block, padded. `summary` becomes what the next one has to say about this one.
+    // Returns the padded block. Sets `summary` to its summary, which goes into the next block.
     base::Bytes finish(Summary& summary);
 
 private:
@@ -123,7 +123,7 @@ struct BlockHeader {
 // The header and summary of the block that begins these bytes, if it is valid there.
 std::optional<BlockHeader> parse_block(base::ByteView bytes, Place at);
 
-// What stands at a record's place.
+// The result of parsing a record.
 struct ParsedRecord {
     enum class State : std::uint8_t { kWhole, kBodyDamaged, kDamaged };
 
@@ -133,7 +133,7 @@ struct ParsedRecord {
 };
 ParsedRecord parse_record(base::ByteView bytes, std::uint64_t log_id, Place at);
 
-// Adds one record to lines about those before it.
+// Adds a record to the summary lines of the records before it.
 void summarise(std::vector<SummaryLine>& lines, const Record& record);
 
 base::Bytes encode_hard_state(const HardState& state);

@@ -77,8 +77,8 @@ void GroupLog::apply(const Record& record, Place at, std::size_t size, PlaceObse
     }
 }
 
-// Beyond the end there is a hole only where records were lost, or where older ones stand further on
-// as copies: at the end of a scan no hole is left but those of damage.
+// Gaps arise only where records were lost, or where older entries come later in the log as copies.
+// At the end of a scan, only the gaps from damage are left.
 EntryPlace& GroupLog::slot(std::uint64_t index) {
     CHECK(index >= first());
     if (entries_.empty()) {
@@ -174,7 +174,7 @@ void GroupLog::replace(Placed<T>& placed, T value, Place at, std::size_t size,
 
 // ---- damage
 
-// An older promise is no substitute for one that was lost. Copied forward it would pass for the
+// An older record is no substitute for a lost one: if it were copied forward, it would pass for the
 // newest.
 template <class T>
 void GroupLog::outdate(Placed<T>& placed, PlaceObserver& observer) {
@@ -192,7 +192,7 @@ void GroupLog::lose(const SummaryLine& line, PlaceObserver& observer) {
             lose_entries(line, observer);
             break;
         case RecordKind::kTruncate:
-            truncate(line.first, observer);  // Its index is all that it said.
+            truncate(line.first, observer);  // Its index is its whole content.
             break;
         case RecordKind::kCut:
             outdate(cut_placed_, observer);
@@ -213,7 +213,7 @@ void GroupLog::lose(const SummaryLine& line, PlaceObserver& observer) {
     }
 }
 
-// What stands there is from before, and not what was lost.
+// Clears the slots: they hold older entries, not the lost ones.
 void GroupLog::lose_entries(const SummaryLine& line, PlaceObserver& observer) {
     for (std::uint64_t index = std::max(line.first, first()); index <= line.last; ++index) {
         if (line.kind == RecordKind::kEntry) {
@@ -246,7 +246,7 @@ void GroupLog::uncache(std::uint64_t index, Place at) {
     }
 }
 
-// ---- moving house
+// ---- collection
 
 void GroupLog::release_all(PlaceObserver& observer) {
     truncate(0, observer);

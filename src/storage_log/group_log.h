@@ -1,6 +1,6 @@
-// One group's part of the shared log, as it stands: where each entry is, and what the group must
+// The index of one group's part of the shared log: where each entry is, and what the group must
 // remember. Pure; the log applies each record to it once the record is durable, and again, in the
-// same order, when it reads itself after a start.
+// same order, during recovery.
 #pragma once
 
 #include <cstdint>
@@ -31,7 +31,7 @@ struct IndexRange {
     bool operator==(const IndexRange&) const = default;
 };
 
-// Something that keeps a segment from being freed, or no longer does.
+// Is told when a record begins or ceases to keep a segment from being freed.
 class PlaceObserver {
 public:
     PlaceObserver() = default;
@@ -47,7 +47,7 @@ class GroupLog {
 public:
     explicit GroupLog(GroupId group) : group_(group) {}
 
-    // What is not cut away: [first, last], empty when last < first.
+    // The entries that are not cut away: [first, last], empty when last < first.
     [[nodiscard]] std::uint64_t first() const { return cut_.index + 1; }
     [[nodiscard]] std::uint64_t last() const { return base_ + entries_.size(); }
     [[nodiscard]] bool empty() const { return last() < first(); }
@@ -64,32 +64,32 @@ public:
     [[nodiscard]] std::optional<base::Bytes> note(std::uint64_t number) const;
     [[nodiscard]] std::vector<std::uint64_t> notes() const;
 
-    // Nothing outside [first, last].
+    // Returns null outside [first, last].
     [[nodiscard]] const EntryPlace* entry(std::uint64_t index) const;
 
     // Entries that are damaged or missing; the group must not vote or lead before they are back.
     [[nodiscard]] std::vector<IndexRange> holes() const;
 
-    // Its hard state, its cut or a note was lost, and none was written since: nobody knows what it
-    // has promised.
+    // Whether its hard state, its cut or a note was lost and not written since. It is then unknown
+    // what the group has promised.
     [[nodiscard]] bool promises_lost() const {
         return hard_state_lost_ || cut_lost_ || !notes_lost_.empty();
     }
     [[nodiscard]] bool is_whole() const { return !promises_lost() && holes().empty(); }
 
-    // Of an owner that keeps its own promises. `kForget` is not for here.
+    // Applies a durable record of this group. It must not be a `kForget`.
     void apply(const Record& record, Place at, std::size_t size, PlaceObserver& observer);
 
-    // What a scan found lost, in the order of the log. `kForget` is not for here.
+    // Applies a loss that a scan found, in the order of the log. It must not be a `kForget`.
     void lose(const SummaryLine& line, PlaceObserver& observer);
 
-    // The body was found damaged when it was read.
+    // Call when a read finds the entry's body damaged.
     void lose_entry(std::uint64_t index, PlaceObserver& observer);
 
     void cache(std::uint64_t index, std::shared_ptr<const base::Bytes> body);
     void uncache(std::uint64_t index, Place at);
 
-    // Before the group goes.
+    // Call before the group is removed.
     void release_all(PlaceObserver& observer);
 
     // The records that stand in this segment and are still needed; entries without their bodies.
@@ -100,10 +100,10 @@ public:
     };
     [[nodiscard]] std::vector<Live> live_in(std::uint64_t segment) const;
 
-    // The segment is the oldest, and goes.
+    // Call before the segment, which must be the oldest, is freed.
     void free_segment(std::uint64_t segment, PlaceObserver& observer);
 
-    // Whether a record that live_in() gave out still stands for what the group is.
+    // Whether a record that live_in() returned is still current.
     [[nodiscard]] bool is_live(const Live& live) const;
 
 private:

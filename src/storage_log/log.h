@@ -1,20 +1,20 @@
 // The shared log of a node: one stream of records of many groups, made durable together.
 //
 //     auto log = CO_TRY(co_await Log::open(world, options));
-//     scope.spawn("log", run_log(*log));          // somebody must watch run(): it ends when the
+//     scope.spawn("log", run_log(*log));          // the owner must watch run(): it ends when the
 //                                                 // disk can no longer be trusted
 //     CO_TRY(co_await log->write({entry(group, 7, term, body)}));
 //     auto entries = co_await log->read(group, {5, 7}, 1 << 20);
 //
-// One writer takes all that waits, up to a bound, writes it as one block and syncs once (a second
-// block may stand ready behind it, and is begun when the first is durable); then the index changes
-// and those who wait are told, in the order in which they handed in. What was refused (kFull) never
-// happened: nothing of it is in the log, and whatever stood behind it in the queue is refused as
-// well, because it may build on it. Space that returns is noticed by itself.
+// One writer takes the waiting submissions, up to a bound, writes them as one block and syncs once.
+// A second block may be queued behind it, and begins when the first is durable. Then the index
+// changes, and the callers are answered in the order of submission. A refused submission (kFull)
+// leaves nothing in the log. Everything queued behind it is refused as well, because it may build
+// on it. The log notices by itself when there is space again.
 //
 // When a write or a sync fails in any other way, nothing is known about the block: run() returns
-// the error, all who wait hear kUnknown, and the process must end. The next start rewrites the last
-// block before it trusts it.
+// the error, all waiting callers get kUnknown, and the process must end. The next start rewrites
+// the last block before it trusts it.
 //
 // Segments are freed oldest first. What a slow group still needs of the oldest is written again at
 // the end, so one laggard never pins the disk.
@@ -41,52 +41,51 @@ struct LogOptions {
     std::uint64_t batch_bytes = std::uint64_t{1} << 20;     // A block is closed beyond this.
     std::uint64_t cache_bytes = std::uint64_t{64} << 20;    // Of entries kept in memory.
 
-    // The same at the start. Then each group reads what it has to apply again, and on the disk its
-    // entries lie scattered among those of all others: one by one they would take 10 us each.
+    // The cache size during recovery. Each group then reads the entries that it must apply again.
+    // On the disk they lie scattered among those of other groups, and would take 10 us each.
     std::uint64_t cache_bytes_at_start = std::uint64_t{256} << 20;
 
-    // Written behind the end of the segment, where small blocks will stand.
+    // Zeros written behind the end of the segment, for small blocks to overwrite.
     std::uint64_t zeros_ahead = std::uint64_t{1} << 20;
 
-    // Segments that nobody needs any more, kept to be written again: a sync that need not make a
-    // file longer takes two thirds of the time. What they held cannot be taken for anything new,
-    // since every checksum has the segment's number in it.
+    // Freed segments that are kept for reuse: a sync that need not extend a file takes two thirds
+    // of the time. Their old contents cannot be mistaken for new ones, since every checksum
+    // includes the segment's number.
     std::size_t spare_segments = 4;
 
-    // So much is worth a block of its own that is handed over while another one flies. Less waits
-    // for more.
+    // With at least this much waiting, a second block is queued while one is in flight.
     std::size_t behind_bytes = std::size_t{16} << 10;
 
-    // Without traffic for so long, the last block is covered by an empty one behind it.
+    // After this long without traffic, an empty block is written to cover the last one.
     time::Duration idle_after = 20ms;
 
-    // The log may grow to this many times what is still needed, and a few segments more, before
-    // what is needed of the oldest segment is written again.
+    // The log may grow to this many times its live bytes, plus a few segments, before the live
+    // records of the oldest segment are copied forward.
     std::uint64_t garbage_factor = 2;
 };
 
 struct LogCounts {
     std::uint64_t blocks = 0;
-    std::uint64_t blocks_behind = 0;  // Of these, handed over while another one flew.
+    std::uint64_t blocks_behind = 0;  // Blocks queued while another one was in flight.
     std::uint64_t syncs = 0;
     std::uint64_t records = 0;
     std::uint64_t bytes = 0;
-    std::uint64_t refused = 0;  // Writes, for want of space.
+    std::uint64_t refused = 0;  // Writes refused for lack of space.
     std::uint64_t segments_freed = 0;
     std::uint64_t segments_reused = 0;
-    std::uint64_t records_copied = 0;  // Out of the way of a segment that is to be freed.
+    std::uint64_t records_copied = 0;  // Copied forward, so that a segment can be freed.
     std::uint64_t reads_cached = 0;
     std::uint64_t reads_from_disk = 0;
 };
 
-// What was found at the start.
+// What recovery found at the start.
 struct Recovery {
     std::uint64_t records = 0;
     std::uint64_t segments = 0;
     std::uint64_t tail_bytes_cut = 0;
     std::vector<Damage> damage;
 
-    // Damage that names less than it destroyed: any group may have lost its newest records.
+    // Whether some damage is not fully identified: any group may have lost its newest records.
     [[nodiscard]] bool anyone_may_have_lost() const;
 };
 
@@ -99,12 +98,12 @@ Record forget(GroupId group);
 
 class Log : private PlaceObserver {
 public:
-    // kCorrupt and kInvalid only when there is nothing that could be read; damage is in recovery().
+    // Fails with kCorrupt or kInvalid only if nothing could be read. recovery() reports damage.
     static world::Task<base::Result<std::unique_ptr<Log>>> open(world::World& world,
                                                                 LogOptions options);
     ~Log() override;
 
-    // Writes, frees, covers. Returns only when the disk can no longer be trusted.
+    // Writes blocks and frees segments. Returns only when the disk can no longer be trusted.
     world::Task<base::Error> run();
 
     // Takes the records at once; `done` is called when they are durable (and in the index), or
@@ -115,18 +114,18 @@ public:
 
     world::Task<base::Result<void>> write(std::vector<Record> records);
 
-    // Entries from range.first on, as many as fit, at least one. kNotFound: not in the log (any
-    // more). kCorrupt: damaged on the disk, and then a hole of the group. kRetry: the log changed
-    // meanwhile.
+    // Returns entries from range.first on, as many as fit, at least one. Fails with kNotFound if
+    // the entry is not (or no longer) in the log, with kCorrupt if it is damaged on the disk (it
+    // then becomes a hole of the group), and with kRetry if the log changed meanwhile.
     world::Task<base::Result<std::vector<Record>>> read(GroupId group, IndexRange range,
                                                         std::size_t bytes_max);
 
-    // Nothing for a group that is not known. Only what is durable shows.
+    // Returns null for an unknown group. The result shows only what is durable.
     [[nodiscard]] const GroupLog* find(GroupId group) const;
     [[nodiscard]] std::vector<GroupId> groups() const;
 
-    // Segments with damage are kept until what they held is whole again. Damage that cannot be
-    // named keeps them until the owner says that it has looked after every group.
+    // Segments with damage are kept until what they held is whole again. If the lost records are
+    // unknown, they are kept until the owner calls this, after it has looked after every group.
     void damage_is_settled() { recovery_.damage.clear(); }
 
     [[nodiscard]] const Recovery& recovery() const { return recovery_; }
@@ -150,7 +149,7 @@ private:
     };
     struct Submission {
         std::vector<Record> records;
-        Done done;  // None: the oldest of those who wait in write().
+        Done done;  // Null for write(), whose tasks are in waiting_.
         std::size_t bytes = 0;
     };
     struct Waiting;
@@ -238,15 +237,15 @@ private:
     std::map<GroupId, GroupLog> groups_;
     Summary summary_;  // Of the last block.
     std::uint64_t live_bytes_ = 0;
-    bool covered_ = true;  // The last block is known to be durable to whoever reads the log.
+    bool covered_ = true;  // A reader of the log can tell that the last block was durable.
     std::uint64_t blocks_since_collection_ = 0;
-    bool collecting_hurts_ = false;  // There was no space for copies; until something is written.
+    bool collecting_hurts_ = false;  // Copies found no space; reset by the next write.
 
     std::deque<Submission> queue_;
     std::size_t queue_bytes_ = 0;
-    world::Signal work_;  // Something was handed in, or a block has landed.
+    world::Signal work_;  // Wakes run() after a submission, or when a block's write has ended.
     std::optional<base::Error> failed_;
-    std::deque<Waiting*> waiting_;  // Tasks in write(), oldest first; none: cancelled.
+    std::deque<Waiting*> waiting_;  // Tasks in write(), oldest first; null if cancelled.
     std::uint64_t first_waiting_ = 0;
 
     std::deque<Cached> cached_;  // Oldest first.

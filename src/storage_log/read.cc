@@ -1,4 +1,4 @@
-// Entries come from memory while they are young, from their segments later.
+// Reads entries: recent ones from the cache, older ones from their segments.
 #include <algorithm>
 #include <utility>
 
@@ -13,7 +13,7 @@ using world::Task;
 
 namespace {
 
-constexpr std::size_t kRunBytesMax = std::size_t{1} << 20;  // One read of neighbours.
+constexpr std::size_t kRunBytesMax = std::size_t{1} << 20;  // One read of adjacent entries.
 
 }  // namespace
 
@@ -25,7 +25,7 @@ void Log::keep_in_memory(GroupLog& group, Record entry, Place at, std::uint64_t 
     group.cache(entry.index, std::make_shared<const base::Bytes>(std::move(entry.body)));
     cached_.push_back({entry.group, entry.index, at, bytes});
     cached_bytes_ += bytes;
-    // Not all that is too much at once: after a start that may be a million.
+    // Evict only a little each time: after a start, the excess may be a million entries.
     for (std::size_t freed = 0; freed <= 2 * bytes && cached_bytes_ > bytes_max;) {
         const Cached& oldest = cached_.front();
         freed += oldest.bytes;
@@ -83,7 +83,7 @@ Task<Result<std::vector<Record>>> Log::read(GroupId id, IndexRange range, std::s
     co_return records;
 }
 
-// Entries that follow each other on the disk too; at least the first.
+// Returns the entries that are also adjacent on the disk; at least the first.
 IndexRange Log::run_on_disk(const GroupLog& group, std::uint64_t first, std::uint64_t last,
                             std::size_t bytes_max) const {
     IndexRange run{first, first};

@@ -1,5 +1,5 @@
-// What a log does at its start: reads itself, reports damage, cuts the tail, and makes sure that
-// what it goes on from is on the disk.
+// Recovery: the log reads its segments, reports damage, cuts the tail, and makes sure that the
+// state it continues from is on the disk.
 #include <utility>
 
 #include "base/mutant.h"
@@ -89,7 +89,7 @@ Task<Result<Bytes>> Log::read_all(world::File& file) {
     co_return bytes;
 }
 
-// The newest segment may have been under way.
+// The newest segment may have been half created.
 Task<Result<void>> Log::drop_unborn_segment(std::vector<OldSegment>& old) {
     if (old.empty() || !old.back().facts.unborn()) {
         co_return Result<void>();
@@ -134,9 +134,9 @@ Task<Result<void>> Log::scan(std::vector<OldSegment> old) {
     co_return Result<void>();
 }
 
-// The last block may be in the memory of the machine only (the process was killed, or a sync had
-// failed): whatever a reader has seen of it is written again before anybody relies on it. What
-// stands behind it was never acknowledged.
+// The last block may be only in the page cache (the process was killed, or a sync had failed). So
+// it is written again, as it was read, before anything relies on it. The bytes behind it were never
+// acknowledged.
 Task<Result<void>> Log::secure_tail(OldSegment& newest, Bytes bytes, const Scanner& scanner) {
     world::File& file = *newest.file;
     const std::uint64_t valid = scanner.valid_bytes();
@@ -144,7 +144,7 @@ Task<Result<void>> Log::secure_tail(OldSegment& newest, Bytes bytes, const Scann
         recovery_.tail_bytes_cut += file.size() - valid;
         CO_TRY(co_await file.truncate(valid));
     }
-    // Its header may be damaged, so that is not asked.
+    // The segment's own header may be damaged, so do not take the size from there.
     const auto previous = segments_.find(newest.facts.number - 1);
     const std::uint64_t before = previous == segments_.end() ? 0 : previous->second.bytes;
     CO_TRY(co_await file.write(0, encode_segment_header({log_id_, newest.facts.number, before})));
@@ -165,7 +165,7 @@ void Log::report(const Damage& damage) {
 
 void Log::lose(const SummaryLine& line) {
     if (line.kind == RecordKind::kForget) {
-        apply(forget(line.group), {}, 0);  // Its header said it all.
+        apply(forget(line.group), {}, 0);  // The record has no body, so nothing is lost.
     } else {
         group(line.group).lose(line, *this);
     }

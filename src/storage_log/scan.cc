@@ -58,7 +58,7 @@ std::optional<Scanner::Block> Scanner::read_block(base::ByteView bytes, Place at
             bytes.substr(offset, std::min(records_end, bytes.size()) - offset);
         ParsedRecord parsed = parse_record(rest, log_id_, place);
         if (parsed.state == ParsedRecord::State::kDamaged) {
-            block.names_its_losses = false;  // And nobody knows where the next one begins.
+            block.names_its_losses = false;  // The start of the next record is unknown too.
             break;
         }
         if (parsed.state == ParsedRecord::State::kWhole) {
@@ -77,7 +77,7 @@ std::optional<Scanner::Block> Scanner::read_block(base::ByteView bytes, Place at
     return block;
 }
 
-// The first valid block header behind, or the end.
+// Returns the offset of the first valid block header after `after`, or the end.
 std::size_t Scanner::next_block(base::ByteView bytes, Place after) const {
     for (std::size_t at = after.offset + kBlockAlignment; at + kBlockHeaderBytes <= bytes.size();
          at += kBlockAlignment) {
@@ -124,7 +124,7 @@ void Scanner::lost_segment(std::uint64_t number, std::uint64_t bytes) {
     begin_damage({{number, 0}, bytes, {}, false}, 0);
 }
 
-// Says what was lost in it, as far as that is known already.
+// Hands out the block's records. Returns its losses, as far as they are known already.
 std::vector<SummaryLine> Scanner::take(Block block) {
     name_damage(block.header.summary);
     ++blocks_;

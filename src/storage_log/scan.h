@@ -22,7 +22,7 @@ struct Damage {
     Place at;
     std::uint64_t bytes = 0;
     std::vector<SummaryLine> lost;
-    bool all_named = false;  // False: more may be lost than `lost` says.
+    bool all_named = false;  // If false, more may be lost than `lost` says.
 };
 
 std::string to_string(const Damage& damage);
@@ -36,11 +36,11 @@ public:
     };
     using OnRecord = std::function<void(Found)>;
 
-    // In the place of the records that were lost, between those that stood before and behind them:
-    // the order of the log is what decides which record still counts.
+    // Called in place of the lost records, between the records before and after them: the order of
+    // the log decides which record still counts.
     using OnLoss = std::function<void(const SummaryLine&)>;
 
-    // For the report: all that was lost in one place, after each loss in it has been told.
+    // For the report: all that was lost in one place. Called after OnLoss for each of its losses.
     using OnDamage = std::function<void(const Damage&)>;
 
     Scanner(std::uint64_t log_id, OnRecord on_record, OnLoss on_loss, OnDamage on_damage)
@@ -49,23 +49,23 @@ public:
           on_loss_(std::move(on_loss)),
           on_damage_(std::move(on_damage)) {}
 
-    // The next segment. `bytes`: all of it, up to what the next one says; `last`: there is no later
-    // one.
+    // Scans the next segment. `bytes` is all of it, up to the size that the following segment
+    // records. `last` means that there is no later one.
     void segment(std::uint64_t number, base::ByteView bytes, bool last);
 
     // The same for a segment that cannot be read at all.
     void lost_segment(std::uint64_t number, std::uint64_t bytes);
 
-    // Of the last segment: where its valid blocks end, and where the last of them begins (nothing
-    // when it has none).
+    // For the last segment: where its valid blocks end, and where the last of them begins (nullopt
+    // if it has none).
     [[nodiscard]] std::uint64_t valid_bytes() const { return valid_bytes_; }
     [[nodiscard]] std::optional<std::uint64_t> last_block() const { return last_block_; }
     [[nodiscard]] std::uint64_t blocks() const { return blocks_; }
 
-    // What the next block to be written has to say about the last.
+    // The summary of the last block, for the next block to be written.
     [[nodiscard]] const Summary& summary() const { return summary_; }
 
-    // Once all segments have been seen.
+    // Call once all segments have been scanned.
     void finish() { tell_damage(); }
 
 private:
@@ -73,7 +73,7 @@ private:
         Place at;
         BlockHeader header;
         std::vector<std::variant<Found, SummaryLine>>
-            records;          // The latter lost: its header is all.
+            records;          // A SummaryLine is a record whose body is lost.
         std::size_t end = 0;  // In the segment.
         bool intact = false;
         bool names_its_losses = true;
@@ -90,8 +90,8 @@ private:
     OnRecord on_record_;
     OnLoss on_loss_;
     OnDamage on_damage_;
-    std::optional<Damage> untold_;        // Waits for a summary that names it.
-    std::uint64_t parsed_in_untold_ = 0;  // Records at its beginning that were told or named.
+    std::optional<Damage> untold_;        // Not reported yet: waits for a summary.
+    std::uint64_t parsed_in_untold_ = 0;  // Its leading records that are accounted for.
     std::uint64_t valid_bytes_ = 0;
     std::optional<std::uint64_t> last_block_;
     std::uint64_t blocks_ = 0;

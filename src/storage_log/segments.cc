@@ -87,7 +87,7 @@ void trim_by_the_next(const SegmentFacts& segment, const SegmentFacts* next, bas
     if (next != nullptr && next->header && next->number == segment.number + 1) {
         bytes.resize(next->header->bytes_before);
     } else if (next != nullptr) {
-        // It does not say. The zeros that stood ready for more are not a part of it.
+        // The next segment does not give the size. Strip the zeros that were written ahead.
         const std::size_t written = bytes.find_last_not_of('\0') + 1;
         bytes.resize((written + kBlockAlignment - 1) & ~(kBlockAlignment - 1));
     }
@@ -145,7 +145,7 @@ Result<Inspection> inspect(const std::vector<SegmentBytes>& segments,
         found.segments.push_back(
             {facts[i].number, last ? scanner.valid_bytes() : bytes.size(), !facts[i].header});
         if (last) {
-            // Zeros stand ready for what comes next.
+            // Zeros that were written ahead are not part of the tail.
             const std::size_t written = bytes.find_last_not_of('\0') + 1;
             found.tail_bytes +=
                 std::max(written, std::size_t{scanner.valid_bytes()}) - scanner.valid_bytes();

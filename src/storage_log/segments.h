@@ -1,4 +1,4 @@
-// What the files of a log say of themselves, before their blocks are read. Pure.
+// The names and headers of a log's files, examined before their blocks are read. Pure.
 #pragma once
 
 #include <cstdint>
@@ -13,17 +13,17 @@
 
 namespace distkv::storage_log {
 
-// "0000000000000001.log", and back; nothing for a file that is not a segment.
+// Number to "0000000000000001.log", and back; nullopt for a file that is not a segment.
 std::string segment_name(std::uint64_t number);
 std::optional<std::uint64_t> segment_number(std::string_view name);
 
-// "0000000000000001.old": what was a segment, and will be another one.
+// "0000000000000001.old": a freed segment that is kept for reuse.
 std::string spare_name(std::uint64_t number);
 bool is_spare(std::string_view name);
 
 struct SegmentFacts {
     std::uint64_t number = 0;
-    std::optional<SegmentHeader> header;        // None: damaged.
+    std::optional<SegmentHeader> header;        // nullopt if damaged.
     std::optional<std::uint64_t> id_in_blocks;  // Looked for when the header is damaged.
 
     // Its header is made durable before its first block is begun: without either, nothing in it was
@@ -31,22 +31,22 @@ struct SegmentFacts {
     [[nodiscard]] bool unborn() const { return !header && !id_in_blocks; }
 };
 
-// kInvalid: a format that this program does not know.
+// Fails with kInvalid on a format that this program does not know.
 base::Result<SegmentFacts> look_at_segment(std::uint64_t number, base::ByteView bytes);
 
-// By the headers, else by the blocks; 0 when nothing says.
+// Takes the id from the headers, else from the blocks. Returns 0 if neither has one.
 std::uint64_t log_id_of(const std::vector<SegmentFacts>& segments);
 
-// Makes `bytes` what had been made durable of a segment when the one after it was begun: what is
-// missing of it then shows as damage, what is beyond was never begun. Without a next one, all of
-// it.
+// Resizes `bytes` to what was durable of the segment when the next one was begun. Missing bytes
+// then show as damage; bytes beyond that size were never part of a block. Without a next segment,
+// `bytes` stays as it is.
 void trim_by_the_next(const SegmentFacts& segment, const SegmentFacts* next, base::Bytes& bytes);
 
 // Hands a segment to the scanner, and before it those that are missing.
 void scan_segment(Scanner& scanner, const SegmentFacts& segment, const SegmentFacts* before,
                   base::ByteView bytes, bool last);
 
-// A log that nobody has opened, looked at without changing it.
+// The result of examining a log that is not open, without changing it.
 struct Inspection {
     std::uint64_t log_id = 0;
     struct Segment {
@@ -67,7 +67,7 @@ struct SegmentBytes {
     base::Bytes bytes;
 };
 
-// `segments` ascending; `on_record` hears of every record, in order.
+// `segments` must be ascending. `on_record` is called for every record, in order.
 base::Result<Inspection> inspect(const std::vector<SegmentBytes>& segments,
                                  const std::function<void(const Scanner::Found&)>& on_record);
 

@@ -1,4 +1,4 @@
-// The one writer: takes what waits, has it written as a block, tells everybody.
+// The one writer: takes the waiting submissions, writes them as a block, and answers the callers.
 #include <algorithm>
 #include <utility>
 
@@ -18,17 +18,17 @@ using world::Task;
 
 namespace {
 
-// Of those whose block is durable, before others have a turn.
+// Submissions of a durable block that are answered before other tasks get a turn.
 constexpr std::size_t kToldAtOnce = 32;
 
-// When nothing flies, so many (or half of those in the block, if that is more) are told before the
-// next block is closed: the few more that they hand in cost the disk less than a block of their own
-// would. With more writers than that the disk has enough to do with half of them.
+// With no block in flight, this many submissions (or half of the block's, if that is more) are
+// answered before the next block is closed. The few that their callers add cost the disk less than
+// a block of their own would. With more writers than that, half of them keep the disk busy.
 constexpr std::size_t kToldFirst = 64;
 
 }  // namespace
 
-// A task in write(). Answers come in the order of submission, so those who wait are a queue.
+// A task in write(). Answers come in the order of submission, so these form a queue.
 struct Log::Waiting {
     explicit Waiting(Log& owner) : log(owner), changed(owner.world_.scheduler()) {}
     ~Waiting() {
@@ -93,22 +93,22 @@ void Log::answer(const Submission& submission, const Result<void>& result) {
     }
 }
 
-// What goes into one block, from the queue until everybody has been told.
+// The submissions of one block, from leaving the queue until all are answered.
 struct Log::Batch {
     std::vector<Submission> submissions;
     std::size_t bytes = 0;
-    bool behind = false;         // Handed over while another one flew.
-    std::size_t told = 0;        // Submissions,
-    std::size_t placed = 0;      // and their records.
-    std::optional<Block> block;  // Made up, and handed over.
+    bool behind = false;         // Queued while another block was in flight.
+    std::size_t told = 0;        // Submissions answered.
+    std::size_t placed = 0;      // Records of those submissions.
+    std::optional<Block> block;  // Set once the block is built.
     std::optional<Result<void>> outcome;
 
     [[nodiscard]] bool all_told() const { return told == submissions.size(); }
 };
 
-// While one block flies to the disk, those who wrote the one before it are told, and they hand in
-// what the next one will hold. When that is worth a block of its own it is handed over at once, and
-// the disk goes on with it without asking.
+// While one block is in flight, the writers of the previous one are answered, and they submit what
+// the next one will hold. Once that is worth a block of its own, it is queued at once, so that the
+// disk can go on without waiting for us.
 Task<Error> Log::run() {
     std::deque<Batch> air;  // At most two, in order.
     std::optional<Batch> landed;
@@ -126,7 +126,7 @@ Task<Error> Log::run() {
             if (landed->all_told()) {
                 landed.reset();
             }
-            co_await world_.yield();  // Those who were told may have more to write.
+            co_await world_.yield();  // The answered callers may have more to write.
         } else if (!air.empty() && !air.front().outcome) {
             co_await work_.wait();
         } else if (!air.empty() && *air.front().outcome) {
@@ -155,20 +155,20 @@ bool Log::may_launch(const std::deque<Batch>& air, const std::optional<Batch>& l
                landed->told >= std::min(landed->submissions.size(),
                                         std::max(kToldFirst, landed->submissions.size() / 2));
     }
-    // Behind another: neither may the segment end between them, nor zeros stand there.
+    // A second block may be queued only if neither a new segment nor zeros come between the two.
     const Batch& first = air.front();
     return !landed && first.block && !first.outcome && !first.block->zeros_behind &&
            !segment_is_full() && queue_bytes_ >= std::max(options_.behind_bytes, first.bytes / 2) &&
-           !MUTANT(log_skips_sync);  // Which knows how to skip one at a time.
+           !MUTANT(log_skips_sync);  // The mutant handles one block at a time.
 }
 
-// In a closed loop of writers a large block begets a large one and a small one a small one, and the
-// disk stands idle behind each small one. So the two in the air share what there is.
+// In a closed loop of writers, a large block leads to a large one and a small one to a small one,
+// and the disk idles after each small one. So the two blocks in flight share the load evenly.
 std::uint64_t Log::even(const Batch& first) const {
     return std::min<std::uint64_t>(options_.batch_bytes, (first.bytes + queue_bytes_) / 2);
 }
 
-// Of about so many bytes.
+// Takes about `bytes` of submissions off the queue.
 Log::Batch Log::take_batch(std::uint64_t bytes) {
     Batch batch;
     batch.submissions.reserve(queue_.size());
@@ -196,7 +196,7 @@ Task<void> Log::fly(Batch& batch) {
             }
         }
         batch.block = make_block(records);
-        // Zeros take longer than a sync. They are for those who write little, not for a busy disk.
+        // Zeros take longer than a sync. They help a light load, not a busy disk.
         batch.block->zeros_behind &= !batch.behind;
         done = co_await put(*batch.block);
         if (done) {
@@ -208,7 +208,7 @@ Task<void> Log::fly(Batch& batch) {
     work_.wake_all();
 }
 
-// Nothing else is in the air. Says what all are to hear.
+// Requires that no other block is in flight. Returns the error for all callers.
 Task<Error> Log::take_back(const Batch& batch) {
     Error why = batch.outcome->error();
     if (batch.block) {
@@ -238,7 +238,7 @@ void Log::tell_some(Batch& landed) {
     }
 }
 
-// Nothing waits and nothing flies. Without space for it, what there is to do is done later.
+// Idle work, with nothing queued or in flight. Work that finds no space is put off.
 Task<Result<void>> Log::rest() {
     if (wants_collection()) {
         co_return co_await collect();
@@ -254,7 +254,7 @@ Task<Result<void>> Log::rest() {
     co_return Result<void>();
 }
 
-// An error when the time has come to cover the last block.
+// Returns an error on timeout, when it is time to cover the last block.
 Task<Result<void>> Log::wait_for_work() {
     struct Wait {
         static Task<Result<void>> for_work(Log& log) {
@@ -269,8 +269,8 @@ Task<Result<void>> Log::wait_for_work() {
                                             Wait::for_work(*this));
 }
 
-// Whatever waits may build on what was refused. Without space others can go on later; after any
-// other error nobody can.
+// Queued submissions may build on the refused ones, so all are refused. After kFull the log can go
+// on later; after any other error it cannot.
 void Log::refuse_all(const Error& why, const std::deque<Batch>& air) {
     if (why.code != Errc::kFull) {
         failed_ = why;

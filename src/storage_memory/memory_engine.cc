@@ -148,7 +148,7 @@ Task<Result<void>> MemoryEngine::prefetch_ranges(std::vector<Range> ranges, std:
     co_return Result<void>();
 }
 
-// The bytes of it.
+// Marks the start of the range as warm, and returns how many bytes that is.
 std::size_t MemoryEngine::warm(Range range, std::size_t bytes_max, const MemoryTable::Pin& pin) {
     std::optional<Bytes> to;
     std::size_t bytes = 0;
@@ -185,7 +185,7 @@ Task<Result<Sequence>> MemoryEngine::apply_off_reactor(MakeChanges make) {
         return batch;
     });
     const Result<Sequence> applied = apply(co_await std::move(making));
-    // Others see the changes before the caller hears of them, as they do when a thread writes.
+    // Others see the changes before the caller is answered, as they do when a thread writes.
     co_await world_.sleep_for(std::chrono::microseconds(100));
     co_return applied;
 }

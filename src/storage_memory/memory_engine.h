@@ -1,5 +1,5 @@
-// The engine that keeps everything in memory and what was flushed in two files on the world's disk:
-// what the simulator uses, and small databases may.
+// An engine that keeps everything in memory, and what was flushed in two files on the world's disk.
+// The simulator uses it, and small databases may.
 //
 //     <directory>/image          all entries at one sequence; replaced as a whole
 //     <directory>/journal-<g>    the batches since image number g (0: since the beginning)
@@ -13,8 +13,8 @@
 // At open a tail that was never acknowledged is cut; damage to what was acknowledged is kCorrupt,
 // and the detail names file and offset (memory_journal.h tells how the two are told apart).
 //
-// It answers "would block" and stalls at random, if asked to, so that the paths of a disk that is
-// slower than the program are tested in every simulated run.
+// If asked to, it answers "would block" and stalls at random, so that every simulated run tests the
+// paths for a slow disk.
 #pragma once
 
 #include <cstddef>
@@ -52,7 +52,7 @@ struct MemoryEngineOptions {
     std::uint32_t would_block_ppm = 0;
     std::uint32_t stall_ppm = 0;
 
-    // Flushes by itself, about so often, as RocksDB does when a memtable is full. Zero: never.
+    // Mean time between automatic flushes, like those of RocksDB's full memtables. Zero: never.
     time::Duration flush_every{};
 
     // A smaller journal is not worth an image.
@@ -124,17 +124,17 @@ private:
     std::size_t pending_bytes_ = 0;
     std::uint64_t durable_ = 0;
 
-    std::uint64_t generation_ = 0;  // Of the image that counts.
+    std::uint64_t generation_ = 0;  // The number of the current image.
     std::uint64_t generation_tried_ = 0;
     std::uint64_t image_bytes_ = 0;
     std::uint64_t images_written_ = 0;
-    std::unique_ptr<world::File> journal_;  // None until the first flush after an image.
-    std::uint64_t journal_bytes_ = 0;       // Those that are whole records.
+    std::unique_ptr<world::File> journal_;  // Null until the first flush after an image.
+    std::uint64_t journal_bytes_ = 0;       // Counts whole records only.
     bool journal_trusted_ = true;
 
     bool writing_ = false;
     world::Signal idle_;
-    world::Scope tasks_;  // End first.
+    world::Scope tasks_;  // Declared last, so its tasks end before the members they use.
 };
 
 }  // namespace distkv::storage_memory

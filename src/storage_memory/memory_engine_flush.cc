@@ -31,8 +31,8 @@ Task<Result<void>> append_in_pieces(world::File& file, Bytes data) {
 
 }  // namespace
 
-// One write at a time. Whoever does not come to done() (an error, a cancelled task) leaves a
-// journal of which nobody knows what it holds.
+// Guards one write at a time. A write that does not reach done() (an error, a cancelled task)
+// leaves the contents of the journal unknown.
 class MemoryEngine::Writing {
 public:
     explicit Writing(MemoryEngine& engine) : engine_(engine) {
@@ -65,7 +65,7 @@ std::string MemoryEngine::journal_path() const {
     return path("journal-" + std::to_string(generation_));
 }
 
-// Whatever hinders it: the next one has it all.
+// Errors are ignored: the next flush covers everything.
 Task<void> MemoryEngine::flush_now_and_then() {
     for (;;) {
         const auto twice = static_cast<std::uint64_t>(2 * options_.flush_every.count());
@@ -132,7 +132,7 @@ Task<Result<void>> MemoryEngine::append_to_journal() {
         }
     }
     if (written.error().code == Errc::kFull) {
-        // Some first part of it may stand there. It goes, and the journal is as it was.
+        // A prefix may have been written. Cut it, so that the journal is as it was.
         CO_TRY(co_await journal_->truncate(journal_bytes_));
         writing.done();
     }
@@ -158,8 +158,8 @@ Task<Result<void>> MemoryEngine::begin_journal() {
     co_return Result<void>();
 }
 
-// A number is tried once: an image that failed may still turn up after a crash, and a journal must
-// never continue another image than its own.
+// Each generation is tried only once: an image that failed may still turn up after a crash, and a
+// journal must never continue an image other than its own.
 Task<Result<void>> MemoryEngine::replace_image() {
     Writing writing(*this);
     const std::uint64_t covered = table_.newest();
@@ -191,7 +191,7 @@ Task<Result<void>> MemoryEngine::replace_image() {
     co_return Result<void>();
 }
 
-// The newest state into a new file; how many bytes that took.
+// Writes the newest state into a new file, and returns its size.
 Task<Result<std::uint64_t>> MemoryEngine::write_image(std::string file_path,
                                                       std::uint64_t generation) {
     const MemoryTable::Pin pin(table_, table_.newest());

@@ -31,7 +31,7 @@ public:
         if (!names) {
             co_return std::unexpected(names.error());
         }
-        // A name that is there may not be there after a crash; what it holds counts as durable.
+        // A listed name may not be durable yet, but its contents will count as durable. So sync.
         CO_TRY(co_await world_.disk().sync_directory(directory));
         if (has(*names, "image")) {
             CO_TRY(load_image(CO_TRY(co_await read(engine_->path("image")))));
@@ -160,7 +160,7 @@ private:
                (record.kind == Record::Kind::kMark && record.offset == at);
     }
 
-    // What crashes left behind.
+    // Removes the files that crashes left behind.
     Task<void> sweep(std::vector<std::string> names) {
         std::erase_if(names, [this](const std::string& name) {
             return name == "image" || engine_->path(name) == engine_->journal_path() ||

@@ -22,7 +22,7 @@ constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kFrameBytes = sizeof(std::uint32_t) + sizeof(std::uint64_t);
 constexpr std::uint64_t kMarkMagic = 0x6b72614d64635953;  // "SYcdMark"
 
-// What a record of this kind begins with, up to the end of its body.
+// Returns the whole record: checksum, length, version, kind and body.
 Bytes framed(Record::Kind kind, const Encoder& body) {
     Encoder covered;
     covered.fixed<std::uint64_t>(2 + body.view().size());
@@ -144,7 +144,7 @@ std::optional<std::uint64_t> find_mark(ByteView file, std::uint64_t from) {
     for (std::size_t at = file.find(ByteView(magic, sizeof magic), from + kBefore);
          at != ByteView::npos; at = file.find(ByteView(magic, sizeof magic), at + 1)) {
         const std::uint64_t start = at - kBefore;
-        // A value may contain what looks like a mark, but hardly one of its own place.
+        // A value may contain what looks like a mark, but hardly one with the right offset.
         const auto record = read_record(file.substr(start));
         if (record && record->kind == Record::Kind::kMark && record->offset == start) {
             return start;

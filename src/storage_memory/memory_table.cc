@@ -76,8 +76,8 @@ void MemoryTable::set_newest(Keys::iterator at, std::optional<Bytes> value) {
     Versions& versions = at->second;
     std::optional<Superseded> superseded;
     if (!versions.empty() && versions.front().sequence == newest_) {
-        // A later change of the same batch: the earlier one was never to be seen, and what it
-        // superseded is settled.
+        // A later change in the same batch replaces the earlier one, which was never visible. What
+        // that one superseded is settled already.
         count_out(at->first, versions.front());
         versions.pop_front();
     } else if (!versions.empty()) {

@@ -1,6 +1,6 @@
-// An ordered map that remembers: each change has a sequence, and the state after any sequence that
-// is pinned can still be read. A version that no pin can see any more is dropped at once, so that
-// without pins there is one version a key.
+// An ordered map with snapshots: each change has a sequence, and the state after any pinned
+// sequence can still be read. A version that no pin can see any more is dropped at once, so without
+// pins each key has one version.
 //
 // A superseded version is seen by the pins between its own sequence and that of its successor. It
 // is kept in the list of the newest of them; when that pin goes, it moves to the next older one
@@ -47,12 +47,12 @@ public:
     // Takes effect as one change, under the next sequence.
     void apply(const Batch& batch);
 
-    // Before anything else: entries as they stood after `sequence`; no key twice.
+    // Loads entries as they stood after `sequence`. Call it before anything else; no key twice.
     void restore(std::uint64_t sequence, const Batch& puts);
     [[nodiscard]] std::uint64_t newest() const { return newest_; }
 
-    // Null when there is no such key. What is found under a pinned sequence stays where it is until
-    // the pin goes.
+    // Returns null if there is no such key. A value found under a pinned sequence stays valid until
+    // the pin is destroyed.
     [[nodiscard]] const base::Bytes* find(base::ByteView key, std::uint64_t at) const;
 
     struct Entry {
@@ -71,7 +71,7 @@ public:
 private:
     struct Version {
         std::uint64_t sequence;
-        std::optional<base::Bytes> value;  // None: removed.
+        std::optional<base::Bytes> value;  // nullopt marks a removal.
     };
     using Versions = std::forward_list<Version>;  // Newest first, never empty.
     using Keys = std::map<base::Bytes, Versions, std::less<>>;

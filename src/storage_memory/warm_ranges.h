@@ -1,5 +1,5 @@
-// What was prefetched lately: the lookups that will not "block" in an engine that only pretends to.
-// Room for so many; the oldest are forgotten, as a real cache forgets.
+// The recently prefetched ranges, in which the engine does not pretend that a lookup would block.
+// It holds kRangesMax of them, and evicts the oldest, like a real cache.
 #pragma once
 
 #include <algorithm>
