@@ -1,4 +1,4 @@
-// What is committed, and what becomes of it.
+// Advances the commit index, and hands committed entries to the owner.
 #include <algorithm>
 
 #include "base/check.h"
@@ -57,7 +57,7 @@ void Core::hand_out(std::vector<Entry> entries) {
                std::make_move_iterator(entries.end()));
 }
 
-// Only what is durable here: the state must not run ahead of the log from which it is rebuilt.
+// Hands out only entries that are durable here: the state must not run ahead of its log.
 void Core::hand_out() {
     const std::uint64_t until = std::min(hard_state_.commit, durable_last_);
     while (!snapshot_ && !fetching_ && handed_ < until &&
@@ -97,18 +97,18 @@ void Core::on(Fetched& fetched) {
     }
     Progress& progress = found->second;
     if (progress.fetching != fetched.what.first) {
-        return;  // Of an earlier question, which does not matter any more.
+        return;  // The answer to an earlier fetch, which is obsolete.
     }
     progress.fetching = 0;
     if (progress.next != fetched.what.first) {
-        return;  // It has got further meanwhile; what it needs now is asked for anew.
+        return;  // The follower has advanced meanwhile, and needs other entries.
     }
     const std::optional<std::uint64_t> before = log_.term_at(progress.next - 1);
     if (fetched.entries && !fetched.entries->empty() && before) {
         send_append(found->first, progress, {progress.next - 1, *before},
                     *std::move(fetched.entries));
     } else {
-        // Cut away meanwhile, or unreadable: it is looked at anew when it answers a heartbeat.
+        // The entries were cut or are unreadable. Retry when the follower answers a heartbeat.
         progress.to_probe(progress.match + 1);
         progress.sent(progress.match, 0, now_);
     }
@@ -129,7 +129,7 @@ void Core::take_fetched(Fetched& fetched) {
         fetching_ = false;
         hand_out(std::move(entries));
     } else {
-        // Unreadable, or of a log before a snapshot. A tick asks anew; a sleeper has none.
+        // Unreadable, or from before a snapshot. A tick retries, so the core must be awake.
         fetch_failed_ = true;
         fetch_again_ = now_ + options_.timeouts.heartbeat;
         wake();
@@ -138,9 +138,9 @@ void Core::take_fetched(Fetched& fetched) {
 
 void Core::on(const Cut& cut) {
     CHECK(cut.index <= applied_);
-    // A restart would begin behind the cut, with the membership as of there: it is committed and
-    // durable, whatever the hard state on the disk says. Were it not in effect when its entry goes,
-    // it would look as if no change were pending, and the next one would start from the one before.
+    // A restart would begin after the cut, with the membership as of there. So that membership is
+    // committed and durable, whatever the hard state on the disk says. It must take effect before
+    // its entry goes, or no change would seem pending and the next would start from the old one.
     durable_.commit = std::max(durable_.commit, cut.index);
     settle_membership();
     log_.cut_to(cut.index);

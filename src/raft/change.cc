@@ -1,12 +1,12 @@
-// What a leader is asked to add to the log.
+// Proposals and membership changes at the leader.
 //
 // One change of the membership at a time: the next may be proposed only when the one before is in
 // effect here, and when an entry of this term is committed (Ongaro 2015: without that, two leaders
 // may each commit a change that the other does not know of, and their majorities need not meet).
 //
-// Ceilings are promises to a majority of the membership that was in effect when they were given.
-// Before it changes, a majority of the present one has given them as well, so that whoever is
-// elected next, under either, hears of them.
+// Ceilings are promised by a majority of the membership in effect at the time. Before the
+// membership changes, a majority of the present one must have promised them too. Then the next
+// leader learns of them, under either membership.
 #include <algorithm>
 #include <utility>
 
@@ -60,7 +60,7 @@ base::Result<Position> Core::propose(std::vector<Body> bodies) {
     for (const Body& body : bodies) {
         bytes += body.size() + kEntryOverheadBytes;
     }
-    // One proposal is always admitted, or the largest never would be.
+    // Always admit one proposal, or a very large one would never fit.
     if (uncommitted_bytes_ > 0 && uncommitted_bytes_ + bytes > options_.uncommitted_bytes_max) {
         return base::fail(base::Errc::kRetry, "too much waits to be committed: " +
                                                   std::to_string(uncommitted_bytes_) + " bytes");
@@ -124,8 +124,8 @@ base::Result<Position> Core::change(const Change& change) {
     return log_.last();
 }
 
-// Witnesses can commit a change that leaves the state with nobody: they have the log, and of what
-// was cut from it only a full member has what became of it.
+// Witnesses could commit a change that leaves no voter with the state. They have the log, but only
+// a full member has the effects of the entries that were cut from it.
 bool Core::keeps_the_state(const Membership& next) const {
     return std::ranges::any_of(next.voters, [this](const Member& voter) {
         return !voter.witness && match_of(voter.id) >= hard_state_.commit;
@@ -144,7 +144,7 @@ void Core::leave_joint() {
     append(EntryKind::kMembership, Body(next.encode()));
 }
 
-// The change that removes us is in effect; whoever is best placed takes over at once.
+// The change that removes us is in effect. The most up-to-date full voter takes over at once.
 void Core::removed_from_group() {
     ReplicaId best = kNobody;
     std::uint64_t best_match = 0;

@@ -26,7 +26,7 @@ Core::Core(Options options, Start start, time::MonoTime now, base::Rng rng)
     for (const Entry& entry : start.entries) {
         last_seen = entry.index;
         if (start.damage && entry.index >= start.damage->first) {
-            continue;  // What stands behind the damage comes again, with what was lost.
+            continue;  // The leader resends the entries after the damage, with the lost ones.
         }
         log_.append_known(entry.position());
         if (entry.kind == EntryKind::kMembership) {
@@ -148,7 +148,7 @@ void Core::take(Message& m) {
     if (m.to != options_.id || m.from == options_.id || m.from == kNobody) {
         return;
     }
-    // What was under way when a leader fell asleep, and says what it knows, is no reason to wake.
+    // A heartbeat answer that was in flight when the leader fell asleep does not wake it.
     const bool is_late_answer = role_ == Role::kLeader && m.kind == MessageKind::kHeartbeatAnswer &&
                                 m.term == hard_state_.term && !m.forgot;
     if (asleep_ && m.kind != MessageKind::kSleep && !is_late_answer) {
@@ -190,12 +190,12 @@ void Core::handle(Message& m) {
     }
 }
 
-// Moves to a higher term, answers lower ones. False: the message has no further effect.
+// Moves to a higher term, or answers a lower one. Returns false if the message is to be dropped.
 bool Core::settle_terms(const Message& m) {
     const bool comes_from_leader = m.kind == MessageKind::kAppend ||
                                    m.kind == MessageKind::kHeartbeat ||
                                    m.kind == MessageKind::kSleep;
-    // Reads are named by the follower, and no term makes their answers wrong.
+    // The follower identifies its reads, and their answers are valid in any term.
     const bool is_read =
         m.kind == MessageKind::kReadIndex || m.kind == MessageKind::kReadIndexAnswer;
     if (m.term < hard_state_.term) {
@@ -225,7 +225,7 @@ bool Core::settle_terms(const Message& m) {
     return true;
 }
 
-// A leader that was deposed, or a candidate that does not know it, learns the term from us.
+// Tells our term to a deposed leader or an outdated candidate.
 void Core::refuse_old_term(const Message& m) {
     switch (m.kind) {
         case MessageKind::kPreVote:

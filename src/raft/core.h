@@ -8,12 +8,11 @@
 //        └───────────────────────────────┴──────────────────────────┴────────────────────────┘
 //          higher term; a leader of this term; no quorum heard for an election timeout; removed
 //
-// Three rules that others have broken, and where they are kept:
+// Three rules that other implementations have broken, and the files that enforce them:
 //   - An acknowledgement covers what the append covered, prev + length, and no more  (follow.cc).
 //   - A follower commits no further than what is verified to match its leader        (follow.cc).
-//   - No promise leaves before it is durable: core holds it back until the storage has answered,
-//   and
-//     forgets it when the term has moved on meanwhile                                (persist.cc).
+//   - The core holds a promise back until the storage has made it durable, and drops it if the
+//     term changes meanwhile                                                         (persist.cc).
 //
 // A proposal is never forwarded: entries carry stamps, and only the leader may stamp. The owner
 // redirects.
@@ -42,44 +41,44 @@ struct Options {
     // change: set_timeouts().
     time::Timeouts timeouts;
 
-    // Of any member's oscillator; leases are shortened by it.
+    // The bound on the drift of any member's oscillator. Leases are shortened by it.
     time::Drift drift = time::kServerDrift;
 
-    // Followers promise a lease with every heartbeat, and reads may use it. No promise is for
-    // longer than lease_max, and a voter that restarts waits so long before it votes: it must not
-    // shrink from one start to the next (timeouts, which are measured, do).
+    // Followers promise a lease with every heartbeat, and reads may use it. No promise exceeds
+    // lease_max, and a restarted voter waits that long before it votes. So lease_max must not
+    // shrink from one start to the next (unlike the timeouts, which are measured).
     bool leases = true;
     time::Duration lease_max = std::chrono::seconds(1);
 
-    // Followers hear what is committed with the next append or heartbeat, not in a message of its
-    // own: two of the six that a lone proposal costs three voters. They apply a little later.
+    // Followers learn the commit index from the next append or heartbeat, and apply a little later.
+    // This saves two of the six messages that a lone proposal costs with three voters.
     bool tells_commit_late = false;
 
-    std::size_t message_bytes_max = std::size_t{1} << 20;   // Of entries; one entry may be more.
-    std::size_t inflight_messages_max = 256;                // To one follower.
-    std::size_t inflight_bytes_max = std::size_t{8} << 20;  // To one follower.
+    std::size_t message_bytes_max = std::size_t{1} << 20;   // A single entry may exceed it.
+    std::size_t inflight_messages_max = 256;                // Per follower.
+    std::size_t inflight_bytes_max = std::size_t{8} << 20;  // Per follower.
     std::size_t uncommitted_bytes_max = std::size_t{64}
                                         << 20;           // Then proposals are refused (kRetry).
     std::size_t apply_bytes_max = std::size_t{4} << 20;  // Handed out and not yet applied.
-    std::size_t cache_bytes_max = std::size_t{4} << 20;  // Of entries that nobody waits for.
-    std::size_t reads_max = 10'000;                      // Waiting; then kRetry.
-    std::size_t persists_max = 64;                       // Not yet answered; the rest waits.
+    std::size_t cache_bytes_max = std::size_t{4} << 20;  // Entries kept only as a cache.
+    std::size_t reads_max = 10'000;                      // More pending reads get kRetry.
+    std::size_t persists_max = 64;                       // In flight; more must wait.
 
-    // Until they are durable; more count as lost. A candidate holds one for each member.
+    // Messages that wait for the disk; more are dropped. A candidate holds one for each member.
     std::size_t held_messages_max = 4096;
 };
 
 // What a replica finds when it starts.
 struct Start {
     HardState hard_state;
-    Position cut;           // The last entry that is gone from the log; its state is in the store.
+    Position cut;           // The last entry removed from the log; its state is in the store.
     Membership membership;  // As of `cut`, or of the creation of the group.
     std::vector<Entry>
-        entries;  // Behind `cut`. Those applied and not about membership may lack bodies.
-    std::uint64_t applied = 0;  // By the store, durable; at least cut.index.
+        entries;  // After `cut`. Applied entries may lack bodies, except membership entries.
+    std::uint64_t applied = 0;  // Durably applied by the store; at least cut.index.
 
     // Entries that the disk has damaged. The replica must not vote or lead before it has them back.
-    // (When the hard state itself is lost, there is no way back but a new id.)
+    // (If the hard state itself is lost, the replica can only come back under a new id.)
     struct Damage {
         std::uint64_t first = 0;
         std::uint64_t last = 0;
@@ -92,25 +91,25 @@ public:
     // A voter that restarts waits out one lease before it votes: it may have promised one.
     Core(Options options, Start start, time::MonoTime now, base::Rng rng);
 
-    // The one door. `now` never goes back.
+    // Feeds one input to the core. `now` never goes back.
     void step(time::MonoTime now, Input input);
 
-    // What stepping a Propose does, answered at once: what a leader proposes next stands behind it,
-    // so that it may build on it.
+    // Like stepping a Propose, but returns the position at once. The leader's next proposal follows
+    // this one in the log, so it may build on it.
     base::Result<Position> propose(time::MonoTime now, std::vector<Body> bodies);
 
     // Adds to the body of the entry at `at`. Returns false, and adds nothing, unless that entry is
     // the last, and was proposed since effects were last taken: no disk or follower has it yet.
     [[nodiscard]] bool extend(Position at, base::ByteView more);
 
-    // Something was stepped since they were last taken. (It may turn out to be nothing.)
+    // Whether the core was stepped since the last take_effects(). The effects may still be empty.
     [[nodiscard]] bool has_effects() const { return touched_; }
     Effects take_effects();
 
-    // When the next Tick would change something; a core that sleeps, never (MonoTime::max()).
+    // Returns when the next Tick is due; MonoTime::max() while the core sleeps.
     [[nodiscard]] time::MonoTime next_tick() const;
 
-    // Whoever waits already, waits no longer than the new ones ask for.
+    // Also shortens running timers that would wait longer than the new timeouts.
     void set_timeouts(const time::Timeouts& timeouts);
 
     [[nodiscard]] Status status() const;
@@ -119,19 +118,19 @@ public:
     [[nodiscard]] ReplicaId leader() const { return leader_; }
     [[nodiscard]] std::uint64_t commit() const { return hard_state_.commit; }
     [[nodiscard]] const Membership& membership() const { return membership_; }
-    // Where the membership in effect was decided, or where the log was cut since.
+    // The index of the entry that holds the membership in effect, or of a later cut of the log.
     [[nodiscard]] std::uint64_t membership_index() const { return membership_index_; }
     [[nodiscard]] const Log& log() const { return log_; }
 
-    // Of a leader: nothing may be stamped, read or expired above this. Zero: nothing at all (yet).
+    // The leader must not stamp, read or expire above this. Zero: it may do none of that yet.
     [[nodiscard]] time::Hlc ceiling() const;
-    // And nothing stamped at or below this: an earlier leader may have read there.
+    // The leader must not stamp at or below this: an earlier leader may have read there.
     [[nodiscard]] time::Hlc stamp_floor() const { return stamp_floor_; }
 
-    // Of a leader: until when reads may be answered without asking.
+    // Until this time the leader may answer reads without asking a quorum.
     [[nodiscard]] time::MonoTime lease_until() const;
 
-    // Everything up to here is durable on this replica. What a reader without a leader needs from a
+    // The log is durable up to this index on this replica. Leaderless reads collect this from a
     // quorum: see quorum_read.h.
     [[nodiscard]] std::uint64_t durable_last() const { return durable_last_; }
 
@@ -140,37 +139,37 @@ public:
 
     [[nodiscard]] bool is_repairing() const { return hard_state_.repair.index > 0; }
     [[nodiscard]] bool is_asleep() const { return asleep_; }
-    // Of a follower that sleeps: no other leader will ever stamp at or below this.
+    // On a sleeping follower: no other leader will ever stamp at or below this.
     [[nodiscard]] time::Hlc slept_ceiling() const { return slept_ceiling_; }
-    // A leader with nothing to do: everybody has everything and knows that it is committed.
+    // Whether this is an idle leader whose members have all entries and know they are committed.
     [[nodiscard]] bool can_sleep() const;
 
-    // Of a leader: that member, were it a voter, would not hold up commits.
+    // On the leader: whether that member could be a voter without delaying commits.
     [[nodiscard]] bool has_caught_up(ReplicaId id) const;
 
-    // A witness must not cut its log beyond this: others may still need it from there.
+    // A witness must not cut its log beyond this: other members may still need the later entries.
     [[nodiscard]] std::uint64_t held_by_all() const { return held_by_all_; }
 
-    // Of a leader: somebody who is no member needs the log behind that index, too.
+    // Tells the leader that a reader outside the group also needs the entries after `index`.
     void hold_for_others(std::uint64_t index) { held_for_others_ = index; }
 
 private:
     struct Flight {  // A Persist that has not been answered.
         std::uint64_t sequence = 0;
-        Position said;           // As it went out.
-        std::uint64_t last = 0;  // Of its entries, as far as none of them was replaced since.
+        Position said;           // Its last entry, as it was sent.
+        std::uint64_t last = 0;  // Its last entry that has not been replaced since.
         std::optional<HardState> hard_state;
         std::optional<SnapshotMeta> snapshot;
     };
-    struct Held {  // A message that promises what this sequence makes durable.
+    struct Held {  // A message that waits until Persist `sequence` is durable.
         std::uint64_t sequence = 0;
         Message message;
     };
     struct PendingRead {
-        std::uint64_t ticket = 0;   // Of our own owner,
-        ReplicaId from;             // or of a follower,
-        std::uint64_t context = 0;  // which calls it so.
-        std::uint64_t read_id = 0;  // Confirmed by a quorum of answers to this or a later one.
+        std::uint64_t ticket = 0;   // Set if our own owner asked.
+        ReplicaId from;             // The replica that asked.
+        std::uint64_t context = 0;  // A follower's id for the read.
+        std::uint64_t read_id = 0;  // Confirmed once a quorum answers this round or a later one.
         std::uint64_t index = 0;
     };
     struct FollowerRead {
@@ -181,12 +180,12 @@ private:
         ReplicaId to;
         time::MonoTime gives_up{};
     };
-    struct Handed {  // To be applied.
+    struct Handed {  // Entries handed to the owner to apply.
         std::uint64_t last = 0;
         std::size_t bytes = 0;
     };
 
-    // core.cc: the door
+    // core.cc: inputs
     void tick();
     void take(Message& m);
     void on(const Tick&) { tick(); }
@@ -217,8 +216,8 @@ private:
 
     // persist.cc: what is durable, and what waits for it
     void send_now(Message m) { effects_.send.push_back(std::move(m)); }
-    void send_when_durable(Message m);   // All that is known now.
-    void send_when_promised(Message m);  // Term, vote and ceiling.
+    void send_when_durable(Message m);   // Waits for the whole current state.
+    void send_when_promised(Message m);  // Waits for term, vote and ceiling only.
     void hold(std::uint64_t sequence, Message m);
     void release();
     void ask_for_persist();
@@ -314,48 +313,48 @@ private:
     time::MonoTime now_;
 
     HardState hard_state_;
-    Membership membership_;               // In effect,
-    std::uint64_t membership_index_ = 0;  // decided here.
+    Membership membership_;               // The membership in effect.
+    std::uint64_t membership_index_ = 0;  // The log index that decided it.
     Log log_;
     Role role_ = Role::kFollower;
     ReplicaId leader_;
 
-    std::uint64_t sequence_ = 0;  // Of the last Persist that went out.
+    std::uint64_t sequence_ = 0;  // The number of the last Persist handed out.
     std::uint64_t durable_sequence_ = 0;
-    std::uint64_t promise_sequence_ = 0;  // The last that carried a term, vote or ceiling.
+    std::uint64_t promise_sequence_ = 0;  // The last Persist with a new term, vote or ceiling.
     std::deque<Flight> flights_;
     std::deque<Held> held_;
     bool promise_dirty_ = false;
-    bool commit_dirty_ = false;     // It covers a membership entry.
-    std::uint64_t asked_last_ = 0;  // Entries up to here went out.
+    bool commit_dirty_ = false;     // The commit index newly covers a membership entry.
+    std::uint64_t asked_last_ = 0;  // Entries up to here were handed to the storage.
     std::uint64_t durable_last_ = 0;
     HardState durable_;
-    std::optional<SnapshotMeta> snapshot_;  // To be installed; until that is durable.
+    std::optional<SnapshotMeta> snapshot_;  // Set until its installation is durable.
     bool snapshot_asked_ = false;
-    bool refused_ = false;  // The storage takes nothing at present.
+    bool refused_ = false;  // The storage currently refuses writes.
     time::MonoTime persist_again_{};
 
     std::uint64_t applied_ = 0;
     std::uint64_t handed_ = 0;
     std::deque<Handed> handed_out_;
     std::size_t handed_bytes_ = 0;
-    bool fetching_ = false;  // Entries to be applied.
+    bool fetching_ = false;  // Entries to apply are being read from the disk.
     bool fetch_failed_ = false;
     time::MonoTime fetch_again_{};
 
-    // Of followers and candidates.
+    // State of followers and candidates.
     std::map<ReplicaId, bool> votes_;
     time::MonoTime election_due_{};
-    time::MonoTime leaves_it_until_{};  // To others, which may reach whom this one does not.
-    time::MonoTime promised_until_{};   // Votes for nobody else
-    ReplicaId promised_to_;             // than this one before.
+    time::MonoTime leaves_it_until_{};  // No campaign before this; others may reach more members.
+    time::MonoTime promised_until_{};  // Before this time, the replica votes only for promised_to_.
+    ReplicaId promised_to_;
     std::optional<time::MonoTime> leader_heard_;
-    std::uint64_t verified_ = 0;  // Matches the log of the leader of this term.
+    std::uint64_t verified_ = 0;  // Up to here the log matches that of this term's leader.
     std::map<std::uint64_t, FollowerRead> follower_reads_;
     std::uint64_t next_context_ = 0;
-    bool forced_ = false;  // This candidacy was asked for by the leader.
+    bool forced_ = false;  // The leader asked for this candidacy.
 
-    // Of leaders.
+    // State of leaders.
     std::map<ReplicaId, Progress> progress_;
     std::uint64_t term_start_ = 0;  // The first entry of the term.
     time::MonoTime led_since_{};

@@ -1,4 +1,4 @@
-// What a core wants from its owner, and what it can be told.
+// The effects that a core asks of its owner, and the inputs that it takes.
 #pragma once
 
 #include <cstdint>
@@ -19,16 +19,16 @@ struct HardState {
     std::uint64_t term = 0;
     ReplicaId vote;
     std::uint64_t commit = 0;  // Covers every membership entry that has taken effect.
-    time::Hlc ceiling;         // The highest that was acknowledged to a leader, or used as one.
+    time::Hlc ceiling;         // The highest ceiling acknowledged to a leader, or used as leader.
 
-    // Damage has destroyed entries up to this index, in this term, and they are not back yet: the
-    // replica may have acknowledged them, and neither votes nor leads. {0, 0}: it is whole.
+    // Disk damage destroyed entries up to this index, in this term, and they are not back yet. The
+    // replica may have acknowledged them, so it neither votes nor leads. {0, 0}: no damage.
     Position repair;
 
     bool operator==(const HardState&) const = default;
 };
 
-// What a snapshot stands for: the state after `at`, and who belonged to the group there.
+// Describes a snapshot: it holds the state after `at`, where the group had this membership.
 struct SnapshotMeta {
     Position at;
     Membership membership;
@@ -36,50 +36,50 @@ struct SnapshotMeta {
     bool operator==(const SnapshotMeta&) const = default;
 };
 
-// To be made durable as a whole, after every earlier one; or refused as a whole, together with
-// every later one that was already handed over.
+// The owner makes a Persist durable atomically, after all earlier ones. Or it refuses the whole
+// Persist, together with every later one that it has already received.
 struct Persist {
     std::uint64_t sequence = 0;  // Counted from 1 by each core.
     std::optional<HardState> hard_state;
 
-    // First of all, the log is thrown away and begins behind `at`. The owner has the state
-    // of the snapshot that it offered, and makes it its own.
+    // If set, the owner first discards the log, which restarts after `at`, and installs the
+    // snapshot that it offered.
     std::optional<SnapshotMeta> snapshot;
 
-    // entries.front().index and beyond is replaced.
+    // These replace the log from entries.front().index on.
     std::vector<Entry> entries;
 };
 
-// Whom entries that are no longer in memory are for.
+// Asks the owner to read entries that are no longer in memory.
 struct Fetch {
-    ReplicaId for_whom;  // A peer; this replica itself: to be applied.
+    ReplicaId for_whom;  // The peer to send them to, or this replica if they are to be applied.
     std::uint64_t term = 0;
     std::uint64_t first = 0;
     std::uint64_t last = 0;
     std::size_t bytes_max = 0;  // At least one entry, however large.
 };
 
-// A ticket is the owner's name for something that it asked for.
+// A ticket is the owner's id for one of its requests.
 struct Proposed {
     std::uint64_t ticket = 0;
-    // The place of the first entry. It is committed if an entry with this index *and* term is
-    // applied, lost if another one is. kRedirect: not the leader. kRetry: not now. kInvalid.
+    // The first entry's position. It is committed if an entry with this index *and* term is
+    // applied, lost if another one is. Errors: kRedirect (not the leader), kRetry, kInvalid.
     base::Result<Position> at;
 };
 struct ReadReady {
     std::uint64_t ticket = 0;
-    // What has been applied up to here answers the read. kRetry: ask again.
+    // The owner may serve the read once it has applied this index. kRetry: ask again.
     base::Result<std::uint64_t> index;
 };
 
 struct Effects {
-    std::vector<Message> send;     // At once. Promises are in here only when they are durable.
+    std::vector<Message> send;     // Send at once. Promises appear only once they are durable.
     std::vector<Persist> persist;  // In this order; answered by Persisted or PersistRefused.
     std::vector<Entry> apply;      // Committed, in order, each once; answered by Applied.
     std::vector<Fetch> fetch;      // Answered by Fetched.
     std::vector<Proposed> proposed;
     std::vector<ReadReady> reads;
-    std::vector<ReplicaId> snapshots;  // To be sent to these; answered by SnapshotSent.
+    std::vector<ReplicaId> snapshots;  // Peers that need one; answered by SnapshotSent.
 
     [[nodiscard]] bool empty() const {
         return send.empty() && persist.empty() && apply.empty() && fetch.empty() &&
@@ -91,13 +91,13 @@ struct Effects {
 
 struct Tick {};
 
-// Everything up to this sequence is durable. Term and index repeat what it said (0 without
-// entries); an answer that does not fit what was asked is ignored.
+// All Persists up to this sequence are durable. `last` repeats the position of its last entry ({0,
+// 0} without entries). The core ignores an answer that does not match its request.
 struct Persisted {
     std::uint64_t sequence = 0;
     Position last{};
 };
-// This one and all later ones never happened; they will be asked for again.
+// This Persist and all later ones were not written. The core will ask for them again.
 struct PersistRefused {
     std::uint64_t sequence = 0;
 };
@@ -110,21 +110,21 @@ struct Fetched {
 };
 struct Propose {
     std::uint64_t ticket = 0;
-    std::vector<Body> bodies;  // All of them, or none.
+    std::vector<Body> bodies;  // All are appended, or none.
 };
 struct ProposeChange {
     std::uint64_t ticket = 0;
     Change change;
 };
 struct Transfer {
-    std::uint64_t ticket = 0;  // `proposed` says whether it began; term is the one it began in.
+    std::uint64_t ticket = 0;  // Proposed says whether the transfer began, and in which term.
     ReplicaId to;
 };
 struct Read {
     std::uint64_t ticket = 0;
     bool may_use_lease = true;
 };
-// The leader would like to stamp, read and expire up to here; ceiling() says how far it may.
+// Asks for the right to stamp, read and expire up to here. ceiling() says how much is granted.
 struct WantCeiling {
     time::Hlc up_to;
 };
@@ -137,20 +137,20 @@ struct OfferSnapshot {
 struct SnapshotSent {
     ReplicaId to;
     Position at;
-    bool delivered = false;  // False: gave up; probe again.
+    bool delivered = false;  // If false, the owner gave up, and the leader probes again.
 };
 // The owner has cut its log: entries up to here are gone. Not above what was applied.
 struct Cut {
     std::uint64_t index = 0;
 };
-struct Campaign {};      // As if the election timer had run out. Promises are still kept.
-struct ForgetLeader {};  // The owner knows that there is none. Promises are still kept.
+struct Campaign {};      // Acts like an election timeout. Promises still hold.
+struct ForgetLeader {};  // The owner knows that there is no leader. Promises still hold.
 struct Sleep {};         // The leader sends kSleep, if can_sleep().
-struct Wake {};          // Whatever it slept for is over: timers run from now.
+struct Wake {};          // Ends the sleep; timers run from now.
 
-// A whole node answered another one. To a leader: `peer`'s node answered what was sent at
-// `sent_at`, vouches for its sleeping replicas, and promised `lease`. To a sleeping follower: the
-// leader's node was heard at `heard_at` and was promised `lease` from then on.
+// Contact between whole nodes. PeerContact tells a leader that `peer`'s node answered what was sent
+// at `sent_at`, vouches for its sleeping replicas, and promised `lease`. LeaderContact tells a
+// sleeping follower that its node heard the leader's at `heard_at`, and promised `lease` from then.
 struct PeerContact {
     ReplicaId peer;
     time::MonoTime sent_at{};

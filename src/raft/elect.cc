@@ -19,8 +19,8 @@ void Core::wait_for_election() {
     if (self == nullptr) {
         return;
     }
-    // Others first, if they are alive. A witness leads only when nobody else can: it may be the
-    // only one that holds the newest committed entry.
+    // Voters with a higher priority campaign first. A witness campaigns last, but it must campaign:
+    // it may be the only one that holds the newest committed entry.
     const bool others_first = std::ranges::any_of(membership_.voters, [&](const Member& other) {
         return !other.witness && other.priority > self->priority;
     });
@@ -33,7 +33,7 @@ void Core::set_timeouts(const time::Timeouts& timeouts) {
     const time::MonoTime due = election_due_;
     wait_for_election();
     election_due_ = std::min(due, election_due_);
-    // A witness that leads hands over when it looks; it may have begun when everything took longer.
+    // A leading witness hands over at this check, which may have been set under longer timeouts.
     check_due_ = std::min(check_due_, now_ + timeouts.election_max);
 }
 
@@ -45,7 +45,7 @@ void Core::become_follower(std::uint64_t term, ReplicaId leader) {
         hard_state_.vote = kNobody;
         promise_changed();
         held_.clear();
-        verified_ = hard_state_.commit;  // What is committed, every later leader has.
+        verified_ = hard_state_.commit;  // Every later leader has the committed entries.
     }
     role_ = Role::kFollower;
     leader_ = leader;
@@ -60,8 +60,8 @@ void Core::become_follower(std::uint64_t term, ReplicaId leader) {
     wait_for_election();
 }
 
-// A change that is committed but not yet in effect: with the old majority we could win against the
-// new one.
+// Whether a change is committed but not yet in effect. We must not campaign then: the old majority
+// could elect us against the new one.
 bool Core::awaits_membership() const {
     const std::optional<std::uint64_t> change = log_.change_above(membership_index_);
     return change && *change <= hard_state_.commit;
@@ -72,9 +72,9 @@ bool Core::may_campaign() const {
            !snapshot_ && !refused_ && !awaits_membership();
 }
 
-// Elections tell what is committed, whatever the term. Without that, one who was left out by a
-// change, and alone knows that it is committed, would refuse its vote for ever to those who still
-// count on it.
+// Election messages carry the commit index, whatever their term. Otherwise a removed replica that
+// alone knows that its removal is committed would refuse its vote for ever to the members that
+// still count on it.
 void Core::learn_commit(const Message& m) {
     const bool tells = m.kind == MessageKind::kPreVote || m.kind == MessageKind::kPreVoteAnswer ||
                        m.kind == MessageKind::kVote || m.kind == MessageKind::kVoteAnswer;
@@ -95,7 +95,7 @@ void Core::campaign(bool forced) {
     }
     const bool alone = membership_.is_quorum([this](ReplicaId id) { return id == options_.id; });
     if (!forced && !alone && now_ < promised_until_) {
-        // We have promised to vote for nobody, and that means ourselves as well.
+        // Our promise not to vote also rules out a vote for ourselves.
         wait_for_election();
         election_due_ = std::max(election_due_ - options_.timeouts.election_min, promised_until_);
         return;
@@ -128,7 +128,7 @@ void Core::begin_vote(Role role, bool forced) {
         send_when_durable(std::move(answer));
     }
     if (role_ != role) {
-        return;  // The only voter needs nobody else.
+        return;  // A sole voter needs no other votes.
     }
     for (const ReplicaId id : membership_.everyone()) {
         if (id == options_.id || !membership_.is_voter(id)) {
@@ -142,16 +142,16 @@ void Core::begin_vote(Role role, bool forced) {
         if (pre) {
             send_now(std::move(request));
         } else {
-            // It speaks of a log that must not get shorter: were we to come back without the end
-            // of it, an old answer to this question would elect us all the same.
+            // The request describes our log, so that log must be durable. If we restarted without
+            // its end, an old answer to this request would still elect us.
             send_when_durable(std::move(request));
         }
     }
 }
 
-// A replica that hears its leader, or has promised to, disturbs nobody who does so too. A promised
-// lease says how long that leader may be silent; who is far from it, and patient, is not to keep
-// back whoever is nearer and asks sooner.
+// A replica that hears its leader, or has promised it a lease, refuses other candidates. With
+// leases only the promise counts: a distant follower with a long election timeout must not block a
+// nearer one that campaigns sooner.
 bool Core::is_bound_to_leader(const Message& m) const {
     if (role_ == Role::kLeader) {
         return true;
@@ -194,8 +194,8 @@ void Core::take_vote_request(const Message& m) {
     send_when_promised(std::move(answer));
 }
 
-// Two who ask at once would each vote for themselves, and far apart that is the rule: so the one
-// with the higher number waits.
+// Two replicas that campaign at once would split the vote, and over long distances that is the
+// usual case. So the one with the higher id steps back.
 void Core::give_way(ReplicaId other) {
     const Member* const rival = membership_.find(other);
     if (role_ == Role::kPreCandidate && other < options_.id && rival != nullptr &&
@@ -242,7 +242,7 @@ void Core::become_leader() {
     transfer_.reset();
     lease_given_up_ = false;
     ceiling_used_ = {};
-    // Whoever led before may have read and stamped up to what a voter of ours has acknowledged.
+    // Earlier leaders may have read and stamped up to any ceiling that our voters acknowledged.
     hard_state_.ceiling = std::max(hard_state_.ceiling, stamp_floor_);
     if (MUTANT(raft_new_leader_ignores_ceiling)) {
         stamp_floor_ = {};

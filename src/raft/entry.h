@@ -17,8 +17,8 @@
 
 namespace distkv::raft {
 
-// One replica of one group, for its whole life: a replica that lost its disk comes back under a new
-// id, because it no longer knows what it has promised. 0 is nobody.
+// Identifies one replica of one group for its whole life. A replica that lost its disk comes back
+// under a new id, because it no longer knows what it has promised. 0 means no replica.
 using ReplicaId = base::Id<struct ReplicaTag>;
 inline constexpr ReplicaId kNobody{};
 
@@ -31,9 +31,9 @@ struct Position {
 };
 
 enum class EntryKind : std::uint8_t {
-    kNormal = 1,      // Body: the owner's.
+    kNormal = 1,      // The owner defines the body.
     kNoop = 2,        // The first of a term; no body.
-    kMembership = 3,  // Body: a Membership, whole.
+    kMembership = 3,  // The body is a complete Membership.
 };
 
 // The log, messages under way and the state machine share the bytes of an entry, which may be
@@ -70,8 +70,7 @@ struct Entry {
     bool operator==(const Entry&) const = default;
 };
 
-// What an entry counts against every limit in bytes: its body, and what it costs to have one at
-// all.
+// Every byte limit counts an entry as its body plus this fixed overhead.
 inline constexpr std::size_t kEntryOverheadBytes = 32;
 inline std::size_t cost_of(const Entry& entry) {
     return entry.body.size() + kEntryOverheadBytes;

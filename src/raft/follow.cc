@@ -15,12 +15,12 @@ void Core::heard_leader(const Message& m) {
 void Core::take_append(Message& m) {
     heard_leader(m);
     if (snapshot_ || (refused_ && !m.entries.empty())) {
-        return;  // It comes again.
+        return;  // The leader will resend it.
     }
     const std::uint64_t matched = m.at.index + m.entries.size();
     if (matched <= hard_state_.commit) {
-        // An old append, or a leader that does not know yet how far we are. What is committed is
-        // in the log of every leader.
+        // An old append, or a leader that does not know our position yet. Every leader has the
+        // committed entries.
         verified_ = std::max(verified_, hard_state_.commit);
         acknowledge(m, hard_state_.commit);
         return;
@@ -34,7 +34,7 @@ void Core::take_append(Message& m) {
             continue;
         }
         if (entry.index <= hard_state_.commit) {
-            return;  // No leader contradicts what is committed, least of all our cut.
+            return;  // No leader contradicts committed entries, least of all our cut.
         }
         if (entry.index <= log_.last_index()) {
             truncate_log(entry.index);
@@ -48,7 +48,7 @@ void Core::take_append(Message& m) {
     settle_membership();
 }
 
-// Covers what the append covered: what stands behind it in our log may be of another leader.
+// Acknowledges only what the append covered: our later entries may be from another leader.
 void Core::acknowledge(const Message& m, std::uint64_t matched) {
     Message answer = message(MessageKind::kAppendAnswer, m.from);
     answer.at.index = matched;
@@ -95,9 +95,9 @@ void Core::take_heartbeat(const Message& m) {
     send_when_promised(std::move(answer));
 }
 
-// Damage took entries that we had acknowledged. They are back when our log, which matches a
-// leader's, reaches as far as it ever did; or holds an entry of a term that began without our vote:
-// that leader was elected by others, one of whom had all that was committed.
+// Damage destroyed entries that we had acknowledged. They are back once our verified log reaches as
+// far as it ever did, or holds an entry of a term that began without our vote. That term's leader
+// was elected by others, one of which had all committed entries.
 void Core::check_repaired() {
     if (!is_repairing()) {
         return;
@@ -134,7 +134,7 @@ void Core::on(const OfferSnapshot& offer) {
     log_.reset(at, offer.meta.membership);
     verified_ = at.index;
     for (Flight& flight : flights_) {
-        flight.last = 0;  // The log that it belongs to is gone.
+        flight.last = 0;  // Its entries belong to the discarded log.
     }
     asked_last_ = at.index;
     durable_last_ = std::min(durable_last_, at.index);

@@ -51,7 +51,7 @@ void Log::append(Entry entry) {
     grow_terms(entry.position());
     if (entry.kind == EntryKind::kMembership) {
         auto membership = Membership::decode(entry.body.view());
-        CHECK(membership.has_value());  // Whoever took the entry in has looked at it.
+        CHECK(membership.has_value());  // Validated when the entry was received.
         memberships_[entry.index] = *std::move(membership);
     }
     window_bytes_ += cost_of(entry);

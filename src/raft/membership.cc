@@ -25,7 +25,7 @@ bool is_majority(const Members& voters, const std::function<bool(ReplicaId)>& ha
     return static_cast<std::size_t>(count) > voters.size() / 2;
 }
 
-// The highest number that more than half of the voters have reached.
+// Returns the highest number that more than half of the voters have reached.
 std::uint64_t majority_reached(const Members& voters,
                                const std::function<std::uint64_t(ReplicaId)>& of) {
     if (voters.empty()) {
@@ -39,7 +39,7 @@ std::uint64_t majority_reached(const Members& voters,
     return numbers[voters.size() / 2];
 }
 
-// The highest number that voters of so many regions have reached.
+// Returns the highest number that voters in regions_min regions have reached.
 std::uint64_t regions_reached(const Membership& membership,
                               const std::function<std::uint64_t(ReplicaId)>& of) {
     std::vector<std::pair<RegionLabel, std::uint64_t>> best;

@@ -18,7 +18,7 @@ void put(Members& members, const Member& member) {
     members.insert(std::ranges::lower_bound(members, member.id, {}, &Member::id), member);
 }
 
-// How many voters one has and the other has not.
+// Counts the voters that are in only one of the two lists.
 std::size_t difference(const Members& before, const Members& after) {
     const auto missing = [](const Members& from, const Members& in) {
         return std::ranges::count_if(from, [&in](const Member& member) {
@@ -112,7 +112,7 @@ base::Result<Membership> apply(const Change& change, const Membership& now) {
     }
     next.regions_min = change.regions_min.value_or(now.regions_min);
     TRY(check_result(next, now));
-    // Two majorities of sets that differ by one voter always meet; of others they may not.
+    // Majorities of two sets that differ by one voter always overlap. Otherwise they may not.
     if (change.joint || difference(now.voters, next.voters) > 1) {
         next.outgoing = now.voters;
     }

@@ -52,7 +52,7 @@ std::unexpected<base::Error> malformed(std::string what) {
     return base::fail(base::Errc::kCorrupt, "a raft message " + std::move(what));
 }
 
-// An index or a term. Nobody counts so far, and sums of two must not wrap around.
+// Decodes an index or a term. No real one is this large, and a sum of two must not overflow.
 base::Result<std::uint64_t> decode_count(base::Decoder& in) {
     const std::uint64_t count = TRY(in.varint());
     if (count >= std::uint64_t{1} << 62) {

@@ -1,5 +1,5 @@
-// What replicas of one group say to each other. Frames may be lost, doubled and reordered; every
-// message must be safe to receive at any time, from anybody who was ever a member.
+// The messages between the replicas of one group. Frames may be lost, duplicated and reordered, so
+// every message must be safe to receive at any time, from any present or former member.
 #pragma once
 
 #include <cstdint>
@@ -28,17 +28,17 @@ enum class MessageKind : std::uint8_t {
                        // at.index: received and matching, but perhaps not durable yet;
                        // hint.index: matching and durable, like the `at` of an append's answer.
     kTransfer,         // The receiver shall campaign at once, in this term only.
-    kReadIndex,        // A follower asks where it must have applied to; context; forced: no lease.
+    kReadIndex,        // A follower asks for a read index; context; forced: use no lease.
     kReadIndexAnswer,  // context, at.index; rejected: ask again later.
     kSleep,            // at: last entry, which is committed. Nothing more will come for a while.
-                       // ceiling: whoever leads after the sender stamps above it.
-    kWake,             // The receiver leads and believes the sender asleep; it is not.
+                       // ceiling: every later leader stamps above it.
+    kWake,             // Tells the leader that the sender is awake, not asleep.
 };
 inline constexpr std::uint8_t kMessageKindMax = 13;
 
 std::string_view name_of(MessageKind kind);
 
-// A part that a kind does not use is at its default, and costs a bit on the wire.
+// A field that a kind does not use keeps its default, and costs one bit on the wire.
 struct Message {
     MessageKind kind{};
     ReplicaId from;
@@ -46,20 +46,20 @@ struct Message {
     std::uint64_t term = 0;
 
     Position at;               // See the kinds.
-    std::uint64_t commit = 0;  // Of the sender.
+    std::uint64_t commit = 0;  // The sender's commit index.
     std::vector<Entry> entries;
 
     bool rejected = false;
-    Position hint;        // Of a rejected append: where the logs may still agree.
-    bool forgot = false;  // The sender lost entries to damage that it had acknowledged before.
+    Position hint;        // In a rejected append's answer: where the logs may still agree.
+    bool forgot = false;  // Disk damage destroyed entries that the sender had acknowledged.
     bool forced = false;
 
     std::uint64_t read_id = 0;  // Counted by the leader, rising over its whole life.
-    std::uint64_t context = 0;  // A follower's name for a read; unique over its restarts.
-    time::MonoTime sent_at{};   // The leader's own clock; means nothing to anybody else.
-    time::Duration lease{};     // For so long after receipt, the receiver votes for nobody else.
+    std::uint64_t context = 0;  // A follower's id for a read; unique across its restarts.
+    time::MonoTime sent_at{};   // The leader's own clock; meaningless on other nodes.
+    time::Duration lease{};     // For this long after receipt, the receiver votes for no other.
     time::Hlc ceiling{};
-    std::uint64_t held_by_all = 0;  // Everybody's log reaches so far: a witness may cut there.
+    std::uint64_t held_by_all = 0;  // All members have the log up to here: a witness may cut there.
 
     bool operator==(const Message&) const = default;
 };

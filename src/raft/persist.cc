@@ -1,14 +1,14 @@
 // What is durable, and which messages wait until it is.
 //
-// A message that promises something (a vote, an acknowledgement, a ceiling) names the sequence that
-// makes it true, and stays here until the storage has answered for that sequence. When the term
-// changes meanwhile, it is dropped: a leader of the old term that heard it now would commit what a
-// newer leader, for which this replica may have voted, has never seen.
+// A message that promises something (a vote, an acknowledgement, a ceiling) is held until the
+// storage has answered the Persist that makes it true. If the term changes meanwhile, the message
+// is dropped. Otherwise the old term's leader could commit entries that a newer leader, for which
+// this replica may have voted, has never seen.
 //
-// The commit index is a hint that returns by itself, with one exception: before a membership takes
-// effect, the commit index that covers it is durable. Else a replica with *two* newer memberships
-// in its log could wake up with the one before, and elect a leader with a majority that meets
-// no majority of the newest.
+// The commit index need not be durable, since the leader tells it again. There is one exception: a
+// membership takes effect only after the commit index that covers it is durable. Otherwise a
+// replica with *two* newer memberships in its log could restart with the one before them, and elect
+// a leader with a majority that overlaps no majority of the newest.
 #include <algorithm>
 #include <utility>
 
@@ -45,7 +45,7 @@ void Core::hold(std::uint64_t sequence, Message m) {
     const bool is_own = m.to == options_.id;
     if (is_own || (sequence > durable_sequence_ && !forgets_to_wait)) {
         if (!is_own && held_.size() >= options_.held_messages_max) {
-            return;  // As good as lost; whoever waits for it asks again.
+            return;  // Like a lost message: the peer asks again.
         }
         held_.push_back({sequence, std::move(m)});
     } else {
@@ -112,7 +112,7 @@ void Core::ask_for_persist() {
     while (is_dirty() && has_room()) {
         effects_.persist.push_back(next_persist());
     }
-    // What waits for all that was new waits for the last part of it.
+    // If the new state took several Persists, the messages that need it wait for the last one.
     for (Held& held : held_) {
         if (held.sequence > before) {
             held.sequence = next_sequence();
@@ -155,7 +155,7 @@ void Core::landed(Flight& flight) {
 void Core::on(const Persisted& answer) {
     const auto found = std::ranges::find(flights_, answer.sequence, &Flight::sequence);
     if (found == flights_.end() || found->said != answer.last) {
-        return;  // Stale: answered before, or refused and asked for anew.
+        return;  // Stale: already answered, or refused and requested again.
     }
     while (!flights_.empty() && flights_.front().sequence <= answer.sequence) {
         landed(flights_.front());
@@ -176,8 +176,8 @@ void Core::after_landing() {
     }
 }
 
-// Nothing of it has happened. All that was asked for stays in memory and is asked for again; until
-// then this replica does not lead, and takes in nothing more.
+// Nothing was written. The state stays in memory, and the core asks again later. Until that
+// succeeds, this replica does not lead, and accepts no more entries.
 void Core::on(const PersistRefused& answer) {
     const auto first = std::ranges::find(flights_, answer.sequence, &Flight::sequence);
     if (first == flights_.end()) {

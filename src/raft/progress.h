@@ -26,7 +26,7 @@ class Progress {
 public:
     explicit Progress(std::uint64_t next) : next(next) {}
 
-    // Set by the leader as it learns; no invariant binds them but match < next.
+    // The leader sets these as it learns. The only invariant is match < next.
     std::uint64_t match = 0;
     std::uint64_t next = 1;
     Pace pace = Pace::kProbe;
@@ -34,22 +34,21 @@ public:
     std::uint64_t snapshot_index = 0;
     std::uint64_t commit_told = 0;  // The highest commit that was sent to it.
 
-    time::MonoTime heard{};        // The last answer of any kind, in this term.
-    time::MonoTime lease_until{};  // It votes for nobody else before; by the leader's clock.
+    time::MonoTime heard{};        // When it last answered anything in this term.
+    time::MonoTime lease_until{};  // It votes for no other before this, by the leader's clock.
     std::uint64_t read_acked = 0;  // The newest read_id that it has answered.
     time::Hlc ceiling_acked;
 
-    // The appends under way: last index and bytes of each. Of one without entries, the index
-    // before.
+    // Track the appends in flight. For an append without entries, `last` is the index before it.
     void sent(std::uint64_t last, std::size_t bytes, time::MonoTime now);
     void acked(std::uint64_t index);
-    // The last index of those that left earlier than that; nothing: none did.
+    // Returns the last index of the appends in flight that were sent before `at`, if there are any.
     [[nodiscard]] std::optional<std::uint64_t> sent_before(time::MonoTime at) const;
     [[nodiscard]] std::size_t inflight() const { return inflight_.size(); }
     [[nodiscard]] std::size_t inflight_bytes() const { return inflight_bytes_; }
 
     void to_probe(std::uint64_t next_index);
-    // Behind what matches; a probe that left from there is the first of the stream.
+    // Streams from after `match`. A probe in flight from there counts as the first append.
     void to_replicate();
     void to_snapshot(std::uint64_t index);
 

@@ -1,11 +1,10 @@
-// A linearizable read that asks no leader: what each replica has to say, and when the answer may be
-// given. The idea: a write that is committed stands in the durable log of a quorum, so of any
-// quorum that is asked somebody has it; whoever has applied everything that anybody of a quorum had
-// in its log, has applied the write.
+// A linearizable read that needs no leader. A committed write is in the durable log of a quorum, so
+// every quorum has a member that holds it. The reader asks a quorum where their durable logs end.
+// Once it has applied up to the highest answer, it has applied the write.
 //
-// The membership must not have changed underneath: the answer counts only if the replica that gives
-// it, having applied that far, still has the very membership whose quorum was asked. (Had a later
-// one taken effect before the read began, its entry would be in the log of somebody asked.)
+// The membership must not change during the read. The result counts only if the reader, having
+// applied that far, still has the membership whose quorum it asked. (Had a later one taken effect
+// before the read began, its entry would be in the log of a replica that was asked.)
 #pragma once
 
 #include <cstdint>
@@ -19,7 +18,7 @@ namespace distkv::raft {
 // What one replica says about itself, for one read.
 struct QuorumReadAnswer {
     std::uint64_t durable_last = 0;
-    bool repairing = false;  // It may have forgotten; its answer does not count.
+    bool repairing = false;  // It may have lost entries, so its answer does not count.
 };
 
 QuorumReadAnswer answer_quorum_read(const Core& core);
@@ -30,15 +29,15 @@ public:
     explicit QuorumRead(const Core& reader)
         : membership_(reader.membership()), decided_at_(reader.membership_index()) {}
 
-    // Only what was said after the read began.
+    // The answer must have been given after the read began.
     void take(ReplicaId from, const QuorumReadAnswer& answer);
 
-    // Nothing until a quorum has answered; then what must have been applied first.
+    // Returns the index that the reader must apply first; nullopt until a quorum has answered.
     [[nodiscard]] std::optional<std::uint64_t> apply_first() const;
 
-    // Once the reader has applied that far: whether it may answer, or has to begin anew under its
-    // present membership. (The same voters, decided anew, are another membership: others may have
-    // decided alone in between.)
+    // Call it once the reader has applied that far. If it returns false, the read must start again
+    // under the present membership. (The same voters, decided anew, are another membership: other
+    // voters may have committed alone in between.)
     [[nodiscard]] bool may_answer(const Core& reader) const {
         return reader.membership_index() == decided_at_;
     }

@@ -1,7 +1,7 @@
-// Linearizable reads without a log entry. A read is answered with an index: whoever has applied so
-// far may answer it. The leader must be sure that it still leads, by a lease, or by a round of
-// heartbeats that began after the read did. Rounds are numbered over the whole life of a core:
-// an answer to a round of an earlier term never counts.
+// Linearizable reads without a log entry. A read is answered with an index, and any replica that
+// has applied that index may serve it. The leader must be sure that it still leads: by a lease, or
+// by a round of heartbeats that began after the read. Rounds are numbered over the whole life of a
+// core, so an answer to a round of an earlier term never counts.
 #include <algorithm>
 #include <utility>
 
@@ -9,7 +9,7 @@
 
 namespace distkv::raft {
 
-// Before that, the commit index of a new leader may lag behind what an earlier one has answered.
+// Until this is true, a new leader's commit index may lag behind what earlier leaders answered.
 bool Core::has_committed_in_term() const {
     return role_ == Role::kLeader && hard_state_.commit >= term_start_;
 }
@@ -94,7 +94,7 @@ void Core::answer_read(const PendingRead& read) {
     Message m = message(MessageKind::kReadIndexAnswer, read.from);
     m.context = read.context;
     m.at.index = read.index;
-    m.commit = std::min(match_of(read.from), hard_state_.commit);  // It need not wait for the next.
+    m.commit = std::min(match_of(read.from), hard_state_.commit);  // Saves waiting for a heartbeat.
     send_now(std::move(m));
 }
 

@@ -9,12 +9,12 @@ namespace distkv::raft {
 
 namespace {
 
-// An append of this many bytes is worth nothing more: the message is full.
+// The most appends that one follower is sent in one pass.
 constexpr std::size_t kAppendsPerPass = 64;
 
 }  // namespace
 
-// One for each other member, and none for anybody else.
+// Keeps exactly one Progress for each other member.
 void Core::sync_progress() {
     const std::vector<ReplicaId> everyone = membership_.everyone();
     for (auto it = progress_.begin(); it != progress_.end();) {
@@ -74,10 +74,10 @@ void Core::send_appends(ReplicaId to, Progress& progress) {
     }
 }
 
-// False: nothing could be sent, a fetch or a snapshot comes first.
+// Returns false if nothing was sent, because a fetch or a snapshot must come first.
 bool Core::send_append(ReplicaId to, Progress& progress) {
     const std::optional<std::uint64_t> before = log_.term_at(progress.next - 1);
-    if (!before) {  // What it needs is cut away.
+    if (!before) {  // The entries that it needs were cut.
         progress.to_snapshot(log_.cut().index);
         effects_.snapshots.push_back(to);
         return false;
@@ -114,7 +114,7 @@ void Core::send_append(ReplicaId to, Progress& progress, Position before,
     send_now(std::move(m));
 }
 
-// While appends flow they carry the commit index; when they stop, it has to be told once more.
+// Appends carry the commit index. When they stop, a heartbeat must tell the final one.
 void Core::tell_commit() {
     for (auto& [id, progress] : progress_) {
         const bool idle = progress.pace == Pace::kReplicate && progress.inflight() == 0;
@@ -167,20 +167,20 @@ void Core::take_append_answer(const Message& m) {
         } else if (is_stale || m.at.index == 0) {
             return;
         }
-        // Where both agree at the latest, as far as the terms tell; in any case below what was just
-        // refused, which may lead to below our cut, and so to a snapshot.
+        // Probe at the last index where the terms may agree, and in any case below the one just
+        // rejected. That may be below our cut, which leads to a snapshot.
         const std::uint64_t agree = log_.agree_below(m.hint.index, m.hint.term).index;
         const std::uint64_t at = std::min({agree, m.hint.index, m.at.index - 1});
         progress.to_probe(std::max(progress.match, at) + 1);
         return;
     }
     if (m.at.index > log_.last_index()) {
-        return;  // Nobody of ours would say so.
+        return;  // No correct follower sends this.
     }
     take_match(progress, m.at.index);
     const bool has_come = progress.pace == Pace::kSnapshot && m.at.index >= progress.snapshot_index;
-    // An answer to an older append says nothing about where the probe begins. What lies between
-    // may have come, and only wait for the disk.
+    // An answer to an older append says nothing about where the probe begins. The entries in
+    // between may have arrived, and only be waiting for the disk.
     const bool has_found = progress.pace == Pace::kProbe && progress.next == progress.match + 1;
     if (has_found || has_come) {
         progress.to_replicate();
@@ -188,7 +188,7 @@ void Core::take_append_answer(const Message& m) {
     continue_transfer();
 }
 
-// The follower's log is ours up to here, and durable.
+// The follower's log matches ours up to `index`, and is durable.
 void Core::take_match(Progress& progress, std::uint64_t index) {
     progress.acked(index);
     if (index > progress.match && index <= log_.last_index()) {
@@ -204,7 +204,7 @@ void Core::take_heartbeat_answer(const Message& m) {
         return;
     }
     if (m.sent_at > now_ || m.read_id > read_id_ || m.ceiling > hard_state_.ceiling) {
-        return;  // Answers what was never asked; nobody of ours would say so.
+        return;  // It answers something that we never sent. No correct follower does that.
     }
     Progress& progress = found->second;
     progress.heard = now_;
@@ -212,11 +212,11 @@ void Core::take_heartbeat_answer(const Message& m) {
     progress.ceiling_acked = std::max(progress.ceiling_acked, m.ceiling);
     take_lease(progress, m.sent_at, m.lease);
     take_match(progress, m.hint.index);  // Its acknowledgement may have been lost.
-    // An append that left before the question did, and has not come; or a follower that has started
-    // anew, and believes nothing of its log before it has heard of it. What has come, and is not
-    // durable yet, is not sent again.
+    // Probe again if an append sent before this heartbeat has not arrived, or if the follower has
+    // restarted: then it trusts none of its log until an append verifies it. Entries that have
+    // arrived but are not durable yet are not sent again.
     const bool lost = m.at.index < progress.sent_before(m.sent_at).value_or(0);
-    // Any append that is under way tells it: the network keeps frames for a node that restarts.
+    // Any append in flight will verify it: the network keeps frames for a node that restarts.
     const bool anew = progress.pace == Pace::kReplicate && m.at.index < progress.match &&
                       progress.inflight() == 0;
     if (lost || anew || (m.forgot && m.at.index < progress.match)) {
@@ -229,7 +229,7 @@ void Core::take_heartbeat_answer(const Message& m) {
 }
 
 void Core::take_lease(Progress& progress, time::MonoTime sent_at, time::Duration promised) const {
-    // Both oscillators may be off, each to its side.
+    // The two oscillators may drift in opposite directions.
     const time::Duration lease = std::min(promised, options_.timeouts.election_max);
     const time::Duration error = (options_.drift + options_.drift).over(lease);
     progress.lease_until = std::max(progress.lease_until, sent_at + lease - error);
@@ -261,7 +261,7 @@ void Core::advance_commit() {
     reads_unsent_ = reads_unsent_ || !reads_.empty();
 }
 
-// A member that answers is as good as caught up while it follows the stream of appends.
+// A member counts as caught up while it answers and closely follows the stream of appends.
 bool Core::has_caught_up(ReplicaId id) const {
     constexpr std::uint64_t kEntriesBehindMax = 256;
     if (role_ != Role::kLeader) {
@@ -280,8 +280,8 @@ bool Core::has_caught_up(ReplicaId id) const {
 }
 
 // A leader that is cut off steps down. So does one that hears a majority, but not the regions that
-// a commit needs besides: it is in the way of somebody who may hear them. And it lets others try
-// first, or that majority would elect it again at once.
+// a commit also needs: another replica may reach them. It then lets the others campaign first, or
+// that majority would elect it again at once.
 void Core::check_quorum() {
     check_due_ = now_ + options_.timeouts.election_min;
     const auto heard = [this](ReplicaId id) {
@@ -311,7 +311,7 @@ void Core::check_quorum() {
     const Member* self = membership_.find(options_.id);
     const bool has_had_its_time = now_ - led_since_ > 4 * options_.timeouts.election_max;
     if (self != nullptr && self->witness && has_had_its_time && better_leader() == kNobody) {
-        // Whoever could take over needs a state that a witness does not have, or is out of reach.
+        // No voter can take over: each needs a snapshot, which a witness lacks, or is unreachable.
         leaves_it_until_ = now_ + 5 * options_.timeouts.election_max;
         become_follower(hard_state_.term, kNobody);
         return;
@@ -333,7 +333,7 @@ void Core::on(const SnapshotSent& sent) {
     const std::uint64_t next =
         sent.delivered ? std::max(progress.match, sent.at.index) + 1 : progress.match + 1;
     progress.to_probe(std::min(next, log_.last_index() + 1));
-    // Not before it answers a heartbeat: it may be busy, or gone.
+    // Send nothing until the follower answers a heartbeat: it may be busy, or gone.
     progress.sent(progress.next - 1, 0, now_);
 }
 

@@ -1,7 +1,7 @@
-// A group that has nothing to do costs nothing: no timers, no messages. Whole nodes vouch for each
-// other instead, and whoever owns the core wakes it when the leader's node is silent.
+// An idle group sleeps, and needs no timers and no messages. Whole nodes vouch for each other
+// instead, and the core's owner wakes it when the leader's node falls silent.
 //
-// A sleeping follower is awake as soon as it hears anything but the leader's good night.
+// Any message but kSleep wakes a sleeping follower.
 #include <algorithm>
 
 #include "raft/core.h"

@@ -25,7 +25,7 @@ struct Status {
     std::uint64_t applied = 0;
     std::uint64_t first = 0;           // The first index that is still in the log.
     std::uint64_t last = 0;            // The last one; first - 1 when the log is empty.
-    std::vector<std::uint64_t> terms;  // Of each entry from `first`.
+    std::vector<std::uint64_t> terms;  // The term of each entry from `first` on.
     Membership membership;
 };
 

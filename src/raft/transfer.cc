@@ -1,6 +1,6 @@
-// Handing leadership over: proposals stop, the other one is brought up to date, and is told to
-// campaign at once. Its votes are not held back by leases, so from the moment it is told, this
-// leader answers no read by its own, until the term ends: the message may be under way for long.
+// Leadership transfer: the leader stops proposals, brings the target up to date, and tells it to
+// campaign at once. Leases do not hold back votes for the target. So from then until the term ends,
+// this leader serves no reads from its lease: the message may be in flight for a long time.
 #include <algorithm>
 
 #include "raft/core.h"
@@ -41,19 +41,19 @@ void Core::continue_transfer() {
 }
 
 void Core::take_transfer(const Message& m) {
-    // settle_terms() has made sure that it is of our term: of another, it is long over.
+    // settle_terms() has checked that the message is of our term. An older transfer is obsolete.
     const Member* self = membership_.find(options_.id);
     if (role_ == Role::kFollower && m.from == leader_ && self != nullptr && !self->witness) {
         campaign(true);
     }
 }
 
-// A voter with a higher priority that is up to date takes over; any takes over from a witness.
-// Among equals another one each term: the first choice may be unable to reach whom a commit needs.
+// Picks an up-to-date full voter with a higher priority, or any such voter if we are a witness. The
+// choice among equals varies by term: the first may not reach the members that a commit needs.
 ReplicaId Core::better_leader() const {
     const Member* self = membership_.find(options_.id);
-    // A witness may have to hand over before it can commit: what others lack, only a full voter
-    // that leads can send them.
+    // A witness may have to hand over before it can commit: only a full voter can send the
+    // snapshots that other members need.
     if (self == nullptr || (!self->witness && !has_committed_in_term())) {
         return kNobody;
     }
@@ -77,7 +77,7 @@ ReplicaId Core::better_leader() const {
             best.push_back(&member);
         }
     }
-    // By the high bits of a product: terms that follow each other choose as if at random.
+    // A multiplicative hash, so that consecutive terms choose as if at random.
     const std::uint64_t scattered = (hard_state_.term * 0x9e3779b97f4a7c15U) >> 32U;
     return best.empty() ? kNobody : best[scattered % best.size()]->id;
 }
