@@ -1,4 +1,4 @@
-// What one pass hands to the log at once, and what it means to whom. Private to the module.
+// The records that one pass submits to the log, and the groups that wait for them. Module-private.
 #pragma once
 
 #include <vector>
@@ -11,7 +11,7 @@ namespace distkv::shard {
 // A note of the shared log that belongs to a group.
 enum class Note : std::uint8_t {
     kIdentity = 1,    // Which replica this is.
-    kPromises = 2,    // What the hard state of the log has no room for.
+    kPromises = 2,    // The parts of raft::HardState that the log's own hard state lacks.
     kMembership = 3,  // As of the cut.
     kIntent = 4,      // A snapshot is being installed, or the replica destroyed.
 };
@@ -39,7 +39,7 @@ struct Host::Landed {
     base::Result<void> outcome;
 };
 
-// A machine is asked for one thing at a time, besides applying.
+// Marks a machine as busy. Besides applying entries, a machine does one thing at a time.
 struct Host::Busy {
     Busy(Host& owner, Group& its_group) : host(owner), group(its_group) {
         CHECK(!group.machine_busy);

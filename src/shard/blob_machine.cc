@@ -29,7 +29,7 @@ base::Bytes BlobMachine::encode_whole() const {
     return std::move(out).take();
 }
 
-// What is here stays when the file is not what it should be.
+// Leaves the state unchanged if the file's checksum or mark is wrong.
 Result<void> BlobMachine::decode_whole(base::ByteView file, const Mark* said) {
     base::Decoder in(file);
     static_cast<void>(TRY(in.version(kVersion)));

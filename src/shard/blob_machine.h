@@ -1,6 +1,5 @@
-// A machine whose whole state is small: it lives in memory and is one file on the disk, replaced as
-// a whole at each flush. Of groups that agree on little, such as a directory or a benchmark's
-// ledger.
+// A machine with a small state, such as the directory or a benchmark's ledger. The state lives in
+// memory and in one file, which each flush replaces as a whole.
 #pragma once
 
 #include <string>
@@ -25,13 +24,13 @@ public:
 
 protected:
     virtual void clear() = 0;
-    virtual void apply(const raft::Entry& entry) = 0;  // Of the kind kNormal.
+    virtual void apply(const raft::Entry& entry) = 0;  // Gets only kNormal entries.
     [[nodiscard]] virtual base::Bytes encode() const = 0;
-    virtual base::Result<void> decode(base::ByteView state) = 0;  // Into a cleared one.
+    virtual base::Result<void> decode(base::ByteView state) = 0;  // Called after clear().
 
 private:
     [[nodiscard]] base::Bytes encode_whole() const;
-    // `said`: what the mark in it must be, if that is known.
+    // If `said` is not null, the mark in the file must equal it.
     base::Result<void> decode_whole(base::ByteView file, const Mark* said);
 
     world::World& world_;

@@ -1,5 +1,5 @@
-// Who has come to lead, for people: a line for each group, or one for all when they are many, as
-// after the death of a node that led hundreds.
+// Logs won elections: a line for each group, or one line for all if there are many, as after the
+// death of a node that led hundreds.
 #include <algorithm>
 #include <utility>
 
@@ -9,13 +9,13 @@ namespace distkv::shard {
 
 namespace {
 
-constexpr time::Duration kTellAfter = 1s;  // Elections of one cause come within that.
+constexpr time::Duration kTellAfter = 1s;  // Elections with one cause fall within this time.
 constexpr std::size_t kLinesMax = 4;
 
 }  // namespace
 
 void Host::note_leader(Group& group) {
-    // Where the leader stands may become known later than who it is.
+    // The leader's address may become known later than its id.
     const raft::ReplicaId leader = group.core.leader();
     const Group::TimedFor& before = group.timed_for;
     const bool is_known = leader == raft::kNobody || leader == group.replica ||

@@ -11,7 +11,7 @@ using base::Result;
 
 namespace {
 
-// As they stand in the variant.
+// In the order of the variant Item.
 enum class ItemKind : std::uint8_t {
     kMessage = 1,
     kPulse,
@@ -128,7 +128,7 @@ Result<time::MonoTime> get_moment(Decoder& in) {
     return time::MonoTime(time::Duration(static_cast<std::int64_t>(ns)));
 }
 
-// Nobody promises anything for longer: a stranger's number must not silence a group for years.
+// No host promises a lease this long. A bogus number must not block a group's elections for years.
 Result<time::Duration> get_lease(Decoder& in) {
     constexpr std::uint64_t kLeaseMax =
         static_cast<std::uint64_t>(time::Duration(std::chrono::minutes(1)).count());

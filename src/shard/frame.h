@@ -1,4 +1,4 @@
-// What the hosts of two nodes say to each other. A frame carries many items, of many groups:
+// The messages between the hosts of two nodes. A frame carries many items, of many groups:
 //
 //     byte    version, 1
 //     items, until the end: byte kind, then
@@ -15,7 +15,7 @@
 //       9 chunk          varint group, transfer, offset, bytes
 //      10 taken          varint group, replica, transfer, byte taken
 //
-// Frames are lost, doubled and reordered; every item must be safe to receive at any time.
+// Frames may be lost, duplicated and reordered; every item must be safe to receive at any time.
 #pragma once
 
 #include <cstdint>
@@ -34,10 +34,10 @@ namespace distkv::shard {
 
 using storage_log::GroupId;
 
-// Groups of one host, and so of any list of them.
+// The most groups on one host, and so in any list of groups.
 inline constexpr std::size_t kGroupsMax = base::limits::kGroupsMax;
 
-// A piece of a snapshot.
+// The largest piece of a snapshot.
 inline constexpr std::size_t kChunkBytesMax = std::size_t{256} << 10;
 
 struct GroupMessage {
@@ -47,14 +47,14 @@ struct GroupMessage {
     bool operator==(const GroupMessage&) const = default;
 };
 
-// Of all groups whose leader sleeps on the sender's node and that have a member on the receiver's:
-// "I am alive, and still lead these." The lease is what the receiver shall promise for its sleeping
-// members. Pulses also measure the round trip, whether or not anything sleeps.
+// Says "I am alive, and still lead" for all sleeping groups that have their leader on the sender's
+// node and a member on the receiver's. The receiver promises `lease` for its sleeping members.
+// Pulses also measure the round trip, whether or not any group sleeps.
 struct Pulse {
     std::uint64_t number = 0;
     time::MonoTime sent_at{};  // The sender's own clock.
     time::Duration lease{};
-    std::uint64_t digest = 0;  // Of those groups and their terms.
+    std::uint64_t digest = 0;  // A hash of those groups and their terms.
     time::Hlc closed;          // None of those groups will be stamped at or below this any more.
 
     bool operator==(const Pulse&) const = default;
@@ -67,7 +67,7 @@ struct Sleeper {
     auto operator<=>(const Sleeper&) const = default;
 };
 
-// The digest fits what sleeps here under the sender of the pulse, or all that does is listed.
+// If the pulse's digest does not match, `asleep` lists the groups that sleep here under its sender.
 struct PulseAnswer {
     std::uint64_t number = 0;
     time::MonoTime sent_at{};  // As received.
@@ -106,13 +106,13 @@ struct QuorumAnswer {
     }
 };
 
-// A snapshot is pulled by whoever needs it: it alone knows what it has.
+// The receiver pulls a snapshot, because only it knows which pieces it has.
 struct SnapshotOffer {
     GroupId group;
     raft::ReplicaId from;
     raft::ReplicaId to;
     std::uint64_t term = 0;
-    std::uint64_t transfer = 0;  // The sender's name for these very bytes.
+    std::uint64_t transfer = 0;  // The sender's id for exactly these bytes.
     std::uint64_t size = 0;
     std::uint32_t crc = 0;
     Mark mark;
@@ -136,9 +136,9 @@ struct SnapshotChunk {
 };
 struct SnapshotTaken {
     GroupId group;
-    raft::ReplicaId replica;  // Whose answer this is.
+    raft::ReplicaId replica;  // The replica that answers.
     std::uint64_t transfer = 0;
-    bool taken = false;  // False: it is of no use here.
+    bool taken = false;  // False if the receiver found the snapshot corrupt.
 
     bool operator==(const SnapshotTaken&) const = default;
 };
@@ -151,7 +151,7 @@ inline constexpr std::uint8_t kFrameVersion = 1;
 void encode(GroupId group, const raft::Message& message, base::Encoder& out);
 void encode(const Item& item, base::Encoder& out);
 
-// Items in order. kCorrupt for the whole frame when any of it is malformed.
+// Returns the items in order, or kCorrupt for the whole frame if any of it is malformed.
 base::Result<std::vector<Item>> decode_frame(base::ByteView frame);
 
 }  // namespace distkv::shard

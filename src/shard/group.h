@@ -20,7 +20,7 @@
 
 namespace distkv::shard {
 
-// A snapshot that has come, as a file: to be installed, or being so.
+// A fully received snapshot file that waits to be installed, or is being installed.
 struct Staged {
     std::string path;
     std::uint64_t size = 0;
@@ -34,13 +34,13 @@ struct Staged {
 struct Incoming {
     world::Address from;
     SnapshotOffer offer;
-    std::uint64_t have = 0;  // On the disk, or on the way there.
+    std::uint64_t have = 0;  // Bytes written to the file, perhaps not synced yet.
     std::map<std::uint64_t, base::Bytes> arrived;
-    time::MonoTime offered{};       // Last.
-    std::shared_ptr<void> counted;  // Among those of the host, while it lives.
+    time::MonoTime offered{};       // When the sender last offered it.
+    std::shared_ptr<void> counted;  // Counts it in Host::incoming_ while it exists.
 };
 
-// A snapshot of ours, for whoever needs one.
+// A snapshot that we saved for the members that need one.
 struct Outgoing {
     std::uint64_t transfer = 0;
     std::string path;
@@ -48,12 +48,12 @@ struct Outgoing {
     std::uint32_t crc = 0;
     Mark mark;
     std::shared_ptr<world::File> file;
-    time::MonoTime wanted{};                               // Last.
-    std::map<raft::ReplicaId, std::optional<bool>> taken;  // To whom; what they said.
-    int offers = 0;                                        // Under way.
+    time::MonoTime wanted{};                               // When a member last wanted it.
+    std::map<raft::ReplicaId, std::optional<bool>> taken;  // Each receiver's answer.
+    int offers = 0;                                        // Offers in progress.
 };
 
-// Another replica of a group that sleeps, and where.
+// Another replica of a sleeping group, and its address.
 struct Bedfellow {
     world::Address at;
     raft::ReplicaId replica;
@@ -69,20 +69,20 @@ struct Group {
 
     GroupId id;
     raft::ReplicaId replica;
-    bool witness = false;    // For its whole life. It has no machine.
-    std::uint64_t life = 0;  // Counted by the host: a group may go and come again.
+    bool witness = false;    // Never changes. A witness has no machine.
+    std::uint64_t life = 0;  // Tells apart successive Group objects with the same id.
     raft::Core core;
     std::unique_ptr<Machine> machine;
 
     std::size_t under_way = 0;  // Submissions to the log that are not yet answered.
     bool leads = false;         // As of the last pass.
-    bool reopening = false;     // Damage was found; nothing moves until it has started anew.
+    bool reopening = false;     // Damage was found; the group is frozen until it has restarted.
 
     bool ready = false;                               // In the host's queue.
-    time::MonoTime timer_at = time::MonoTime::max();  // The earliest in the host's timers.
-    time::MonoTime active_at{};                       // Something was asked of it, or came.
+    time::MonoTime timer_at = time::MonoTime::max();  // Its earliest timer in the host.
+    time::MonoTime active_at{};                       // Its last request or log write.
     time::Timeouts timeouts;
-    struct TimedFor {  // What they were last chosen for.
+    struct TimedFor {  // What `timeouts` was last computed for.
         raft::ReplicaId leader;
         bool is_leader_found = false;  // Its address is known.
         std::uint64_t membership_index = 0;
@@ -91,49 +91,48 @@ struct Group {
     };
     TimedFor timed_for;
 
-    std::uint64_t led_term = 0;  // By this replica; 0: it does not lead.
+    std::uint64_t led_term = 0;  // The term in which this replica leads; 0: it does not.
     std::optional<time::MonoTime> leaderless_since;
 
-    bool tells_damage = false;  // The first thing that it writes is what it has lost.
+    bool tells_damage = false;  // Its next write to the log records which entries it has lost.
 
-    // What is written behind the hard state, as it was last handed to the log. Nothing: that is
-    // not known.
+    // The Note::kPromises values that were last handed to the log; nullopt if they are unknown.
     std::optional<time::Hlc> ceiling_written;
     std::optional<raft::Position> repair_written;
 
-    Mark applied;               // By the machine.
-    std::uint64_t flushed = 0;  // Durable there.
+    Mark applied;               // How far the machine has applied.
+    std::uint64_t flushed = 0;  // How far the machine's state is durable.
     std::deque<raft::Entry> to_apply;
     time::MonoTime apply_again{};
-    std::size_t unflushed_bytes = 0;         // Of entries applied since.
-    std::size_t log_bytes = 0;               // Of entries behind the cut, about.
-    std::uint64_t kept_from = UINT64_MAX;    // Somebody elsewhere wants what is behind this,
-    std::uint64_t pinned_from = UINT64_MAX;  // or must have it.
+    std::size_t unflushed_bytes = 0;         // Bytes applied since the last flush.
+    std::size_t log_bytes = 0;               // Approximate bytes of the entries after the cut.
+    std::uint64_t kept_from = UINT64_MAX;    // See Host::keep_log().
+    std::uint64_t pinned_from = UINT64_MAX;  // See Host::pin_log().
     bool machine_busy = false;               // Flushing, saving or loading.
     bool loading = false;                    // Nothing is applied meanwhile.
     world::Signal machine_idle;
 
-    std::multimap<time::Hlc, CallNumber> ceilings;  // Who waits for one.
-    std::map<std::uint64_t, CallNumber> changes;    // By ticket,
-    std::map<std::uint64_t, CallNumber> transfers;  // as these.
+    std::multimap<time::Hlc, CallNumber> ceilings;  // Calls that wait for a ceiling.
+    std::map<std::uint64_t, CallNumber> changes;    // Pending calls, by ticket.
+    std::map<std::uint64_t, CallNumber> transfers;  // Pending calls, by ticket.
     PendingProposals pending;
-    std::set<CallNumber> reads_told;  // To the core, and not yet answered by it.
+    std::set<CallNumber> reads_told;  // Reads that the core has not answered yet.
     PendingReads reads;
 
     bool asleep = false;
     time::MonoTime asleep_since{};
     std::uint64_t asleep_term = 0;
     bool asleep_leads = false;
-    std::vector<Bedfellow> bedfellows;  // The leader alone, where it is another one.
+    std::vector<Bedfellow> bedfellows;  // On the leader: the other members. Else only the leader.
 
     std::optional<Staged> staged;
     std::optional<Incoming> incoming;
     std::optional<Outgoing> outgoing;
     bool saving = false;
-    bool damaged = false;  // The machine could not save what it has.
-    world::Signal came;    // Something of a snapshot.
+    bool damaged = false;  // The machine's last save() failed with kCorrupt.
+    world::Signal came;    // Woken by any progress of a snapshot.
 
-    world::Scope tasks;  // End first.
+    world::Scope tasks;  // Declared last, so its tasks end before the members they use.
 };
 
 }  // namespace distkv::shard

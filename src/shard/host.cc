@@ -1,5 +1,4 @@
-// The loop: whoever has something to do is gathered, then everything that came of it is written and
-// sent at once.
+// The main loop: gathers the groups that have work, then writes and sends all their output at once.
 #include "shard/host.h"
 
 #include <algorithm>
@@ -20,7 +19,7 @@ Host::Host(world::World& world, HostOptions options, HostServices services)
     : world_(world),
       options_(std::move(options)),
       services_(std::move(services)),
-      // What goes over the wire and comes back must not be taken for an answer to another start's
+      // These numbers start at random, so that an answer from before a restart matches no new
       // question.
       tickets_(MUTANT(shard_numbers_begin_anew) ? 0 : world.rng().next() >> 1U),
       first_pulse_(world.rng().next() >> 1U),
@@ -29,7 +28,7 @@ Host::Host(world::World& world, HostOptions options, HostServices services)
       leads_more_(world.scheduler()),
       tasks_(world.scheduler()) {}
 
-// The groups' tasks, as they end, still tell the host what they were busy with.
+// The groups go first, because their tasks still use the host's members as they end.
 Host::~Host() {
     groups_.clear();
 }
@@ -141,7 +140,7 @@ void Host::touch(Group& group) {
     }
 }
 
-// The one way into a core. One that sleeps first hears what its node has heard meanwhile.
+// Steps a core. A sleeping core is first told what its node has heard meanwhile.
 void Host::step(Group& group, raft::Input input) {
     tell_contacts(group);
     group.core.step(world_.mono_now(), std::move(input));
@@ -149,7 +148,7 @@ void Host::step(Group& group, raft::Input input) {
 }
 
 void Host::stepped(Group& group) {
-    // From now on it keeps no promises but its own, so the node makes none in its name.
+    // An awake core makes its own promises, so the node stops making them in its name.
     if (!group.core.is_asleep()) {
         leave_dormitories(group);
     }
@@ -175,7 +174,7 @@ void Host::fire_timers() {
         timers_.pop();
         Group* group = at(id);
         if (group == nullptr || group->timer_at != due) {
-            continue;  // It was scheduled anew since.
+            continue;  // The timer was rescheduled since.
         }
         group->timer_at = time::MonoTime::max();
         if (group->core.next_tick() <= now) {

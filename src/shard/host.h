@@ -1,20 +1,19 @@
-// All groups of one reactor: drives their cores, and is the only thing here that waits, writes and
-// sends.
+// Drives the cores of all groups on one reactor, and does all their waiting, writing and sending.
 //
 //     frames ──► cores ──┐                       ┌──► one append to the shared log, one sync
 //     timers ──► cores ──┼──► pass: all ready ───┼──► one frame a peer
 //     callers ─► cores ──┘    groups, bounded    └──► machines
 //
-// What the log of a store without a log of its own needs, and where it is kept:
+// The store has no log of its own, so these rules must hold:
 //   - The log is cut only below what the machine has flushed                        (retain.cc).
-//   - A snapshot is installed, and a replica destroyed, behind an intent in the log, so that a
-//     crash in the middle is finished by the next start                  (install.cc, open.cc).
+//   - An intent is logged before a snapshot is installed or a replica destroyed, so the next start
+//     finishes the work after a crash                                    (install.cc, open.cc).
 //   - A replica that may have forgotten a promise does not start: lost(). It must be destroyed, and
 //     come back under a new id                                                       (open.cc).
 //
 // A group whose leader has nothing to do sleeps; hosts then vouch for each other  (sleep.cc).
 //
-// Messages of groups that are not here create nothing: who is where is decided above.
+// A message for an unknown group creates no replica: higher layers decide where replicas live.
 #pragma once
 
 #include <deque>
@@ -40,62 +39,62 @@ using namespace std::chrono_literals;
 inline constexpr std::size_t kEntryBytesMin = 512;
 
 struct HostOptions {
-    raft::Options raft;  // Its id and timeouts are each group's own.
+    raft::Options raft;  // The host sets the id and the timeouts for each group.
     storage_log::LogOptions log;
-    std::string snapshots = "snapshots";  // Their directory.
+    std::string snapshots = "snapshots";  // The directory for snapshot files.
 
-    // A leader lets its group sleep when nothing has happened for so long.
+    // A leader puts its group to sleep after this much idle time.
     time::Duration sleep_after = 2s;
 
-    // Machines are flushed, the one with most first, when all together have applied so much since,
-    // and the logs of their groups cut. A start applies it again, which takes five seconds at most.
-    // (An entry counts as kEntryBytesMin at least: a smaller one takes as long.)
+    // When all machines together have this many unflushed bytes, the host flushes them, largest
+    // first, and cuts their logs. A start replays these bytes, which takes five seconds at most.
+    // (An entry counts as at least kEntryBytesMin: a smaller one takes as long.)
     std::size_t flush_bytes = std::size_t{256} << 20;
-    // Or when the logs of all groups together need so much.
+    // The host also flushes when the logs of all groups together exceed this.
     std::size_t retained_bytes_max = std::size_t{512} << 20;
-    // So much stays uncut for members that lag behind: cheaper than a snapshot.
+    // This much log stays uncut for lagging members: it is cheaper than a snapshot.
     std::size_t laggard_bytes_max = std::size_t{32} << 20;
 
-    // Pieces of snapshots; at most kChunkBytesMax.
+    // The size of a snapshot's pieces; at most kChunkBytesMax.
     std::size_t chunk_bytes = kChunkBytesMax;
 
-    // What this host takes in of snapshots; traffic goes on meanwhile.
+    // Limits how fast this host receives snapshots, so that other traffic goes on.
     std::size_t snapshot_bytes_per_second = std::size_t{64} << 20;
 
-    // run() ends when the world asks to stop. Else only end() ends it: whoever has something to
-    // hand over first needs the groups for that.
+    // If true, run() ends when the world asks to stop. Otherwise only end() ends it, for an owner
+    // that still needs the groups to hand something over first.
     bool ends_with_world = true;
 };
 
-// Who is where, and what things are made of.
+// Callbacks through which the host finds replicas and makes machines.
 struct HostServices {
-    // Where a replica lives. Nothing: not known (yet), and what is for it is dropped.
+    // Returns a replica's address, or nullopt if it is unknown. Messages to it are then dropped.
     std::function<std::optional<world::Address>(GroupId, raft::ReplicaId)> address_of;
 
-    // An unopened machine. Not for witnesses.
+    // Returns an unopened machine. Not called for witnesses.
     std::function<std::unique_ptr<Machine>(GroupId, raft::ReplicaId)> make_machine;
 
-    // How far a place is, as far as geography says.
+    // Returns the geographic distance to an address.
     std::function<time::Span(world::Address)> distance_to = [](world::Address) {
         return time::Span{};
     };
 
-    // Whether a state can be sent there. Not to a full disk.
+    // Whether a snapshot may be sent there; false if that node's disk is full.
     std::function<bool(world::Address)> has_room = [](world::Address) { return true; };
 
-    // Up to where whoever stamps here, on behalf of the leaders on this host, will stamp nothing
-    // more. Zero: nobody says so.
+    // Returns a stamp at or below which the leaders on this host will stamp nothing more. Zero
+    // promises nothing.
     std::function<time::Hlc()> close_time = [] { return time::Hlc{}; };
 
-    // No leader there is promised that it may stamp beyond this: its clock must be wrong.
+    // The highest ceiling to promise a leader there. If it asks for more, its clock must be wrong.
     std::function<time::Hlc(world::Address)> ceiling_max = [](world::Address) {
         return time::kHlcMax;
     };
 
-    // A host answers no pulses any more.
+    // Called when a host stops answering pulses.
     std::function<void(world::Address)> fell_silent = [](world::Address) {};
 
-    // Of whoever watches, such as a simulator: every message that a core sends.
+    // Called with every message that a core sends, for observers such as a simulator.
     std::function<void(GroupId, const raft::Message&)> sent = {};
 };
 
@@ -103,12 +102,12 @@ struct GroupSpec {
     GroupId group;
     raft::ReplicaId replica;
     bool witness = false;
-    // Of the group's very first members; empty for a replica that joins a group that there is.
+    // The group's founding members; empty for a replica that joins an existing group.
     raft::Membership membership;
 };
 
 enum class ReadKind : std::uint8_t {
-    kLease,      // By the leader's lease where there is one; else as below.
+    kLease,      // Uses the leader's lease if there is one; otherwise like kReadIndex.
     kReadIndex,  // The leader asks a majority. A follower asks the leader.
     kQuorum,     // Asks a majority itself, and needs no leader.
 };
@@ -132,13 +131,13 @@ struct HostCounts {
     std::uint64_t snapshots_installed = 0;
     std::uint64_t chunks_sent = 0;
     std::uint64_t elections_won = 0;
-    time::Duration elections_took{};  // Together, since this replica knew of no leader.
+    time::Duration elections_took{};  // In total, each since this replica last knew a leader.
     std::uint64_t leaderships_lost = 0;
 };
 
 class Host {
 public:
-    // Opens the log and starts every group that it knows. Errors: the log's; a machine's.
+    // Opens the log and starts every group in it. Passes on the errors of the log and the machines.
     static world::Task<base::Result<std::unique_ptr<Host>>> open(world::World& world,
                                                                  HostOptions options,
                                                                  HostServices services);
@@ -146,27 +145,27 @@ public:
     Host(const Host&) = delete;
     Host& operator=(const Host&) = delete;
 
-    // Until it is to end. An error: the disk can no longer be trusted, and the process must end.
+    // Runs until the host is ended. After an error the disk is untrustworthy: the process must end.
     world::Task<base::Result<void>> run();
     void end();
 
-    // Of the format kGroups (world/switchboard.h). Must not be called before run() has begun.
+    // Takes a frame of format kGroups (world/switchboard.h). Call it only after run() has begun.
     void receive(const world::Frame& frame);
 
     // kInvalid: the group is here already (perhaps lost).
     world::Task<base::Result<void>> create(GroupSpec spec);
 
-    // Also of a lost one. All that waits for it hears kUnknown. May be repeated after any error;
-    // kRetry: it is coming or going just now.
+    // Also destroys a lost replica. Its pending proposals get kUnknown. May be repeated after any
+    // error. kRetry: the replica is being created or destroyed right now.
     world::Task<base::Result<void>> destroy(GroupId group);
 
-    // Returns when it is applied here. kRedirect: not the leader, the detail names it. kRetry:
-    // nothing has happened. kUnknown: it may still happen.
+    // Returns when the entry is applied here. kRedirect: not the leader, the detail names it.
+    // kRetry: nothing has happened. kUnknown: it may still happen.
     world::Task<base::Result<raft::Position>> propose(GroupId group, raft::Body body);
 
-    // The same in two halves, for whoever builds what it proposes next on this: append() answers at
-    // once, with the place behind which the next will stand; outcome() says what became of it. Ask
-    // before the entry is applied, and while this node leads in the same term.
+    // propose() in two steps, for a caller whose next proposal builds on this one. append() returns
+    // the entry's position at once, and outcome() waits for its fate. Call outcome() before the
+    // entry is applied, and while this node leads in the same term.
     base::Result<raft::Position> append(GroupId group, raft::Body body);
     world::Task<base::Result<void>> outcome(GroupId group, raft::Position at);
 
@@ -174,66 +173,65 @@ public:
     [[nodiscard]] bool extend(GroupId group, raft::Position at, base::ByteView more);
     world::Task<base::Result<raft::Position>> change(GroupId group, raft::Change change);
 
-    // What is committed and applied here behind that index, as much as fits, at least one entry.
-    // kNotFound: it is not in the log any more.
+    // Returns the applied entries after that index: as many as fit, and at least one if any exist.
+    // kNotFound: they are not in the log any more.
     world::Task<base::Result<std::vector<raft::Entry>>> committed(GroupId group,
                                                                   std::uint64_t after,
                                                                   std::size_t bytes_max);
-    // The same of any durable entries, committed or not.
+    // Like committed(), but reads any durable entries, committed or not.
     world::Task<base::Result<std::vector<raft::Entry>>> read_log(GroupId id, raft::Fetch what);
-    // Somebody outside the group still wants what is behind that index: it counts as a member that
-    // lags so far. UINT64_MAX: nobody does.
+    // Keeps the entries after `index` for a reader outside the group, as for a member that lags
+    // that far. UINT64_MAX: there is no such reader.
     void keep_log(GroupId group, std::uint64_t index);
-    // The log here is not cut behind that index, whatever it costs. UINT64_MAX: it may be.
+    // Keeps the entries after `index` here, whatever it costs. UINT64_MAX releases them.
     void pin_log(GroupId group, std::uint64_t index);
 
-    // This replica leads for certain, and everything that is committed is applied here.
+    // Whether this replica certainly leads, and has applied all committed entries.
     [[nodiscard]] bool is_current(GroupId group);
 
-    // Returns when enough is applied that the machine's answer is linearizable, with the index.
+    // Waits until a read from the machine is linearizable, and returns the index that it needed.
     world::Task<base::Result<std::uint64_t>> read(GroupId group, ReadKind kind);
 
-    // What read(kLease) would say, if it need not wait: the leader has its lease, and everything
-    // that is committed is applied.
+    // Like read(kLease), but returns nullopt instead of waiting. It succeeds if this replica holds
+    // the lease and has applied all committed entries.
     [[nodiscard]] std::optional<std::uint64_t> read_now(GroupId group);
 
     // Returns when the transfer has begun.
     world::Task<base::Result<void>> transfer(GroupId group, raft::ReplicaId to);
 
-    // Of a follower of a sleeping group: what is applied here is all that will ever be stamped up
-    // to this. Zero: not known.
+    // On a follower of a sleeping group: returns a stamp up to which all writes that will ever
+    // exist are applied here. Zero: not known.
     [[nodiscard]] time::Hlc closed(GroupId group) const;
 
     void want_ceiling(GroupId group, time::Hlc up_to);
-    // Returns when what may be stamped reaches so far. kRedirect, kRetry: it does not lead any
-    // more.
+    // Waits until the ceiling reaches `stamp`. kRedirect, kRetry: the replica no longer leads.
     world::Task<base::Result<void>> ceiling_reaches(GroupId group, time::Hlc stamp);
     void campaign(GroupId group);
 
     [[nodiscard]] const Group* find(GroupId group) const;
     [[nodiscard]] std::vector<GroupId> groups() const;
-    // Where coming or going went wrong half-way: to be destroyed (again), and nothing else.
+    // Groups whose creation or destruction failed half-way. They can only be destroyed (again).
     [[nodiscard]] std::vector<GroupId> remains() const;
     [[nodiscard]] const std::vector<LostReplica>& lost() const { return lost_; }
     [[nodiscard]] const HostCounts& counts() const { return counts_; }
     [[nodiscard]] const storage_log::Log& log() const { return *log_; }
     [[nodiscard]] std::size_t sleeping() const { return sleeping_; }
 
-    // It answers no pulses: it is dead, or the way there is cut. Others may hear it.
+    // Whether that host answers no pulses: it is dead, or the link is cut. Others may hear it.
     [[nodiscard]] bool is_silent(world::Address there) const;
-    // To there and back, as measured lately; 0: not known.
+    // The round-trip time (p99) that the timeouts for that host assume; 0: not known.
     [[nodiscard]] time::Duration round_trip(world::Address to) const;
-    // The median of the last ones, as it was. Nothing: too few came back lately.
+    // The raw median of the latest round trips; nullopt if too few pulses were answered lately.
     [[nodiscard]] std::optional<time::Duration> measured_round_trip(world::Address to) const;
 
-    // A host that may reach one from which nothing is heard; nothing: it is heard, or nobody is.
+    // Returns a host that may reach `silent`; nullopt if `silent` is heard, or no other host is.
     [[nodiscard]] std::optional<world::Address> detour_to(world::Address silent);
 
-    // While there is none, groups take in no proposals, here or from their leaders; votes, changes
-    // of members and what an election writes go on. The logs of groups are cut as soon as possible.
+    // Tells whether the disk has room. Without room, groups accept no proposals, here or from their
+    // leaders, and logs are cut early. Votes, membership changes and elections' writes go on.
     void set_room(bool there_is);
 
-    // Woken when a replica here has come to lead its group.
+    // Woken when a replica here becomes the leader of its group.
     [[nodiscard]] world::Signal& leads_more() { return leads_more_; }
 
 private:
@@ -271,7 +269,7 @@ private:
     void note_leader(Group& group);
     void tell_elections();
 
-    // pass.cc: what cores want
+    // pass.cc: the effects of cores
     void pass();
     void take_landed();
     void drain(Group& group, Batch& batch);
@@ -387,9 +385,9 @@ private:
     std::deque<GroupId> ready_;
     std::priority_queue<Due, std::vector<Due>, std::greater<>> timers_;
     std::deque<Landed> landed_;
-    std::set<GroupId> coming_;              // Being created, started anew, or destroyed.
-    std::map<GroupId, std::string> parts_;  // Files of snapshots that have not come whole.
-    std::size_t damaged_ = 0;               // Groups whose damage no note tells yet.
+    std::set<GroupId> coming_;              // Being created, restarted or destroyed.
+    std::map<GroupId, std::string> parts_;  // Paths of partly received snapshots.
+    std::size_t damaged_ = 0;               // Groups whose damage is not yet recorded in a note.
     std::size_t damage_seen_ = 0;
     std::uint64_t lives_ = 0;
     std::uint64_t tickets_ = 0;
@@ -397,11 +395,11 @@ private:
     std::size_t sleeping_ = 0;
     time::MonoTime snapshots_paid_until_{};
     std::size_t chunks_under_way_ = 0;
-    std::size_t incoming_ = 0;         // Snapshots.
-    std::size_t unflushed_bytes_ = 0;  // Of all groups, about.
+    std::size_t incoming_ = 0;         // Snapshots being received.
+    std::size_t unflushed_bytes_ = 0;  // Approximate sum over all groups.
     time::MonoTime complain_again_{};
     bool flushing_ = false;
-    bool flush_hurts_ = false;  // The last one failed, for want of room.
+    bool flush_hurts_ = false;  // The last flush failed for lack of room.
     bool there_is_room_ = true;
     bool ended_ = false;
     world::Signal work_;
@@ -409,8 +407,8 @@ private:
     world::Signal leads_more_;
     std::optional<base::Error> failed_;
     HostCounts counts_;
-    std::vector<Elected> elected_;  // Nobody was told yet.
-    world::Scope tasks_;            // End first.
+    std::vector<Elected> elected_;  // Elections that are not logged yet.
+    world::Scope tasks_;            // Declared last, so its tasks end before the members they use.
 };
 
 }  // namespace distkv::shard

@@ -1,4 +1,4 @@
-// Snapshots that others offer: pulled piece by piece, checked, and installed behind an intent.
+// Receives snapshots: pulls them piece by piece, checks them, logs an intent, and installs them.
 //
 //     offer ──► part file grows ──► verified, durable ──► core takes it
 //                 │    ▲                                        │
@@ -26,19 +26,19 @@ using world::Task;
 
 namespace {
 
-// Pieces on their way at once.
+// The number of pieces in flight for one snapshot.
 constexpr std::uint64_t kWindow = 4;
 
-// Snapshots that come at once, for all groups: each may hold a window of pieces in memory.
+// The most snapshots received at once, over all groups. Each may hold a window of pieces in memory.
 constexpr std::size_t kIncomingMax = 64;
 
-// The sender has not been heard for so many of the group's longest election timeouts.
+// The receiver gives up after this many maximal election timeouts without an offer.
 constexpr int kPatience = 5;
 
-// What has been saved up of the budget for snapshots, at most.
+// The largest burst that the rate limit for snapshots allows.
 constexpr time::Duration kBurst = 50ms;
 
-constexpr time::Duration kAgainAfter = 1s;  // The disk had no room.
+constexpr time::Duration kAgainAfter = 1s;  // The pause after the disk was full.
 
 }  // namespace
 
@@ -48,10 +48,10 @@ void Host::take(Address from, SnapshotOffer& item) {
         return;
     }
     if (item.mark.membership.voters.empty()) {
-        return;  // Whoever takes it could never vote again.
+        return;  // A replica that installed it could never vote again.
     }
     if (item.mark.at.index <= group->core.commit() || group->witness) {
-        // There is nothing in it that we need.
+        // We need none of its data.
         if (group->witness) {
             group->staged = Staged{.path = {}, .size = 0, .crc = 0, .mark = item.mark};
         }
@@ -77,7 +77,7 @@ void Host::take(Address from, SnapshotOffer& item) {
     }
 }
 
-// The core says whether it has use for it; the sender need not offer it any more either way.
+// The core decides whether it needs the snapshot. Either way, the sender can stop offering it.
 void Host::give_to_core(Group& group, Address from, const SnapshotOffer& offer) {
     step(group, raft::OfferSnapshot{.from = offer.from, .term = offer.term, .meta = offer.mark});
     if (group.staged && group.core.snapshot_pending() != group.staged->mark) {
@@ -96,7 +96,7 @@ void Host::take(Address, SnapshotChunk& item) {
     }
     Incoming& incoming = *group->incoming;
     const std::uint64_t end = incoming.have + kWindow * options_.chunk_bytes;
-    // More than was asked for is not kept, but the next piece always is.
+    // Buffer at most a window of pieces, but always accept the next one in order.
     const bool has_room = item.offset == incoming.have || incoming.arrived.size() < kWindow;
     if (item.offset >= incoming.have && item.offset < end && !item.bytes.empty() && has_room) {
         incoming.arrived[item.offset] = std::move(item.bytes);
@@ -119,8 +119,7 @@ Task<void> Host::receive_snapshot(Group& group) {
     }
     const Result<void> came = co_await pull(group, path);
     if (!came && came.error().code == Errc::kFull) {
-        // Its part must not keep from the log, and so from all groups, what room there is. Nor is
-        // it begun anew at once.
+        // Remove the partial file: the log, and so all groups, need the room. Pause before a retry.
         parts_.erase(group.id);
         static_cast<void>(co_await world_.disk().remove(path));
         world_.log().warn("snapshot_has_no_room", {{"group", group.id}});
@@ -129,7 +128,7 @@ Task<void> Host::receive_snapshot(Group& group) {
     }
     if (!came && came.error().code != Errc::kCorrupt) {
         world_.log().warn("snapshot_not_received", {{"group", group.id}, {"error", came.error()}});
-        co_return;  // What is here of it stays: it may be offered again.
+        co_return;  // The partial file stays: the snapshot may be offered again.
     }
     parts_.erase(group.id);
     if (!came) {
@@ -149,7 +148,7 @@ Task<void> Host::receive_snapshot(Group& group) {
     }
 }
 
-// Returns when the whole is on the disk and verified. kCorrupt: it is of no use.
+// Returns when the whole snapshot is on the disk and verified. kCorrupt: it is unusable.
 Task<Result<void>> Host::pull(Group& group, std::string path) {
     Incoming& incoming = *group.incoming;
     const SnapshotOffer& offer = incoming.offer;
@@ -189,7 +188,7 @@ Task<Result<void>> Host::pull(Group& group, std::string path) {
     co_return co_await verify(*file, offer.size, offer.crc);
 }
 
-// Asks for all that is missing of the window, and waits a moment for some of it.
+// Asks for the missing pieces of the window, and waits for the next one or a timeout.
 Task<void> Host::want_more(Group& group) {
     Incoming& incoming = *group.incoming;
     for (std::uint64_t i = 0; i < kWindow; ++i) {
@@ -213,7 +212,7 @@ Task<void> Host::want_more(Group& group) {
         wait(group)));
 }
 
-// The log begins anew behind the snapshot, and a start from now on will finish what was begun.
+// Logs the intent, and restarts the log after the snapshot. After a crash, the start finishes it.
 void Host::put_install(Group& group, Batch& batch) {
     const Staged& staged = *group.staged;
     if (group.machine && !MUTANT(shard_installs_without_intent)) {
@@ -225,7 +224,7 @@ void Host::put_install(Group& group, Batch& batch) {
     group.log_bytes = 0;
 }
 
-// What is written is durable; nothing is applied until the machine has the state.
+// Runs once the intent is durable. No entry is applied until the machine has loaded the snapshot.
 Task<void> Host::load_staged(Group& group) {
     while (group.machine_busy) {
         co_await group.machine_idle.wait();

@@ -1,8 +1,7 @@
-// What a group's entries are applied to: the state of one shard. The host calls it; it knows
-// nothing of consensus.
+// The state machine of one shard. The host applies entries to it; it knows nothing of consensus.
 //
-// A machine may lose what it has not flushed, and says after a start how far it came; the log is
-// cut only below that. So it needs no log of its own.
+// A machine may lose what it has not flushed, and reports after a start how far it came. The log is
+// cut only below that, so the machine needs no log of its own.
 #pragma once
 
 #include <span>
@@ -15,18 +14,18 @@
 
 namespace distkv::shard {
 
-// The last entry that a state contains, and who belonged to the group there. It is stored together
-// with the state, in one piece.
+// The last entry that a state contains, and the membership at that entry. It is stored atomically
+// with the state.
 using Mark = raft::SnapshotMeta;
 
-// A replica that has just joined knows no members: no bytes.
+// A replica that has just joined knows no members; that encodes as no bytes.
 base::Bytes encode_members(const raft::Membership& membership);
 base::Result<raft::Membership> decode_members(base::ByteView bytes);
 
 base::Bytes encode_mark(const Mark& mark);
 base::Result<Mark> decode_mark(base::ByteView bytes);
 
-// Where a whole state is written to, in pieces, and read from again.
+// A snapshot is written to a Sink, and read from a Source, in pieces.
 class Sink {
 public:
     Sink() = default;
@@ -44,7 +43,7 @@ public:
     Source(const Source&) = delete;
     Source& operator=(const Source&) = delete;
 
-    // Nothing at the end; else at least one byte.
+    // Returns at least one byte, or no bytes at the end.
     virtual world::Task<base::Result<base::Bytes>> read(std::size_t bytes_max) = 0;
 };
 
@@ -55,34 +54,31 @@ public:
     Machine(const Machine&) = delete;
     Machine& operator=(const Machine&) = delete;
 
-    // What has survived; called once, before anything else. A machine that never was is empty, at
-    // {0, 0}.
+    // Returns the mark of the state on the disk; {0, 0} for a new machine. Called once, first.
     virtual world::Task<base::Result<Mark>> open() = 0;
 
-    // After open(): entries up to this index, and of no later term, may have been applied in an
-    // earlier life, though what open() said is older. They come again.
+    // Called after open(). Entries up to this index, and of no later term, may have been applied
+    // before the restart, even if open() returned an older mark. They will be applied again.
     virtual void may_have_seen(raft::Position /*most*/) {}
 
-    // In order, each entry once. `after` holds for the last one. kRetry: nothing was applied, and
-    // the same will be offered again a little later. Any other error ends the host.
+    // Gets each entry once, in order. `after` is the mark of the last one. kRetry: nothing was
+    // applied, and the host offers the same entries again soon. Any other error ends the host.
     virtual base::Result<void> apply(std::span<const raft::Entry> entries, const Mark& after) = 0;
 
-    // Nothing behind this entry may be applied together with it: the machine wants to look at the
-    // state that it leaves.
+    // If true, this entry ends its batch, because the machine wants to see the state after it.
     [[nodiscard]] virtual bool looks_behind(const raft::Entry& /*entry*/) const { return false; }
 
-    // Makes what was applied before the call durable, and says how far that is. Entries may be
-    // applied meanwhile.
+    // Makes what was applied before the call durable, and returns its mark. Applying may go on.
     virtual world::Task<base::Result<Mark>> flush() = 0;
 
-    // Entries up to this one are durable, though nobody may have asked this machine for it: what is
-    // flushed for one may hold others as well. 0: it does not know.
+    // Entries up to this index are durable, even without a flush() here: flushing one machine may
+    // flush others as well. 0: not known.
     [[nodiscard]] virtual std::uint64_t durable() const { return 0; }
 
-    // Writes the whole state as of the call, and says what it is. Entries may be applied meanwhile.
+    // Writes the whole state as of the call, and returns its mark. Applying may go on meanwhile.
     virtual world::Task<base::Result<Mark>> save(Sink& sink) = 0;
 
-    // Replaces everything. Durable when it returns; after a crash in its middle it is called again.
+    // Replaces the whole state, durably. After a crash in the middle, the host calls it again.
     // Nothing else is called meanwhile.
     virtual world::Task<base::Result<void>> load(Source& source, const Mark& mark) = 0;
 

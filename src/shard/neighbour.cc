@@ -8,13 +8,13 @@ namespace distkv::shard {
 
 namespace {
 
-// Few, so that what was slow a second ago is forgotten.
+// Few, so that a slow phase a second ago is forgotten.
 constexpr std::size_t kRoundTripsKept = 16;
 constexpr std::size_t kRoundTripsMin = 8;
 
-// Longer round trips than this many times what the distance asks for say nothing about the
-// distance; shorter ones than the least always may, and longer ones than the most never do: no way
-// on earth and back takes so long.
+// A round trip above this multiple of what the distance suggests is implausible. One below
+// kPlausibleMin is always plausible. One above kPlausibleMax never is: no route on earth takes that
+// much time, there and back.
 constexpr int kPlausibleFactor = 4;
 constexpr time::Duration kPlausibleMin = std::chrono::milliseconds(100);
 constexpr time::Duration kPlausibleMax = std::chrono::seconds(1);

@@ -18,7 +18,7 @@
 
 namespace distkv::shard {
 
-// The groups that sleep on one side of a pair, and the one number that stands for all of them.
+// The sleeping groups on one side of a pair of hosts, and their digest.
 class Dormitory {
 public:
     void enter(Sleeper sleeper);
@@ -33,16 +33,16 @@ private:
     std::uint64_t digest_ = 0;
 };
 
-// The last few round trips, and the shortest, which says how far it is.
+// The last few round trips, and the shortest one, which indicates the distance.
 class RoundTrips {
 public:
     void add(time::Duration rtt);
-    // But not how far it is, before there are a few new ones.
+    // Drops the samples. shortest() keeps its value until there are a few new ones.
     void forget() { last_.clear(); }
     [[nodiscard]] bool empty() const { return last_.empty(); }
-    // Nothing before there are a few.
+    // Returns nullopt until there are a few samples.
     [[nodiscard]] std::optional<time::MeasuredRtt> measured() const;
-    // 0 before there are a few.
+    // Returns 0 until there are a few samples.
     [[nodiscard]] time::Duration shortest() const { return shortest_; }
 
 private:
@@ -50,32 +50,32 @@ private:
     time::Duration shortest_{};
 };
 
-// From the distance, and from what was measured as far as that is plausible. A link that is many
-// times slower than its length is ill; to wait for it makes every failover as long.
+// Derives timeouts from the distance, and from the measurements as far as they are plausible. A
+// link many times slower than its length is faulty; waiting for it would slow every failover.
 time::Timeouts timeouts_for(time::Span distance, const RoundTrips& round_trips);
 
 struct Neighbour {
     time::Span distance;
-    time::Duration pulse_every{};  // From the distance alone.
+    time::Duration pulse_every{};  // Derived from the distance alone.
     time::Timeouts timeouts;
     RoundTrips round_trips;
-    bool silent = true;        // It answers no pulses: no votes can be had from there.
-    std::uint64_t pulses = 0;  // Sent.
+    bool silent = true;        // It answers no pulses, so it cannot be asked for votes.
+    std::uint64_t pulses = 0;  // The number of pulses sent.
     time::MonoTime pulse_due{};
 
-    // As leader: what sleeps here and has a member there. The newest pulse that was answered with
-    // "the same" counts for all that slept when it was sent.
+    // The sleeping groups that are led here and have a member there. The newest pulse whose digest
+    // matched vouches for all groups that slept when it was sent.
     Dormitory led;
     time::MonoTime vouched_sent_at{};
     time::Duration vouched_lease{};
-    time::MonoTime answered{};                 // The last answer of any kind.
-    std::map<GroupId, std::uint64_t> missing;  // Not asleep there, and since which pulse.
+    time::MonoTime answered{};                 // When its last answer arrived.
+    std::map<GroupId, std::uint64_t> missing;  // Groups not asleep there, and since which pulse.
 
-    // As follower: what sleeps here under a leader there. The last pulse counts for all of them.
+    // The groups that sleep here under a leader there. The last pulse counts for all of them.
     Dormitory followed;
     time::MonoTime heard{};
-    time::MonoTime promised_until{};  // No later promise takes back what an earlier one gave.
-    // What the newest pulse closed that fitted what sleeps here, and when it came.
+    time::MonoTime promised_until{};  // Only grows: a later promise never shortens an earlier one.
+    // The closed stamp of the newest pulse whose digest matched, and when that pulse arrived.
     time::Hlc closed;
     time::MonoTime closed_at{};
 };

@@ -30,8 +30,8 @@ struct Promises {
 base::Bytes encode_promises(const Promises& promises);
 base::Result<Promises> decode_promises(base::ByteView bytes);
 
-// What was begun and must be finished: a snapshot's installation, or (nothing staged) the
-// replica's destruction.
+// Work that was begun and must be finished: installing a snapshot or, if `install` is empty,
+// destroying the replica.
 struct Intent {
     std::optional<Staged> install;
 

@@ -1,5 +1,5 @@
-// What a start finds, and finishes: intents first; then each group's log is read, and either its
-// replica is whole, or knows what it has lost, or must not come back under its name.
+// Startup: finishes the intents, then reads each group's log. The replica is then whole, or knows
+// which entries it has lost, or must not come back under its id.
 #include <algorithm>
 #include <utility>
 
@@ -18,10 +18,10 @@ namespace {
 
 constexpr std::size_t kReadBytes = std::size_t{4} << 20;
 
-// A device that fails to read once may not fail again; what it cannot read then is damaged.
+// A read error may be transient. Data that fails this many reads counts as damaged.
 constexpr int kReadAttempts = 5;
 
-// What a group has handed to the log lands within a few of these.
+// A group's pending writes to the log finish within a few of these polls.
 constexpr time::Duration kReopenPoll = 5ms;
 
 }  // namespace
@@ -30,10 +30,10 @@ struct Host::Found {
     GroupId id;
     Identity identity;
     std::unique_ptr<Machine> machine;
-    Mark mark;  // The machine's.
+    Mark mark;  // The mark of the machine's state.
     raft::Start start;
     std::size_t log_bytes = 0;
-    bool destroyed = false;  // What was begun before the crash is finished.
+    bool destroyed = false;  // A destruction begun before the crash is now finished.
 };
 
 Task<Result<void>> Host::start_groups() {
@@ -49,9 +49,8 @@ Task<Result<void>> Host::start_groups() {
     co_return co_await find_parts();
 }
 
-// The log may forget its damage only when every start from now on will know what it did without it.
-// There may be more than its owners have noticed: it is also found by whoever moves entries out of
-// the way.
+// The log may forget its damage only when every later start can tell without it what was lost. The
+// groups may not know of all damage: the log also finds it when it moves entries.
 void Host::settle_damage() {
     if (damaged_ > 0 || !lost_.empty() || log_->recovery().damage.empty()) {
         return;
@@ -67,8 +66,8 @@ void Host::settle_damage() {
     damage_seen_ = 0;
 }
 
-// Files of snapshots from before: those we sent are of no use, those we were getting may be. Only
-// when every installation that was begun is finished, and needs no file any more.
+// Sorts out old snapshot files: outgoing ones are removed, partly received ones may be resumed.
+// Call it only after all begun installations are finished, and need their files no more.
 Task<Result<void>> Host::find_parts() {
     const auto names = co_await world_.disk().list(options_.snapshots);
     if (!names) {
@@ -99,7 +98,7 @@ Task<Result<void>> Host::start_group(GroupId id) {
     if (found && found->destroyed) {
         co_return Result<void>();
     }
-    // What this version cannot read, others need not wait for either.
+    // A group that this version cannot read must not keep the other groups from starting.
     if (!found && (found.error().code == Errc::kCorrupt || found.error().code == Errc::kInvalid)) {
         lose(id, found.error().detail);
         co_return Result<void>();
@@ -111,8 +110,8 @@ Task<Result<void>> Host::start_group(GroupId id) {
     co_return Result<void>();
 }
 
-// Damage that whoever moves entries out of the way has found: its group may not look there for
-// long, and the log keeps everything from there on until it is repaired.
+// Restarts the groups in which the log found damage while it moved entries. A group may not read
+// there for a long time, and the log keeps everything from there on until it is repaired.
 void Host::heed_damage() {
     const std::size_t found = log_->recovery().damage.size();
     if (std::exchange(damage_seen_, found) == found) {
@@ -181,8 +180,8 @@ Task<Result<Host::Found>> Host::find_state(GroupId id) {
         found.mark = {.at = found.start.cut, .membership = found.start.membership};
     }
     if (found.mark.at == raft::Position{}) {
-        // A machine that never was cannot know whose group it belongs to. Without that, the next
-        // snapshot of it would make whoever takes it forget all members.
+        // A new machine does not know its group's members. Without them, a replica that installed
+        // its next snapshot would forget all members.
         found.mark.membership = found.start.membership;
     }
     if (found.mark.at.index < found.start.cut.index) {
@@ -200,7 +199,7 @@ Task<Result<Host::Found>> Host::find_state(GroupId id) {
     co_return found;
 }
 
-// What was begun before the crash.
+// Finishes the intent that a crash interrupted.
 Task<Result<void>> Host::redo(GroupId id, Found& found) {
     const auto note_of_intent = log_->find(id)->note(static_cast<std::uint64_t>(Note::kIntent));
     if (!note_of_intent || note_of_intent->empty()) {
@@ -211,8 +210,7 @@ Task<Result<void>> Host::redo(GroupId id, Found& found) {
         world_.mark(world::Mark::kDestructionRedone);
         const Result<void> forgotten = co_await forget(id, found.machine.get());
         found.destroyed = true;
-        // Without room for a word the next start does it, or destroy(); others are not kept
-        // waiting.
+        // On a full disk, the next start or destroy() finishes this. Other groups need not wait.
         co_return !forgotten && forgotten.error().code == Errc::kFull ? Result<void>() : forgotten;
     }
     world_.mark(world::Mark::kInstallRedone);
@@ -230,7 +228,7 @@ Task<Result<void>> Host::redo(GroupId id, Found& found) {
         CO_TRY(co_await found.machine->load(source, staged.mark));
         found.mark = staged.mark;
     }
-    // The state is durable: without room to say so, the next start sees it all the same.
+    // The state is durable. If a full disk keeps the intent, the next start sees that it is done.
     const Result<void> cleared = co_await log_->write({note(id, Note::kIntent, {})});
     if (!cleared && cleared.error().code != Errc::kFull) {
         co_return cleared;
@@ -239,8 +237,8 @@ Task<Result<void>> Host::redo(GroupId id, Found& found) {
     co_return Result<void>();
 }
 
-// Damage in what the machine has already: the log begins behind it. Damage in the rest is the
-// core's to repair.
+// If the machine has already applied the damaged entries, the log is cut after them. The core
+// repairs any later damage.
 Task<Result<void>> Host::close_holes(Found& found) {
     const storage_log::GroupLog* log = log_->find(found.id);
     std::vector<storage_log::IndexRange> holes = log->holes();
@@ -263,7 +261,7 @@ Task<Result<void>> Host::close_holes(Found& found) {
     co_return Result<void>();
 }
 
-// Up to the first hole. Membership entries are needed whole, others only where not yet applied.
+// Reads up to the first hole. Applied normal entries lose their bodies, which are not needed.
 Task<Result<void>> Host::read_entries(Found& found) {
     raft::Start& start = found.start;
     start.applied = found.mark.at.index;
@@ -302,7 +300,7 @@ void Host::add(Found found) {
     options.id = found.identity.replica;
     options.timeouts = time::suggest_timeouts({});
     options.tells_commit_late = true;
-    // There are many groups, and the log that they share has a cache of its own behind this.
+    // Keep the cache small: there are many groups, and the shared log has a cache of its own.
     options.cache_bytes_max = std::min(options.cache_bytes_max, std::size_t{256} << 10);
     const raft::HardState state = found.start.hard_state;
     const bool damaged = found.start.damage.has_value();
@@ -329,8 +327,8 @@ void Host::add(Found found) {
     touch(added);
 }
 
-// Damage was found in what a running replica believed to have: it starts anew, from the log, and
-// knows then what it has lost. Callers hear what they hear at a crash.
+// Restarts a running replica from its log after damage was found, so that it knows what it has
+// lost. Its callers get the same errors as at a crash.
 Task<void> Host::reopen(GroupId id, std::uint64_t life) {
     for (Group* group = at(id, life);
          group != nullptr && (group->under_way > 0 || coming_.contains(id)); group = at(id, life)) {
@@ -345,7 +343,7 @@ Task<void> Host::reopen(GroupId id, std::uint64_t life) {
     damaged_ -= group->tells_damage ? 1 : 0;
     groups_.erase(id);
     coming_.insert(id);
-    // What it has handed to the log without waiting for it, such as a cut, lands first.
+    // Let its earlier writes that were not awaited, such as a cut, finish first.
     static_cast<void>(co_await log_->write({}));
     const Result<void> started = co_await start_group(id);
     coming_.erase(id);
@@ -381,7 +379,7 @@ Task<Result<void>> Host::create(GroupSpec spec) {
     Found found{.id = spec.group, .identity = {spec.replica, spec.witness}};
     if (!spec.witness) {
         found.machine = services_.make_machine(spec.group, spec.replica);
-        CO_TRY(co_await found.machine->destroy());  // What an earlier replica may have left.
+        CO_TRY(co_await found.machine->destroy());  // An earlier replica may have left state.
         found.mark = CO_TRY(co_await found.machine->open());
     }
     found.mark = {.at = {}, .membership = spec.membership};
@@ -399,7 +397,7 @@ Task<Result<void>> Host::destroy(GroupId id) {
         co_return base::fail(Errc::kRetry,
                              "group " + to_string(id) + " is coming or going just now");
     }
-    // One whose destruction went wrong half-way is known to the log alone.
+    // Ask the log: only it knows a replica whose destruction failed half-way.
     if (log_->find(id) == nullptr) {
         co_return base::fail(Errc::kNotFound, "group " + to_string(id) + " has no replica here");
     }
@@ -414,7 +412,7 @@ Task<Result<void>> Host::destroy(GroupId id) {
         machine = std::move(group.machine);
         leave_dormitories(group);
         groups_.erase(id);
-        // Its tasks may have finished, or begun, an installation meanwhile, and have said so.
+        // Log the intent again: an installation may have overwritten it meanwhile.
         CO_TRY(co_await log_->write({note(id, Note::kIntent, encode_intent({}))}));
     } else {
         machine = services_.make_machine(id, raft::kNobody);
@@ -426,7 +424,7 @@ Task<Result<void>> Host::destroy(GroupId id) {
     co_return Result<void>();
 }
 
-// What goes wrong here, the next start does.
+// Ignores errors: the next start removes the remaining files.
 Task<void> Host::remove_snapshots(GroupId id) {
     parts_.erase(id);
     const auto names = co_await world_.disk().list(options_.snapshots);

@@ -1,4 +1,4 @@
-// What cores want: a bounded number of them a pass, one append to the log for all.
+// Carries out the effects of cores: a bounded number of groups per pass, one log append for all.
 #include <algorithm>
 #include <utility>
 
@@ -15,13 +15,13 @@ using world::Task;
 
 namespace {
 
-// Others (frames, callers) have a turn in between.
+// Bounds a pass, so that frames and callers get a turn in between.
 constexpr std::size_t kGroupsPerPass = 256;
 
-// A submission to the log is closed beyond this, so that the disk begins while we go on.
+// A batch of this size is submitted at once, so that the disk starts while the pass goes on.
 constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
 
-// A machine that has no room is asked again.
+// The pause before a machine that had no room is asked again.
 constexpr time::Duration kApplyAgainAfter = 10ms;
 
 }  // namespace
@@ -42,7 +42,7 @@ void Host::pass() {
         Group* group = at(ready_.front());
         ready_.pop_front();
         if (group == nullptr || !group->ready) {
-            continue;  // It went, and perhaps came again.
+            continue;  // The group was destroyed, and perhaps created again.
         }
         group->ready = false;
         if (group->reopening) {
@@ -132,7 +132,7 @@ void Host::persist(Group& group, const raft::Persist& persist, Batch& batch) {
     }
 }
 
-// Everything that one write makes true is told only when it is durable.
+// The cores hear of the write only when it is durable, or has failed.
 void Host::submit(Batch& batch) {
     if (batch.records.empty()) {
         return;
@@ -145,8 +145,8 @@ void Host::submit(Batch& batch) {
     batch = {};
 }
 
-// Before anything else is written: what was refused must be known to the core before it asks for
-// more, or the log would get what comes after a gap.
+// Must run before anything else is written. A core must hear of a refusal before it asks for more,
+// or the log would get entries after a gap.
 void Host::take_landed() {
     while (!landed_.empty()) {
         const Landed landed = std::move(landed_.front());
@@ -158,7 +158,7 @@ void Host::take_landed() {
             }
             --group->under_way;
             if (!landed.outcome) {
-                // What was written last is not what stands there.
+                // The log does not hold the values that were last handed to it.
                 group->ceiling_written.reset();
                 group->repair_written.reset();
                 world_.mark(world::Mark::kPersistRefused);
@@ -243,7 +243,7 @@ void Host::apply(Group& group) {
     }
 }
 
-// Entries that are no longer in memory.
+// Reads entries that are no longer in the core's memory.
 Task<void> Host::fetch(Group& group, raft::Fetch what) {
     raft::Fetched fetched{.what = what, .entries = co_await read_log(group.id, what)};
     const storage_log::GroupLog* log = log_->find(group.id);

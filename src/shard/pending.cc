@@ -7,7 +7,7 @@ namespace distkv::shard {
 using base::Errc;
 
 void PendingProposals::add(raft::Position at, CallNumber call) {
-    // Nearly always at the end: only a leader that was deposed and came back may write lower.
+    // Nearly always at the end: only a leader that was deposed and re-elected may write lower.
     const auto place = std::ranges::upper_bound(waiting_, at.index, {},
                                                 [](const Waiting& w) { return w.at.index; });
     waiting_.insert(place, {at, call});
@@ -21,14 +21,14 @@ void PendingProposals::applied(raft::Position at, std::vector<Settled>& settled)
             settled.push_back({first.call, at});
             continue;
         }
-        // Mostly of a later term. But a leader that was elected after ours, with a log that never
-        // held ours, may commit an entry of an earlier term here.
+        // The other entry is usually of a later term. But a later leader whose log never held our
+        // entry may commit one of an earlier term here.
         settled.push_back(
             {first.call,
              base::fail(Errc::kRetry, "another leader's entry took the place of this one")});
     }
-    // A log that holds an entry of an earlier term behind this place cannot hold what is
-    // committed at this place.
+    // Proposals of earlier terms at later indices have failed too: no log can hold both them and
+    // the entry committed here.
     if (!waiting_.empty() && waiting_.front().at.term < at.term) {
         std::erase_if(waiting_, [&](const Waiting& waiting) {
             if (waiting.at.term >= at.term) {
@@ -47,7 +47,7 @@ void PendingProposals::skipped(raft::Position at, std::vector<Settled>& settled)
         if (waiting.at.index > at.index && waiting.at.term >= at.term) {
             return false;
         }
-        // Exactly at the snapshot's end, the term tells.
+        // At the snapshot's last index, the term tells whether the proposal succeeded.
         if (waiting.at == at) {
             settled.push_back({waiting.call, at});
         } else if (waiting.at.index >= at.index) {

@@ -1,8 +1,8 @@
-// Who waits for what has not been applied yet. Pure.
+// The calls that wait for entries to be applied. Pure.
 //
-// A proposal's fate is settled in three ways only: its own entry is applied; another one is applied
-// at its place, or one of a later term before it, because then no log can hold it any more; or a
-// snapshot has skipped its place, and nobody can tell.
+// A proposal is settled in one of three ways. It succeeds if its own entry is applied. It fails if
+// another entry is applied at its index, or one of a later term before it, because then no log can
+// hold it any more. Its outcome is unknown if a snapshot skips its index.
 #pragma once
 
 #include <cstdint>
@@ -27,13 +27,13 @@ class PendingProposals {
 public:
     void add(raft::Position at, CallNumber call);
 
-    // These entries have been applied; `at` rises.
+    // The entry at `at` has been applied. `at` rises from call to call.
     void applied(raft::Position at, std::vector<Settled>& settled);
 
-    // A snapshot that holds everything up to `at` has taken the place of the log.
+    // A snapshot that holds everything up to `at` has replaced the log.
     void skipped(raft::Position at, std::vector<Settled>& settled);
 
-    // All of them; whether they took place is not known.
+    // Settles all proposals with kUnknown.
     void abandon(const std::string& why, std::vector<Settled>& settled);
 
     [[nodiscard]] std::size_t size() const { return waiting_.size(); }

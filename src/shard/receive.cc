@@ -1,4 +1,4 @@
-// Frames: those that come go to their groups, those that go are filled by a whole pass.
+// Dispatches incoming frames to their groups, and fills outgoing frames over a whole pass.
 #include <algorithm>
 #include <utility>
 
@@ -14,15 +14,15 @@ using world::Task;
 
 namespace {
 
-// A frame goes when it has so much; one message may be more.
+// A frame is sent when it reaches this size. A single message may be larger.
 constexpr std::size_t kFrameBytes = std::size_t{1} << 20;
 static_assert(kFrameBytes <= base::limits::kFrameBytesMax - base::limits::kValueBytesMax,
               "beside the largest entry there is room for a frame that is not full yet");
 
-// Of a message without entries; what stands around an item.
+// The estimated size of an item without entries or snapshot data.
 constexpr std::size_t kEnvelopeBytes = 256;
 
-// A leader whose clock is wrong asks for all its groups, again and again.
+// Limits warnings: a leader with a wrong clock asks again and again, for all its groups.
 constexpr time::Duration kComplainsEvery = 10s;
 
 }  // namespace
@@ -47,9 +47,9 @@ void Host::take(Address from, GroupMessage& item) {
     }
 }
 
-// Without room a group takes in no proposals, but for those before an entry of an election or a
-// change of members, which must be written down. They are refused at the door: what the core has
-// once taken in stands before its next vote. False: nothing is left of the message. It comes again.
+// On a full disk, drops new proposals, except those before a no-op or membership entry, which must
+// be written. The core must not see them: it would have to persist them before its next vote.
+// Returns false if nothing is left of the message. The leader will resend it.
 bool Host::finds_room(const Group& group, raft::Message& message) const {
     std::vector<raft::Entry>& entries = message.entries;
     if (there_is_room_ || entries.empty()) {
@@ -62,8 +62,8 @@ bool Host::finds_room(const Group& group, raft::Message& message) const {
     return !entries.empty();
 }
 
-// A ceiling that is promised binds every leader to come, so a new one must be of this time; where
-// the group is ahead of that already, by not much more. All else in the message counts.
+// A promised ceiling binds all later leaders, so a new one must be near the present time, or not
+// far above the group's last one. Otherwise it is removed; the rest of the message still counts.
 void Host::refuse_future(Address from, const Group& group, raft::Message& message) {
     const time::Hlc before = group.ceiling_written.value_or(time::Hlc{});
     if (message.kind != raft::MessageKind::kHeartbeat || message.ceiling <= before ||
@@ -97,7 +97,7 @@ void Host::send(Address to, const Item& item) {
     encode(item, outbox(to, chunk == nullptr ? kEnvelopeBytes : chunk->bytes.size()));
 }
 
-// The frame that the next item of about so many bytes goes into.
+// Returns the frame for the next item, which has about `bytes` bytes.
 base::Encoder& Host::outbox(Address to, std::size_t bytes) {
     base::Encoder& frame = outboxes_[to];
     if (!frame.view().empty() && frame.view().size() + bytes > kFrameBytes) {
@@ -109,8 +109,8 @@ base::Encoder& Host::outbox(Address to, std::size_t bytes) {
     return frame;
 }
 
-// When there is no room the frame is dropped, as the network might drop it: whoever needs what is
-// in it will ask.
+// If the network's outbox is full, the frame is dropped, like any lost frame. Its contents will be
+// asked for again.
 void Host::flush(Address to, base::Encoder& frame) {
     ++counts_.frames_sent;
     const Result<void> sent = world_.network().send(to, std::move(frame).take());

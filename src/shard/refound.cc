@@ -6,7 +6,7 @@
 namespace distkv::shard {
 
 world::Task<base::Result<void>> refound(world::World& world, GroupSpec spec, Machine& machine) {
-    // The log begins behind a cut, so that later members get the state as a snapshot.
+    // The log begins after a cut, so that later members get the state as a snapshot.
     constexpr raft::Position kCut{.index = 1, .term = 1};
     const auto log = CO_TRY(co_await storage_log::Log::open(world, {}));
     const auto write = [&log]() -> world::Task<void> { static_cast<void>(co_await log->run()); };

@@ -1,4 +1,4 @@
-// What callers ask for, and who hears when it has happened.
+// The requests of callers, and how they are answered.
 #include <utility>
 
 #include "base/check.h"
@@ -15,7 +15,7 @@ using world::Task;
 
 namespace {
 
-// The largest value, and what stands around it: the header of the entry, names, an answer.
+// The largest value plus its overhead: the entry's header, names, an answer.
 constexpr std::size_t kBodyBytesMax = base::limits::kValueBytesMax + (std::size_t{640} << 10);
 
 std::unexpected<base::Error> not_here(GroupId group) {
@@ -84,7 +84,7 @@ Task<Result<Position>> Host::propose(GroupId id, raft::Body body) {
     co_return place;
 }
 
-// Of a change of the membership or a transfer; other proposals are answered at once.
+// Handles the answer to a membership change or a transfer. Other proposals are answered at once.
 void Host::take_proposed(Group& group, const raft::Proposed& proposed) {
     const auto transfer = group.transfers.find(proposed.ticket);
     if (transfer != group.transfers.end()) {
@@ -242,9 +242,9 @@ void Host::take_read(Group& group, const raft::ReadReady& read) {
     }
 }
 
-// Asks again and again: a question or an answer may be lost. Gives up, which the caller may repeat,
-// when the membership has changed underneath; or when what must be applied first does not come: it
-// may be the end of a log that no leader will ever commit.
+// Repeats its questions, since they or their answers may be lost. Returns kRetry if the membership
+// changes meanwhile, or if the index to apply first is not applied in time: it may be the end of a
+// log that no leader will ever commit.
 Task<Result<std::uint64_t>> Host::read_from_quorum(GroupId id) {
     Group* group = at(id);
     const std::uint64_t life = group->life;
@@ -309,7 +309,7 @@ Task<Result<void>> Host::ask_quorum(Group& group, QuorumCall& call) {
             co_return not_here(id);
         }
         if (!call.read.may_answer(now->core)) {
-            // Those who are asked may be no members any more, and silent for ever.
+            // The replicas that we ask may have left the group, and never answer.
             co_return base::fail(Errc::kRetry, "the membership has changed during the read");
         }
     }
@@ -334,7 +334,7 @@ void Host::take(world::Address, QuorumAnswer& item) {
     }
 }
 
-// The replica goes; nothing more will be heard of what it was asked.
+// Fails all calls that wait for a replica that is going away.
 void Host::abandon(Group& group, const std::string& why) {
     std::vector<Settled> settled;
     group.pending.abandon(why, settled);

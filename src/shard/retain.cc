@@ -1,5 +1,5 @@
-// How much of the log stays: a machine is flushed when it has applied enough, and then the log is
-// cut, as far as no member that lags a little needs it.
+// Log retention: a machine is flushed when it has applied enough. Then its log is cut, except for
+// the entries that slightly lagging members need.
 #include <algorithm>
 #include <utility>
 
@@ -15,14 +15,14 @@ using world::Task;
 
 namespace {
 
-// After a flush that the disk had no room for.
+// The pause after a flush failed on a full disk.
 constexpr time::Duration kFlushAgainAfter = 1s;
 
-// A log that is no longer costs a start nothing, and whoever joins its group needs no snapshot. It
-// is cut only when its own group has most to flush.
+// A log this short costs a start nothing, and spares new members a snapshot. It is cut only when
+// its own group has the most to flush.
 constexpr std::size_t kShortLogBytes = std::size_t{16} << 10;
 
-// On a full disk, so that the log gives back what it can.
+// The flush threshold on a full disk, so that the log frees what it can.
 constexpr std::size_t kFlushBytesFull = std::size_t{1} << 20;
 
 }  // namespace
@@ -33,8 +33,8 @@ bool Host::is_over() const {
            log_->bytes_live() > options_.retained_bytes_max;
 }
 
-// The group that has most to flush, of those that are free to do it. One that has nothing new gains
-// nothing.
+// Returns the group with the most unflushed bytes whose machine is not busy. Returns null if no
+// flush is due, or none would help.
 Group* Host::wants_flush() {
     Group* most = nullptr;
     if (!is_over()) {
@@ -57,8 +57,8 @@ Task<void> Host::retain_loop() {
             continue;
         }
         flushing_ = true;
-        // In the scope of the group: when the group goes, so does the flush, perhaps before it has
-        // begun; then others must have their turn all the same.
+        // The flush runs in the group's scope, so it ends with the group, perhaps before it has
+        // begun. `turn` lets the next flush start in that case, too.
         std::shared_ptr<void> turn(this, [](void* host) {
             static_cast<Host*>(host)->flushing_ = false;
             static_cast<Host*>(host)->retain_.wake_all();
@@ -72,7 +72,7 @@ Task<void> Host::retain_loop() {
 
 Task<void> Host::flush_alone(Group& group, std::shared_ptr<void>) {
     if (group.machine_busy) {
-        co_return;  // Since it was chosen; whoever is done with the machine has others look again.
+        co_return;  // It became busy since it was chosen. ~Busy wakes the loop again.
     }
     const Busy busy(*this, group);
     const Result<void> flushed = co_await flush(group);
@@ -107,7 +107,7 @@ Task<Result<void>> Host::flush(Group& group) {
     co_return Result<void>();
 }
 
-// What is left counts as if all entries were of one size.
+// Estimates the remaining unflushed bytes as if all entries had the same size.
 void Host::take_flushed(Group& group, std::uint64_t index) {
     const std::uint64_t applied = group.applied.at.index;
     const std::uint64_t before = std::max<std::uint64_t>(1, applied - group.flushed);
@@ -115,8 +115,8 @@ void Host::take_flushed(Group& group, std::uint64_t index) {
     group.flushed = index;
 }
 
-// What was kept for others alone goes as soon as there is no room for it: else nothing would ever
-// make any, because without new entries nothing is flushed.
+// When the disk fills up, entries kept only for others are cut at once. Otherwise nothing would
+// ever free room, because without new entries nothing is flushed.
 void Host::set_room(bool there_is) {
     const bool ends = there_is_room_ && !there_is;
     there_is_room_ = there_is;
@@ -128,12 +128,11 @@ void Host::set_room(bool there_is) {
             cut(*group);
         }
     }
-    retain_.wake_all();  // Less may stay unflushed now.
+    retain_.wake_all();  // The flush threshold is lower now.
 }
 
-// The core forgets first: were it the other way round, it could ask for what is gone. If the log
-// refuses the record, more stays there than is needed, until the next cut.
-// Whoever lags gets a snapshot, or a copy, where that is cheaper, or where there is no room.
+// Whether to keep the log for a reader that has it up to `held`. If not, because that is dearer or
+// the disk is full, the reader gets a snapshot or a copy.
 bool Host::keeps_for(const Group& group, std::uint64_t held) const {
     const std::size_t lag = group.flushed - std::min(group.flushed, held);
     return there_is_room_ && lag * bytes_each(group) <= options_.laggard_bytes_max;
@@ -157,6 +156,8 @@ void Host::pin_log(GroupId id, std::uint64_t index) {
     }
 }
 
+// The core forgets the entries before the log does, or it could ask for ones that are gone. If the
+// log refuses the record, it only keeps more than is needed, until the next cut.
 void Host::cut(Group& group) {
     const raft::Log& log = group.core.log();
     std::uint64_t index = std::min(group.flushed, group.pinned_from);
@@ -165,7 +166,7 @@ void Host::cut(Group& group) {
             index = held;
         }
     }
-    // Whoever is getting a snapshot needs the log behind it: else it would chase one after another.
+    // A snapshot's receiver needs the log after it, or it would need one snapshot after another.
     if (group.outgoing && group.outgoing->offers > 0) {
         index = std::min(index, group.outgoing->mark.at.index);
     }

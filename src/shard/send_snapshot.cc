@@ -1,5 +1,5 @@
-// The state of a group, for members whose next entries are gone from the log: saved to a file once,
-// offered to whoever needs it, and sent in the pieces that they ask for.
+// Sends snapshots to members whose next entries were cut from the log. The state is saved to a file
+// once, offered to each such member, and sent in the pieces that they ask for.
 #include <algorithm>
 #include <utility>
 
@@ -16,13 +16,13 @@ using world::Task;
 
 namespace {
 
-// Pieces that are read for others at once, for all groups of the host.
+// The most pieces being read at once, over all groups of the host.
 constexpr std::size_t kChunksMax = 16;
 
-// Nobody has asked for a piece for so many of the longest election timeouts over that distance.
+// The sender gives up after this many maximal election timeouts without a request for a piece.
 constexpr int kPatience = 5;
 
-// After somebody has asked for it.
+// How long a snapshot file is kept after it was last wanted.
 constexpr time::Duration kKeptFor = 10s;
 
 }  // namespace
@@ -53,14 +53,14 @@ Task<void> Host::send_snapshot(Group& group, raft::ReplicaId to) {
     } else {
         world_.log().warn("snapshot_not_saved",
                           {{"group", group.id}, {"error", there_is_one.error()}});
-        co_await world_.sleep_for(group.timeouts.election_max);  // Then it is asked for again.
+        co_await world_.sleep_for(group.timeouts.election_max);  // Then the core asks again.
     }
     counts_.snapshots_sent += sent.delivered ? 1 : 0;
     step(group, sent);
     co_await drop_unwanted(group);
 }
 
-// Others may need it next. When nobody does, it is only in the way: it is as large as the state.
+// Keeps the file a while for other members, then removes it: it is as large as the state.
 Task<void> Host::drop_unwanted(Group& group) {
     co_await world_.sleep_for(kKeptFor);
     if (group.outgoing && group.outgoing->offers == 0 &&
@@ -69,7 +69,7 @@ Task<void> Host::drop_unwanted(Group& group) {
     }
 }
 
-// One that continues in the log as it is, or a new one.
+// Reuses the saved snapshot if the log continues from it; otherwise saves a new one.
 Task<Result<void>> Host::have_outgoing(Group& group) {
     while (group.saving) {
         co_await group.came.wait();
@@ -98,7 +98,7 @@ Task<void> Host::drop_outgoing(Group& group) {
         const std::string path = group.outgoing->path;
         group.outgoing.reset();
         group.came.wake_all();
-        static_cast<void>(co_await world_.disk().remove(path));  // At the next start, if not now.
+        static_cast<void>(co_await world_.disk().remove(path));  // Else the next start removes it.
     }
 }
 
@@ -126,7 +126,7 @@ Task<Result<void>> Host::save(Group& group) {
     co_return Result<void>();
 }
 
-// Until they say that they have it (or do not want it), or have not asked for anything for long.
+// Repeats the offer until the receiver accepts it (true), rejects it, or stops asking for pieces.
 Task<bool> Host::offer(Group& group, raft::ReplicaId to, SnapshotOffer what) {
     group.outgoing->taken[to].reset();
     group.outgoing->wanted = world_.mono_now();
@@ -181,7 +181,7 @@ void Host::take(Address from, SnapshotWant& item) {
         return;
     }
     group->outgoing->wanted = world_.mono_now();
-    // From now on, not from when the task begins: a frame may hold many wants.
+    // Count it now, not when the task begins: one frame may hold many requests.
     ++chunks_under_way_;
     std::shared_ptr<void> counted(&chunks_under_way_,
                                   [](void* count) { --*static_cast<std::size_t*>(count); });
@@ -190,7 +190,7 @@ void Host::take(Address from, SnapshotWant& item) {
 
 Task<void> Host::send_chunk(Group& group, Address to, SnapshotWant want, std::shared_ptr<void>) {
     if (!group.outgoing || group.outgoing->transfer != want.transfer) {
-        co_return;  // It went before the task began.
+        co_return;  // The snapshot was dropped before the task began.
     }
     // Shared, so that it stays open while another snapshot takes its place.
     const std::shared_ptr<world::File> file = group.outgoing->file;

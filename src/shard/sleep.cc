@@ -1,12 +1,12 @@
-// Groups that have nothing to do, and the pulses by which whole hosts vouch for each other.
+// Sleeping groups, and the pulses by which whole hosts vouch for each other.
 //
 //     awake ── leader: nothing to do for sleep_after, all members' hosts heard ──► asleep
 //       ▲                                                                            │
 //       └── something is asked or comes; a host is silent; the lists do not agree ◄──┘
 //
-// A pulse says of all groups at once what heartbeats say of each. Where the two ends do not agree
-// which those are (a message was lost, somebody woke), the follower's end lists what it has: what
-// is on the list is vouched for, what is missing twice is woken, and what is too much is roused.
+// A pulse is one heartbeat for all sleeping groups. If the two ends disagree about which groups
+// sleep (a message was lost, a replica woke), the followers' end lists its own. The leaders' end
+// takes listed groups as vouched for, wakes those missing twice, and rouses the extra ones.
 #include <algorithm>
 #include <utility>
 
@@ -20,14 +20,14 @@ using world::Task;
 
 namespace {
 
-// So many pulses fit into the shortest silence that makes anybody campaign.
+// This many pulses fit into the shortest election timeout.
 constexpr int kPulsesPerElection = 4;
 
-constexpr std::uint64_t kRenewEvery = 8;  // Pulses.
+constexpr std::uint64_t kRenewEvery = 8;  // Timeouts are recomputed every so many pulses.
 constexpr int kSilentAfter = 2 * kPulsesPerElection;
-constexpr int kWorthTelling = 10;  // A change of a tenth of the shortest election timeout.
+constexpr int kWorthTelling = 10;  // Groups hear only of changes of a tenth of election_min.
 
-// An answer to a pulse of an earlier boot tells nothing.
+// Longer round trips are ignored: the answer may be to a pulse of an earlier boot.
 constexpr time::Duration kRoundTripMax = 60s;
 
 }  // namespace
@@ -43,16 +43,16 @@ Neighbour& Host::neighbour(Address address) {
     return there;
 }
 
-// Who waits for a leader waits the longer the farther that is: so whoever is nearest to one that
-// has died comes next. And nobody waits less than it takes to ask the nearest voters that make a
-// majority, of those that answer. Others, and members that only learn, keep nobody waiting.
+// A follower's timeouts grow with its distance from the leader, so the nearest one succeeds a dead
+// leader. They also cover the round trip to the nearest answering voters that are enough to commit.
+// Other voters and learners do not lengthen them.
 time::Timeouts Host::timeouts_of(const Group& group) {
     const raft::Membership& members = group.core.membership();
     time::Timeouts longest = time::suggest_timeouts({});
     const auto heed = [&longest](const time::Timeouts& there) {
         longest = there.election_min > longest.election_min ? there : longest;
     };
-    // A replica that has just come knows who leads before it knows who is a member.
+    // A new replica knows the leader before it knows the membership.
     const raft::ReplicaId leader = group.core.leader();
     if (leader != raft::kNobody && leader != group.replica) {
         if (const auto at = services_.address_of(group.id, leader)) {
@@ -109,11 +109,11 @@ Task<void> Host::pulse_loop() {
                 there.pulse_due = now + there.pulse_every;
                 send_pulse(address, there);
             }
-            // What the network loses comes again a round trip and a little later.
+            // Allow for a lost frame, which the network resends after a little over a round trip.
             const bool silent =
                 now - there.answered > kSilentAfter * there.pulse_every + there.timeouts.rtt_p99;
             if (silent != std::exchange(there.silent, silent)) {
-                there.round_trips.forget();  // What a silent neighbour was like, it need not be.
+                there.round_trips.forget();  // Samples from before a silence may no longer hold.
                 there.timeouts = timeouts_for(there.distance, there.round_trips);
                 renew_timeouts();
                 if (silent) {
@@ -182,7 +182,7 @@ void Host::take(Address from, PulseAnswer& item) {
     }
 }
 
-// Round trips are never quite the same; a thousand groups hear of it only when it matters.
+// Round trips always vary a little. The groups, perhaps a thousand, hear only of large changes.
 void Host::renew_timeouts(Neighbour& there) {
     const time::Timeouts renewed = timeouts_for(there.distance, there.round_trips);
     const time::Duration change =
@@ -200,7 +200,7 @@ void Host::renew_timeouts() {
     }
 }
 
-// The two ends do not agree.
+// Handles an answer whose digest did not match: the two ends disagree about which groups sleep.
 void Host::take_list(Address from, Neighbour& there, const PulseAnswer& answer) {
     Rouse rouse;
     const std::set<Sleeper> listed(answer.asleep.begin(), answer.asleep.end());
@@ -286,13 +286,13 @@ std::optional<Address> Host::detour_to(Address silent) {
     return heard.empty() ? std::nullopt : std::optional(heard[world_.rng().below(heard.size())]);
 }
 
-// A host that has not been heard for as long as a leader may be silent vouches for nobody any more.
+// Wakes the groups that rely on a host that has been silent for an election timeout.
 void Host::heed_silence(Neighbour& there) {
     const time::MonoTime now = world_.mono_now();
     const auto silent_since = [&](const std::set<Sleeper>& sleepers, time::MonoTime heard) {
         std::vector<Group*> alone;
         if (now - heard <= there.timeouts.election_min) {
-            return alone;  // As always, and then there may be a thousand.
+            return alone;  // The usual case, which must not walk a thousand groups.
         }
         for (const Sleeper& sleeper : sleepers) {
             Group* group = at(sleeper.group);
@@ -312,8 +312,8 @@ void Host::heed_silence(Neighbour& there) {
     }
 }
 
-// A leader falls asleep with everything committed, and whoever sleeps under it has everything. It
-// stamps nothing more up to what it has closed; nobody who leads after it stamps up to its ceiling.
+// A leader falls asleep with everything committed, and its sleeping followers have all entries. It
+// stamps nothing more up to its closed stamp, and no later leader stamps up to its ceiling.
 time::Hlc Host::closed(GroupId id) const {
     const Group* group = find(id);
     if (group == nullptr || !group->asleep || group->asleep_leads || group->bedfellows.empty() ||
@@ -399,7 +399,7 @@ void Host::fall_asleep(Group& group) {
         (group.asleep_leads ? there.led : there.followed).enter({group.id, group.asleep_term});
     }
     if (!group.asleep_leads && group.bedfellows.empty()) {
-        wake(group);  // Nobody knows where its leader is, so nobody would notice its silence.
+        wake(group);  // The leader's address is unknown, so its silence would go unnoticed.
     }
 }
 
@@ -407,8 +407,8 @@ void Host::wake(Group& group) {
     step(group, raft::Wake{});
 }
 
-// What the node has heard, and promised, in the name of a group that sleeps; told before the group
-// hears anything else. Only what came after it fell asleep, and only what counted for it.
+// Tells a sleeping core what the node has heard and promised in its name, before any other input.
+// Only contacts count that came after it fell asleep and that covered this group.
 void Host::tell_contacts(Group& group) {
     if (!group.asleep || !group.core.is_asleep()) {
         return;
