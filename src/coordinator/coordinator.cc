@@ -19,7 +19,7 @@ Coordinator::Coordinator(Parts parts) : parts_(std::move(parts)) {
                        });
 }
 
-// For another node's coordinator.
+// Answers a question from another node's coordinator.
 Task<Result<base::Bytes>> Coordinator::serve(base::Bytes bytes) {
     model::Explanation how;
     ShardQuestion question = CO_TRY(decode_shard_question(bytes, &how));
@@ -39,7 +39,7 @@ Task<Result<base::Bytes>> Coordinator::serve(base::Bytes bytes) {
     co_return std::unexpected(std::move(answer).error());
 }
 
-// As far as the replica here knows.
+// Returns the leader as far as the local replica knows; 0 if it does not.
 NodeId Coordinator::leader_of(GroupId id) const {
     const shard::Group* group = parts_.host.find(id);
     const directory::Partition* partition = parts_.directory().find(id);

@@ -1,8 +1,7 @@
-// Brings a request to the node that leads its partition, and back: on behalf of the clients of this
-// node.
+// Brings the requests of this node's clients to the nodes that lead their partitions, and back.
 //
-// A request keeps its name over all attempts, so that it takes effect once. It is tried again, here
-// and there, until its budget is spent; what is not known then is reported as not known.
+// A request keeps its id over all attempts, so it takes effect once. It is retried, on any node,
+// until its budget is spent. If its outcome is still unknown then, the answer is kUnknown.
 #pragma once
 
 #include <functional>
@@ -23,7 +22,7 @@
 
 namespace distkv::coordinator {
 
-// Of the kInvalid that refuses keys of several partitions.
+// The detail of the kInvalid that refuses keys of several partitions.
 inline constexpr std::string_view kKeysApart =
     "the keys of one request must be in one partition: give them the same {hash tag}";
 
@@ -36,7 +35,7 @@ struct CoordinatorCounts {
 
 class Coordinator {
 public:
-    // What there is to work with. The directory is this node's own copy, as it is when asked.
+    // `directory` returns this node's current copy of the directory.
     struct Parts {
         world::World& world;
         peer::Calls& calls;
@@ -44,31 +43,31 @@ public:
         partition::Partitions& partitions;
         clock::DurableClock& clock;
         std::function<const directory::State&()> directory;
-        // Regions are this share of their distance apart. Below 1 on a planet in one process.
+        // Scales the distances between regions. Below 1 on a planet in one process.
         double distance_share = 1;
     };
     explicit Coordinator(Parts parts);
 
-    // All keys must be in one partition (kInvalid), and what is asked happens there as a whole.
-    // kUnknown: it may have happened. kRetry: it has not, and the budget is spent. kNotFound: there
-    // is no such keyspace.
+    // Runs the operations atomically. All keys must be in one partition (else kInvalid). kUnknown:
+    // it may have happened. kRetry: it has not, and the budget is spent. kNotFound: there is no
+    // such keyspace.
     world::Task<base::Result<model::Reply>> execute(model::Context context,
                                                     std::vector<model::Op> ops,
                                                     std::vector<model::Watched> watched);
 
-    // The same, if it only reads and the replica here may answer, and need not wait for anything.
+    // Like execute(), for a read that the local replica can answer at once. Else returns nullopt.
     std::optional<base::Result<model::Reply>> execute_now(const model::Context& context,
                                                           std::span<const model::Op> ops);
 
-    // The short way of most GETs (partition::Partitions::get_now).
+    // The fast path of most GETs (partition::Partitions::get_now).
     std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
                                             base::ByteView key);
 
     // As execute(), for a write that has its id already. Any node may repeat it.
     world::Task<base::Result<model::Reply>> execute_once(model::Request request);
 
-    // Each for itself: those of one partition together, in their order, the partitions at once.
-    // The level is that of parts which only read. `ops` stand where they are until then.
+    // Runs independent operations: one request per partition, in their order, all partitions at
+    // once. The level applies to read-only requests. `ops` must stay valid until the task ends.
     world::Task<std::vector<base::Result<model::Done>>> execute_each(
         model::Context context, std::span<const model::Op> ops);
 
@@ -80,19 +79,19 @@ public:
     // Asks the branch in this node's region for events, and the home if that one lags or fails.
     world::Task<base::Result<model::EventPage>> listen(model::EventQuery query);
 
-    // A page of all keys of the keyspace, partition by partition; `next` says where the walk goes
-    // on, nothing: it has ended. kInvalid: no walk ever comes there.
+    // Returns a page of the keyspace's keys, partition by partition. `next` says where the scan
+    // continues, and is nullopt at the end. kInvalid: no scan ever reaches `from`.
     world::Task<base::Result<model::ScanPage>> scan(model::KeyspaceId keyspace,
                                                     model::ScanPlace from, std::uint64_t keys_min,
                                                     time::Budget budget);
     world::Task<base::Result<model::KeyCount>> count_keys(model::KeyspaceId keyspace,
                                                           time::Budget budget);
-    // The keys that one group has, be it a branch that follows. Its leader is asked once.
+    // Counts the keys of one group, which may be a following branch. Asks its leader only once.
     world::Task<base::Result<std::uint64_t>> count_keys_of(base::GroupId group,
                                                            time::Budget budget);
 
-    // Every key goes that is there when it begins; partition by partition, so others may see a part
-    // of it. Answers when the last has gone. An error: some of them may be as they were.
+    // Deletes every key that exists when it begins, and returns when all are gone. It works by
+    // partition, so others may see a part of it. After an error, some keys may remain.
     world::Task<base::Result<time::Hlc>> clear(model::Context context);
 
     [[nodiscard]] const CoordinatorCounts& counts() const { return counts_; }
@@ -111,19 +110,19 @@ private:
 
     // route.cc
     [[nodiscard]] base::Result<Route> route(model::KeyspaceId keyspace, model::SlotId slot) const;
-    // The branch in the client's region, or if that is not known in this node's, where there is
-    // one; else the nearest.
+    // Routes to the branch in the client's region, or in this node's if the client's is unknown. If
+    // that region has no branch, routes to the nearest one.
     [[nodiscard]] base::Result<Route> route_nearby(const model::Context& context,
                                                    model::SlotId slot) const;
     [[nodiscard]] base::GroupId nearest_branch(base::GroupId home) const;
-    // Of the first key; all others must be in its partition.
+    // Returns the slot of the first key. All other keys must be in its partition.
     [[nodiscard]] base::Result<model::SlotId> common_slot(
         model::KeyspaceId keyspace, std::span<const model::Op> ops,
         std::span<const model::Watched> watched) const;
     [[nodiscard]] base::NodeId guess(base::GroupId group);
-    // Who may answer without its leader: this node if it votes, or else anyone who does.
+    // Picks a node for a read that needs no leader: this one if it is a voter, else a random voter.
     [[nodiscard]] base::NodeId nearest(base::GroupId group) const;
-    // Says what an answer of that node is worth, if somebody wants to know.
+    // Records the answer's level, age and node in the context's certificate, if it has one.
     void certify(const model::Context& context, base::NodeId node, const model::Reply& reply) const;
     void forget_guess(base::GroupId group, base::NodeId tried);
 
@@ -136,12 +135,12 @@ private:
                                                     time::Budget budget);
 
     // execute.cc
-    // All nodes know feature level 2, which brought reads of the past; kInvalid: some do not.
+    // Whether all nodes know feature level 2, which brought reads of the past. kInvalid if not.
     [[nodiscard]] bool knows_the_past() const {
         return parts_.directory().cluster().feature_level >= 2;
     }
     [[nodiscard]] base::Result<void> check_knows_the_past() const;
-    // All keys of the request are in the partition of that slot.
+    // All keys of the request must be in the partition of that slot.
     world::Task<base::Result<model::Reply>> execute_there(model::SlotId slot,
                                                           model::Request request);
     world::Task<base::Result<model::Reply>> execute_named(model::SlotId slot,
@@ -157,7 +156,7 @@ private:
     Parts parts_;
     std::map<base::GroupId, base::NodeId> guesses_;
     std::set<std::uint64_t> outstanding_;
-    model::Request asked_now_;  // Of what does not wait: the next one uses its room again.
+    model::Request asked_now_;  // Reused by requests that do not wait, to save allocations.
     RetryBudget retries_;
     CoordinatorCounts counts_;
 };

@@ -1,4 +1,4 @@
-// What clients ask of keys.
+// Executes clients' operations on keys.
 #include <algorithm>
 #include <utility>
 
@@ -21,10 +21,10 @@ using world::Task;
 
 namespace {
 
-// No region is farther than that, there and back.
+// No round trip between regions takes light longer than this.
 constexpr time::Duration kAroundTheWorld = std::chrono::milliseconds(201);
 
-// Refuses at once what no cable is short enough for.
+// Refuses at once a deadline that not even light could meet.
 Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, const Request& request,
                             time::Duration left) {
     const directory::State& directory = parts.directory();
@@ -121,8 +121,8 @@ model::ProposalId Coordinator::id_of(time::Hlc stamp) const {
             .sequence = stamp.word};
 }
 
-// Names the request, so that it takes effect once, however often it is tried. The session level
-// makes the leader stamp it above all that the client has seen.
+// Gives the request an id, so that it takes effect once, however often it is tried. The session
+// level makes the leader stamp it above all that the client has seen.
 Task<Result<Reply>> Coordinator::execute_named(model::SlotId slot, Request request) {
     const time::Budget budget = request.context.budget;
     request.context.level = model::Level::kSession;
@@ -157,7 +157,7 @@ std::optional<Result<Reply>> Coordinator::execute_now(const model::Context& cont
     asked_now_.ops.assign(ops.begin(), ops.end());
     auto reply = parts_.partitions.read_now(where->group, asked_now_);
     if (reply && !*reply) {
-        return std::nullopt;  // By the long way it may still come right.
+        return std::nullopt;  // The slow path may still succeed.
     }
     if (reply) {
         certify(context, parts_.world.node(), **reply);

@@ -1,8 +1,8 @@
 // Operations on many partitions, as a pipeline has them: one request for each partition.
 //
-// Where this node leads, the first attempt at a write is made here, without a task of its own: a
-// pipeline of sixteen writes would otherwise keep a hundred coroutine frames until the disk has
-// synced. Everything else, and every further attempt, goes the way of a single request.
+// Where this node leads, the first attempt at a write runs inline, without a task of its own.
+// Otherwise a pipeline of sixteen writes would keep a hundred coroutine frames until the disk has
+// synced. Everything else, and every retry, takes the path of a single request.
 #include <algorithm>
 #include <utility>
 
@@ -93,7 +93,7 @@ private:
         }
     }
 
-    // Assigns in place, so that a request which is used again needs no new room.
+    // Assigns in place, so that a reused request allocates nothing.
     void fill(const Part& part, Request& request) const {
         request.context = context_;
         request.policy_version = part.places[0].route.policy_version;
@@ -117,7 +117,7 @@ private:
                });
     }
 
-    // Returns nullopt if nothing has happened, and the way of a single request has to be taken.
+    // Returns nullopt if nothing has happened, and the part must take the path of a single request.
     std::optional<Result<partition::Partitions::Begun>> try_here(Part& part) {
         if (!writes_here(part) || context_.budget.spent(world_.mono_now())) {
             return std::nullopt;
@@ -159,7 +159,7 @@ private:
         settle(part, co_await owner_.execute_there(part.places[0].slot, std::move(request)));
     }
 
-    // It keeps its id, so it takes effect once.
+    // Retries a write under the same id, so it takes effect once.
     Task<void> again(const Part& part, base::Error first) {
         ++owner_.counts_.retries;
         Request request;
@@ -184,10 +184,10 @@ private:
     model::Context context_;
     std::span<const Op> ops_;
     std::vector<Result<Done>> done_;
-    std::vector<Place> places_;  // Those of one partition stand together, in their order.
+    std::vector<Place> places_;  // Sorted by partition, then by the order of the operations.
     std::vector<Part> parts_;
-    std::optional<Number> first_;  // Of the first write. It keeps the answers of all later ones.
-    world::Scope tasks_;           // Ends first.
+    std::optional<Number> first_;  // The first write's number; it keeps all later answers, too.
+    world::Scope tasks_;           // Declared last, so its tasks end before the members they use.
 };
 
 Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context,

@@ -17,12 +17,12 @@ using world::Task;
 
 namespace {
 
-// One attempt takes so long at most, beside what the distance takes; then the coordinator asks
+// The timeout of one attempt, on top of the time that the distance takes. Then the coordinator asks
 // another node. A healthy leader is faster.
 constexpr time::Duration kAttempt = std::chrono::seconds(1);
 
-// To the leader, and twice from there to a majority: for a promise of time, and for the write. No
-// two replicas are farther from each other than both together are from here.
+// One round trip to the leader, and two from there to a majority: for a ceiling, and for the write.
+// Those two count double: two replicas are at most as far apart as their distances from here added.
 constexpr int kRoundTrips = 5;
 
 // The pause between two questions to a branch that has not caught up.
@@ -37,7 +37,7 @@ public:
         used_[node] += until - std::exchange(since_, until);
     }
 
-    // Names the node that used most.
+    // Names the node that took the most time.
     [[nodiscard]] std::string text() const {
         const auto most =
             std::ranges::max_element(used_, {}, [](const auto& one) { return one.second; });
@@ -115,7 +115,7 @@ struct KeyspaceOf {
     model::KeyspaceId operator()(const auto& asked) const { return asked.keyspace; }
 };
 
-// Whether it can be the answer to that question.
+// Whether the answer has the type and the size that the question calls for.
 bool answers(const ShardAnswer& answer, const Asked& asked) {
     const auto* request = std::get_if<model::Request>(&asked);
     if (std::holds_alternative<model::EventQuery>(asked)) {
@@ -143,7 +143,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     base::Error last{Errc::kRetry, "there was no time for it"};
     TimeUsed used(parts_.world.mono_now());
     for (int n = 0; !budget.spent(parts_.world.mono_now()); ++n) {
-        // Anew each time: the directory may say something else by now.
+        // Route again each time: the directory may have changed.
         const Route home = CO_TRY(route(keyspace, slot));
         const Route where = nearby ? CO_TRY(route_nearby(request->context, slot)) : home;
         std::visit([&](auto& each) { each.policy_version = where.policy_version; }, asked);
@@ -168,7 +168,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         if (last.code == Errc::kInvalid || last.code == Errc::kFull) {
             break;
         }
-        // An answer that cannot be read says as little as none.
+        // A corrupt answer says as little as no answer.
         const bool says_nothing = last.code == Errc::kUnknown || last.code == Errc::kCorrupt;
         may_have_happened = may_have_happened || (writes(asked) && says_nothing);
         if (MUTANT(coordinator_forgets_attempts)) {
@@ -243,7 +243,7 @@ time::Duration Coordinator::patience_for(GroupId group) const {
     return kAttempt + kRoundTrips * farthest;
 }
 
-// Learns from the answer who leads.
+// Makes one attempt, and updates the guess of the leader from its answer.
 Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const Asked& asked,
                                             time::Budget budget) {
     const time::MonoTime now = parts_.world.mono_now();

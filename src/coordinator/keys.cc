@@ -1,4 +1,4 @@
-// What is asked of all keys of a keyspace.
+// Operations on all keys of a keyspace.
 #include <algorithm>
 #include <utility>
 
@@ -31,7 +31,7 @@ Task<Result<ScanPage>> Coordinator::scan(model::KeyspaceId keyspace, ScanPlace f
     co_return page;
 }
 
-// All at once, until the first that fails.
+// Runs `act` on all partitions at once, waits for all, and returns the first error.
 Task<Result<void>> Coordinator::in_each_partition(
     model::KeyspaceId keyspace, const std::function<Task<Result<void>>(model::SlotRange)>& act) {
     std::vector<model::SlotRange> partitions;

@@ -8,7 +8,7 @@
 
 namespace distkv::coordinator {
 
-// The number of a request that waits for its answer: what is below the lowest needs none any more.
+// Marks a request's number as outstanding. Answers to numbers below the lowest are not needed.
 class Coordinator::Number {
 public:
     Number(std::set<std::uint64_t>& outstanding, std::uint64_t number)

@@ -1,9 +1,9 @@
-// How long to wait before something is tried again, and how long for one answer. Pure.
+// Backoff between the attempts of a request, and the budget of retries. Pure.
 //
-// The pause doubles, with jitter, so that those who failed together do not come back together. All
-// requests of a coordinator share a budget of retries: what succeeds earns half a retry, and when
-// nothing is left, whoever retries waits the longest pause at once. So a cluster in trouble is not
-// beaten by those who wait for it.
+// The pause doubles, with jitter, so that requests that failed together do not retry together. All
+// requests of a coordinator share a budget of retries, and each success earns half a retry. When
+// the budget is empty, every retry waits the longest pause. So retries do not overload a cluster
+// that is already in trouble.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ class RetryBudget {
 public:
     void succeeded() { halves_ = halves_ < kHalvesMax ? halves_ + 1 : kHalvesMax; }
 
-    // Whether there was one left.
+    // Takes one retry from the budget. Returns false if none is left.
     bool take() {
         if (halves_ < 2) {
             return false;
@@ -31,12 +31,12 @@ private:
     std::uint64_t halves_ = kHalvesMax;
 };
 
-// Of one request.
+// The backoff of one request.
 class Backoff {
 public:
     explicit Backoff(base::Rng& rng) : rng_(rng) {}
 
-    // Between half of the pause and all of it.
+    // Returns a random time between half of the next pause and all of it.
     time::Duration next(RetryBudget& budget) {
         pause_ = budget.take() ? std::min(2 * pause_, kPauseMax) : kPauseMax;
         return time::Duration(rng_.between(pause_.count() / 2, pause_.count()));

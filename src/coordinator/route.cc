@@ -1,4 +1,4 @@
-// Which partition, and who is likely to lead it.
+// Finds a request's partition, and the node that probably leads it.
 #include <algorithm>
 
 #include "coordinator/coordinator.h"
@@ -68,7 +68,7 @@ void Coordinator::certify(const model::Context& context, NodeId node,
     if (context.certificate == nullptr) {
         return;
     }
-    // The home shows all there is, whatever was asked for.
+    // The home has every write, so its answer is strong, unless the read was eventual.
     const bool strong = context.level == model::Level::kStrong ||
                         (context.level != model::Level::kEventual && reply.age_us == 0);
     context.certificate->add({.level = strong ? model::Level::kStrong : context.level,
@@ -102,7 +102,7 @@ Result<model::SlotId> Coordinator::common_slot(model::KeyspaceId keyspace,
     return *first;
 }
 
-// A replica here knows best; else whoever led last, whoever should lead, or anybody who is there.
+// Prefers what the local replica knows, then the last guess, the preferred leader, and any replica.
 NodeId Coordinator::guess(GroupId group) {
     const NodeId known = leader_of(group);
     if (known != NodeId{}) {
@@ -142,7 +142,7 @@ NodeId Coordinator::nearest(GroupId group) const {
     return there.empty() ? parts_.world.node() : there[parts_.world.rng().below(there.size())];
 }
 
-// It did not answer, or does not lead: the next guess is another one, chosen by chance.
+// `tried` did not answer, or does not lead. The next guess is another replica, chosen at random.
 void Coordinator::forget_guess(GroupId group, NodeId tried) {
     guesses_.erase(group);
     const directory::Partition* partition = parts_.directory().find(group);

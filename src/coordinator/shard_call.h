@@ -1,5 +1,5 @@
-// What a coordinator asks of the node that leads a partition, and what it hears (the bodies of
-// calls to peer::Service::kPartitions).
+// The questions that a coordinator asks a partition's leader, and the answers (the bodies of calls
+// to peer::Service::kPartitions).
 //
 // A question:
 //     byte    version, 1
@@ -10,8 +10,8 @@
 //     byte    version, 1
 //     byte    1: the rest is the reply (model/request.h); 3: a page (model/scan.h); 4: versions
 //             (model/past.h); 6: events (model/event.h)
-//     byte    5: bytes explanation (model/explanation.h), then as behind 1
-//     byte    2: somebody else leads: varint node, 0: nobody knows; bytes why
+//     byte    5: bytes explanation (model/explanation.h), then the reply as in 1
+//     byte    2: another node leads: varint node (0: not known), bytes why
 #pragma once
 
 #include <string>
@@ -50,10 +50,10 @@ struct Explained {
 using ShardAnswer = std::variant<model::Reply, Elsewhere, model::ScanPage, model::PastPage,
                                  Explained, model::EventPage>;
 
-// For a node that knows requests up to that version.
+// Encodes for a node that knows requests up to `request_version`.
 base::Bytes encode(const ShardQuestion& question,
                    std::uint8_t request_version = model::kRequestVersion);
-// As decode_request().
+// `explanation` is as in model::decode_request().
 base::Result<ShardQuestion> decode_shard_question(base::ByteView bytes,
                                                   model::Explanation* explanation = nullptr);
 base::Bytes encode(const ShardAnswer& answer);
