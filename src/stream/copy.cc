@@ -1,4 +1,4 @@
-// Sends all that a home has to a branch that cannot go on from its log.
+// Sends a full copy of a home to a branch that cannot continue from the log.
 #include <utility>
 
 #include "stream/streams.h"
@@ -16,7 +16,7 @@ namespace {
 
 constexpr time::Duration kCopyAgainAfter = 100ms;
 constexpr time::Duration kCopyPatience = 30s;
-constexpr std::size_t kPieceBytes = std::size_t{1} << 20;  // Of a copy, of which one is under way.
+constexpr std::size_t kPieceBytes = std::size_t{1} << 20;  // One piece per copy is in flight.
 constexpr int kCopiesMax = 16;
 
 }  // namespace
@@ -55,7 +55,7 @@ Task<void> Streams::copy(GroupId follower, Feed began) {
                              {{"group", follower}, {"why", to_string(copied.error())}});
 }
 
-// As of which position of the log.
+// Returns the position in the home's log that the copy is as of.
 Task<Result<std::uint64_t>> Streams::copy_all(GroupId follower, const Feed& began) {
     const GroupId source = began.source;
     const shard::Group* const group = parts_.host.find(source);
@@ -65,7 +65,7 @@ Task<Result<std::uint64_t>> Streams::copy_all(GroupId follower, const Feed& bega
     partition::Copied piece{
         .source = source, .index = group->applied.at.index, .attempt = parts_.world.rng().next()};
     if (const auto feed = feeds_.find(follower); feed != feeds_.end()) {
-        feed->second.taken = piece.index;  // What is behind it in the log is needed afterwards.
+        feed->second.taken = piece.index;  // The branch will need the entries after it.
         keep_logs();
     }
     std::size_t bytes = 0;

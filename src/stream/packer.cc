@@ -17,7 +17,7 @@ namespace {
 constexpr char kAsItWas = 0;
 constexpr char kCompressed = 1;
 constexpr std::size_t kWorthIt = 256;
-// The fastest that still finds what repeats: parcels must not wait for a better one.
+// The fastest level that still finds repetitions: parcels must not wait for better compression.
 constexpr int kLevel = 1;
 
 }  // namespace
@@ -59,7 +59,7 @@ Result<Bytes> Packer::unpack(ByteView packed) {
     if (packed[0] == kAsItWas) {
         return Bytes(rest);
     }
-    // Also what stands for "not said" and "not readable" is more.
+    // zstd's values for "size unknown" and "error" also exceed the limit.
     const unsigned long long size = ZSTD_getFrameContentSize(rest.data(), rest.size());
     if (size > base::limits::kFrameBytesMax) {
         return base::fail(Errc::kCorrupt, "what was packed comes to more than a frame may have");

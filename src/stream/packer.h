@@ -1,6 +1,6 @@
-// Makes what goes between regions smaller, and itself again (zstd).
+// Compresses and decompresses the traffic between regions (zstd).
 //
-//     byte    0: the rest is as it was; 1: it is compressed
+//     byte    0: the rest is uncompressed; 1: it is compressed
 //     bytes   the rest
 #pragma once
 
@@ -21,10 +21,10 @@ public:
     Packer(const Packer&) = delete;
     Packer& operator=(const Packer&) = delete;
 
-    // Leaves as it is what is short, or would not become smaller.
+    // Leaves the bytes uncompressed if they are short, or would not shrink.
     base::Bytes pack(base::ByteView bytes);
 
-    // kCorrupt: that was never packed, or comes to more than a frame may have.
+    // kCorrupt: the bytes are malformed, or unpack to more than a frame may hold.
     base::Result<base::Bytes> unpack(base::ByteView packed);
 
 private:
@@ -32,7 +32,7 @@ private:
         void operator()(ZSTD_CCtx_s* context) const;
         void operator()(ZSTD_DCtx_s* context) const;
     };
-    std::unique_ptr<ZSTD_CCtx_s, End> packs_;  // Dear to make, so they stay.
+    std::unique_ptr<ZSTD_CCtx_s, End> packs_;  // Kept, because contexts are expensive to create.
     std::unique_ptr<ZSTD_DCtx_s, End> unpacks_;
 };
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::uint8_t kVersion = 1;
 
-// What became of a part.
+// The status of a part in a receipt.
 constexpr std::uint8_t kNotTaken = 0;
 constexpr std::uint8_t kStanding = 1;
 constexpr std::uint8_t kLedBy = 2;

@@ -1,22 +1,22 @@
-// What one region's node sends another's: what the partitions that it leads have committed, for the
-// branches that the other leads. One parcel speaks for all of them, and its answer is
-// acknowledgement, place to go on from, and a look at the other's clock in one. It travels packed
-// (packer.h), and so do pieces of copies.
+// A parcel carries committed entries from the homes that one node leads to the branches that a node
+// of another region leads. One parcel covers all of them. Its answer acknowledges the entries, says
+// where to continue, and carries a reading of the receiver's clock. Parcels and pieces of copies
+// travel packed (packer.h).
 //
 //     byte    version, 1
-//     varint  life of the receiver, its time in nanoseconds: as its last answer said; 0: none has
+//     varint  life of the receiver, its time in nanoseconds: from its last answer; 0: none yet
 //     varint  number of parts, then of each:
 //         varint group that follows, group that is followed, epoch
 //         varint position before the first entry, position of the last
 //         byte   1 if that is all that was committed when the parcel was made; + 2 if the home
 //                asks for permission; + 4 if it says how its reign began
-//         8 bytes stamp: nothing behind it will be stamped up to this
+//         8 bytes stamp: no later entry will be stamped at or below this
 //         8 bytes stamp: all other standbys have the writes up to this
 //         ...    how the reign began (partition/entry.h, Joined), if it says so
 //         varint number of entries, then bytes of each
 //
-// A copy of a branch goes in questions of its own (kCopies), a piece each: byte 1, varint group
-// that follows, epoch, then the entry (partition/entry.h) that it becomes. The answer is empty.
+// A copy of a branch is sent in separate calls (kCopies), one piece each: byte 1, varint group that
+// follows, epoch, then the entry (partition/entry.h) that it becomes. The answer is empty.
 //
 // The answer to a parcel:
 //
@@ -40,7 +40,7 @@
 
 namespace distkv::stream {
 
-// A moment of a node's steady clock, which begins anew with each of its lives.
+// A reading of a node's steady clock, which restarts with each life of the node.
 struct Moment {
     std::uint64_t life = 0;
     time::MonoTime at{};
@@ -56,7 +56,7 @@ struct Part {
     std::uint64_t epoch = 0;
     time::Hlc acknowledged;
     bool asks_permission = false;
-    // From a home that has taken over, while it does not know where the branch stands.
+    // Set by a home that has taken over, until it knows the branch's position.
     std::optional<partition::Joined> began = {};
 
     bool operator==(const Part&) const = default;
@@ -75,7 +75,7 @@ inline constexpr std::size_t kPartsBytesMax =
 std::size_t bytes_of(const Part& part);
 
 struct NotTaken {
-    base::NodeId leader;  // Of the branch; 0: not known.
+    base::NodeId leader;  // The branch's leader; 0: not known.
 
     bool operator==(const NotTaken&) const = default;
 };

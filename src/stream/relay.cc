@@ -21,10 +21,10 @@ namespace {
 
 constexpr std::uint8_t kVersion = 1;
 constexpr time::Duration kEvery = 250ms;
-constexpr time::Duration kSilent = 1s;  // The home has said nothing for so long.
-constexpr time::Duration kGoesOn = 5s;  // After another branch knew more than the home had said.
+constexpr time::Duration kSilent = 1s;  // A home counts as silent after this long.
+constexpr time::Duration kGoesOn = 5s;  // Keep asking this long after a relay had newer data.
 constexpr time::Duration kPatience = 5s;
-constexpr time::Duration kKeep = 30s;                       // So much of the log of a branch.
+constexpr time::Duration kKeep = 30s;                       // This much of a branch's log stays.
 constexpr std::size_t kAnswerBytes = std::size_t{1} << 20;  // Unless one entry is larger.
 
 Result<std::uint64_t> take_count(base::Decoder& in) {
@@ -35,8 +35,8 @@ Result<std::uint64_t> take_count(base::Decoder& in) {
     return count;
 }
 
-// Adds what entries of a branch's log have followed, as far as it fits; the first may be larger
-// than that. Answers with which entry to go on.
+// Adds to `to` the home's entries that these entries of a branch's log contain, up to bytes_max but
+// at least one. Returns the index in the branch's log at which to continue.
 Result<std::uint64_t> add_followed(const std::vector<raft::Entry>& entries, std::uint64_t index,
                                    std::size_t bytes_max, Followed& to) {
     std::size_t bytes = 0;
@@ -44,7 +44,7 @@ Result<std::uint64_t> add_followed(const std::vector<raft::Entry>& entries, std:
         const std::optional<Followed> next = TRY(partition::followed_in(entry, to.source));
         if (next && next->until > to.until) {
             if (next->after > to.until) {
-                break;  // Behind a gap nothing can go on.
+                break;  // Entries after a gap are useless.
             }
             for (std::uint64_t at = to.until - next->after; at < next->entries.size(); ++at) {
                 const base::Bytes& one = next->entries[static_cast<std::size_t>(at)];
@@ -125,7 +125,7 @@ Relay::Relay(Parts parts) : parts_(std::move(parts)), under_way_(parts_.world.sc
                        });
 }
 
-// ---- Who is asked
+// ---- Answering
 
 Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
     const std::vector<Lacking> lacking = CO_TRY(decode_lacking(question));
@@ -137,7 +137,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
             if (mine == one.group || parts_.host.find(mine) == nullptr) {
                 continue;
             }
-            // Read first: what is passed on has all that was here at this moment.
+            // Read the freshness first, so that the part has all that was here at that moment.
             const auto fresh = parts_.partitions.freshness_of(mine);
             Result<Part> part =
                 co_await passed_on(one, mine, kAnswerBytes - std::min(kAnswerBytes, bytes));
@@ -146,7 +146,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
             }
             bytes += bytes_of(*part);
             if (bytes > kPartsBytesMax && !relayed.parcel.parts.empty()) {
-                break;  // Next time.
+                break;  // The rest waits for the next question.
             }
             part->is_all = part->is_all && fresh.has_value();
             part->closed = part->is_all ? fresh->closed : time::Hlc{};
@@ -160,7 +160,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
     co_return packer_.pack(encode(relayed));
 }
 
-// Returns the entries behind the position that the other branch has, as many as fit.
+// Returns the entries after the asking branch's position, as many as fit.
 Task<Result<Part>> Relay::passed_on(const Lacking& lacking, GroupId mine, std::size_t bytes_max) {
     const partition::StoreMachine* const machine = parts_.store.find(mine);
     const shard::Group* const group = parts_.host.find(mine);
@@ -184,8 +184,8 @@ Task<Result<Part>> Relay::passed_on(const Lacking& lacking, GroupId mine, std::s
     co_return part;
 }
 
-// The entry of the branch's log that has what follows this position of the home's. Positions ascend
-// along the log.
+// Finds the entry of the branch's log that continues after this position of the home's log. It uses
+// binary search: positions ascend along the log.
 Task<Result<std::uint64_t>> Relay::find(GroupId mine, GroupId source, std::uint64_t after) {
     const shard::Group* const group = parts_.host.find(mine);
     for (const auto& [asks, place] : places_) {
@@ -194,7 +194,7 @@ Task<Result<std::uint64_t>> Relay::find(GroupId mine, GroupId source, std::uint6
             co_return place.index;
         }
     }
-    std::uint64_t below = 0;  // Gone, or does not follow anything.
+    std::uint64_t below = 0;  // Entries up to here are cut, or already searched.
     std::uint64_t above = group == nullptr ? 0 : group->applied.at.index + 1;
     std::uint64_t found = 0;
     while (below + 1 < above) {
@@ -227,9 +227,9 @@ Task<Result<std::uint64_t>> Relay::find(GroupId mine, GroupId source, std::uint6
     co_return found;
 }
 
-// ---- Who asks
+// ---- Asking
 
-// Branches that are led here and have heard nothing, by whoever may know more.
+// Returns the branches led here whose home is silent, grouped by the node to ask.
 std::map<NodeId, std::vector<Lacking>> Relay::silent_ones() {
     std::map<NodeId, std::vector<Lacking>> silent;
     const directory::State& directory = parts_.directory();
@@ -318,7 +318,7 @@ Task<void> Relay::ask(NodeId node, std::vector<Lacking> lacking) {
     }
 }
 
-// Whether there is more than fitted into the answer.
+// Returns whether there is more than fitted into the answer.
 Task<Result<bool>> Relay::take(base::Bytes answer, time::MonoTime asked_at,
                                const std::vector<Lacking>& lacking) {
     Relayed relayed = CO_TRY(decode_relayed(CO_TRY(packer_.unpack(answer))));

@@ -1,11 +1,11 @@
-// When the home cannot be reached, a branch takes what it lacks from another region's, which may
-// still hear of it, or has heard more before the home was lost.
+// When a branch cannot reach the home, it fetches the missing entries from another region's branch.
+// That one may still hear the home, or may have received more before the home was lost.
 //
 //     branch that hears nothing ── where I am, of each ──► branch elsewhere
 //                               ◄── what it has taken over behind that, and how old it can be ──
 //
-// Positions are those of the home's log, whoever passes its entries on. Nothing is remembered here:
-// what comes twice, or late, changes nothing (partition/entry.h, Followed). Ages add up.
+// Positions are always those of the home's log. Nothing is durable here: duplicate or late entries
+// change nothing (partition/entry.h, Followed). Ages add up along the way.
 //
 // The question:
 //
@@ -30,7 +30,7 @@
 
 namespace distkv::stream {
 
-// One branch that asks.
+// A branch that asks for the entries after a position of the home's log.
 struct Lacking {
     base::GroupId group;
     base::GroupId source;
@@ -42,7 +42,7 @@ base::Bytes encode(const std::vector<Lacking>& lacking);
 base::Result<std::vector<Lacking>> decode_lacking(base::ByteView bytes);
 
 struct Relayed {
-    std::vector<time::Duration> ages;  // Of each part that has all.
+    std::vector<time::Duration> ages;  // One per part; meaningful only if the part is_all.
     Parcel parcel;
 
     bool operator==(const Relayed&) const = default;
@@ -54,19 +54,19 @@ class Relay {
 public:
     explicit Relay(Parts parts);
 
-    // Until it is ended.
+    // Runs until it is cancelled.
     world::Task<void> run();
 
 private:
-    // Where the entries of a branch's own log stand that follow a position of the home's.
+    // Caches where a branch's own log continues after a position of the home's log.
     struct Place {
         std::uint64_t life = 0;
-        base::GroupId source;     // The home,
-        std::uint64_t after = 0;  // and a place in its log.
-        std::uint64_t index = 0;  // Of ours.
+        base::GroupId source;     // The home.
+        std::uint64_t after = 0;  // A position in the home's log.
+        std::uint64_t index = 0;  // The index in our own log.
     };
 
-    // From where on the log of a branch is kept, and from where on after the next look.
+    // A branch's log is kept after `from`. When the window next advances, `next` becomes `from`.
     struct Kept {
         std::uint64_t from = 0;
         std::uint64_t next = 0;
@@ -89,11 +89,11 @@ private:
     Parts parts_;
     Packer packer_;
     std::map<base::GroupId, Place> places_;            // By the group that asks.
-    std::map<base::GroupId, time::MonoTime> relayed_;  // Who goes on asking, until when.
-    std::set<base::NodeId> asked_;                     // Who has not answered yet.
+    std::map<base::GroupId, time::MonoTime> relayed_;  // Until when each branch goes on asking.
+    std::set<base::NodeId> asked_;                     // Nodes that have not answered yet.
     std::map<base::GroupId, Kept> kept_;
-    std::size_t turn_ = 0;    // Whom to ask next, where there are several.
-    world::Scope under_way_;  // End first.
+    std::size_t turn_ = 0;    // Rotates among the branches that can be asked.
+    world::Scope under_way_;  // Declared last, so its tasks end before the members they use.
 };
 
 }  // namespace distkv::stream

@@ -21,15 +21,15 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kGather = 5ms;        // Of what is committed meanwhile, one parcel.
-constexpr time::Duration kQuiet = 50ms;        // Where nothing is written, so often.
-constexpr time::Duration kNobody = 500ms;      // Nobody follows what is led here.
-constexpr time::Duration kAgainAfter = 100ms;  // What was not taken.
+constexpr time::Duration kGather = 5ms;        // New commits are batched for this long.
+constexpr time::Duration kQuiet = 50ms;        // The interval of parcels without writes.
+constexpr time::Duration kNobody = 500ms;      // The poll interval without any branch to feed.
+constexpr time::Duration kAgainAfter = 100ms;  // The pause after a part was not taken.
 constexpr time::Duration kSoon = 20ms;
 constexpr time::Duration kPatience = 5s;
 constexpr time::Duration kGatherForStandby = 1ms;  // Clients wait for these parcels.
 constexpr time::Duration kAskAgainAfter = 500ms;
-constexpr int kUnderWayMax = 256;  // Parcels to one node: so many may be on the way over an ocean.
+constexpr int kUnderWayMax = 256;  // Parcels in flight to one node; enough to cross an ocean.
 constexpr std::size_t kUnderWayBytesMax = std::size_t{16} << 20;
 constexpr std::size_t kParcelBytes = std::size_t{1} << 20;  // Unless one entry is larger.
 
@@ -88,7 +88,7 @@ Task<Result<Standing>> Streams::take_part(Part part, Moment echo) {
          .asks_permission = part.asks_permission});
 }
 
-// Says who leads the branch, as far as the replica here knows.
+// Names the branch's leader, as far as the local replica knows.
 NotTaken Streams::not_taken(GroupId id) const {
     const shard::Group* const group = parts_.host.find(id);
     const directory::Partition* const partition = parts_.directory().find(id);
@@ -127,7 +127,7 @@ Task<void> Streams::run() {
     }
 }
 
-// The branches that follow what is led here, by the node that leads them.
+// Returns the branches whose home is led here and that are due, grouped by their leader's node.
 std::map<NodeId, std::vector<GroupId>> Streams::due() {
     std::map<NodeId, std::vector<GroupId>> due;
     std::map<GroupId, Feed> feeds;
@@ -155,7 +155,7 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
                         .life = group->life,
                         .epoch = state.epoch,
                         .current_at = parts_.world.mono_now()};
-                parts_.host.keep_log(source, 0);  // Until it is known what is needed.
+                parts_.host.keep_log(source, 0);  // Keep all until the branch's position is known.
                 trails_.erase(source);
             }
             feed.is_standby = std::ranges::binary_search(state.standbys, follower);
@@ -189,11 +189,11 @@ void Streams::look_who_leads(GroupId follower, Feed& feed) const {
     }
     if (feed.leader != leader) {
         feed.leader = leader;
-        feed.asks = false;  // Whoever led before may never answer.
+        feed.asks = false;  // The former leader may never answer.
     }
 }
 
-// Has run() go on at once.
+// Wakes run() at once.
 void Streams::look_again() {
     parts_.store.applied().wake_all();
 }
@@ -232,8 +232,8 @@ Task<bool> Streams::round() {
     co_return is_busy;
 }
 
-// Where something was committed, or nothing has been said for a while. One parcel; and another
-// where a large entry would make it larger than a frame may be.
+// Packs a part for each branch that has new entries, or has heard nothing for a while. Returns one
+// parcel, or more if a large entry would make it exceed a frame.
 Task<std::vector<Streams::Packed>> Streams::pack(NodeId node,
                                                  const std::vector<GroupId>& followers) {
     std::vector<Packed> packed;
@@ -275,7 +275,7 @@ Task<std::vector<Streams::Packed>> Streams::pack(NodeId node,
     co_return packed;
 }
 
-// Nothing: there is nothing that could be said now.
+// Returns nullopt if nothing can be sent to the branch now.
 Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes_max) {
     Feed& feed = feeds_.at(follower);
     if (feed.copies || feed.sent == 0) {
@@ -301,7 +301,7 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
         const auto entries = co_await parts_.host.committed(feed.source, after, bytes_max);
         const auto again = feeds_.find(follower);
         if (again == feeds_.end() || again->second.round != round || again->second.sent != after) {
-            co_return std::nullopt;  // Its receipts have changed something meanwhile.
+            co_return std::nullopt;  // A receipt has changed the feed meanwhile.
         }
         if (!entries || entries->empty()) {
             if (!entries && entries.error().code == Errc::kNotFound) {
@@ -315,7 +315,7 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
         for (const raft::Entry& entry : *entries) {
             bytes += entry.body.size();
             if (bytes > kParcelBytes && part.what.until > after) {
-                break;  // The last that was read may be very large, and then goes alone.
+                break;  // The last entry read may be very large, and is then sent alone.
             }
             part.what.entries.emplace_back(
                 entry.kind == raft::EntryKind::kNormal ? entry.body.view() : "");
@@ -391,7 +391,7 @@ void Streams::take(const Sent& sent, const Taken& taken) {
         return;
     }
     const auto& standing = std::get<Standing>(taken);
-    // Before it took over, the log here was that of a follower.
+    // Before home_since, the log here was that of a following branch.
     const partition::StoreMachine* const source = parts_.store.find(feed.source);
     const bool follows_a_home =
         source != nullptr && standing.expects >= source->now().state.home_since;
@@ -429,11 +429,11 @@ void Streams::note_progress(const Sent& sent, const Standing& standing, Feed& fe
     }
 }
 
-// Whoever leads the branch by now has all that was taken before. Only one who seemed to lead is
-// believed when it names another one, or two that name each other would be asked all the time.
+// Any new leader of the branch has all that was taken before. Only the presumed leader is believed
+// when it names another node, or two nodes that name each other would be asked endlessly.
 void Streams::go_back(const Sent& sent, const NotTaken& why, Feed& feed) {
     const bool knows = why.leader != NodeId{} && !MUTANT(stream_asks_who_led_before);
-    const bool is_new = knows && why.leader == sent.to;  // And will take it soon.
+    const bool is_new = knows && why.leader == sent.to;  // It has just been elected.
     const bool names_another = knows && !is_new && sent.to == parts_.leader_of(sent.group);
     ++feed.round;
     feed.has = knows ? feed.has : std::nullopt;

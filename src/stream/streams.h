@@ -1,17 +1,17 @@
-// Streams between regions: what the partitions that this node leads have committed goes to the
-// branches that follow them, in the order of the log; and what comes from elsewhere is taken over.
+// Streams between regions. Sends the committed entries of the homes that this node leads to their
+// branches, in log order, and passes the entries from other regions to the branches led here.
 //
 //     home's leader ── parcel: entries, "that is all", echo of your clock ──► branch's leader
 //                   ◄── receipt: taken over up to, expected next, my clock ──  one entry of its log
 //
-// A branch that has nothing yet, or was away for longer than the log reaches back, gets a copy of
-// all there is first, piece by piece.
+// A branch that has nothing yet, or was away for longer than the log reaches back, first gets a
+// full copy, piece by piece.
 //
-// Nothing is durable here. After a crash on either side, or a change of a leader, the branch is
-// asked how far it has come, and the stream goes on from there; what comes twice changes nothing.
+// Nothing is durable here. After a crash or a change of leader on either side, the home asks the
+// branch for its position, and the stream continues from there. Duplicates change nothing.
 //
-// What the branch has is as old as the last reading of its own clock that came back with "that is
-// all": no clocks are compared.
+// A branch's data is as old as the last reading of its own clock that came back with "that is all".
+// So no two clocks are compared.
 #pragma once
 
 #include <map>
@@ -28,17 +28,17 @@ class Streams {
 public:
     explicit Streams(Parts parts);
 
-    // Until it is ended. Also asks elsewhere where the home is silent (relay.h).
+    // Runs until it is cancelled. Also runs the relay for branches whose home is silent (relay.h).
     world::Task<void> run();
 
-    // Of a branch that follows a group led here; nullopt for any other.
+    // Returns the progress of a branch whose home is led here; nullopt for any other.
     [[nodiscard]] std::optional<partition::Progress> progress_of(base::GroupId follower) const;
     // The same, as if the branch had taken back its writes above `cut`; nullopt if that is unknown.
     [[nodiscard]] std::optional<partition::Progress> progress_of(base::GroupId follower,
                                                                  time::Hlc cut) const;
 
 private:
-    // To one branch, since this node leads what it follows.
+    // The stream to one branch, since this node became the leader of its home.
     struct Feed {
         base::GroupId source;
         std::uint64_t term = 0;
@@ -48,26 +48,26 @@ private:
         bool caught_up = false;
         time::Hlc closed;
         bool is_standby = false;
-        time::Hlc acknowledged;  // As it was told last.
-        base::NodeId leader;     // Of the branch, as far as is known; 0: nobody is.
-        base::NodeId refused;    // Says that it does not lead the branch, though others say so,
-        base::NodeId led_by;     // but this one.
-        std::optional<std::uint64_t> has;    // For good, as it has said last.
-        std::optional<std::uint64_t> taken;  // What is behind this must stay in the log.
-        std::optional<std::uint64_t> sent;   // Nothing: it must be asked first.
-        bool asks = false;                   // It is being asked.
-        bool copies = false;                 // It gets a copy.
-        std::uint64_t round = 0;   // Of `sent`: what was sent before it went back is void.
-        time::MonoTime again{};    // Not before.
-        time::MonoTime said_at{};  // Something, last.
+        time::Hlc acknowledged;  // As last sent to the branch.
+        base::NodeId leader;     // The branch's leader; 0: not known.
+        base::NodeId refused;  // A node that denies leading the branch, though others say it does.
+        base::NodeId led_by;   // The leader that `refused` named instead.
+        std::optional<std::uint64_t> has;    // The branch's durable position, as last reported.
+        std::optional<std::uint64_t> taken;  // The entries after this must stay in the log.
+        std::optional<std::uint64_t> sent;  // Sent up to here. nullopt: ask first. 0: needs a copy.
+        bool asks = false;                  // It is being asked for its position.
+        bool copies = false;                // A copy is being sent.
+        std::uint64_t round = 0;   // Grows when `sent` is reset, which voids the parts in flight.
+        time::MonoTime again{};    // Send nothing before this time.
+        time::MonoTime said_at{};  // When the last part was sent.
     };
-    struct Way {  // To a node.
+    struct Way {  // The traffic to one node.
         int under_way = 0;
-        std::size_t bytes = 0;  // Under way.
+        std::size_t bytes = 0;  // Bytes in flight.
         time::MonoTime sent_at{};
         Moment said;
     };
-    struct Sent {  // A part, for when the receipt comes.
+    struct Sent {  // A part in flight, remembered for its receipt.
         base::NodeId to;
         base::GroupId group;
         base::GroupId source;
@@ -90,7 +90,7 @@ private:
     void look_who_leads(base::GroupId follower, Feed& feed) const;
     struct Packed {
         Parcel parcel;
-        std::vector<Sent> sent;  // Of each part.
+        std::vector<Sent> sent;  // One for each part.
         std::size_t bytes = 0;
     };
     world::Task<std::vector<Packed>> pack(base::NodeId node,
@@ -116,7 +116,7 @@ private:
     int copying_ = 0;
     Packer packer_;
     Relay relay_;
-    world::Scope under_way_;  // End first.
+    world::Scope under_way_;  // Declared last, so its tasks end before the members they use.
 };
 
 }  // namespace distkv::stream

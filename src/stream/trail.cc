@@ -13,7 +13,7 @@ void Trail::add(const Step& step) {
     if (steps_.size() < kStepsMax) {
         return;
     }
-    // The gap behind a step may grow to an eighth of its age.
+    // The gap after a step may grow to an eighth of its age.
     std::size_t kept = 1;
     for (std::size_t i = 1; i + 1 < steps_.size(); ++i) {
         const time::MonoTime next = steps_[i + 1].at;
