@@ -181,8 +181,8 @@ base::Result<Answer> State::run(const SetRegions& command) {
     return Answer{.changed = true, .number = ++keyspace.policy_version};
 }
 
-// Nodes destroy what is of no partition that is known (duty.h, may_destroy). Should the keyspace
-// come back to that region, then as new groups.
+// Nodes destroy the replicas of unknown partitions (duty.h, may_destroy). If the keyspace returns
+// to that region, it gets new groups.
 void State::forget_branches(KeyspaceId keyspace, RegionId region) {
     for (const GroupId group : partitions_in(keyspace, region)) {
         const Partition branch = std::move(contents_.partitions.at(group));

@@ -37,7 +37,7 @@ private:
         }
     }
 
-    // Given once, to one owner.
+    // Checks that the id was issued, and has only one owner.
     void own(ReplicaId id, const std::string& owner) {
         require(id != raft::kNobody && id < contents_.cluster.next_replica,
                 owner + " has a replica that was never given, " + to_string(id));
@@ -209,7 +209,7 @@ private:
                 name + " is destroyed and outside its group, and still listed");
     }
 
-    // Those that take writes have all slots, and so have those of each region.
+    // The homes must cover all slots, and so must the branches of each region.
     void check_cover() {
         std::map<std::pair<KeyspaceId, RegionId>, std::set<model::SlotId>> begins;
         for (const auto& [group, partition] : contents_.partitions) {

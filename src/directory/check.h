@@ -1,4 +1,4 @@
-// What always holds of a directory. Decoding refuses what breaks it, tests ask after every command.
+// The invariants of a directory. Decoding checks them, and tests do so after every command.
 #pragma once
 
 #include <string>
@@ -8,10 +8,10 @@
 
 namespace distkv::directory {
 
-// Every violation, each as the end of a sentence "a directory in which ...". Empty: none.
+// Returns every violation, each as the end of the sentence "a directory in which ...".
 std::vector<std::string> check(const Contents& contents);
 
-// What is wrong with what a node says about itself; empty: nothing.
+// Returns what is wrong with a node's description of itself; empty if it is valid.
 std::string check_info(const MemberInfo& info);
 
 }  // namespace distkv::directory

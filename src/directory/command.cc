@@ -31,7 +31,7 @@ template <class Fields, Like<ChangeSettings> T>
 void fields(Fields& f, T& command) {
     using Only = model::SettingChange::Only;
     f.number(command.id);
-    // All may be removed, and as many set.
+    // One command may remove all settings, and set as many.
     f.list(command.changes, 2 * model::kSharedSettingsMax, [](auto& f, auto& change) {
         kSharedText(f, change.name);
         f.maybe(change.text, kSharedText);
@@ -229,7 +229,7 @@ void fields(Fields& f, T& command) {
     f.id(command.node);
 }
 
-// A command of that kind, at its defaults.
+// Returns a command of that kind with default fields.
 template <std::size_t Kind = 0>
 Command make(std::size_t kind) {
     if constexpr (Kind + 1 < std::variant_size_v<Command>) {

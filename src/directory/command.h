@@ -1,5 +1,5 @@
-// What changes the directory. Each is one entry of its group's log; state.h applies it. Whoever
-// proposes one may hear nothing and ask again, so each may come twice, late, or out of date.
+// The commands that change the directory. Each is one entry of its group's log; state.h applies it.
+// A proposer may get no answer and retry, so each command may come twice, late, or out of date.
 #pragma once
 
 #include <string_view>
@@ -15,7 +15,7 @@ namespace distkv::directory {
 
 // ---- The cluster --------------------------------------------------------------------------------
 
-// The first command of all: makes the first member and the default keyspace, all of it there.
+// The very first command: creates the first member, and the default keyspace entirely on it.
 struct Bootstrap {
     ClusterId cluster;
     std::string name;
@@ -29,12 +29,12 @@ struct Bootstrap {
     std::uint64_t replication_factor = 1;
     bool operator==(const Bootstrap&) const = default;
 };
-// Never above what the oldest software of a member knows, and never back.
+// The level never exceeds what the oldest software of a member knows, and never goes back.
 struct SetFeatureLevel {
     std::uint64_t level = 0;
     bool operator==(const SetFeatureLevel&) const = default;
 };
-// As model::SharedSettings::change(). `id` is drawn at random; it tells a repetition.
+// As model::SharedSettings::change(). `id` is random, and identifies a retry.
 struct ChangeSettings {
     std::uint64_t id = 0;
     std::vector<model::SettingChange> changes;
@@ -43,7 +43,7 @@ struct ChangeSettings {
 
 // ---- Members ------------------------------------------------------------------------------------
 
-// The secret has been compared. Answers the node's id; to the same incarnation always the same one.
+// The join secret is already checked. Answers the node's id, always the same for one incarnation.
 struct Join {
     Incarnation incarnation;
     std::string region;
@@ -51,7 +51,7 @@ struct Join {
     time::Hlc said;
     bool operator==(const Join&) const = default;
 };
-// After a restart. What was said earlier than what is known changes nothing.
+// Sent after a restart. It changes nothing unless `said` is newer than the known info.
 struct UpdateMember {
     NodeId node;
     Incarnation incarnation;
@@ -71,8 +71,8 @@ struct Undrain {
     NodeId node;
     bool operator==(const Undrain&) const = default;
 };
-// Only when no replica is on it, or forced: it is dead, and so are its replicas. Never to be said
-// of a node that may come back: it could not.
+// Allowed only if the node has no replicas, or if forced: the node is dead, and so are its
+// replicas. A removed node can never come back.
 struct Remove {
     NodeId node;
     bool forced = false;
@@ -86,9 +86,9 @@ struct SetDirectoryVoter {
 
 // ---- Keyspaces ----------------------------------------------------------------------------------
 
-// `placement` has the nodes of each partition's first voters, partitions in the order of their
-// slots. `created` tells a repetition from another who wants the same name. `regions`: as in
-// SetRegions; the placement is in the first of them.
+// `placement` has the nodes of each partition's first voters, partitions in slot order. `created`
+// tells a retry from another request for the same name. `regions` is as in SetRegions; the
+// placement is in the first of them.
 struct CreateKeyspace {
     std::string name;
     std::uint64_t replication_factor = 1;
@@ -113,7 +113,7 @@ struct SetPolicy {
     bool operator==(const SetPolicy&) const = default;
 };
 
-// Answers the new policy version, too.
+// Answers the new policy version.
 struct SetHistory {
     KeyspaceId keyspace;
     std::uint64_t expected_version = 0;
@@ -121,8 +121,8 @@ struct SetHistory {
     bool operator==(const SetHistory&) const = default;
 };
 
-// Where it shall have branches. What it has already stays; its home moves to the first of the list.
-// Answers the new policy version, too.
+// Sets the regions in which a keyspace has branches. Existing branches in these regions stay, and
+// the home moves to the first. Answers the new policy version.
 struct SetRegions {
     KeyspaceId keyspace;
     std::uint64_t expected_version = 0;
@@ -130,8 +130,8 @@ struct SetRegions {
     bool operator==(const SetRegions&) const = default;
 };
 
-// Sets the level of reads that name none. kBounded is refused: it needs an age, which only reads
-// say. Answers the new policy version, too.
+// Sets the level of reads that name none. kBounded is refused: it needs an age, which only a read
+// can give. Answers the new policy version.
 struct SetLevel {
     KeyspaceId keyspace;
     std::uint64_t expected_version = 0;
@@ -140,7 +140,7 @@ struct SetLevel {
 };
 
 // Founds the branches of a keyspace in one of its regions: `placement` has the nodes of each one's
-// first voters, in the order of their slots. Where they are already, nothing happens.
+// first voters, in slot order. Does nothing if the branches exist.
 struct OpenBranches {
     KeyspaceId keyspace;
     RegionId region;
@@ -148,15 +148,15 @@ struct OpenBranches {
     bool operator==(const OpenBranches&) const = default;
 };
 
-// A region, before a node names it or after; or another place for one.
+// Adds a region, or changes the location of an existing one.
 struct AddRegion {
     std::string name;
     std::string at;  // As in Region.
     bool operator==(const AddRegion&) const = default;
 };
 
-// Whether the branches of a keyspace in a region are sent what its home commits. What was not sent
-// meanwhile is sent afterwards.
+// Pauses or resumes the stream from a keyspace's home to its branches in a region. After a pause
+// the branches get what they missed.
 struct PauseRegion {
     KeyspaceId keyspace;
     RegionId region;
@@ -164,7 +164,7 @@ struct PauseRegion {
     bool operator==(const PauseRegion&) const = default;
 };
 
-// Answers the new policy version, too.
+// Answers the new policy version.
 struct SetProtection {
     KeyspaceId keyspace;
     std::uint64_t expected_version = 0;
@@ -172,7 +172,7 @@ struct SetProtection {
     bool operator==(const SetProtection&) const = default;
 };
 
-// Answers the new policy version, too.
+// Answers the new policy version.
 struct SetLimit {
     KeyspaceId keyspace;
     std::uint64_t expected_version = 0;
@@ -190,7 +190,7 @@ struct MoveHome {
     std::uint64_t epoch = 0;
     time::Hlc after;  // As in Partition.
     time::Hlc at;
-    // Other branches that have the same as `to`, the best standby first.
+    // Other branches that have the same writes as `to`, the best standby first.
     std::vector<GroupId> level = {};
     bool lossy = false;    // `to` may lack acknowledged writes,
     time::Hlc kept_until;  // but none up to this stamp.
@@ -198,8 +198,8 @@ struct MoveHome {
     bool operator==(const MoveHome&) const = default;
 };
 
-// From a home's leader. The branches in `confirms` have the entry of the home's log that holds the
-// standbys of `version`.
+// Sent by a home's leader. The branches in `confirms` have the entry of the home's log that holds
+// the standbys of `version`.
 struct SetStandbys {
     GroupId group;
     std::uint64_t epoch = 0;
@@ -214,7 +214,7 @@ struct SetStandbys {
 struct FailOver {
     FailoverCause cause = FailoverCause::kSilence;
     std::map<GroupId, std::uint64_t> homes;
-    RegionId to;  // Only of a planned one.
+    RegionId to;  // Set only for a planned failover.
     time::Hlc at;
     std::uint64_t silent_ms = 0;
     bool operator==(const FailOver&) const = default;
@@ -229,7 +229,7 @@ struct GiveUpCut {
 
 // ---- Replicas -----------------------------------------------------------------------------------
 
-// Adds a replica on a node (kNoNode: none), or takes one away (kNobody: none), or both. Answers the
+// Adds a replica on a node (kNoNode: none), or removes one (kNobody: none), or both. Answers the
 // new replica and the number of the change.
 struct Place {
     GroupId group;
@@ -240,11 +240,11 @@ struct Place {
 };
 struct PreferLeader {
     GroupId group;
-    ReplicaId replica;  // kNobody: whoever.
+    ReplicaId replica;  // kNobody: no preference.
     bool operator==(const PreferLeader&) const = default;
 };
-// What the group's log has decided, by its leader, who knew of the partition's changes up to
-// `change` (next_change.h has the rule).
+// A group's leader reports the membership that its log has decided. The leader knew the partition's
+// changes up to `change` (next_change.h has the rule).
 struct ReportMembers {
     GroupId group;
     std::uint64_t index = 0;
@@ -252,28 +252,28 @@ struct ReportMembers {
     std::map<ReplicaId, Role> roles;
     bool operator==(const ReportMembers&) const = default;
 };
-// Its node has destroyed it.
+// A node reports that it has destroyed the replica.
 struct ReplicaGone {
     GroupId group;
     ReplicaId replica;
     NodeId node;
     bool operator==(const ReplicaGone&) const = default;
 };
-// Its node has lost it, or it may have forgotten promises. Answers its successor on the same node,
-// or kNobody: there is none.
+// A node reports that the replica is lost, or may have forgotten promises. Answers its successor on
+// the same node, or kNobody if there is none.
 //
-// What keeps the rest safe: the lost one never answers again, so it is missing from every quorum of
-// the present membership like a dead one; it leaves only by a change that such a quorum agrees to.
-// Hence a successor is given only as long as the others are a quorum. Otherwise the partition has
-// lost its majority (partition.h), nothing of it is destroyed, and people decide.
+// This is safe because the lost replica never answers again. Like a dead one, it is missing from
+// every quorum of the present membership, and leaves only by a change that such a quorum agrees to.
+// So it gets a successor only while the others are a quorum. Otherwise the partition has lost its
+// majority (partition.h), none of its replicas is destroyed, and an operator decides.
 struct ReplicaLost {
-    GroupId group;  // Also the directory's own.
+    GroupId group;  // May be the directory's own group.
     ReplicaId replica;
     NodeId node;
     bool operator==(const ReplicaLost&) const = default;
 };
 
-// Their order is their number on the wire: new ones go to the end.
+// A command's position here is its number on the wire: add new ones at the end.
 using Command =
     std::variant<Bootstrap, SetFeatureLevel, Join, UpdateMember, Activate, Drain, Undrain, Remove,
                  SetDirectoryVoter, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
@@ -281,10 +281,10 @@ using Command =
                  SetLevel, AddRegion, PauseRegion, MoveHome, SetStandbys, SetProtection, FailOver,
                  GiveUpCut, ChangeSettings, SetLimit>;
 
-std::string_view name_of(const Command& command);  // "join": for people.
+std::string_view name_of(const Command& command);  // For messages, such as "join".
 
-// The lowest at which everybody can read it. Below that it must not be written: a member that
-// cannot read its log ends.
+// Returns the lowest feature level at which all members can read the command. It must not be
+// written below that level: a member that cannot read its log stops.
 std::uint64_t feature_level_of(const Command& command);
 
 //     byte    feature level of the format: feature_level_of()
@@ -293,12 +293,12 @@ std::uint64_t feature_level_of(const Command& command);
 //     flags and choices a byte, lists with a count
 base::Bytes encode(const Command& command);
 
-// kInvalid: it is above `level_known`.
+// kInvalid: the command's level is above `level_known`.
 base::Result<Command> decode_command(base::ByteView bytes,
                                      std::uint64_t level_known = model::kFeatureLevelKnown);
 
 struct Answer {
-    bool changed = false;  // The directory is another than before.
+    bool changed = false;  // The command changed the directory.
     NodeId node;           // Bootstrap, Join.
     KeyspaceId keyspace;   // Bootstrap, CreateKeyspace.
     ReplicaId replica;     // Place, ReplicaLost.

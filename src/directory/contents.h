@@ -1,16 +1,15 @@
 // What the whole cluster agrees on, as plain data: who belongs to it, which keyspaces there are,
 // and which replicas their partitions have. state.h changes it; check.h says what always holds.
 //
-// Of a replica two things are known: what is *wanted* of it, which the directory decides, and the
-// *role* that it has, which the group's own log decides and the group's leader reports. Wanted goes
-// from voter to gone and never back, and no replica id is ever given twice, for no group:
+// A replica has two attributes. The directory decides what is *wanted* of it. The group's own log
+// decides its *role*, which the group's leader reports. Wanted goes from voter to gone and never
+// back, and no replica id is ever reused, in any group:
 //
 //                   Place, ReplicaLost             Place, Remove, ...          ReplicaGone
 //     (no such id) ───────────────────► voter ─────────────────────► gone ───────────────► erased
 //
-// so whatever an old copy of the directory says about a replica that is gone, the id in it can only
-// mean that same dead replica. What remains to be done by whoever acts on a copy stands in duty.h
-// (nodes) and next_change.h (leaders of groups).
+// So even in an old copy of the directory, the id of a gone replica can only mean that same dead
+// replica. duty.h (nodes) and next_change.h (leaders) have the rules for acting on a copy.
 //
 // A keyspace with regions has its partitions in each of them. Such a *branch* is a group of its
 // own, with replicas in its region only; one takes the writes, the home, the others follow it.
@@ -51,27 +50,27 @@ inline constexpr NodeId kNoNode{};
 
 // ---- Bounds -------------------------------------------------------------------------------------
 
-// Every node is a member of the directory's own group. The rest of that group's room is for
-// replicas that are on their way out while their successors are already in.
+// Every node is a member of the directory's own group. The four spare places in that group are for
+// leaving replicas whose successors have already joined.
 inline constexpr std::size_t kNodesMax = raft::kMembersMax - 4;
 
-// Removed members that are remembered, so that a node that comes back hears that it was removed.
+// The most removed members that are remembered, so that a returning node learns of its removal.
 inline constexpr std::size_t kTombstonesMax = 256;
 
-// Of the whole cluster: a node may have to hold a replica of each, beside the directory.
+// Over the whole cluster: a node may have to hold a replica of each, beside the directory.
 inline constexpr std::size_t kPartitionsMax = base::limits::kGroupsMax - 1;
 
 inline constexpr std::size_t kReplicationFactorMax = 7;
 
-// Of one partition, with those that are on their way in or out.
+// Per partition, including the replicas that are joining or leaving.
 inline constexpr std::size_t kReplicasMax = 16;
 static_assert(kReplicasMax >= 2 * kReplicationFactorMax, "all of them may be on the move");
 static_assert(kReplicasMax <= raft::kMembersMax, "a group can have them all");
 
-// Five, and those that come while others have not gone yet.
+// Five, plus new voters that join before the old ones have left.
 inline constexpr std::size_t kDirectoryVotersMax = 7;
 
-// Changes of shared settings whose repetition is recognised. One is repeated for a few seconds.
+// How many ChangeSettings ids are remembered to detect retries. Retries last only a few seconds.
 inline constexpr std::size_t kSettingsCommandsMax = 256;
 
 inline constexpr std::size_t kRegionsMax = 16;
@@ -85,8 +84,8 @@ using SecretHash = std::array<std::uint8_t, 32>;
 
 struct Region {
     std::string name;
-    // Of those who write there (model/origin.h): a region that has lost what it wrote, or was cut
-    // off for too long, comes back as another writer.
+    // The incarnation of the region as a writer (model/origin.h). A region that has lost its
+    // writes, or was cut off for too long, comes back as another writer.
     std::uint64_t incarnation = 1;
     std::string at;  // "50.11,8.68"; empty: where the gazetteer (time/geography.h) has its name.
 
@@ -94,28 +93,28 @@ struct Region {
 };
 
 struct Cluster {
-    ClusterId id;  // 0: there is none yet.
+    ClusterId id;  // 0: the cluster is not bootstrapped yet.
     std::string name;
-    std::uint64_t feature_level = 0;  // Of formats that may be written (model/feature_level.h).
+    std::uint64_t feature_level = 0;  // The formats that may be written (model/feature_level.h).
     time::Hlc created;
     SecretHash join_secret{};
     std::map<RegionId, Region> regions;
 
-    // The next of each to be given. They only grow.
+    // The next id of each kind. They only grow.
     NodeId next_node{1};
     GroupId next_group{2};
     ReplicaId next_replica{1};
     KeyspaceId next_keyspace{1};
 
-    std::uint64_t revision = 0;  // Of commands that changed something.
+    std::uint64_t revision = 0;  // Counts the commands that changed something.
 
     bool operator==(const Cluster&) const = default;
 };
 
 // ---- Members ------------------------------------------------------------------------------------
 
-// Drawn at random by whoever makes a data directory. A node with another one is another node: it
-// has none of the promises that the first one has made.
+// A random id, drawn when a data directory is created. A node with a different one is another node:
+// it knows none of the promises that the first one made.
 using Incarnation = model::WideId<struct IncarnationTag>;
 
 struct Endpoints {  // "host:port". All but the first may be empty: not served.
@@ -130,7 +129,7 @@ struct Endpoints {  // "host:port". All but the first may be empty: not served.
 // What a node says about itself.
 struct MemberInfo {
     Endpoints endpoints;
-    std::string rack;  // Empty: nobody said.
+    std::string rack;  // Empty if not configured.
     std::uint64_t weight = 100;
     std::string software;
     std::uint64_t feature_level = 0;  // The highest that its software knows.
@@ -141,9 +140,9 @@ struct MemberInfo {
 //     Join ──► joining ──Activate──► active ◄──Undrain/Drain──► draining
 //                 └────────────────────┴──Remove──► removed ◄──────┘
 enum class MemberState : std::uint8_t {
-    kJoining = 0,   // Hears everything, holds nothing.
+    kJoining = 0,   // Follows the directory, but holds no data.
     kActive = 1,    // May be given replicas.
-    kDraining = 2,  // Is given none, and what it has shall move.
+    kDraining = 2,  // Gets no new replicas, and its replicas move away.
     kRemoved = 3,   // A tombstone.
 };
 
@@ -152,9 +151,9 @@ struct Member {
     RegionId region;
     MemberInfo info;
     MemberState state = MemberState::kJoining;
-    time::Hlc said;                // When it said `info`.
-    ReplicaId directory_replica;   // In the directory's group; kNobody when removed.
-    bool directory_voter = false;  // Wanted as one; else a learner.
+    time::Hlc said;                // When the node reported `info`.
+    ReplicaId directory_replica;   // Its replica of the directory; kNobody when removed.
+    bool directory_voter = false;  // Wanted as a voter of the directory; else as a learner.
 
     [[nodiscard]] bool is_removed() const { return state == MemberState::kRemoved; }
     bool operator==(const Member&) const = default;
@@ -166,10 +165,10 @@ inline constexpr std::string_view kDefaultKeyspace = "default";
 
 enum class KeyspaceState : std::uint8_t {
     kActive = 0,
-    kDropping = 1,  // Is erased together with its last replica.
+    kDropping = 1,  // The keyspace is erased together with its last replica.
 };
 
-// Of a history that is never cut.
+// The history_ms of a keyspace that keeps all versions.
 inline constexpr std::uint64_t kForEver = UINT64_MAX;
 
 struct Keyspace {
@@ -179,12 +178,12 @@ struct Keyspace {
     std::uint64_t policy_version = 1;
     time::Hlc created;
     KeyspaceState state = KeyspaceState::kActive;
-    std::uint64_t history_ms = 0;  // How long what was replaced is kept. 0: a few seconds.
-    // Where it has branches; the home is in the first, or on its way there. Empty: it has none, and
-    // its replicas stand anywhere.
+    std::uint64_t history_ms = 0;  // How long replaced versions are kept. 0: a few seconds.
+    // The regions in which it has branches. The home is in the first, or is moving there. If empty,
+    // the keyspace has no branches, and its replicas may be anywhere.
     std::vector<RegionId> regions;
-    model::Level level = model::Level::kStrong;  // Of reads that name none.
-    // Those to which nothing is sent for now; ascending.
+    model::Level level = model::Level::kStrong;  // The level of reads that name none.
+    // The regions to which streaming is paused; ascending.
     std::vector<RegionId> paused;
     Protection protection;
     std::vector<Failover> failovers;  // Oldest first.
@@ -195,16 +194,16 @@ struct Keyspace {
 
 // ---- Partitions ---------------------------------------------------------------------------------
 
-// Witnesses will be wanted one day: 3 is kept for them.
+// The value 3 is reserved for witnesses.
 enum class Wanted : std::uint8_t { kVoter = 1, kGone = 2 };
 
-// What the group's own membership says. A joint membership has voters of two kinds more.
+// A replica's role in the group's own membership. The last two occur in joint memberships only.
 enum class Role : std::uint8_t {
     kNone = 0,
     kLearner = 1,
     kVoter = 2,
     kIncoming = 3,  // A voter after the joint membership, and not before.
-    kOutgoing = 4,  // Before, and not after.
+    kOutgoing = 4,  // A voter before the joint membership, and not after.
 };
 
 struct Replica {
@@ -213,7 +212,7 @@ struct Replica {
     std::uint64_t since = 1;  // The change that made `wanted` what it is.
     Role role = Role::kNone;
     bool lost = false;       // Its node is dead, or it may have forgotten what it promised.
-    bool destroyed = false;  // Its node says so. Erased when the group knows it no longer, too.
+    bool destroyed = false;  // Reported by its node. Erased once it has left the group, too.
 
     [[nodiscard]] bool is_wanted() const { return wanted == Wanted::kVoter; }
     bool operator==(const Replica&) const = default;
@@ -223,16 +222,16 @@ struct Partition {
     KeyspaceId keyspace;
     model::SlotRange slots;
     std::uint64_t epoch = 1;            // Grows when the home moves; the same in all branches.
-    std::uint64_t change = 1;           // Counts what was decided about its replicas.
-    std::uint64_t reported_change = 0;  // What the leader knew who reported last; 0: none has.
-    std::uint64_t reported_index = 0;   // The membership's, in the group's log; 0: its first.
+    std::uint64_t change = 1;           // Counts the decisions about its replicas.
+    std::uint64_t reported_change = 0;  // The `change` in the leader's last report; 0: no report.
+    std::uint64_t reported_index = 0;   // The log index of the reported membership; 0: the first.
     std::map<ReplicaId, Replica> replicas;
     std::vector<ReplicaId> initial;  // The voters that the group was founded with; ascending.
-    ReplicaId preferred_leader;      // A hint. kNobody: whoever.
-    RegionId region;                 // Where all its replicas shall stand; 0: anywhere.
-    GroupId follows;                 // Whose log it takes over; 0: it takes writes itself.
+    ReplicaId preferred_leader;      // A hint. kNobody: no preference.
+    RegionId region;                 // The region for all its replicas; 0: anywhere.
+    GroupId follows;                 // The home that it follows; 0: it is the home.
     // Only a home has these.
-    time::Hlc after;  // It stamps above this: former homes have stamped or promised so much.
+    time::Hlc after;  // It stamps above this: former homes have stamped or promised up to here.
     time::Hlc cut;    // Before it becomes the home, it takes back the writes above this; 0: none.
     Standbys standbys;
     Deposed deposed = Deposed::kNo;
@@ -255,7 +254,7 @@ struct Contents {
     //     then fields as encode_contents.cc lists them
     [[nodiscard]] base::Bytes encode() const;
 
-    // Also refuses whatever check() complains about. kInvalid: it is above `level_known`.
+    // Also refuses contents that fail check(). kInvalid: their level is above `level_known`.
     static base::Result<Contents> decode(base::ByteView bytes,
                                          std::uint64_t level_known = model::kFeatureLevelKnown);
 };

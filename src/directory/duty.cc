@@ -12,8 +12,8 @@ std::optional<Task> task_of(const Keyspace& keyspace, const Partition& partition
     if (may_destroy(keyspace, partition, replica)) {
         return replica.destroyed ? std::nullopt : std::optional(Task::kDestroy);
     }
-    // One that founds its group may come late: then it finds the log of the others. They count on
-    // it as long as it is a member, even if it is to go.
+    // A founder may be created late, and then catches up from the others. They count on it as long
+    // as it is a member, even if it is to be removed.
     const bool founds = std::ranges::binary_search(partition.initial, id);
     if (founds && !replica.lost && replica.role != Role::kNone) {
         return Task::kFound;
@@ -21,7 +21,7 @@ std::optional<Task> task_of(const Keyspace& keyspace, const Partition& partition
     if (!replica.is_wanted()) {
         return std::nullopt;
     }
-    // The others become voters only when they have caught up, so then they must have been there.
+    // Other replicas become voters only after they have caught up, so a voter must have existed.
     if (founds || (replica.role != Role::kNone && replica.role != Role::kLearner)) {
         return Task::kKeep;
     }

@@ -7,7 +7,7 @@
 namespace distkv::directory {
 namespace {
 
-// Everybody who may read it knows the cluster's level.
+// Every node that may read the contents knows the cluster's level.
 std::uint64_t format_of(const Cluster& cluster) {
     return std::clamp<std::uint64_t>(cluster.feature_level, 1, model::kFeatureLevelKnown);
 }

@@ -7,14 +7,14 @@
 
 namespace distkv::directory {
 
-// What every member that is not removed has said that it knows.
+// Returns the highest level that all members know, apart from removed ones.
 std::uint64_t feature_level_possible(const State& state);
 
 // The members that know no more than the cluster's level, while others do.
 std::vector<NodeId> holding_back(const State& state);
 
-// kInvalid: the cluster's level does not allow this command yet. To be asked before it is written
-// to the log, too: former programs could not read that.
+// kInvalid: the cluster's level does not allow this command yet. Also call it before the command is
+// written to the log: older programs could not read it.
 base::Result<void> check_feature_level(const State& state, const Command& command);
 
 }  // namespace distkv::directory

@@ -1,9 +1,9 @@
-// One list of fields for both directions: `fields(f, value)` names them in the order of the wire,
-// and `f` writes or reads each. What is written can so be read, and equal values have equal bytes.
+// One list of fields for encoding and decoding: `fields(f, value)` names them in wire order, and
+// `f` writes or reads each. So all that is written can be read, and equal values have equal bytes.
 //
-// The first byte is the feature level of the format (model/feature_level.h). A field that comes
-// later stands behind `f.since(level, ...)`: below that level it is not written, and read as what
-// it was before there was such a field.
+// The first byte is the feature level of the format (model/feature_level.h). A field added later is
+// wrapped in `f.since(level, ...)`. Below that level it is not written, and decodes as the value
+// that was implied before the field existed.
 #pragma once
 
 #include <algorithm>
@@ -24,7 +24,7 @@
 
 namespace distkv::directory {
 
-// The ids of a list.
+// Writes or reads one id of a list.
 inline constexpr auto kEachId = [](auto& f, auto& id) { f.id(id); };
 
 class ToBytes {
@@ -95,7 +95,7 @@ class FromBytes {
 public:
     explicit FromBytes(base::ByteView bytes) : in_(bytes) {}
 
-    // The level of the format; before all else. `known`: the highest that can be read.
+    // Reads the level of the format; call it first. `known` is the highest readable level.
     base::Result<std::uint64_t> begin(std::uint64_t known) {
         level_ = TRY(in_.fixed<std::uint8_t>());
         if (level_ == 0) {
@@ -244,7 +244,7 @@ inline constexpr auto kProtection = [](auto& f, auto& protection) {
     f.flag(protection.strong_only);
 };
 
-// What several have in common.
+// Shared by several commands and by the contents.
 template <class Fields, Like<MemberInfo> T>
 void fields(Fields& f, T& info) {
     f.text(info.endpoints.peer, kEndpointBytesMax);

@@ -150,7 +150,7 @@ base::Result<Answer> State::run(const MoveHome& command) {
 }
 
 // A branch leaves `confirmed` here before the home stops waiting for it, and enters only after the
-// home has begun to. The version refuses what an earlier leader has seen.
+// home has begun to wait. The version check refuses the outdated view of an earlier leader.
 base::Result<Answer> State::run(const SetStandbys& command) {
     Partition& home = *TRY(home_at(command.group, command.epoch));
     Standbys& now = home.standbys;

@@ -141,7 +141,7 @@ GroupId State::add_partition(Partition partition, const std::vector<NodeId>& nod
     ++contents_.cluster.next_group.value;
     for (const NodeId node : nodes) {
         const ReplicaId replica = add_replica(group, partition, node);
-        partition.replicas[replica].role = Role::kVoter;  // Of the first membership.
+        partition.replicas[replica].role = Role::kVoter;  // It is in the first membership.
         partition.initial.push_back(replica);
     }
     index(group, partition);
@@ -153,7 +153,7 @@ base::Result<Answer> State::run(const DropKeyspace& command) {
     const auto found = contents_.keyspaces.find(command.keyspace);
     if (found == contents_.keyspaces.end()) {
         return command.keyspace < cluster().next_keyspace && command.keyspace != KeyspaceId{}
-                   ? base::Result<Answer>(Answer{})  // It has been.
+                   ? base::Result<Answer>(Answer{})  // It was dropped earlier.
                    : fail(Errc::kNotFound, "there is no keyspace " + to_string(command.keyspace));
     }
     if (found->second.state == KeyspaceState::kDropping) {

@@ -139,7 +139,7 @@ base::Result<Answer> State::run(const Join& command) {
     }
     TRY(check_joiner(command));
     const auto known = region_named(command.region);
-    // The first who comes from a region opens it.
+    // The first node from a region creates that region.
     const RegionId region = known ? *known : TRY(add_region(command.region));
     return Answer{.changed = true, .node = add_member(command, region)};
 }

@@ -15,8 +15,8 @@ struct Goal {
     std::set<ReplicaId> voters;
     std::set<ReplicaId> learners;
     Predicate is_alive;
-    std::size_t voters_min = 0;           // Below which no living voter goes without a successor.
-    const Partition* reported = nullptr;  // What the directory has heard, where that matters.
+    std::size_t voters_min = 0;           // Below this, a living voter leaves only if replaced.
+    const Partition* reported = nullptr;  // The reported roles; null for the directory's group.
 };
 
 bool is_reported(const Goal& goal, ReplicaId id, Role role) {
@@ -24,7 +24,7 @@ bool is_reported(const Goal& goal, ReplicaId id, Role role) {
            goal.reported->replicas.at(id).role == role;
 }
 
-// The directory has heard of all voters, and of the end of all others.
+// Whether the reported voters are exactly the present ones.
 bool are_voters_reported(const Goal& goal, const raft::Membership& now) {
     if (goal.reported == nullptr) {
         return true;
@@ -40,7 +40,7 @@ bool are_voters_reported(const Goal& goal, const raft::Membership& now) {
            });
 }
 
-// Who comes as a learner, and which learners go: no quorum changes.
+// Adds and removes learners, which changes no quorum.
 raft::Change change_learners(const Goal& goal, const raft::Membership& now) {
     raft::Change change;
     for (const auto* wanted : {&goal.voters, &goal.learners}) {
@@ -144,7 +144,7 @@ std::optional<raft::Change> next_directory_change(const State& state, const raft
             (member.directory_voter ? goal.voters : goal.learners).insert(member.directory_replica);
         }
     }
-    // Others are of nodes that have been removed, or forgot their promises.
+    // Any other replica is on a removed node, or has forgotten its promises.
     goal.is_alive = [&goal](ReplicaId id) {
         return goal.voters.contains(id) || goal.learners.contains(id);
     };

@@ -1,4 +1,4 @@
-// The directory as people want to see it: numbers for each node and keyspace, and what is going on.
+// The directory for operators: counts for each node and keyspace, and the changes in progress.
 #pragma once
 
 #include <cstddef>
@@ -15,8 +15,8 @@ struct NodeOverview {
     MemberState state{};
     std::string rack;
     bool directory_voter = false;
-    std::size_t replicas = 0;   // Wanted.
-    std::size_t coming = 0;     // Of these, no voters yet.
+    std::size_t replicas = 0;   // Wanted replicas.
+    std::size_t coming = 0;     // Wanted replicas that are not voters yet.
     std::size_t leaving = 0;    // Gone, and not destroyed yet.
     std::size_t preferred = 0;  // Partitions that it should lead.
 };
@@ -26,12 +26,12 @@ struct KeyspaceOverview {
     KeyspaceId keyspace;
     std::string name;
     KeyspaceState state{};
-    std::size_t partitions = 0;  // That are there.
+    std::size_t partitions = 0;  // Partitions that exist.
     std::uint64_t replication_factor = 0;
     std::size_t founding = 0;       // Partitions whose leader has never reported.
     std::size_t changing = 0;       // Partitions on the way to what is wanted, founding ones too.
     std::size_t short_of = 0;       // Partitions with fewer wanted voters than the factor.
-    std::size_t lost_majority = 0;  // Partitions that need people.
+    std::size_t lost_majority = 0;  // Partitions that need an operator.
 };
 
 struct ChangeOverview {
@@ -39,7 +39,7 @@ struct ChangeOverview {
     KeyspaceId keyspace;
     model::SlotRange slots;
     std::uint64_t change = 0;
-    bool reported = false;  // The leader knows of it.
+    bool reported = false;  // The leader has reported that it knows this change.
     bool lost_majority = false;
     std::vector<ReplicaId> coming;
     std::vector<ReplicaId> leaving;
@@ -50,7 +50,7 @@ struct Overview {
     std::uint64_t feature_level = 0;
     std::vector<NodeOverview> nodes;  // Without tombstones.
     std::vector<KeyspaceOverview> keyspaces;
-    std::vector<ChangeOverview> changes;  // The first, up to `changes_max`.
+    std::vector<ChangeOverview> changes;  // The first `changes_max` of them.
     std::size_t changes_in_all = 0;
 };
 

@@ -50,7 +50,7 @@ bool has_lost_majority(const Partition& partition) {
     const auto votes = [](const Replica& r) {
         return r.role == Role::kVoter || r.role == Role::kIncoming;
     };
-    // Learners may have been promoted, and what is gone and alive may be out.
+    // Learners may have been promoted, and living replicas that are gone may have been removed.
     const auto may_vote = [](const Replica& r) {
         return r.role != Role::kNone && r.role != Role::kOutgoing && (r.is_wanted() || r.lost);
     };

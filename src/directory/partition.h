@@ -1,4 +1,4 @@
-// What one partition's replicas amount to.
+// Facts derived from the replicas of one partition.
 #pragma once
 
 #include <cstddef>
@@ -10,40 +10,40 @@ namespace distkv::directory {
 
 [[nodiscard]] std::size_t wanted_voters(const Partition& partition);
 
-// A replica that is wanted is not a voter yet.
+// Whether a wanted replica is not a voter yet.
 [[nodiscard]] bool is_adding(const Partition& partition);
 
-// A replica that is gone still belongs to the group.
+// Whether a gone replica still belongs to the group.
 [[nodiscard]] bool is_removing(const Partition& partition);
 
-// The group is not yet as it is wanted, or its leader has not said so since it was decided.
+// Whether the group differs from what is wanted, or its leader has not reported the last change.
 [[nodiscard]] bool is_changing(const Partition& partition);
 
-// Those that are not lost are no quorum: nothing that the directory decides can help, because the
-// group can agree to nothing, its own change included. What is left of it is kept for people to
-// look at; what they can do is drop the keyspace.
+// Whether the replicas that are not lost fall short of a quorum. No decision of the directory can
+// help then, because the group cannot agree even to its own change. Its remains are kept for
+// operators to inspect; they can drop the keyspace.
 //
-// A group is never more than one change of voters ahead of what has been reported (next_change.h):
-// both what it was and what it may have become must have a quorum. If only the latter has none,
-// then this is said for safety, and the leader, if there is one, clears it by its next report.
+// A group is never more than one change of voters ahead of its last report (next_change.h). Both
+// the reported membership and the possible next one must have a quorum. If only the next one has
+// none, this returns true for safety, and the leader, if any, clears it by its next report.
 [[nodiscard]] bool has_lost_majority(const Partition& partition);
 
-// Its node may destroy it, for ever. A live one waits until the leader, knowing that it is gone,
-// has reported the group without it; a lost one is of use to nobody but people.
+// Whether its node may destroy the replica for good. A live one waits until the leader, knowing it
+// is gone, has reported the group without it. A lost one is kept only while the majority is lost.
 [[nodiscard]] bool may_destroy(const Keyspace& keyspace, const Partition& partition,
                                const Replica& replica);
 
-// The replica that is wanted on that node; or any that is there at all, in whatever state.
+// Find the wanted replica on that node (kNobody: none), or whether it has one in any state.
 [[nodiscard]] ReplicaId wanted_on(const Partition& partition, NodeId node);
 [[nodiscard]] bool holds_any(const Partition& partition, NodeId node);
 
-// Where that replica stands; kNoNode: there is none.
+// Returns the replica's node; kNoNode if there is no such replica.
 [[nodiscard]] NodeId node_of(const Partition& partition, ReplicaId replica);
 
-// What a group's log has decided, as a report says it.
+// Converts a membership to the roles of a report.
 [[nodiscard]] std::map<ReplicaId, Role> roles_of(const raft::Membership& membership);
 
-// What a group is founded with. Depends on nothing that changes, so that all founders agree.
+// Returns a group's first membership. It depends on nothing that changes, so all founders agree.
 [[nodiscard]] raft::Membership founding_membership(const Partition& partition);
 
 }  // namespace distkv::directory

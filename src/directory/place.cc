@@ -15,7 +15,7 @@ std::string name_of_partition(GroupId group) {
     return "partition " + to_string(group);
 }
 
-// What the command asks for is what was decided last.
+// Whether the command repeats the last decision.
 bool is_repeated(const Place& command, const Partition& partition) {
     if (partition.change != command.expected_change + 1) {
         return false;
@@ -33,8 +33,8 @@ bool is_repeated(const Place& command, const Partition& partition) {
     return added && removed;
 }
 
-// While a partition changes, what comes may still be exchanged, because its node cannot take it;
-// and where it died, another one may come before the old one goes.
+// Two repairs are allowed during a change: replacing a joining replica whose node cannot take it,
+// and adding one in place of a joining replica that died, before the old one leaves.
 bool is_repair(const Place& command, const Partition& partition, std::uint64_t factor) {
     if (command.add == kNoNode) {
         return false;

@@ -1,4 +1,4 @@
-// What a keyspace wants when a region is lost, and what has happened when one was.
+// A keyspace's settings for the loss of a region, and the record of its failovers.
 #pragma once
 
 #include <cstddef>
@@ -52,9 +52,9 @@ struct Protection {
 // copies `wanted` into its own log, and obeys that. Both lists ascend, and may name a branch whose
 // region the keyspace has left.
 struct Standbys {
-    std::uint64_t version = 0;  // Of `wanted`.
+    std::uint64_t version = 0;  // The version of `wanted`.
     std::vector<base::GroupId> wanted;
-    // Part of `wanted`. Each has every acknowledged write, and the home waits for it.
+    // A subset of `wanted`. Each has every acknowledged write, and the home waits for it.
     std::vector<base::GroupId> confirmed;
 
     bool operator==(const Standbys&) const = default;
@@ -78,8 +78,8 @@ struct Failover {
     std::uint64_t id = 0;  // The directory's revision; the same for keyspaces that moved together.
     FailoverCause cause = FailoverCause::kSilence;
     model::RegionId from;
-    model::RegionId to;           // Of the last home that moved; `from` if all of them stayed.
-    std::uint64_t silent_ms = 0;  // Before it was decided.
+    model::RegionId to;           // The region of the last home that moved; `from` if none moved.
+    std::uint64_t silent_ms = 0;  // How long the home was silent before the decision.
     time::Hlc decided;
     time::Hlc finished;  // When the last of `settled` got its home.
     std::uint64_t partitions = 0;

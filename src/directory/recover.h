@@ -7,8 +7,8 @@
 
 namespace distkv::directory {
 
-// The lost majority may have given out ids, epochs and versions that no surviving copy knows, and
-// that reached the logs of partitions. So many of each are skipped.
+// The lost majority may have issued ids, epochs and versions that reached the logs of partitions,
+// but no surviving copy. Recovery skips this many of each.
 inline constexpr std::uint64_t kRecoveryGap = 1'000'000;
 
 // Removes all other nodes, and makes one survivor the only voter; the planner adds more. Deposes

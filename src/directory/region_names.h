@@ -1,8 +1,8 @@
-// Which region somebody means, and where it is: the regions that there are, and the gazetteer
-// (time/geography.h), which knows other names of the same places.
+// Resolves names of regions, and finds their locations. It uses the cluster's regions and the
+// gazetteer (time/geography.h), which knows other names of the same places.
 //
-// For whoever makes commands and answers, never for what applies them: the gazetteer may change
-// with the program.
+// Use it to build commands and answers, never to apply commands: the gazetteer may differ between
+// versions of the program.
 #pragma once
 
 #include <optional>
@@ -22,7 +22,7 @@ std::string region_name(std::string_view text);
 // "US-EAST", "us-east-1" and "virginia" are the region us-east. The error names the nearest one.
 base::Result<RegionId> find_region(const State& state, std::string_view text);
 
-// The same, or of another place, by its name or as "50.11,8.68", the region that is nearest to it.
+// Like find_region(), but maps any other place (a name, or "50.11,8.68") to its nearest region.
 base::Result<RegionId> nearest_region(const State& state, std::string_view text);
 
 struct RegionPlace {
@@ -32,8 +32,7 @@ struct RegionPlace {
 };
 RegionPlace place_of(const Region& region);
 
-// Returns how long light in fibre takes between two regions; nullopt if the place of one is
-// unknown.
+// Returns the time of light in fibre between two regions; nullopt if a location is unknown.
 std::optional<time::Duration> light_floor(const Region& one, const Region& other);
 
 }  // namespace distkv::directory

@@ -12,7 +12,7 @@ using base::fail;
 base::Result<Answer> State::run(const Remove& command) {
     const auto found = contents_.members.find(command.node);
     if (found == contents_.members.end()) {
-        // Its tombstone has been dropped, if it ever was.
+        // If the node ever existed, its tombstone has been dropped.
         return command.node < cluster().next_node && command.node != kNoNode
                    ? base::Result<Answer>(Answer{})
                    : fail(Errc::kNotFound, "there is no node " + to_string(command.node));
@@ -47,8 +47,8 @@ base::Result<Answer> State::run(const Remove& command) {
     return Answer{.changed = true};
 }
 
-// Nobody will ever say that these replicas are destroyed. Should the node be alive after all, then
-// it keeps its promises, so nothing is wrong with what it has voted for.
+// Marks the node's replicas as lost and destroyed, since it will never report that. If the node is
+// alive after all, it still keeps its promises, so its votes remain valid.
 void State::give_up(NodeId node) {
     const std::set<GroupId> groups = partitions_on(node);
     for (const GroupId group : groups) {
@@ -84,7 +84,7 @@ bool State::has_room_for_tombstone() const {
                [this](const auto& at) { return is_forgettable(at.first, at.second); });
 }
 
-// The oldest that no partition names.
+// If there are too many tombstones, drops the oldest that no partition refers to.
 void State::drop_tombstone() {
     if (tombstones() <= kTombstonesMax) {
         return;

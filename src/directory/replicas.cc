@@ -8,7 +8,7 @@
 namespace distkv::directory {
 namespace {
 
-// As a planted bug counts.
+// Used only by a planted bug, to compute the next id.
 ReplicaId above_all_in_use(const Contents& contents) {
     ReplicaId highest;
     for (const auto& [node, member] : contents.members) {
@@ -52,7 +52,7 @@ bool State::is_dropping(const Partition& partition) const {
     return contents_.keyspaces.at(partition.keyspace).state == KeyspaceState::kDropping;
 }
 
-// Erases what has come to its end: replicas, then the partition, then the keyspace.
+// Erases what is finished: replicas, then the partition, then the keyspace.
 void State::settle(GroupId group) {
     const auto found = contents_.partitions.find(group);
     Partition& partition = found->second;

@@ -1,4 +1,4 @@
-// What groups and nodes say has happened. Most of it comes more than once, and some of it late.
+// Reports from groups and nodes. Most come more than once, and some come late.
 #include <algorithm>
 
 #include "base/mutant.h"
@@ -30,7 +30,7 @@ std::string name_of_replica(ReplicaId replica, GroupId group) {
     return "replica " + to_string(replica) + " of partition " + to_string(group);
 }
 
-// Of something that is not in the directory: erased long ago, or never there.
+// Answers a report about an id that is not in the directory: erased long ago, or never issued.
 template <class Tag>
 base::Result<Answer> absent(base::Id<Tag> id, base::Id<Tag> next, const std::string& name) {
     if (id.value == 0 || id >= next) {
@@ -115,7 +115,7 @@ base::Result<Answer> State::run(const ReplicaGone& command) {
     if (replica.destroyed) {
         return Answer{};
     }
-    // Of a lost one the deed is done, however the others have fared since.
+    // A lost replica is already destroyed, whatever has happened to the others since.
     if (!replica.lost && !may_destroy(*find(partition.keyspace), partition, replica)) {
         return fail(Errc::kRetry, name +
                                       " may still be a member of its group: wait until the "
@@ -166,7 +166,7 @@ base::Result<Answer> State::run(const ReplicaLost& command) {
     return answer;
 }
 
-// That this can be agreed on at all shows that the directory has a majority without it.
+// The commit of this command proves that the directory has a majority without the lost replica.
 base::Result<Answer> State::lose_of_directory(const ReplicaLost& command) {
     Member& member = *TRY(member_at(command.node));
     if (command.replica > member.directory_replica) {

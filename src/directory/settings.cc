@@ -1,4 +1,4 @@
-// What the whole cluster shares by name.
+// The named settings that the whole cluster shares.
 #include <algorithm>
 
 #include "directory/state.h"

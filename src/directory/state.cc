@@ -86,7 +86,7 @@ std::optional<GroupId> State::partition_of(KeyspaceId keyspace, model::SlotId sl
     }
     const BySlot& groups = region == RegionId{} ? by_slot_.at(keyspace) : branches->second;
     const auto next = std::ranges::upper_bound(groups, slot, {}, &BySlot::value_type::first);
-    return std::prev(next)->second;  // They leave no gap.
+    return std::prev(next)->second;  // Partitions leave no gaps between their slots.
 }
 
 const std::set<GroupId>& State::followers_of(GroupId group) const {

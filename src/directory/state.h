@@ -1,12 +1,11 @@
-// The state of the directory's group, and the only thing that changes it: commands, applied one
-// after the other, the same on every node.
+// The state of the directory's group. Only commands change it, in the same order on all nodes.
 //
-//   - A refused command changes nothing, and the error says what to do about it. kRetry: not now,
-//     but it may be right later; the others: never.
-//   - A command that comes again changes nothing and gets the answer it got, as far as that is
-//     still so; one that is out of date is refused or changes nothing.
-//   - What is here is never taken back: ids are given once, gone is for ever, the number of a
-//     partition's changes and the index of its reported membership only grow.
+//   - A refused command changes nothing, and the error says what to do about it. After kRetry it
+//     may succeed later; after other errors it never will.
+//   - A repeated command changes nothing and gets the same answer, as far as that still holds. An
+//     outdated one is refused or changes nothing.
+//   - Nothing is taken back: ids are never reused, gone is final, and a partition's change number
+//     and the index of its reported membership only grow.
 #pragma once
 
 #include <map>
@@ -36,7 +35,7 @@ public:
     [[nodiscard]] std::uint64_t revision() const { return contents_.cluster.revision; }
     [[nodiscard]] bool exists() const { return contents_.cluster.id != ClusterId{}; }
 
-    // Nothing: there is none. Pointers hold until the next command.
+    // These return null or nullopt if there is none. Pointers are valid until the next command.
     [[nodiscard]] const Member* find(NodeId node) const;
     [[nodiscard]] const Member* find(const Incarnation& incarnation) const;
     [[nodiscard]] const Keyspace* find(KeyspaceId keyspace) const;
@@ -44,32 +43,31 @@ public:
     [[nodiscard]] std::optional<KeyspaceId> keyspace_named(std::string_view name) const;
     [[nodiscard]] std::optional<RegionId> region_named(std::string_view name) const;
 
-    // Of an active keyspace: the group that takes its writes; or its branch in a region, if it has
-    // one there.
+    // Returns the home of a slot in an active keyspace or, given a region, the branch there if any.
     [[nodiscard]] std::optional<GroupId> partition_of(KeyspaceId keyspace, model::SlotId slot,
                                                       RegionId region = {}) const;
 
-    // Partitions that have a replica there, be it one that is gone and not destroyed yet.
+    // Returns the partitions with a replica on the node, including gone ones not yet destroyed.
     [[nodiscard]] const std::set<GroupId>& partitions_on(NodeId node) const;
 
-    // In the order of their slots: those that take writes, or the branches in a region.
+    // Returns the homes or, given a region, the branches there, in slot order.
     [[nodiscard]] std::vector<GroupId> partitions_in(KeyspaceId keyspace,
                                                      RegionId region = {}) const;
 
-    // How many voters a partition shall have: as its keyspace says, but no more than there are
-    // nodes where it may stand.
+    // Returns how many voters a partition should have: its keyspace's replication factor, but no
+    // more than its region has nodes that take replicas.
     [[nodiscard]] std::uint64_t replicas_wanted(const Partition& partition) const;
 
-    // Branches that follow it.
+    // Returns the branches that follow the group.
     [[nodiscard]] const std::set<GroupId>& followers_of(GroupId group) const;
 
-    // Which branch shall be the home instead of this one. nullopt: it stays, or none is there yet.
+    // Returns the branch that should replace this home; nullopt if it stays, or none exists yet.
     [[nodiscard]] std::optional<GroupId> home_wanted(GroupId home) const;
 
     // Whether it is deposed, and its successor may lack acknowledged writes.
     [[nodiscard]] bool may_lose(const Partition& home) const;
 
-    // That is sent nothing for now.
+    // Whether streaming to this branch is paused.
     [[nodiscard]] bool is_paused(const Partition& branch) const;
 
 private:
@@ -149,7 +147,7 @@ private:
     [[nodiscard]] base::Result<void> check_place(const Place& command,
                                                  const Partition& partition) const;
 
-    // report.cc: what groups and nodes say
+    // report.cc: reports from groups and nodes
     base::Result<Answer> run(const ReportMembers& command);
     base::Result<Answer> run(const ReplicaGone& command);
     base::Result<Answer> run(const ReplicaLost& command);
@@ -171,10 +169,10 @@ private:
 
     Contents contents_;
 
-    // Found again from the contents.
+    // Indexes, rebuilt from the contents.
     std::map<NodeId, std::set<GroupId>> by_node_;
     using BySlot = std::vector<std::pair<model::SlotId, GroupId>>;  // Sorted by the first slot.
-    std::map<KeyspaceId, BySlot> by_slot_;                          // Those that take writes.
+    std::map<KeyspaceId, BySlot> by_slot_;                          // Homes only.
     std::map<std::pair<KeyspaceId, RegionId>, BySlot> by_region_;
     std::map<GroupId, std::set<GroupId>> followers_;
 };

@@ -43,7 +43,7 @@ std::vector<NodeId> choose_directory_voters(const State& state,
     }
     const auto active = static_cast<std::size_t>(
         std::ranges::count_if(candidates, [&](const auto& at) { return !drains(*at.second); }));
-    std::map<RegionId, std::size_t> regions;  // How many are chosen in each.
+    std::map<RegionId, std::size_t> regions;  // The number of voters chosen in each region.
     std::map<std::pair<RegionId, std::string>, std::size_t> racks;
     std::vector<NodeId> chosen;
     const std::size_t count =

@@ -8,16 +8,15 @@
 
 namespace distkv::directory {
 
-// One, three or five of the active nodes, as many as there are nodes for: spread over the regions
-// as evenly as possible, and over their racks, with as few changes as that allows. Nodes that are
-// not `up` are no candidates. Ascending. Empty: there is no candidate, and all should stay as it
-// is.
+// Returns one, three or five of the active nodes, as many as possible, in ascending order. They are
+// spread evenly over regions and racks, with as few changes as that allows. Nodes that are not up
+// are no candidates. An empty result means that there is no candidate, and nothing should change.
 //
-// Among three or more regions none gets a majority, so each may die. That comes first: there are
-// three voters instead of five, and a voter that is down or drains stays, if it is needed for that.
+// With three or more regions, none gets a majority, so any one may fail. That has priority: if it
+// needs to, this picks three voters instead of five, or keeps a voter that is down or draining.
 //
-// A voter that drains goes on voting where fewer than three nodes would be left to vote: with one
-// voter, one more failure could end all changes for ever. Two are no better, since they need both.
+// A draining voter also stays if fewer than three voters would be left. With one voter, one more
+// failure could block all changes for ever. Two are no better, since both are needed.
 std::vector<NodeId> choose_directory_voters(const State& state,
                                             const std::function<bool(NodeId)>& is_up);
 

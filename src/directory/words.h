@@ -1,4 +1,4 @@
-// Which texts may stand in the directory: they are shown to people, and put into addresses.
+// The texts allowed in the directory. They are shown to people, and put into addresses.
 #pragma once
 
 #include <string_view>
