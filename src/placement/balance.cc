@@ -16,17 +16,16 @@
 namespace distkv::placement {
 namespace {
 
-// Of how many partitions that may move one is chosen.
+// The number of movable partitions, per keyspace, among which one is chosen.
 constexpr std::size_t kChoice = 32;
 
-// Between which nodes a replica is to move, by way of others if need be; in the order of
-// preference.
+// The nodes between which a replica should move, perhaps through others; best candidates first.
 struct Wish {
     std::vector<NodeIndex> sources;
     std::vector<NodeIndex> goals;
 };
 
-// Balances one keyspace, or all of them together, each of which then keeps its balance.
+// Balances one keyspace, or the total of all while keeping each keyspace balanced.
 class Balancer {
 public:
     explicit Balancer(Board& board) : board_(board) {}
@@ -44,8 +43,8 @@ private:
         return space_ ? board_.spaces()[*space_].tally : board_.total();
     }
 
-    // The node that is furthest from its share, if any is too far. First those that have too much:
-    // what they give up may be all that the others lack.
+    // Returns the node that is furthest from its share, if any is too far. Nodes with too much come
+    // first: what they give up may be all that the others lack.
     [[nodiscard]] std::optional<NodeIndex> worst() const {
         std::optional<NodeIndex> worst;
         const auto order = [&](NodeIndex n) {
@@ -72,7 +71,7 @@ private:
         (over ? wish.sources : wish.goals).push_back(node);
         const Tally& total = board_.total();
         if (over) {
-            // Whoever came last is furthest behind, so what others give up is for it.
+            // The newest node is furthest behind, so it gets what the others give up.
             std::ranges::sort(wish.goals, {}, [&](NodeIndex n) {
                 return std::tuple(!tally().too_low(n), !total.too_low(n), !total.may_gain(n),
                                   -board_.behind_at_start(n), n);
@@ -86,8 +85,7 @@ private:
         return wish;
     }
 
-    // First by undoing what this plan has decided, which costs nothing; then in one step; then
-    // along a path.
+    // First tries to redirect this plan's own moves, which is free; then one step; then a path.
     bool shift(const Wish& wish) {
         return along_path(wish, true) || directly(wish) || along_path(wish, false);
     }
@@ -139,8 +137,8 @@ private:
         }
     }
 
-    // Of what may move, what makes the plan least longer; else whichever the hash says, so that a
-    // new node does not get neighbouring partitions. Of a keyspace a few are enough to choose from.
+    // Picks the movable row that lengthens the plan least. The hash breaks ties, so that a new node
+    // does not get neighbouring partitions. A few candidates per keyspace are enough.
     [[nodiscard]] std::optional<RowIndex> best_row(NodeIndex from, NodeIndex to) const {
         std::optional<RowIndex> best;
         const auto order = [&](RowIndex at) {
@@ -170,7 +168,7 @@ private:
         const std::span<const Space> all(board_.spaces());
         return space_ ? all.subspan(*space_, 1) : all;
     }
-    // Balancing one keyspace, nodes in the middle of a path gain as much as they lose.
+    // Within one keyspace, the nodes in the middle of a path gain as much as they lose.
     [[nodiscard]] bool may_lose(const Space& space, NodeIndex n) const {
         return space_ || space.tally.may_lose(n);
     }

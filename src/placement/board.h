@@ -1,6 +1,6 @@
-// The planner's working copy: active nodes, and of each partition who holds it now, who held it at
-// the start, and who is to lose it. Everything is numbered, in the order of ids, so that whatever
-// is found does not depend on the order in which it was told.
+// The planner's working copy: the active nodes and, for each partition, the nodes that hold it now,
+// held it at the start, or must lose it. Everything is numbered in the order of ids, so that the
+// result does not depend on the order of the input.
 #pragma once
 
 #include <cstddef>
@@ -17,8 +17,8 @@ namespace distkv::placement {
 using NodeIndex = std::uint32_t;
 using RowIndex = std::uint32_t;
 
-// What each node has of something, and what it should have: balanced is whoever has one of the two
-// whole numbers next to its share.
+// Each node's count of something, and its share. A node is balanced if its count is its share,
+// rounded up or down.
 struct Tally {
     std::vector<Share> share;
     std::vector<std::uint32_t> low;
@@ -31,7 +31,7 @@ struct Tally {
     [[nodiscard]] bool too_high(NodeIndex n) const { return count[n] > high[n]; }
     [[nodiscard]] bool may_gain(NodeIndex n) const { return count[n] < high[n]; }
     [[nodiscard]] bool may_lose(NodeIndex n) const { return count[n] > low[n]; }
-    // By how much it has more than its share.
+    // Returns by how much the node's count exceeds its share.
     [[nodiscard]] Share ahead(NodeIndex n) const { return kReplica * count[n] - share[n]; }
 };
 
@@ -40,13 +40,13 @@ struct Row {
     PartitionName name;
     std::uint32_t space = 0;
     std::uint64_t hash = 0;
-    std::optional<std::uint64_t> bytes;  // On each replica, as far as known.
-    std::vector<NodeIndex> holders;      // Active nodes,
-    std::vector<NodeIndex> start;        // and those at the start.
-    std::vector<NodeIndex> leaving;      // Can take none yet.
-    std::vector<NodeId> gone;            // Former holders that are no more,
-    std::vector<NodeId> draining;        // or that are to lose it.
-    bool moved = false;                  // Since the start.
+    std::optional<std::uint64_t> bytes;  // Per replica, if known.
+    std::vector<NodeIndex> holders;      // The active nodes that hold it now.
+    std::vector<NodeIndex> start;        // The active nodes that held it at the start.
+    std::vector<NodeIndex> leaving;      // Nodes that cannot take a replica of it yet.
+    std::vector<NodeId> gone;            // Holders that no longer exist.
+    std::vector<NodeId> draining;        // Holders that are draining.
+    bool moved = false;
     bool moved_for_load = false;
 
     [[nodiscard]] bool held_by(NodeIndex n) const;
@@ -56,13 +56,13 @@ struct Row {
 
 // A keyspace.
 struct Space {
-    std::uint32_t replicas = 0;  // Of each partition, as many as can be.
+    std::uint32_t replicas = 0;  // Per partition; at most the number of active nodes.
     RowIndex first = 0;
     RowIndex end = 0;
     Tally tally;
-    std::vector<std::uint32_t> rack_low;    // Of each rack: replicas of one partition, at least
-    std::vector<std::uint32_t> rack_high;   // and at most.
-    std::vector<std::vector<RowIndex>> on;  // What each node holds, in no particular order.
+    std::vector<std::uint32_t> rack_low;    // By rack: the fewest replicas of one partition.
+    std::vector<std::uint32_t> rack_high;   // By rack: the most.
+    std::vector<std::vector<RowIndex>> on;  // By node: its rows, in no particular order.
 };
 
 struct BoardNode {
@@ -80,11 +80,11 @@ public:
     [[nodiscard]] const std::vector<Space>& spaces() const { return spaces_; }
     [[nodiscard]] const std::vector<Row>& rows() const { return rows_; }
     [[nodiscard]] const Tally& total() const { return total_; }
-    // By how much a node had less than its share of everything at the start.
+    // Returns how far a node was below its total share at the start.
     [[nodiscard]] Share behind_at_start(NodeIndex n) const { return behind_at_start_[n]; }
 
-    // Whether it holds anything that it did not hold at the start. Taking that away again makes a
-    // plan no longer.
+    // Whether the node holds a replica that it did not hold at the start. Moving that one away
+    // again does not lengthen the plan.
     [[nodiscard]] bool has_gained(NodeIndex n) const { return gained_[n] > 0; }
 
     void add(RowIndex row, NodeIndex node);

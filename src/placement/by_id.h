@@ -1,4 +1,4 @@
-// Lists are told in any order; everything in here is done in the order of ids.
+// Input lists come in any order, but placement works in the order of ids.
 #pragma once
 
 #include <algorithm>
@@ -8,7 +8,7 @@
 
 namespace distkv::placement {
 
-// Pointers, so that sorting does not copy lists of replicas.
+// Returns pointers, so that sorting does not copy lists of replicas.
 template <class Thing>
 std::vector<const Thing*> by_id(const std::vector<Thing>& things) {
     std::vector<const Thing*> sorted;

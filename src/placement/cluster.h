@@ -1,10 +1,10 @@
-// What placement is told of the cluster: who is there, and what stands where.
+// The input of placement: the members of the cluster, and where the replicas are.
 //
-// This is one region. Where there are several, each is planned by itself: its members, and how many
-// replicas each keyspace wants in it. Nothing in here compares nodes of different regions.
+// A Cluster is one region. Each region is planned separately, with its members and the number of
+// replicas that each keyspace wants in it. Placement never compares nodes of different regions.
 //
-// The order of the lists means nothing: the same sets give the same plans. All of it comes from the
-// directory, so what is malformed (two members of one id, a weight of 0) is a bug and stops us.
+// The order of the lists does not matter: the same sets give the same plans. The input comes from
+// the directory, so malformed input (two members of one id, a weight of 0) fails a CHECK.
 #pragma once
 
 #include <compare>
@@ -23,8 +23,8 @@ using base::NodeId;
 
 enum class MemberState : std::uint8_t {
     kActive = 0,
-    kDraining = 1,  // Serves what it has, and is to lose it.
-    kGone = 2,      // For ever: what it had counts as lost.
+    kDraining = 1,  // Still serves its replicas, but must give them up.
+    kGone = 2,      // Gone for ever: its replicas count as lost.
 };
 
 // An ordinary node's weight. One of 200 is twice as large, and gets twice as much.
@@ -33,12 +33,12 @@ inline constexpr std::uint32_t kWeightMax = 10'000;
 
 struct Member {
     NodeId id;
-    std::string rack;  // Nodes of one rack fail together. Those without a name are one rack, too.
+    std::string rack;  // Nodes of one rack fail together. Nodes with an empty name share a rack.
     std::uint32_t weight = kWeightOrdinary;  // 1 to kWeightMax.
     MemberState state = MemberState::kActive;
 };
 
-// What a partition asks of those that hold it.
+// The load that a partition puts on its nodes.
 struct Load {
     std::uint64_t bytes = 0;  // On each replica.
     std::uint64_t requests_per_s = 0;
@@ -46,15 +46,15 @@ struct Load {
 
 struct Partition {
     PartitionId id;
-    std::vector<NodeId> replicas;  // Whoever is no member counts as gone.
-    std::vector<NodeId> leaving;   // Still have one that is to go, and can take none until it has.
-    std::optional<NodeId> leader;  // As far as known.
-    std::optional<Load> load;      // As far as known.
+    std::vector<NodeId> replicas;  // A node that is not a member counts as gone.
+    std::vector<NodeId> leaving;   // Nodes with a leaving replica; they can take no new one yet.
+    std::optional<NodeId> leader;  // nullopt if not known.
+    std::optional<Load> load;      // nullopt if not known.
 };
 
 struct Keyspace {
     model::KeyspaceId id;
-    std::uint64_t replicas_wanted = 3;  // At least 1; with fewer active nodes, as many as those.
+    std::uint64_t replicas_wanted = 3;  // At least 1; capped by the number of active nodes.
     std::vector<Partition> partitions;
 };
 

@@ -12,19 +12,19 @@
 namespace distkv::placement {
 namespace {
 
-// Enough to find a good exchange, and few enough that a search does not look at all pairs.
+// Enough to find a good exchange, without looking at all pairs.
 constexpr std::size_t kLargestTried = 16;
 constexpr std::size_t kNodesTried = 8;
 
-// An exchange that brings less than this part of the large partition is not worth its copying.
+// An exchange must shift at least 1/kPartsMax of the large partition to be worth the copying.
 constexpr std::int64_t kPartsMax = 4;
 
 struct Exchange {
     RowIndex large = 0;
     RowIndex small = 0;
-    NodeIndex from = 0;  // Has the large one.
+    NodeIndex from = 0;  // The node with the large partition.
     NodeIndex to = 0;
-    std::int64_t bytes = 0;  // By how much the one is larger.
+    std::int64_t bytes = 0;  // The difference between their sizes.
 };
 
 class Scales {
@@ -52,7 +52,7 @@ public:
         }
     }
 
-    // Exchanges once; false: there is nothing left that helps.
+    // Makes one exchange. Returns false if no exchange helps.
     bool exchange_once() {
         std::vector<NodeIndex> order(has_.size());
         for (NodeIndex n = 0; n < order.size(); ++n) {
@@ -115,7 +115,7 @@ private:
         return best;
     }
 
-    // The best is what brings most and makes neither the giver poor nor the taker too full.
+    // The best exchange shifts most, without taking `from` below its share or overfilling `to`.
     void consider(RowIndex large, NodeIndex from, NodeIndex to,
                   std::optional<Exchange>& best) const {
         const Row& row = board_.rows()[large];

@@ -19,7 +19,7 @@ Ring ring_of(const Board& board) {
     return Ring(nodes);
 }
 
-// Whether a replica there leaves enough of the `missing` ones for racks that must have one.
+// Whether a replica there leaves enough of the `missing` ones for the racks that need one.
 bool rack_allows(const Board& board, const Row& row, NodeIndex node, std::uint32_t missing) {
     const Space& space = board.spaces()[row.space];
     const std::uint32_t own = board.nodes()[node].rack;
@@ -38,7 +38,7 @@ bool rack_allows(const Board& board, const Row& row, NodeIndex node, std::uint32
     return needed < missing;
 }
 
-// How unwelcome a replica is on a node; 0: it is what the node lacks.
+// Ranks a node as a place for the replica. 0 is best: the node lacks replicas of this keyspace.
 int reluctance(const Board& board, const Row& row, NodeIndex node, std::uint32_t missing) {
     if (row.leaves(node)) {
         return 7;
@@ -79,8 +79,7 @@ NodeIndex pick(const Board& board, const Ring& ring, const Row& row, std::uint32
     return *best;
 }
 
-// The replica that is missed least: of the rack that has most of them, on the node that is most
-// ahead.
+// Picks the replica to drop: in the most overfull rack, on the node furthest above its share.
 NodeIndex superfluous(const Board& board, const Row& row) {
     const Space& space = board.spaces()[row.space];
     return *std::ranges::max_element(row.holders, {}, [&](NodeIndex n) {
@@ -91,7 +90,7 @@ NodeIndex superfluous(const Board& board, const Row& row) {
     });
 }
 
-// Nodes of another rack that may take a replica; those that must have one come first.
+// Picks a node in a rack with room for the replica. Racks that need one come first.
 std::optional<NodeIndex> taker(const Board& board, const Row& row) {
     const Space& space = board.spaces()[row.space];
     std::optional<NodeIndex> best;
@@ -111,7 +110,7 @@ std::optional<NodeIndex> taker(const Board& board, const Row& row) {
     return best;
 }
 
-// The replica to move to another rack: of one that has too many, else of one that can spare it.
+// Picks the replica to move: from a rack that has too many, else from one that can spare it.
 std::optional<NodeIndex> giver(const Board& board, const Row& row) {
     const Space& space = board.spaces()[row.space];
     std::optional<NodeIndex> best;

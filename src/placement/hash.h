@@ -1,5 +1,5 @@
-// The hash behind every choice that placement makes between equals. It must never change: a release
-// that computed it otherwise would want replicas elsewhere. ring_test.cc holds golden values.
+// The hash that breaks all ties in placement. It must never change: a release that computed it
+// differently would want replicas elsewhere. ring_test.cc holds golden values.
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,13 @@ namespace distkv::placement {
     return x ^ (x >> 31U);
 }
 
-// Of two numbers, in this order.
+// Hashes two numbers; their order matters.
 [[nodiscard]] constexpr std::uint64_t mix(std::uint64_t first, std::uint64_t second) {
     return mix(mix(first) ^ second);
 }
 
-// Points of nodes and of partitions must have nothing in common, though both are of small numbers:
-// else node 1 is the first choice of each partition of keyspace 1.
+// The hashes of nodes and of partitions must be unrelated, though both come from small numbers.
+// Otherwise node 1 would be the first choice of each partition of keyspace 1.
 [[nodiscard]] constexpr std::uint64_t point_hash(std::uint64_t node, std::uint64_t point) {
     return mix(mix(0x706f696e74U, node), point);
 }

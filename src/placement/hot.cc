@@ -25,7 +25,7 @@ std::vector<HotPartition> hot_partitions(const Cluster& cluster, const HotOption
         }
     }
     if (hot.size() < 2) {
-        return {};  // Hot is what is asked more often than others.
+        return {};  // A partition can only be hot in comparison with others.
     }
     std::erase_if(hot, [&, others = hot.size() - 1](const HotPartition& each) {
         const std::uint64_t mean_of_others = (all - each.requests_per_s) / others;

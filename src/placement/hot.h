@@ -1,7 +1,7 @@
-// Which partitions are hot: asked many times as often as others, and often enough to matter.
+// Finds hot partitions: those with many times the requests of the others, and enough to matter.
 //
-// plan_leaders() moves leaders away from nodes that have too many requests; what it cannot help is
-// a partition that is too much for any node, and this is the list that says so.
+// plan_leaders() moves leaders away from nodes with too many requests. That cannot help a partition
+// that overloads any node; this list reports those.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@
 namespace distkv::placement {
 
 struct HotOptions {
-    std::uint64_t times_others = 8;  // As often as all others whose rates are known, in the mean,
-    std::uint64_t rate_min = 1000;   // and at least so many requests a second.
+    std::uint64_t times_others = 8;  // Hot means above this multiple of the others' mean rate,
+    std::uint64_t rate_min = 1000;   // and at least this many requests a second.
 };
 
 struct HotPartition {

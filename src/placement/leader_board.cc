@@ -63,7 +63,7 @@ void LeaderBoard::take_keyspace(const Keyspace& keyspace, const std::vector<Node
         }
         const std::optional<NodeIndex> leader = index_of(*partition->leader);
         if (!leader && !std::ranges::binary_search(draining, *partition->leader)) {
-            continue;  // Who is gone leads nothing: another is being elected.
+            continue;  // The leader's node is gone, so another is being elected.
         }
         row.led_at_start_by = *partition->leader;
         row.rate = static_cast<std::int64_t>(

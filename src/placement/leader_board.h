@@ -1,4 +1,4 @@
-// The working copy of who leads what, as board.h is of replicas.
+// The working copy for planning leaders, as board.h is for replicas.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ struct LedRow {
     PartitionName name;
     std::uint32_t space = 0;
     NodeId led_at_start_by;
-    std::optional<NodeIndex> leader;  // None: a draining node.
+    std::optional<NodeIndex> leader;  // nullopt: a draining node leads.
     std::vector<NodeIndex> replicas;  // On active nodes.
     std::int64_t rate = 0;            // Requests a second.
     bool moved_for_load = false;
@@ -38,7 +38,7 @@ public:
     [[nodiscard]] const std::vector<LedSpace>& spaces() const { return spaces_; }
     [[nodiscard]] const std::vector<LedRow>& rows() const { return rows_; }
     [[nodiscard]] const Tally& total() const { return total_; }
-    // What a node leads of a keyspace.
+    // Returns the partitions of a keyspace that a node leads.
     [[nodiscard]] const std::vector<RowIndex>& led_by(NodeIndex n, std::size_t space) const {
         return led_[space][n];
     }
@@ -46,7 +46,7 @@ public:
     void lead(RowIndex row, NodeIndex node);
     void lead_for_load(RowIndex row, NodeIndex node);
 
-    // Lets counts differ from shares by so much, and by one at least.
+    // Lets counts differ from shares by this percentage, and by at least one.
     void loosen(std::uint32_t percent);
 
 private:
@@ -56,7 +56,7 @@ private:
     std::vector<BoardNode> nodes_;
     std::vector<LedSpace> spaces_;
     std::vector<LedRow> rows_;
-    std::vector<std::vector<std::vector<RowIndex>>> led_;  // Of each keyspace, of each node.
+    std::vector<std::vector<std::vector<RowIndex>>> led_;  // By keyspace, then by node.
     Tally total_;
 };
 

@@ -11,7 +11,7 @@
 namespace distkv::placement {
 namespace {
 
-// Takes leadership from draining nodes, to whoever is furthest below its share.
+// Moves leadership from draining nodes to the replicas furthest below their share.
 void leave_draining(LeaderBoard& board) {
     for (RowIndex at = 0; at < board.rows().size(); ++at) {
         const LedRow& row = board.rows()[at];
@@ -24,7 +24,7 @@ void leave_draining(LeaderBoard& board) {
     }
 }
 
-// Balances counts of one keyspace, or of all together, each of which then keeps its balance.
+// Balances the leaders of one keyspace, or the total of all while keeping each keyspace balanced.
 class CountBalancer {
 public:
     explicit CountBalancer(LeaderBoard& board) : board_(board) {}
@@ -54,7 +54,7 @@ private:
                 nodes.push_back(n);
             }
         }
-        // Who is furthest ahead gives first.
+        // The node furthest above its share gives first.
         std::ranges::sort(nodes, {}, [&](NodeIndex n) { return std::pair(-tally().ahead(n), n); });
         return nodes;
     }
@@ -97,7 +97,7 @@ private:
     std::optional<std::size_t> space_;
 };
 
-// What each node answers, and may answer.
+// Each node's request rate, and its limit.
 class Rates {
 public:
     Rates(LeaderBoard& board, const LeaderOptions& options)
@@ -121,7 +121,7 @@ public:
 
     [[nodiscard]] bool matter() const { return matter_; }
 
-    // The most overloaded first; each gives away its busiest partitions until it is not.
+    // Overloaded nodes, the worst first, give away their busiest partitions until they are not.
     void even_out() {
         for (const LedRow& row : board_.rows()) {
             rate_[*row.leader] += row.rate;
@@ -159,7 +159,7 @@ private:
         }
     }
 
-    // Who can take it, and is furthest below its share of requests.
+    // Picks the replica that can take the partition, and is furthest below its share of requests.
     [[nodiscard]] std::optional<NodeIndex> taker(RowIndex at, NodeIndex from) const {
         const LedRow& row = board_.rows()[at];
         const Tally& counts = board_.spaces()[row.space].tally;

@@ -1,10 +1,9 @@
-// Finds how something gets from a node that has too much to one that has too little, if need be by
-// way of others: each step puts one thing from a node on another. The shortest way is found, if
-// there is any, and so few things move.
+// Finds a path from a node that has too much to one that has too little, through other nodes if
+// necessary. Each step moves one thing from one node to the next. The path is a shortest one, so
+// few things move.
 //
-// A path moves no thing twice. Where the shortest way to a node uses a thing that a later step
-// needs, the longer way round is not looked for: that would be a search of another kind, for rare
-// cases.
+// A path moves no thing twice. If the shortest way to a node uses a thing that a later step needs,
+// the search does not try a longer way: that rare case would need another kind of search.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +21,7 @@ struct Step {
 
 struct PathQuestion {
     std::size_t nodes = 0;
-    std::vector<std::uint32_t> sources;  // Asked in this order.
+    std::vector<std::uint32_t> sources;  // Tried in this order.
     std::vector<std::uint32_t> goals;
 };
 
@@ -33,7 +32,7 @@ struct Reached {
     Step step{};
 };
 
-// The steps that lead to a node. No thing may move twice in one path: each step was judged alone.
+// Returns the steps to a node. No thing may move twice in one path: each step was judged alone.
 inline std::vector<Step> path_to(std::uint32_t node, const std::vector<Reached>& reached) {
     std::vector<Step> path;
     while (reached[node].by_step) {
@@ -64,8 +63,8 @@ inline std::vector<std::uint32_t> unseen_of(const std::vector<bool>& seen) {
 
 }  // namespace detail
 
-// `for_each_step(from, unseen, visit)` calls `visit(to, thing)` for each step from a node to one
-// that is unseen, until it returns true. Empty: there is no path.
+// `for_each_step(from, unseen, visit)` must call `visit(to, thing)` for each step from a node to an
+// unseen one, until `visit` returns true. The result is empty if there is no path.
 template <class ForEachStep>
 std::vector<Step> find_path(const PathQuestion& question, ForEachStep for_each_step) {
     std::vector<bool> seen(question.nodes);

@@ -15,17 +15,17 @@ namespace {
 
 struct Urgent {
     Move move;
-    std::size_t living = 0;  // Replicas of its partition, now.
-    std::size_t place = 0;   // Where it would come without urgency.
+    std::size_t living = 0;  // The living replicas of its partition before the plan.
+    std::size_t place = 0;   // Its position before sorting by urgency.
 };
 
-// What goes from a partition, in the order in which it should.
+// A replica that leaves a partition, and why.
 struct Leaving {
     NodeId node;
     Why why = Why::kBalance;
 };
 
-// Whether a node has so little that what it gets, it gets because it is new.
+// Whether the node started with less than half its share, so that moves to it count as kJoined.
 bool is_new(const Board& board, NodeIndex node) {
     return board.behind_at_start(node) * 2 > board.total().share[node];
 }
@@ -58,8 +58,8 @@ std::vector<Leaving> leaving_of(const Board& board, const Row& row) {
     return leaving;
 }
 
-// First comes what has nothing to replace, then each with one that it replaces, then what goes
-// without being replaced: so there are never fewer than need be.
+// Orders a partition's moves: additions, then replacements, then removals. So it never has fewer
+// replicas than necessary.
 void add_moves(const Board& board, const Row& row, std::vector<Urgent>& moves) {
     std::vector<NodeIndex> coming;
     for (const NodeIndex node : row.holders) {

@@ -8,7 +8,7 @@ namespace distkv::placement {
 namespace {
 
 // With 64 points each, a node's arc is within a sixth of what it should be, most of the time. More
-// would be of little use: balance is not the ring's business.
+// would be of little use: the ring is not responsible for balance.
 constexpr std::uint64_t kPointsOrdinary = 64;
 constexpr std::uint64_t kPointsMax = 1024;
 

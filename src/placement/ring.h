@@ -1,9 +1,9 @@
-// Consistent hashing: each node stands at many points of a ring of hashes, as many as its weight
-// says, and a partition asks the nodes that come behind its own point, one after the other.
+// Consistent hashing: each node has many points on a ring of hashes, in proportion to its weight. A
+// partition tries the nodes that follow its own point, one after the other.
 //
-// The ring says who is asked first, not who takes: whoever walks it knows which nodes have room and
-// which racks are taken (place.cc). So it gives what hashing is good at, the same answer everywhere
-// and neighbours that differ from partition to partition, and not what it is bad at, balance.
+// The ring only orders the candidates. The caller chooses, since it knows which nodes have room and
+// which racks are taken (fill.cc). So hashing gives the same answer everywhere, and neighbours that
+// differ between partitions. It is not used for balance, which it does badly.
 #pragma once
 
 #include <algorithm>
@@ -23,7 +23,7 @@ public:
         std::uint32_t weight = 0;
     };
 
-    // Points depend on the node alone, so that nobody else's move when one comes or goes.
+    // A node's points depend only on that node, so no other points move when one joins or leaves.
     explicit Ring(const std::vector<Node>& nodes);
 
     // Calls `visit(index of the node)` for each node once, in the order of the ring from `from` on,

@@ -1,5 +1,5 @@
-// The steps that turn a board into a balanced one, in this order. Each keeps what those before it
-// have reached, and moves nothing that it need not.
+// The steps that balance a board, in this order. Each preserves what the earlier ones achieved, and
+// moves nothing needlessly.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +8,8 @@
 
 namespace distkv::placement {
 
-// Gives each partition as many replicas as it should have, on active nodes, and takes away what is
-// too much. Where there is a choice the ring decides among nodes that still lack replicas.
+// Gives each partition its wanted number of replicas on active nodes, and removes surplus ones.
+// Where there is a choice, the ring decides among the nodes that still lack replicas.
 void fill(Board& board);
 
 // Moves replicas between racks where a partition is not spread as it should be.
@@ -20,8 +20,8 @@ void spread_over_racks(Board& board);
 void balance(Board& board);
 
 struct ByteOptions {
-    std::uint32_t slack_percent = 0;  // A node may have so much more than its share of bytes,
-    std::uint64_t bytes_min = 0;      // and in any case so many more.
+    std::uint32_t slack_percent = 0;  // A node may exceed its share of bytes by this percentage,
+    std::uint64_t bytes_min = 0;      // and always by this many bytes.
 };
 
 // Exchanges large partitions of nodes that have too many bytes for small ones of others.

@@ -14,7 +14,7 @@ Share part_of(Share total, std::uint64_t weight, std::uint64_t of) {
     return of == 0 ? 0 : static_cast<Share>(static_cast<Wide>(total) * weight / of);
 }
 
-// What the portions that are not fixed yet share in.
+// The total and the weight that remain for the portions that are not fixed yet.
 struct Rest {
     Share total = 0;
     std::uint64_t weight = 0;
@@ -33,7 +33,7 @@ Rest rest_of(Share total, const std::vector<Portion>& portions, const std::vecto
     return rest;
 }
 
-// Gives what is left to those that are not fixed, so that it adds up to the last unit.
+// Divides the rest among the portions that are not fixed, so that the sum is exact.
 void give_rest(Rest rest, const std::vector<Portion>& portions, const std::vector<bool>& fixed,
                std::vector<Share>& shares) {
     for (std::size_t i = 0; i < portions.size(); ++i) {
@@ -46,8 +46,8 @@ void give_rest(Rest rest, const std::vector<Portion>& portions, const std::vecto
 }
 
 struct Rack {
-    Share fair = 0;  // What the weights of its nodes ask for,
-    Share room = 0;  // and what its nodes may hold at most.
+    Share fair = 0;  // The share that its nodes' weights ask for.
+    Share room = 0;  // The most that its nodes may hold.
 };
 
 Share room_at(const std::vector<Rack>& racks, Share most_each) {
@@ -58,10 +58,10 @@ Share room_at(const std::vector<Rack>& racks, Share most_each) {
     return room;
 }
 
-// What each rack gets. If no rack may hold more than one replica of each partition and that is
-// enough, fine; else no more than two, and so on. Each then holds one less at least, or all that it
-// has room for, so that as few pairs of replicas as can be share a rack; between the two, and only
-// there, weights decide.
+// Returns each rack's share. First finds the lowest limit of replicas per partition and rack that
+// leaves room for all: one, else two, and so on. Each rack then holds at least one less than that,
+// or all that it has room for, so that the fewest pairs of replicas share a rack. Weights decide
+// only between those two bounds.
 std::vector<Share> divide_over_racks(Share total, Share each, const std::vector<Rack>& racks) {
     Share most = each;
     while (room_at(racks, most) < total) {
@@ -86,8 +86,8 @@ std::uint32_t share_ceil(Share share, Share one) {
     return static_cast<std::uint32_t>((share - kShareError + one - 1) / one);
 }
 
-// Whoever would be beyond a limit is fixed there, and the others divide again. The limits that take
-// more away go first: fixing those can only bring the others nearer to theirs.
+// Fixes each portion that would pass a limit at that limit, and divides the rest again. The side
+// with the larger excess goes first: fixing it can only bring the others nearer to their limits.
 std::vector<Share> divide(Share total, const std::vector<Portion>& portions) {
     std::vector<bool> fixed(portions.size());
     std::vector<Share> shares(portions.size());

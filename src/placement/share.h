@@ -4,12 +4,12 @@
 //   - a node holds one replica of a partition at most;
 //   - racks: of each partition, a rack holds as few replicas as can be, so a rack with many nodes
 //     gets less than its weight, and the others get more;
-//   - but nobody gets more than (1 + epsilon) times what its weight alone would give it, whatever
-//     becomes of the racks: the last node of a rack must not drown in what its neighbours held.
+//   - but no node gets more than (1 + epsilon) times what its weight alone would give it, whatever
+//     that means for the racks: the last node of a rack must not inherit all its neighbours' load.
 //
-// Whole numbers next to these shares can always be reached, with the replicas of each partition
-// spread over the racks as evenly as the shares are: the shares themselves, taken as fractions, are
-// such a placement, and a flow with fractions has one without.
+// A placement with these shares, rounded up or down, always exists, and spreads each partition over
+// the racks as evenly as the shares do. The shares themselves are such a placement in fractions,
+// and where a fractional flow exists, an integral one does too.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +20,10 @@ namespace distkv::placement {
 // In units of 2^-24 replicas; signed, since differences are what matters.
 using Share = std::int64_t;
 inline constexpr Share kReplica = Share{1} << 24U;
-// Rounding in here makes errors far below this, so shares that are as near to each other are equal.
+// Shares this close to each other count as equal. Rounding errors here are far smaller.
 inline constexpr Share kShareError = Share{1} << 14U;
 
-// The whole numbers of replicas (or of anything) on both sides of a share; the same, if it is one.
+// Round a share down or up to whole replicas (or units of `one`). A whole share stays as it is.
 [[nodiscard]] std::uint32_t share_floor(Share share, Share one = kReplica);
 [[nodiscard]] std::uint32_t share_ceil(Share share, Share one = kReplica);
 
@@ -33,8 +33,8 @@ struct Portion {
     Share high = 0;
 };
 
-// Divides `total` in proportion to the weights, each within its limits. What the highs cannot hold
-// is left over, and what the lows ask beyond `total` is not there: callers do not ask for that.
+// Divides `total` in proportion to the weights, keeping each portion within its limits. `total`
+// must lie between the sum of the lows and the sum of the highs.
 std::vector<Share> divide(Share total, const std::vector<Portion>& portions);
 
 struct ShareQuestion {
@@ -44,11 +44,11 @@ struct ShareQuestion {
     };
     std::vector<Node> nodes;
     std::uint64_t partitions = 0;
-    std::uint64_t replicas = 0;  // Of each; no more than nodes.
+    std::uint64_t replicas = 0;  // Per partition; at most the number of nodes.
     std::uint32_t epsilon_percent = 0;
 };
 
-// Of each node. They add up to partitions * replicas.
+// Returns each node's share. The shares add up to partitions * replicas.
 std::vector<Share> shares_of(const ShareQuestion& question);
 
 }  // namespace distkv::placement

@@ -11,8 +11,8 @@ constexpr std::size_t kSlices = 8;
 
 using Table = std::array<std::uint16_t, 256>;
 
-// kTables[n][byte]: what a byte contributes that has n more bytes behind it. With one table each
-// byte waits for the one before it; with eight, eight look-ups run side by side.
+// kTables[n][byte]: the contribution of a byte that is followed by n more. With one table each byte
+// waits for the one before it; with eight, eight look-ups run side by side.
 constexpr std::array<Table, kSlices> make_tables() {
     std::array<Table, kSlices> tables{};
     for (std::uint32_t byte = 0; byte < 256; ++byte) {

@@ -1,8 +1,8 @@
 // Which slot a key is in, and which partition a slot is in.
 //
 // The slot is what Redis Cluster computes: CRC16 (XMODEM) of the key, modulo 16384. If the key has
-// a {hash tag}, a '{' and, behind it, a '}' with something in between, only that something counts;
-// so a client can keep keys together, and those that know Redis Cluster already do.
+// a {hash tag}, that is, a non-empty text between a '{' and the next '}', only the tag is hashed.
+// So a client can keep keys together, as Redis Cluster clients already do.
 //
 // A keyspace's ring of slots is cut into equal partitions, a power of two of them, so that doubling
 // their number cuts each in two and moves no slot elsewhere.
@@ -21,7 +21,7 @@ namespace distkv::placement {
 // A partition of a keyspace, counted from 0 in the order of its slots.
 using PartitionId = base::Id<struct PartitionTag>;
 
-// CRC16 with the polynomial 0x1021 and nothing before or after it: of "123456789" it is 0x31c3.
+// CRC16 with polynomial 0x1021, initial value 0 and no final xor. "123456789" gives 0x31c3.
 [[nodiscard]] std::uint16_t crc16(base::ByteView bytes);
 
 // The part of a key that decides its slot.
@@ -31,7 +31,7 @@ using PartitionId = base::Id<struct PartitionTag>;
     return {crc16(hashed_part(key)) % model::kSlots};
 }
 
-// Whether a keyspace can be cut into so many.
+// Whether a keyspace can have this number of partitions.
 [[nodiscard]] constexpr bool can_cut_into(std::uint64_t partitions) {
     return std::has_single_bit(partitions) && partitions <= model::kSlots;
 }
