@@ -73,7 +73,7 @@ void AddressBook::learn(const std::vector<Seat>& seats) {
 void AddressBook::learn(const Seat& seat) {
     Known& known = known_[seat.node];
     known.replica = std::max(known.replica, seat.replica);
-    // Whoever says less, or what is older, knows less than somebody before.
+    // Ignore a seat without an endpoint, or one that is not newer than the known one.
     if (seat.endpoint.empty() || (!known.endpoint.empty() && seat.said <= known.said)) {
         return;
     }
@@ -92,8 +92,8 @@ void AddressBook::learn_from_copy() {
             known_.erase(node);
             continue;
         }
-        // What was noted before this start may be newer than what the copy begins with, or older.
-        // Both are tried by turns, until the node has been heard of.
+        // An endpoint saved before this start may be newer or older than the one in the copy. Both
+        // are tried in turn, until there is news of the node.
         if (const auto noted = known_.find(node);
             noted != known_.end() && noted->second.said == time::Hlc{}) {
             noted->second.said = member.said;

@@ -1,9 +1,9 @@
-// Where replicas live: as the copy of the directory says, and as others have said. A node that has
-// just joined, or was away while others joined, must be able to answer a leader that its copy does
-// not know; else it would never hear of it. And nodes move: the directory cannot hear of that while
-// a majority of its voters do not find each other, so they tell each other (grapevine.h).
+// Where replicas live, according to the directory's copy and to other nodes. A node that has just
+// joined, or was away while others joined, must be able to answer a leader that its copy does not
+// know; otherwise the copy would never catch up. Nodes also change addresses. The directory cannot
+// record that while a majority of its voters cannot connect, so nodes gossip it (grapevine.h).
 //
-// What a node said last of itself is right, whoever passes it on.
+// A node's latest statement about itself wins, whichever node passes it on.
 #pragma once
 
 #include <map>
@@ -20,31 +20,31 @@ class AddressBook {
 public:
     AddressBook(world::World& world, const DirectoryCopy& copy) : world_(world), copy_(copy) {}
 
-    // Nothing: not known (yet).
+    // Returns nullopt if the replica is not known (yet).
     [[nodiscard]] std::optional<world::Address> address_of(base::GroupId group,
                                                            raft::ReplicaId replica) const;
 
-    // Of all nodes that are known here and not removed, this one included.
+    // Returns the seats of all known nodes that are not removed, including this one.
     [[nodiscard]] std::vector<Seat> seats() const;
 
-    // All other nodes that anybody has told of, ascending.
+    // Returns all other known nodes that are not removed, ascending.
     [[nodiscard]] std::vector<base::NodeId> others() const;
 
-    // What another node says, or what this one noted before it was started again.
+    // Takes seats from another node, or those that this one saved before a restart.
     void learn(const std::vector<Seat>& seats);
 
-    // Takes over what the copy says, and forgets who was removed.
+    // Takes the addresses from the copy, and forgets removed nodes.
     void learn_from_copy();
 
-    // Another one: there is news.
+    // Changes whenever there is news.
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
 private:
     struct Known {
-        raft::ReplicaId replica;  // Of the directory's group.
+        raft::ReplicaId replica;  // Its replica of the directory's group.
         std::string endpoint;
         time::Hlc said;
-        std::string otherwise;  // Where it may be as well: see learn_from_copy().
+        std::string otherwise;  // An alternative endpoint: see learn_from_copy().
     };
 
     void learn(const Seat& seat);

@@ -25,13 +25,13 @@ namespace {
 constexpr std::uint8_t kVersion = 2;
 constexpr time::Duration kPatienceOfOne = 2s;
 constexpr time::Duration kAskAgainAfter = 1s;
-constexpr time::Duration kBusyAtLeast = 1s;  // Between two partitions.
+constexpr time::Duration kBusyAtLeast = 1s;  // The least pause between two partitions.
 
-// A replica that has not summed up by then is left out; one that does not answer, sooner.
+// A replica without a sum after kPatience is left out; a silent one already after kSilentFor.
 constexpr time::Duration kPatience = 10min;
 constexpr time::Duration kSilentFor = 10s;
 
-// Of the group as it is, or as it is wanted: a majority must be one of both.
+// Counts the present or the wanted voters, whichever are more: a majority must hold for both.
 std::size_t voters_of(const directory::Partition& partition) {
     const auto voting = std::ranges::count_if(partition.replicas, [](const auto& at) {
         return at.second.role != directory::Role::kNone &&
@@ -116,7 +116,7 @@ Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) 
     const auto answer = co_await calls_.ask({node, {0}}, peer::Service::kAudits,
                                             std::move(question).take(), kPatienceOfOne);
     if (!answer && answer.error().code != Errc::kNotFound) {
-        // Also a question that was not even sent: whoever is dead must not be waited for.
+        // Even if the question was never sent: the audit must not wait for a dead node.
         co_return base::fail(Errc::kUnknown, answer.error().detail);
     }
     if (CO_TRY(answer).empty()) {
@@ -154,9 +154,8 @@ Task<Sums> Auditor::gather(GroupId group, std::uint64_t index) {
                 missing.erase(id);
             }
         }
-        // Who still lacks a sum may be waiting for a snapshot from the very replica that is
-        // damaged: it is not waited for once the others have decided, nor much longer than a
-        // majority took.
+        // A replica without a sum may be waiting for a snapshot from the damaged one. So stop
+        // waiting once the others have decided, and never wait much longer than a majority took.
         if (is_settled(sums, voters)) {
             break;
         }

@@ -1,13 +1,12 @@
-// Compares the replicas of the partitions that this node leads, one after the other, for ever: a
-// disk may say that all is well and give back something else, and software has bugs.
+// Keeps comparing the replicas of the partitions that this node leads, one partition at a time. A
+// disk may return wrong data without an error, and software has bugs.
 //
-// A replica that differs from a majority of its group is given up: it counts as lost, and another
-// one is filled from the others in its place. Where no majority agrees, it stays and people are
-// told: it may be damaged, but it still votes, and without its vote the group might decide nothing
-// any more.
+// A replica that differs from a majority of its group is reported as lost, and is replaced by a new
+// one filled from the others. If no majority agrees, the auditor only logs an error. The replica
+// may be damaged, but it still votes, and without its vote the group might be unable to commit.
 //
-// A question (Service::kAudits): byte version, 1; varint group; varint index. The answer:
-// partition/sum.h; nothing: it has not summed up yet.
+// A question (Service::kAudits): byte version, 2; varint group; varint index. The answer is a sum
+// (partition/sum.h), or empty if the replica has not computed it yet.
 #pragma once
 
 #include <optional>
@@ -19,18 +18,18 @@
 namespace distkv::control {
 
 struct AuditCounts {
-    std::uint64_t compared = 0;  // Partitions of which all replicas were equal.
-    std::uint64_t replaced = 0;  // Replicas.
+    std::uint64_t compared = 0;  // Partitions whose replicas were all equal.
+    std::uint64_t replaced = 0;  // Replicas reported as lost.
     std::uint64_t undecided = 0;
 };
 
 class Auditor {
 public:
-    // Each partition is compared so often.
+    // `every` is the interval at which each partition is compared.
     Auditor(world::World& world, shard::Host& host, peer::Calls& calls,
             partition::Partitions& partitions, DirectoryClient& client, time::Duration every);
 
-    // Until it is ended.
+    // Runs until it is cancelled.
     world::Task<void> run();
 
     [[nodiscard]] const AuditCounts& counts() const { return counts_; }
@@ -40,7 +39,7 @@ private:
     [[nodiscard]] std::optional<base::GroupId> next_led(base::GroupId after) const;
     world::Task<base::Result<void>> compare(base::GroupId group);
     world::Task<Sums> gather(base::GroupId group, std::uint64_t index);
-    // kRetry: not yet; kNotFound: not any more; kUnknown: it does not answer.
+    // kRetry: the sum is not ready yet. kNotFound: it is gone. kUnknown: the node does not answer.
     world::Task<base::Result<partition::Sum>> ask(base::NodeId node, base::GroupId group,
                                                   std::uint64_t index);
     world::Task<base::Result<void>> judge(base::GroupId group, const Sums& sums);

@@ -34,7 +34,7 @@ raft::ReplicaId better_leader(const Leadership& now) {
     if (next != raft::kNobody || !now.damaged) {
         return next;
     }
-    // Who leaves as well can still give the next ones what there is.
+    // The leader is damaged. Even a voter that is leaving can send snapshots to the next ones.
     return nearest(now.others, [](const Voter&) { return true; });
 }
 

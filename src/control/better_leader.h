@@ -1,4 +1,4 @@
-// Who should lead a group instead of the voter that does. Pure.
+// Chooses the voter that should take over from a group's leader. Pure.
 #pragma once
 
 #include <vector>
@@ -10,24 +10,24 @@ namespace distkv::control {
 
 struct Voter {
     raft::ReplicaId id;
-    bool stays = false;  // The directory wants it, and its node has no reason to lead nothing.
+    bool stays = false;  // The directory wants it, and its node is active and has no Excuse.
     bool can = false;    // It is up, it has caught up, and its clock is right.
     time::Duration away{};
 };
 
-// As the leader sees it.
+// The group as its leader sees it.
 struct Leadership {
-    raft::ReplicaId preferred;  // By the directory. kNobody: whoever.
-    bool stays = false;         // The leader itself, as above.
+    raft::ReplicaId preferred;  // By the directory. kNobody: no preference.
+    bool stays = false;         // Voter::stays, for the leader itself.
     bool clock_is_right = true;
-    bool damaged = false;  // It cannot give its state to others.
-    // The leader leaves the group, but its node could lead on; and who takes its place does not
-    // vote yet.
+    bool damaged = false;  // The leader cannot make a snapshot of its state.
+    // The leader is leaving the group, but its node could go on leading, and its replacement does
+    // not vote yet.
     bool awaits_successor = false;
     std::vector<Voter> others;
 };
 
-// kNobody: the leader had better stay.
+// Returns kNobody if the leader should stay.
 [[nodiscard]] raft::ReplicaId better_leader(const Leadership& now);
 
 }  // namespace distkv::control

@@ -19,7 +19,7 @@ ClusterView::ClusterView(const directory::State& state, const Hails& hails,
     add_keyspaces(hails);
 }
 
-// Who is still joining is given nothing, and who was removed is none: what it had counts as gone.
+// Leaves out joining nodes, which get nothing, and removed ones, whose replicas count as gone.
 void ClusterView::add_members() {
     for (const auto& [node, member] : state_.contents().members) {
         const bool drains = member.state == directory::MemberState::kDraining;
@@ -54,7 +54,7 @@ void ClusterView::add_keyspaces(const Hails& hails) {
             for (const auto& [replica_id, replica] : partition.replicas) {
                 (replica.is_wanted() ? part.replicas : part.leaving).push_back(replica.node);
             }
-            // By its home: else each death would have homes moved, and each return again.
+            // Plan by the usual leader. Otherwise each death and each return would change it.
             const NodeId leader = usual_leader_of(partition).value_or(hails.leader_of(group));
             if (std::ranges::find(part.replicas, leader) != part.replicas.end()) {
                 part.leader = leader;
@@ -95,9 +95,9 @@ std::map<NodeId, std::size_t> ClusterView::moves_by_node() const {
 bool ClusterView::may_place(GroupId group, const placement::Move& move) const {
     const directory::Partition& partition = *state_.find(group);
     if (move.to && directory::holds_any(partition, *move.to)) {
-        return false;  // What it has is still to go.
+        return false;  // The target's old replica has not gone yet.
     }
-    // Where who was to come has died, who is to go waits for another one.
+    // If a joining replica has died, the leaving one waits for another, so allow that move.
     const bool is_short = !directory::is_adding(partition) &&
                           directory::wanted_voters(partition) < state_.replicas_wanted(partition);
     return (!directory::is_changing(partition) || is_short) &&

@@ -12,7 +12,7 @@ namespace distkv::control {
 
 class ClusterView {
 public:
-    // The nodes of a region, and the branches there; or all nodes, and what may stand anywhere.
+    // Covers a region's nodes and branches; without a region, all nodes and regionless keyspaces.
     ClusterView(const directory::State& state, const Hails& hails, directory::RegionId region = {});
 
     [[nodiscard]] const placement::Cluster& cluster() const { return cluster_; }
@@ -24,15 +24,15 @@ public:
 
     [[nodiscard]] base::GroupId group_of(const placement::PartitionName& name) const;
 
-    // Replicas that come to a node, or have not gone from it yet.
+    // Counts, for each node, the replicas that are joining or leaving.
     [[nodiscard]] std::map<base::NodeId, std::size_t> moves_by_node() const;
 
-    // Nothing is in the way of this move: neither another one, unless it cannot end by itself, nor
-    // a replica that has not gone yet from where the new one would be.
+    // Whether the move can start now. It waits for any other change, unless that cannot end by
+    // itself, and until the target node's old replica has gone.
     [[nodiscard]] bool may_place(base::GroupId group, const placement::Move& move) const;
     [[nodiscard]] directory::Place place(base::GroupId group, const placement::Move& move) const;
 
-    // Nothing: it is so already, or must wait.
+    // Returns nullopt if that replica is already preferred, or the transfer must wait.
     [[nodiscard]] std::optional<directory::PreferLeader> prefer(
         base::GroupId group, const placement::Transfer& transfer) const;
 

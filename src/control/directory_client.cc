@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPatienceOfOne = 1s;  // With one node; the next one may know better.
+constexpr time::Duration kPatienceOfOne = 1s;  // Per node; the next one may know better.
 constexpr time::Duration kAgainAfter = 60ms;
 constexpr time::Duration kRenewEvery = 500ms;
 
@@ -59,7 +59,7 @@ std::uint64_t DirectoryClient::leads_in_term() const {
     return group != nullptr && group->core.role() == raft::Role::kLeader ? group->core.term() : 0;
 }
 
-// ---- what others are asked
+// ---- Asking other nodes
 
 Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::Budget budget) {
     const base::Bytes question = encode(Submit{command});
@@ -93,7 +93,7 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
         }
         next = reply ? reply->ask_instead : leader();
         if (!reply && reply.error().code == Errc::kUnknown) {
-            next = NodeId{};  // Whoever does not answer may not lead any more.
+            next = NodeId{};  // A node that does not answer may no longer lead.
         }
         co_await world_.sleep_for(kAgainAfter);
     }
@@ -164,7 +164,7 @@ NodeId DirectoryClient::anybody() {
     return known.empty() ? NodeId{} : known[world_.rng().below(known.size())];
 }
 
-// ---- what is asked here
+// ---- Answering other nodes
 
 Task<Result<base::Bytes>> DirectoryClient::serve(NodeId from, base::Bytes question) {
     Question asked = CO_TRY(decode_question(question));
@@ -207,8 +207,7 @@ Task<Result<Answer>> DirectoryClient::propose(directory::Command command) {
         CO_TRY(co_await catch_up());  // The copy of a new leader may be old.
         CO_TRY(directory::check_feature_level(state(), command));
     }
-    // A command that replicas cannot decode would stop all of them, so it is refused before the
-    // log.
+    // A command that replicas cannot decode would stop all of them, so it must not reach the log.
     const base::Bytes encoded = directory::encode(command);
     CO_TRY(readable(encoded));
     const raft::Position at = CO_TRY(co_await host_.propose(kDirectoryGroup, raft::Body(encoded)));

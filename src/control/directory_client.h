@@ -1,5 +1,5 @@
-// The directory as every actor of a node uses it: reads of the copy that is here, commands to
-// whoever leads, and what other nodes ask about it.
+// A node's access to the directory: reads the local copy, sends commands to the leader, and answers
+// other nodes' questions about it.
 #pragma once
 
 #include <functional>
@@ -18,7 +18,7 @@ using directory::kDirectoryGroup;
 
 class DirectoryClient {
 public:
-    // Answers Service::kDirectory from now on. `hailed` hears what other nodes say of themselves.
+    // The constructor starts serving Service::kDirectory. `hailed` gets the hails of other nodes.
     using Hailed = std::function<void(base::NodeId, const Hail&)>;
     DirectoryClient(world::World& world, shard::Host& host, peer::Calls& calls,
                     clock::DurableClock& clock, DirectoryCopy& copy, AddressBook& addresses,
@@ -28,31 +28,30 @@ public:
     [[nodiscard]] DirectoryCopy& copy() { return copy_; }
     [[nodiscard]] AddressBook& addresses() { return addresses_; }
 
-    // Has the directory do it, wherever it is led, and asks again what was not answered: commands
-    // bear a repetition. Errors are the directory's own; kUnknown, kRetry: the budget is spent, and
-    // it may have happened or not. The answer to a Join also has the node's replica in the
+    // Sends the command to the directory's leader, and retries without an answer: commands are safe
+    // to repeat. kUnknown, kRetry: the budget is spent, and it may or may not have happened. Other
+    // errors are the directory's own. The answer to a Join includes the node's replica in the
     // directory's group.
     world::Task<base::Result<directory::Answer>> submit(directory::Command command,
                                                         time::Budget budget);
 
-    // The copy is at least as new as the directory was when this was called.
+    // Waits until the copy is at least as new as the directory was at the call.
     world::Task<base::Result<void>> catch_up();
     world::Task<base::Result<void>> catch_up(time::Budget budget);
 
-    // Renews the permission of homes (directory_copy.h), until it is ended.
+    // Keeps renewing the permission of homes (directory_copy.h), until it is cancelled.
     world::Task<void> keep_current();
 
     // catch_up() has succeeded since this process started, and the copy has not gone back since.
     [[nodiscard]] bool is_fresh() const { return fresh_in_life_ == copy_.life(); }
 
-    // This node leads the directory's group. In which term; 0: it does not.
+    // Returns the term in which this node leads the directory's group; 0 if it does not lead.
     [[nodiscard]] std::uint64_t leads_in_term() const;
 
-    // Tells a node what there is to tell of this one, and learns whom it knows. It answers what its
-    // clocks showed.
+    // Sends a hail to a node, and learns the seats that it knows. Returns its clock readings.
     world::Task<base::Result<ClockFacts>> hail(base::NodeId node, Hail hail);
 
-    // Whom to ask as long as the copy knows nobody.
+    // Sets the nodes to ask while no others are known.
     void set_contacts(std::vector<base::NodeId> contacts) { contacts_ = std::move(contacts); }
 
 private:

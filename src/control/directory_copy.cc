@@ -8,7 +8,7 @@ namespace distkv::control {
 
 namespace {
 
-// Whoever proposes looks when its command has been applied; only a few others come in between.
+// A proposer fetches its answer right after the command is applied, so few others come in between.
 constexpr std::size_t kAnswersMax = 1024;
 
 }  // namespace

@@ -1,7 +1,7 @@
 // This node's copy of the directory, as far as its replica of the directory's group has applied it.
 //
-// Within one life a copy only becomes newer. A replica that starts anew (after a start, or because
-// damage was found) goes back to what it has flushed and comes forward again: another life.
+// Within one life a copy only becomes newer. When the replica restarts (with the process, or after
+// damage was found), it goes back to what it has flushed and catches up again: that is a new life.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +14,7 @@
 
 namespace distkv::control {
 
-// A read of the directory permits the homes that it names to answer for so long after it began.
+// A read of the directory permits the homes that it names to answer for this long from its start.
 // That outlasts an election of the directory between the farthest places on Earth: 4.2 s of silence
 // and four round trips of 350 ms, beside the pauses between reads.
 inline constexpr time::Duration kDirectoryPermission = std::chrono::seconds(8);
@@ -28,23 +28,23 @@ public:
     [[nodiscard]] const directory::State& state() const { return state_; }
     [[nodiscard]] std::uint64_t life() const { return life_; }
 
-    // Of formats that everybody can read, as far as is known here (model/feature_level.h).
+    // The level of the formats that all nodes can read, as known here (model/feature_level.h).
     [[nodiscard]] std::uint64_t feature_level() const {
         return std::max<std::uint64_t>(1, state_.cluster().feature_level);
     }
     [[nodiscard]] world::Signal::Wait changed() { return changed_.wait(); }
 
-    // What became of the command at this index; nothing when that is long ago, or was not here.
+    // Returns the result of the command at this index; nullopt if too old, or not applied here.
     [[nodiscard]] std::optional<base::Result<directory::Answer>> answer_at(
         std::uint64_t index) const;
 
-    // The copy has all that the directory had decided at that moment.
+    // Notes that the copy has all that the directory had decided at that moment.
     void note_current(time::MonoTime at) {
         permits_until_ = std::max(permits_until_, at + kDirectoryPermission);
     }
     [[nodiscard]] bool permits(base::GroupId home, std::uint64_t epoch, time::MonoTime now) const;
 
-    // Of the machine.
+    // These three are for DirectoryMachine only.
     void begin_anew();
     void replace(directory::State state);
     void apply(std::uint64_t index, const directory::Command& command);
@@ -53,7 +53,7 @@ private:
     directory::State state_;
     std::uint64_t life_ = 1;
     time::MonoTime permits_until_ = time::MonoTime::min();
-    std::map<std::uint64_t, base::Result<directory::Answer>> answers_;  // Of the last few.
+    std::map<std::uint64_t, base::Result<directory::Answer>> answers_;  // The last few, by index.
     world::Signal changed_;
 };
 

@@ -1,4 +1,4 @@
-// What the entries of the directory's group are applied to: commands, in the order of the log.
+// The state machine of the directory's group: applies commands to the copy, in log order.
 #pragma once
 
 #include "control/directory_copy.h"
@@ -12,8 +12,8 @@ public:
                      std::uint64_t level_known)
         : BlobMachine(world, std::move(path)), copy_(copy), level_known_(level_known) {}
 
-    // kInvalid, kCorrupt: a command that this node does not know. To leave it out would make this
-    // copy another one than everybody else's, so the node cannot go on.
+    // kInvalid, kCorrupt: this node does not know a command. Skipping it would make this copy
+    // differ from all others, so the node cannot go on.
     base::Result<void> apply(std::span<const raft::Entry> entries,
                              const shard::Mark& after) override;
 

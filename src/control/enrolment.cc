@@ -15,13 +15,13 @@ namespace {
 constexpr time::Duration kPatience = 5s;
 constexpr time::Duration kAgainAfter = 200ms;
 
-// The first that the directory gives.
+// The first replica id that the directory issues.
 constexpr raft::ReplicaId kFirstReplica{1};
 
 }  // namespace
 
 Task<Result<void>> Enrolment::run() {
-    // What the clock begins with is above all that an earlier life has stamped.
+    // The clock's incarnation is above all stamps of earlier lives.
     client_.addresses().learn({{.node = world_.node(),
                                 .replica = {},
                                 .endpoint = options_.info.endpoints.peer,
@@ -50,11 +50,11 @@ Task<Result<void>> Enrolment::run() {
     co_return Result<void>();
 }
 
-// It may have come back at another address, or with another program. Said at each start, also when
-// the directory seems to know it: what was said before may still be on its way there, and if that
-// named a later program, everybody would count on more than this one knows.
+// Reports this node's address and software, which may have changed. It does so at each start, even
+// if the directory seems to know them. An earlier report may still be on its way, and if that named
+// newer software, the cluster would count on features that this one lacks.
 Task<Result<void>> Enrolment::update() {
-    // Above what was said before, whoever said it, and by whatever clock.
+    // Stamp it above the last known report, whatever clock stamped that one.
     time::Hlc said = CO_TRY(co_await clock_.stamp());
     if (const directory::Member* const known = client_.state().find(world_.node())) {
         said = std::max(said, time::Hlc{known->said.word + 1});
@@ -69,7 +69,7 @@ Task<Result<void>> Enrolment::update() {
         const auto placed =
             co_await client_.submit(directory::AddRegion{options_.region, options_.place},
                                     time::Budget::starting(world_.mono_now(), kPatience));
-        if (!placed) {  // A node serves as well without.
+        if (!placed) {  // The node can serve without it.
             world_.log().warn("region_not_placed", {{"why", placed.error().detail}});
         }
     }
@@ -95,7 +95,7 @@ Task<Result<void>> Enrolment::found() {
                                       .witness = false,
                                       .membership = {.voters = {{.id = kFirstReplica}}}}));
     }
-    // Others may lead it long since.
+    // The cluster may have been founded long ago, and have another leader.
     if (client_.leads_in_term() == 0 || client_.state().exists()) {
         co_return Result<void>();
     }
@@ -124,7 +124,7 @@ Task<Result<void>> Enrolment::join() {
     co_return co_await take_seat(answer.replica);
 }
 
-// The answer was made after this process had started, so it is new enough to create by.
+// The answer was made after this process started, so it is new enough to create a replica from.
 Task<Result<void>> Enrolment::take_seat(raft::ReplicaId replica) {
     if (is_lost()) {
         const directory::Answer answer = CO_TRY(co_await client_.submit(

@@ -1,5 +1,5 @@
-// How a node comes into the cluster: the first one founds the directory alone, every other one asks
-// to be let in. Done again at each start; whoever belongs to the cluster already is told so.
+// How a node enters the cluster: the first one founds the directory alone, and every other one asks
+// to join. This runs at each start, and is harmless for a node that is already a member.
 #pragma once
 
 #include <optional>
@@ -11,12 +11,12 @@
 namespace distkv::control {
 
 struct EnrolmentOptions {
-    directory::Incarnation incarnation;  // Of the data directory.
+    directory::Incarnation incarnation;  // Identifies the data directory.
     std::string region;
-    std::string place;  // Coordinates of the region; empty: what is known of it stays.
+    std::string place;  // The region's coordinates; empty: keep the known ones.
     directory::MemberInfo info;
 
-    // Of the cluster's very first node: what it founds. Its fields about the node are filled in.
+    // Set only on the cluster's very first node. Enrolment fills in the fields about the node.
     std::optional<directory::Bootstrap> founds;
 };
 
@@ -30,8 +30,8 @@ public:
           client_(client),
           options_(std::move(options)) {}
 
-    // Returns when the copy of the directory that is here knows this node, and where it is now.
-    // kInvalid: it is not wanted, and will never be.
+    // Returns when the local copy of the directory knows this node, and its address is reported.
+    // kInvalid: the cluster refuses this node for good.
     world::Task<base::Result<void>> run();
 
 private:

@@ -1,12 +1,12 @@
-// Why a node had better lead nothing for now. While there is a reason, its groups go to whoever has
-// none, and come back afterwards. Others hear of it with each hail.
+// Reasons why a node should lead nothing for now. While it has one, its groups move to leaders that
+// have none; they come back afterwards. Each hail carries the node's excuses.
 #pragma once
 
 #include <cstdint>
 
 namespace distkv::control {
 
-// Each is one bit on the wire, so a number is never used again for something else.
+// Each is one bit on the wire, so a number must never be reused.
 enum class Excuse : std::uint8_t {
     kLeaves = 0,  // It is about to stop.
     kNoRoom = 1,  // Its disk is nearly full.
@@ -17,7 +17,7 @@ public:
     Excuses() = default;
     explicit Excuses(std::uint64_t bits) : bits_(bits) {}
 
-    // One that this version does not know counts as well.
+    // Also counts excuses that this version does not know.
     [[nodiscard]] bool any() const { return bits_ != 0; }
     [[nodiscard]] bool has(Excuse why) const { return (bits_ & bit(why)) != 0; }
     void set(Excuse why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }

@@ -85,7 +85,7 @@ time::Duration Failovers::silence_of(const directory::Partition& partition) cons
         }
     }
     std::ranges::sort(voters);
-    // The voters of a group that is changing may be others than it has reported.
+    // The voters of a changing group may differ from the reported ones.
     return voters.empty() || directory::is_changing(partition) ? longest
                                                                : voters[voters.size() / 2];
 }
@@ -163,7 +163,7 @@ Task<void> Failovers::decide(Survivors survivors) {
     co_await commands.join();
 }
 
-// The next round sees what has come of it.
+// Only logs a failure: the next round sees the outcome.
 Task<void> Failovers::submit(directory::Command command) {
     const auto answer = co_await parts_.directory.submit(
         std::move(command), time::Budget::starting(parts_.world.mono_now(), kCommandPatience));

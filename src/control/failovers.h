@@ -5,7 +5,7 @@
 //     its permission has run out; the foremost branch is known       ──► directory: MoveHome
 //
 // succession.h has the rules. Both commands name the epoch, so a leader with an old view changes
-// nothing, and the next leader goes on from what the directory says.
+// nothing, and the next leader continues from the directory's state.
 #pragma once
 
 #include <map>
@@ -30,7 +30,7 @@ public:
     // Answers Service::kSurvivors from now on; the question is empty.
     explicit Failovers(const Parts& parts);
 
-    // Until it is ended.
+    // Runs until it is cancelled.
     world::Task<void> run();
 
     // Asks all nodes that are not silent about the branches that they lead.

@@ -71,7 +71,7 @@ Task<void> Grapevine::exchange(NodeId node) {
 }
 
 Task<Result<base::Bytes>> Grapevine::serve(NodeId from, base::Bytes question) {
-    // Before the answer is sent: it may be the first that goes to where the asker is now.
+    // Learn the news first: the answer may need the asker's new address.
     take(from, CO_TRY(decode_news(question)));
     co_return encode(own());
 }

@@ -1,7 +1,7 @@
-// Nodes tell each other the news (news.h): at once when somebody is at another place, else now and
-// then. So nodes that have moved find each other again though the directory cannot agree on
-// anything, as long as each reaches one that somebody else reaches, too. And people learn whom each
-// node hears, which tells a node that is gone from a link that is cut.
+// Nodes gossip their news (news.h): at once when an address has changed, otherwise periodically. So
+// nodes that have moved find each other again even without a quorum of the directory, as long as
+// each reaches a node that another one reaches too. Operators also learn which nodes each node
+// hears, which tells a dead node from a cut link.
 #pragma once
 
 #include <functional>
@@ -17,25 +17,25 @@ namespace distkv::control {
 
 class Grapevine {
 public:
-    // Answers Service::kNews from now on. `hears`: whom this node hears.
+    // Serves Service::kNews from now on. `hears` returns the nodes that this node hears.
     Grapevine(world::World& world, peer::Calls& calls, AddressBook& addresses,
               std::function<std::vector<base::NodeId>()> hears);
 
-    // Until it is ended.
+    // Runs until it is cancelled.
     world::Task<void> run();
 
     void set_disk(const DiskUse& disk) { disk_ = disk; }
 
-    // What a node, this one included, told last; nothing: it has not since this one was started.
+    // The latest news from a node, or from this one. last_of() is null if none came since startup.
     struct Last {
         News news;
-        time::MonoTime hears_since{};  // The same nodes as now.
+        time::MonoTime hears_since{};  // Since when news.hears has been unchanged.
     };
     [[nodiscard]] const Last* last_of(base::NodeId node) const;
 
 private:
     struct Told {
-        std::uint64_t revision = 0;  // Of the address book.
+        std::uint64_t revision = 0;  // The address book's revision.
         std::vector<base::NodeId> hears;
         time::MonoTime at{};
     };
@@ -53,8 +53,8 @@ private:
     DiskUse disk_;
     std::map<base::NodeId, Last> last_;
     std::map<base::NodeId, Told> told_;
-    std::set<base::NodeId> asked_;  // Has not answered yet.
-    world::Scope under_way_;        // End first.
+    std::set<base::NodeId> asked_;  // Nodes that have not answered yet.
+    world::Scope under_way_;        // Declared last, so its tasks end before the members they use.
 };
 
 }  // namespace distkv::control

@@ -1,5 +1,5 @@
-// What nodes say of themselves to all others, now and then; and who has been heard lately. So
-// whoever comes to lead the directory knows already who is up, and who leads what.
+// A hail is a node's periodic status message to all others. Every node tracks the hails, so a new
+// leader of the directory already knows which nodes are up, and which groups they lead.
 #pragma once
 
 #include <map>
@@ -30,35 +30,35 @@ public:
           news_(world.scheduler()),
           under_way_(world.scheduler()) {}
 
-    // Hails all others, until it is ended.
+    // Hails all other nodes, until it is cancelled.
     world::Task<void> run(DirectoryClient& client);
 
     void take(base::NodeId from, const Hail& hail);
 
-    // This node had better not lead; or the reason has gone. All others are told at once.
+    // Sets or clears a reason for this node not to lead. All other nodes are told at once.
     void excuse(Excuse why, bool holds);
     [[nodiscard]] Excuses excuses_of(base::NodeId node) const;
 
-    // Whether what is written to the group now finds room on the disks of a majority.
+    // Whether a majority of the group's voters have room on their disks.
     [[nodiscard]] bool has_room(base::GroupId group, const AddressBook& addresses) const;
 
     [[nodiscard]] bool is_up(base::NodeId node) const;
     [[nodiscard]] base::NodeId here() const { return world_.node(); }
     [[nodiscard]] time::MonoTime now() const { return world_.mono_now(); }
 
-    // How long ago this node heard of it; nothing: never since it was started.
+    // Returns the time since that node's last hail; nullopt if none came since startup.
     [[nodiscard]] std::optional<time::Duration> heard_ago(base::NodeId node) const;
 
     // How long a node has answered no hail, directly or by a detour. Nodes get some time to start.
     [[nodiscard]] time::Duration silence_of(base::NodeId node) const;
 
-    // All others that are up and heard without a detour, ascending.
+    // Returns all other nodes that are up and heard without a detour, ascending.
     [[nodiscard]] std::vector<base::NodeId> hears() const;
 
-    // Who says that it leads that group; kNoNode: nobody who is up.
+    // Returns the node that claims to lead the group; kNoNode if no node that is up does.
     [[nodiscard]] base::NodeId leader_of(base::GroupId group) const;
 
-    // How often its leader is asked; nothing: nobody is known to lead.
+    // Returns the request rate at the group's leader; nullopt if no leader is known.
     [[nodiscard]] std::optional<std::uint64_t> requests_per_s(base::GroupId group) const;
 
     [[nodiscard]] const PeerClocks& clocks() const { return clocks_; }
@@ -69,12 +69,12 @@ public:
 private:
     struct Heard {
         time::MonoTime at{};
-        std::map<base::GroupId, std::uint64_t> leads;  // With the requests a second.
+        std::map<base::GroupId, std::uint64_t> leads;  // Each with its requests per second.
         Excuses excuses;
     };
-    // Of a group that is led here.
+    // The request rate of a group that is led here.
     struct Rate {
-        std::uint64_t requests = 0;  // In all, when last looked at.
+        std::uint64_t requests = 0;  // The total at the last sample.
         std::uint64_t per_s = 0;     // Smoothed.
     };
 
@@ -96,11 +96,11 @@ private:
     std::map<base::GroupId, Rate> led_here_;
     std::map<base::NodeId, Heard> heard_;
     std::map<base::NodeId, time::MonoTime> answered_;
-    std::set<base::NodeId> asked_;  // Has not answered yet.
-    Excuses excuses_;               // Of this node.
-    std::set<base::NodeId> full_;   // Whose disk has no room.
-    world::Signal news_;            // Others are to be told now.
-    world::Scope under_way_;        // End first.
+    std::set<base::NodeId> asked_;  // Nodes that have not answered yet.
+    Excuses excuses_;               // This node's own.
+    std::set<base::NodeId> full_;   // Nodes whose disk has no room.
+    world::Signal news_;            // Triggers a round of hails at once.
+    world::Scope under_way_;        // Declared last, so its tasks end before the members they use.
 };
 
 }  // namespace distkv::control

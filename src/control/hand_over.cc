@@ -16,8 +16,8 @@ namespace {
 
 constexpr time::Duration kLookAgainAfter = 20ms;
 
-// What this node leads, and to whom it could go at once; kNobody: to nobody who has caught up yet.
-// Left out is what nobody would take.
+// Returns the best successor for each group led here; kNobody if no candidate has caught up yet.
+// Groups without any candidate are left out.
 std::map<GroupId, raft::ReplicaId> successors(const shard::Host& host, const Successor& how_far) {
     std::map<GroupId, raft::ReplicaId> all;
     for (const GroupId id : host.groups()) {
@@ -48,7 +48,7 @@ std::size_t count_led(const shard::Host& host) {
 }
 
 Task<void> hand_over_one(shard::Host& host, GroupId id, raft::ReplicaId to) {
-    static_cast<void>(co_await host.transfer(id, to));  // Else it is tried again.
+    static_cast<void>(co_await host.transfer(id, to));  // The caller's loop retries.
 }
 
 }  // namespace

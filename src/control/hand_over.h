@@ -1,4 +1,4 @@
-// Before a node stops: others lead what it has led, so that nobody waits for an election.
+// Transfers a node's leaderships before it stops, so that no group has to wait for an election.
 #pragma once
 
 #include <functional>
@@ -8,11 +8,11 @@
 
 namespace distkv::control {
 
-// How far away that replica is; nothing: it would not stay if it led.
+// Returns the distance to that replica; nullopt if it would not remain the leader.
 using Successor = std::function<std::optional<time::Duration>(base::GroupId, raft::ReplicaId)>;
 
-// To the nearest, until this node leads nothing that another voter could lead, or the time is up.
-// Says how many groups it still leads.
+// Transfers each group to the nearest voter, until this node leads nothing that another voter could
+// lead, or until `due`. Returns how many groups it still leads.
 world::Task<std::size_t> hand_over(world::World& world, shard::Host& host, Successor how_far,
                                    time::MonoTime due);
 

@@ -57,7 +57,7 @@ Task<void> Steward::tend(GroupId group) {
     leading_[group].busy = false;
 }
 
-// Whatever it decides, it decides by a copy of the directory that was read since it leads.
+// Decides only from a copy of the directory that was read since this replica became leader.
 Task<Result<void>> Steward::lead(GroupId group, std::uint64_t term) {
     const shard::Group* here = led(group, term);
     if (here == nullptr) {
@@ -142,7 +142,7 @@ Task<Result<void>> Steward::configure(GroupId group) {
     if (partition->cut != time::Hlc{} && !now.is_home()) {
         CO_TRY(partitions_.check_cut(group, partition->cut));
     }
-    partition::GroupState next = now;  // Where its rows stand never changes.
+    partition::GroupState next = now;  // The location of its rows never changes.
     if (!now.is_decided() && client_.copy().feature_level() >= 2) {
         next.own_space = model::space_of(group);
     }
@@ -205,7 +205,7 @@ Task<Result<void>> Steward::report(GroupId group, std::uint64_t term) {
                                     .index = here->core.membership_index(),
                                     .change = change,
                                     .roles = directory::roles_of(here->core.membership())};
-    // A leader before this one may have cut its log, and then names a later place for the same.
+    // An earlier leader that had cut its log may have reported a later index for this membership.
     if (knows(*partition, report.roles)) {
         report.index = std::max(report.index, partition->reported_index);
     }
@@ -213,7 +213,7 @@ Task<Result<void>> Steward::report(GroupId group, std::uint64_t term) {
     co_return Result<void>();
 }
 
-// Nor is anybody asked to stamp whose clock is off.
+// A successor must be a voter that is up and has caught up. Its clock must be right, to stamp.
 bool Steward::may_take_over(const shard::Group& group, ReplicaId id) const {
     const auto at = client_.addresses().address_of(group.id, id);
     return group.core.membership().is_voter(id) && group.core.has_caught_up(id) && at &&
@@ -264,7 +264,7 @@ Leadership Steward::leadership(const shard::Group& group) const {
     return now;
 }
 
-// Returns whether another one leads from now on, or soon.
+// Returns whether a transfer to another leader has begun.
 Task<Result<bool>> Steward::hand_to_better(GroupId group) {
     const shard::Group& here = *host_.find(group);
     const ReplicaId better =
@@ -274,7 +274,7 @@ Task<Result<bool>> Steward::hand_to_better(GroupId group) {
     }
     const directory::Partition* partition = client_.state().find(group);
     if (here.damaged && partition != nullptr && partition->preferred_leader == here.replica) {
-        // Or it would be asked to lead again at once.
+        // Clear the preference, or this replica would be made leader again at once.
         static_cast<void>(CO_TRY(
             co_await submit(directory::PreferLeader{.group = group, .replica = raft::kNobody})));
     }

@@ -10,7 +10,7 @@ using base::NodeId;
 
 namespace {
 
-// Two clocks that pass for right stand no farther apart.
+// The most by which two clocks that count as right can differ.
 constexpr time::Duration kApart = time::SkewLimits{}.lease;
 
 std::string whose(const std::set<NodeId>& off, NodeId here, NodeId there) {

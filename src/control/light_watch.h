@@ -1,7 +1,7 @@
-// Holds what other nodes send against the speed of light: an answer cannot arrive, by our wall,
-// sooner after it was sent, by theirs, than light needs from their region to ours. If it does, a
-// clock is wrong. If even the question and the answer together were too fast, no clock can explain
-// it: then the region is not where its name says, and nothing follows for clocks.
+// Checks other nodes' answers against the speed of light. The time from sending (by their wall
+// clock) to arrival (by ours) cannot be shorter than light needs between the regions. If it is, a
+// clock is wrong. If even the round trip is too fast, no clock error can explain it: then the
+// region is not where its name says, and nothing follows for clocks.
 #pragma once
 
 #include <map>
@@ -23,24 +23,24 @@ public:
 
     struct Answer {
         base::NodeId from;
-        time::WallTime sent;         // By their wall, or a little before.
+        time::WallTime sent;         // By their wall clock; may be a little early.
         time::Duration round_trip;   // Since the question left, by our oscillator.
         time::Duration light_floor;  // Zero: nothing is checked.
     };
-    // Just now. `off`: whose clocks are known to be wrong. What begins is logged once.
+    // Checks an answer that just arrived. `off`: nodes with wrong clocks. Logs each problem once.
     void take(const Answer& answer, const std::set<base::NodeId>& off);
 
     [[nodiscard]] const std::map<base::NodeId, time::LightCounts>& counts() const {
         return monitor_.counts();
     }
-    // Nodes that are nearer than their region.
+    // Returns the nodes that are nearer than their region allows.
     [[nodiscard]] const std::set<base::NodeId>& misplaced() const { return misplaced_; }
 
 private:
     world::World& world_;
-    time::LightMonitor monitor_{time::LightPolicy::kReject};  // It says why.
+    time::LightMonitor monitor_{time::LightPolicy::kReject};  // kReject's error says why.
     std::set<base::NodeId> misplaced_;
-    std::set<base::NodeId> too_early_;  // The last answer was, for certain.
+    std::set<base::NodeId> too_early_;  // Nodes whose last answer certainly came too early.
 };
 
 }  // namespace distkv::control

@@ -1,5 +1,5 @@
 // What the leader of a home does about the other regions: it chooses its standbys, and it hands the
-// home over when the keyspace wants it elsewhere. Nothing is lost by that:
+// home over when the keyspace wants it elsewhere. A handover loses no writes:
 //
 //     old home   ── sealed: no more writes ──► sends what is left ──► directory: MoveHome
 //     new home   ── takes writes, above all stamps of the old one
@@ -24,8 +24,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kNearlyAll = 1s;  // A branch that lags more does not become the home.
-constexpr time::Duration kHandOver = 2s;   // No longer without writes.
-constexpr time::Duration kOthers = 500ms;  // The branches that stay need not be copied anew then.
+constexpr time::Duration kHandOver = 2s;   // The longest that a handover blocks writes.
+constexpr time::Duration kOthers = 500ms;  // The wait for the other branches, to spare them a copy.
 constexpr time::Duration kLook = 5ms;
 constexpr time::Duration kAgainAfter = 10s;
 
@@ -115,7 +115,7 @@ Task<Result<void>> Steward::move_home(GroupId group, std::uint64_t term) {
             world_.mono_now() < leading_[group].move_again) {
             co_return Result<void>();
         }
-        // Only the directory can lift a seal: so it must be there, and still want this.
+        // Only the directory can lift a seal, so check that it is reachable and still wants this.
         CO_TRY(co_await client_.catch_up());
         if (client_.state().find(group) == nullptr || client_.state().home_wanted(group) != to) {
             co_return Result<void>();
@@ -131,7 +131,7 @@ Task<Result<void>> Steward::move_home(GroupId group, std::uint64_t term) {
     co_return moved;
 }
 
-// To itself, when the other one does not take what is left: then it goes on as the home.
+// If the target does not catch up in time, the group hands over to itself, and stays the home.
 Task<Result<void>> Steward::hand_home_over(GroupId group, GroupId to, std::uint64_t term) {
     const time::MonoTime began = world_.mono_now();
     const auto has_all = [this](GroupId branch) {

@@ -1,5 +1,5 @@
-// What nodes tell each other of where all of them are, whom they hear, and how they are, over
-// peer::Calls (Service::kNews). The answer is what the other one has to tell, in the same form:
+// The gossip between nodes, over peer::Calls (Service::kNews): the addresses of all nodes, the
+// nodes that the sender hears, and its disk. The answer is the receiver's news, in the same form:
 //
 //     byte    version, 1
 //     varint  bytes that the node's data take, bytes that its disk has left

@@ -5,7 +5,7 @@
 namespace distkv::control {
 
 Opinion opinion_of(const Sums& sums, std::size_t voters) {
-    // How many agree with it; none with one that is damaged for certain.
+    // Counts the sums equal to this one; 0 if it is certainly damaged.
     const auto agree_with = [&sums](const partition::Sum& one) {
         return one.is_sound()
                    ? std::ranges::count_if(sums, [&](const auto& at) { return at.second == one; })

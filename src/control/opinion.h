@@ -14,15 +14,15 @@ using Sums = std::map<raft::ReplicaId, partition::Sum>;
 struct Opinion {
     partition::Sum right;
     bool all_agree = false;
-    // Sound replicas that agree are more than half of all voters. Without the others the group can
-    // still decide, so those may be given up; sums that come later cannot change this.
+    // The sound replicas that agree are more than half of all voters. The group can commit without
+    // the others, so those may be given up. Later sums cannot change this.
     bool is_decided = false;
 };
 
 // `sums` must not be empty.
 [[nodiscard]] Opinion opinion_of(const Sums& sums, std::size_t voters);
 
-// Some differ, and it is known which.
+// Whether some sums differ, and it is decided which are wrong.
 [[nodiscard]] bool is_settled(const Sums& sums, std::size_t voters);
 
 }  // namespace distkv::control

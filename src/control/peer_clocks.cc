@@ -13,12 +13,12 @@ using base::NodeId;
 
 namespace {
 
-// Within this of true time a clock is right: so two that are right keep to the lease limit.
+// A clock this close to true time is right. So two right clocks stay within the lease limit.
 constexpr time::Duration kGood = time::SkewLimits{}.lease / 2;
 
 constexpr time::Duration kRefusal = time::SkewLimits{}.refusal;
 
-constexpr time::Duration kNoFloor{};  // How far apart nodes are is not known here.
+constexpr time::Duration kNoFloor{};  // The distance between nodes is not known here.
 
 }  // namespace
 
@@ -97,7 +97,7 @@ void PeerClocks::go_by(const time::AgreedTime& agreed, const time::ToldClock& ow
         clock_.go_by_wall(agreed.standing, -agreed.middle());
         return;
     }
-    // What agrees already goes on undisturbed: else all would follow each other's errors.
+    // Keep a correction that already agrees, or all nodes would chase each other's errors.
     const bool agrees = !clock_.asks() && agreed.where.contains(own.goes_by);
     clock_.go_by_others(agreed.standing, -(agrees ? own.goes_by : agreed.middle()));
 }

@@ -1,5 +1,5 @@
-// How far the clocks of other nodes are from ours, measured by every hail, and what follows from
-// it: what time this node goes by, and whose clock people should look at.
+// The offsets of other nodes' clocks from ours, measured by every hail. They decide what time this
+// node goes by, and which clocks an operator should check.
 #pragma once
 
 #include <functional>
@@ -24,36 +24,36 @@ bool settles_the_time(base::GroupId group, const raft::Membership& members, raft
 
 struct ClockRound {
     std::vector<base::NodeId> others;
-    std::size_t clocks = 1;  // That there are, ours included; of some not even the name is known.
-    bool patient = false;    // Those that were not heard may still answer.
-    bool decides = false;    // Those that were heard may go on without the rest.
+    std::size_t clocks = 1;  // All clocks, including ours and those of nodes not yet known.
+    bool patient = false;    // Nodes that were not heard may still answer.
+    bool decides = false;    // The nodes that were heard may go on without the rest.
 };
 
 class PeerClocks {
 public:
     PeerClocks(world::World& world, clock::DurableClock& clock) : world_(world), clock_(clock) {}
 
-    // A hail that left at that moment came back with this.
+    // Takes the answer to a hail that was sent at `sent`.
     void take(base::NodeId node, time::MonoTime sent, const ClockFacts& facts);
 
-    // Compares our clock with those of these nodes, and has it go by what comes out.
+    // Compares our clock with those of these nodes, and makes it go by the result.
     void judge(const ClockRound& round);
 
-    // (Its wall) - (our wall); nothing: not measured.
+    // Returns (its wall) - (our wall); nullopt if that is not measured.
     [[nodiscard]] std::optional<time::OffsetInterval> offset_of(base::NodeId node) const;
 
-    // Whose wall is off by more than the lease limit from the time that this node goes by; may hold
-    // this node.
+    // Returns the nodes whose wall clock is off by more than the lease limit from the time that
+    // this node goes by. It may include this node.
     [[nodiscard]] const std::set<base::NodeId>& off() const { return off_; }
 
-    // Our wall minus the time that we go by, for people; while our wall is off.
+    // Returns our wall minus the time that we go by, for display; nullopt unless our wall is off.
     [[nodiscard]] std::optional<time::Duration> own_error() const;
 
-    // A stamp of that node which is later shows that its clock is off. Where that is right, its
-    // stamps may be ahead all the same: of a time when it knew no better.
+    // Returns the latest stamp to accept from a node whose clock is off. There is no limit if its
+    // clock is right: its stamps may still be ahead, from a time when it was wrong.
     [[nodiscard]] time::Hlc latest_from(base::NodeId node) const;
 
-    // This node has started, and does not know yet what time it is.
+    // Whether this node has just started, and does not know the time yet.
     [[nodiscard]] bool asks() const { return clock_.asks(); }
 
 private:

@@ -27,11 +27,11 @@ constexpr time::Duration kWhileChanging =
     50ms;  // A cluster forms in many steps, one after the other.
 constexpr time::Duration kPatience = 3s;
 
-// Replicas that come to a node, or go from it, at one time. Each is a snapshot on its way, of which
-// a host takes in only so many itself; empty ones come as fast as they are placed.
+// The most replicas that join or leave one node at a time. Each is a snapshot in flight, of which a
+// host accepts only so many; empty ones arrive as fast as they are placed.
 constexpr std::size_t kMovesPerNodeMax = 8;
 
-// Of one round; the next one sees what they have come to.
+// The most leader transfers in one round. The next round sees their results.
 constexpr std::size_t kTransfersMax = 4;
 
 }  // namespace
@@ -90,7 +90,7 @@ Task<Result<void>> Planner::submit(directory::Command command) {
     co_return Result<void>();
 }
 
-// One step of a plan. What the directory refuses must not keep it from all others.
+// Submits one step of a plan. A step that the directory refuses must not block the others.
 Task<Result<void>> Planner::propose(directory::Command command) {
     const std::string name(directory::name_of(command));
     Result<void> done = co_await submit(std::move(command));
@@ -101,7 +101,7 @@ Task<Result<void>> Planner::propose(directory::Command command) {
     co_return done;
 }
 
-// When the last program has been replaced, or whoever knew no more is removed.
+// Raises the level once the last old node has been upgraded or removed.
 Task<Result<void>> Planner::raise_feature_level() {
     const std::uint64_t possible = directory::feature_level_possible(client_.state());
     if (possible <= client_.state().cluster().feature_level) {
@@ -112,7 +112,7 @@ Task<Result<void>> Planner::raise_feature_level() {
     co_return Result<void>();
 }
 
-// A member may be given something when its copy of the directory follows ours.
+// Activates joining members that are up and whose copy of the directory has caught up.
 Task<Result<void>> Planner::activate_members() {
     std::vector<NodeId> ready;
     const shard::Group* group = host_.find(kDirectoryGroup);
@@ -135,8 +135,8 @@ bool Planner::is_directory_at_rest() const {
                                              [](raft::ReplicaId) { return true; });
 }
 
-// One step at a time, and who comes before who goes. With too few nodes that are up, those that are
-// silent count as well: fewer voters would make nothing better.
+// Changes one voter at a time, and adds before it removes. If too few nodes are up, silent ones
+// count as well: fewer voters would not help.
 Task<Result<void>> Planner::choose_voters() {
     if (!is_directory_at_rest()) {
         co_return Result<void>();
@@ -207,7 +207,7 @@ Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
     std::set<base::GroupId> touched;
     std::vector<directory::Place> places;
     for (const placement::Move& move : placement::plan(view.cluster())) {
-        // The moves of a partition come in their order: after one that must wait, all others wait.
+        // A partition's moves must keep their order, so consider only its first one.
         const base::GroupId group = view.group_of(move.partition);
         if (!touched.insert(group).second || !view.may_place(group, move)) {
             continue;

@@ -1,9 +1,9 @@
-// What the leader of the directory decides for the whole cluster: which formats are written, who is
-// let in, who votes in the directory, where replicas stand and who should lead. It proposes a few
-// steps at a time and looks again when they are done; all of it is in the directory, so another
-// leader goes on from there.
+// The cluster-wide decisions of the directory's leader: the feature level, which members become
+// active, the directory's voters, the placement of replicas, and the preferred leaders. It proposes
+// a few steps at a time, and plans again when they are done. All its state is in the directory, so
+// another leader can continue.
 //
-// A node that is silent is given nothing new. What it has stays: whether it is dead, people decide.
+// A silent node gets no new replicas, but keeps its own: only an operator declares it dead.
 #pragma once
 
 #include <vector>
@@ -18,7 +18,7 @@ public:
     Planner(world::World& world, shard::Host& host, DirectoryClient& client, const Hails& hails)
         : world_(world), host_(host), client_(client), hails_(hails) {}
 
-    // Until it is ended. Does something only while this node leads the directory's group.
+    // Runs until it is cancelled. Acts only while this node leads the directory's group.
     world::Task<void> run();
 
 private:

@@ -13,7 +13,7 @@ using base::Result;
 namespace {
 
 constexpr std::uint8_t kVersion = 1;
-constexpr std::uint8_t kVersionWithExcuses = 2;  // Of a hail.
+constexpr std::uint8_t kVersionWithExcuses = 2;  // Only hails have this version.
 enum class Kind : std::uint8_t { kSubmit = 1, kHail = 2 };
 
 Result<std::uint64_t> count(base::Decoder& in, std::uint64_t most, const char* of_what) {
@@ -54,7 +54,7 @@ Result<Moment> decode_moment(base::Decoder& in) {
     return Moment(time::Duration(static_cast<std::int64_t>(TRY(in.fixed<std::uint64_t>()))));
 }
 
-// Of a reply: what stands there of clocks.
+// Which clock fields a reply has.
 enum class Told : std::uint8_t { kNothing = 0, kWall = 1, kOtherTime = 2 };
 
 void encode_clocks(base::Encoder& out, const ClockFacts& clocks) {
@@ -71,7 +71,7 @@ void encode_clocks(base::Encoder& out, const ClockFacts& clocks) {
     }
 }
 
-// What the readings of a stranger are worth is for time/offset.h to judge.
+// Does not check that the readings are plausible: time/offset.h judges that.
 Result<std::optional<ClockFacts>> decode_clocks(base::Decoder& in) {
     const auto told = TRY(in.fixed<std::uint8_t>());
     if (told == static_cast<std::uint8_t>(Told::kNothing)) {

@@ -4,10 +4,10 @@
 //     byte    version, 1 or 2
 //     byte    1: a command for the leader
 //       the command (directory/command.h): the rest
-//     byte    2: a hail, now and then, to everybody (version 2 when the sender has excuses)
+//     byte    2: a periodic hail to all nodes (version 2 when the sender has excuses)
 //       varint revision of the copy that the sender has
-//       varint count, then of each group that it leads, ascending: varint group, varint requests a
-//       second
+//       varint count, then of each group that it leads, ascending:
+//              varint group, varint requests a second
 //       varint excuses (excuse.h), in version 2 alone
 // A reply:
 //     byte    version, 1
@@ -41,12 +41,12 @@ struct Seat {
     base::NodeId node;
     raft::ReplicaId replica;
     std::string endpoint;
-    time::Hlc said;  // When the node said so itself. Zero: nobody knows; not in a Reply.
+    time::Hlc said;  // When the node itself reported this. Zero: unknown. Not sent in a Reply.
 
     bool operator==(const Seat&) const = default;
 };
 
-// Every node is a member of the directory's group, and so is who is on the way out.
+// Every node has a seat in the directory's group, and so do those that are leaving.
 inline constexpr std::uint64_t kSeatsMax = 2 * raft::kMembersMax;
 
 struct Submit {
@@ -67,7 +67,7 @@ struct Hail {
 using Question = std::variant<Submit, Hail>;
 
 struct ClockFacts {
-    std::uint64_t incarnation = 0;  // Of the node's clocks.
+    std::uint64_t incarnation = 0;  // The incarnation of the node's clocks.
     time::ClockReading reading;
     time::Duration goes_by{};  // The time that the node goes by, minus its wall.
     time::Standing standing = time::Standing::kAgreed;
@@ -78,7 +78,7 @@ struct ClockFacts {
 struct Reply {
     base::NodeId ask_instead;
     directory::Answer answer;
-    std::vector<Seat> seats;  // For whoever may know fewer of them.
+    std::vector<Seat> seats;  // For an asker that may know fewer of them.
     std::optional<ClockFacts> clocks;
 
     bool operator==(const Reply&) const = default;

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// By its lag: a branch may become a standby, is replaced by another, is dropped without another.
+// Limits of lag: for becoming a standby, for being replaced, and for being dropped unreplaced.
 constexpr time::Duration kJoinsBelow = 1s;
 constexpr time::Duration kReplacedAt = 2s;
 constexpr time::Duration kDroppedAt = 5s;

@@ -18,10 +18,10 @@ struct Follower {
     partition::Progress progress;
     bool is_wanted = false;  // As in directory::Standbys.
     bool is_confirmed = false;
-    bool is_paused = false;  // Or not yet wholly in its region.
+    bool is_paused = false;  // Also if it is not yet wholly in its region.
 };
 
-// `followers` are sorted as above. The result ascends.
+// `followers` must be sorted by sort_as_standbys(). The result is ascending.
 std::vector<base::GroupId> choose_standbys(directory::Acknowledge acknowledge,
                                            const std::vector<Follower>& followers);
 

@@ -62,10 +62,10 @@ Task<void> Steward::look() {
         static_cast<void>(co_await world::with_deadline(
             world_.scheduler(), world_.mono_now() + kPatience, client_.catch_up()));
     }
-    // Asked in the same step as the duties: the copy may be read while an older list is worked off.
+    // Read together with the duties: the copy may become fresh while an older list is processed.
     const bool fresh = client_.is_fresh() || MUTANT(control_creates_from_a_stale_copy);
     for (const Duty& duty : directory::duties_of(client_.state(), world_.node())) {
-        // An old copy can only be believed about a replica that is here and bears that name.
+        // A stale copy is trusted only about a replica that is here under the same id.
         const shard::Group* here = host_.find(duty.group);
         if (!fresh && (here == nullptr || here->replica != duty.replica)) {
             continue;
@@ -130,8 +130,8 @@ Task<Result<void>> Steward::create(Duty duty) {
 Task<Result<void>> Steward::destroy(Duty duty) {
     const GroupId group = duty.group;
     const shard::Group* here = host_.find(group);
-    // What has no name, lost or destroyed half-way, is the oldest that this node has: its successor
-    // does not come before it has gone.
+    // A replica without an id (lost, or half destroyed) is this node's oldest of the group: its
+    // successor is not created before it has gone.
     if (here == nullptr || here->replica == duty.replica) {
         const Result<void> destroyed = co_await host_.destroy(group);
         if (!destroyed && destroyed.error().code != base::Errc::kNotFound) {
@@ -145,15 +145,15 @@ Task<Result<void>> Steward::destroy(Duty duty) {
     co_return Result<void>();
 }
 
-// The host cannot tell which replica it was. It is the oldest of this node that is not destroyed;
-// whatever is younger waits for its end.
+// The host cannot tell which replica was lost. It is this node's oldest that is not destroyed,
+// because younger ones are created only after it has gone.
 Task<Result<void>> Steward::report_lost(GroupId group) {
     if (!client_.is_fresh() || group == kDirectoryGroup) {
         co_return Result<void>();
     }
     const directory::Partition* partition = client_.state().find(group);
     if (partition == nullptr || !directory::holds_any(*partition, world_.node())) {
-        co_return co_await host_.destroy(group);  // Erased.
+        co_return co_await host_.destroy(group);  // The directory has erased it.
     }
     for (const auto& [id, replica] : partition->replicas) {
         if (replica.node != world_.node() || replica.destroyed) {
@@ -168,7 +168,7 @@ Task<Result<void>> Steward::report_lost(GroupId group) {
     co_return Result<void>();
 }
 
-// What is here and serves for nothing any more, though it is nobody's duty.
+// Destroys replicas that are no longer needed, but appear in no duty.
 Task<void> Steward::sweep() {
     for (const GroupId group : host_.remains()) {
         static_cast<void>(co_await host_.destroy(group));

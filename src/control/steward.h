@@ -1,6 +1,6 @@
-// What a node does about the replicas that are on it: creates and destroys what the directory says
-// (directory/duty.h), and, as the leader of a group, brings the group to what the directory wants
-// and tells it how far that is (directory/next_change.h). The rules in those headers are kept here.
+// Tends a node's replicas. It creates and destroys them as the directory says (directory/duty.h).
+// As a group's leader, it moves the group to the wanted membership and reports the progress
+// (directory/next_change.h). This class must obey the rules in those two headers.
 #pragma once
 
 #include <functional>
@@ -15,7 +15,7 @@
 
 namespace distkv::control {
 
-// Of whoever watches, such as a simulator: a replica was created, or destroyed, on this node.
+// Tells an observer, such as a simulator, that a replica was created or destroyed on this node.
 struct StewardWatch {
     std::function<void(base::GroupId, raft::ReplicaId)> created = [](base::GroupId,
                                                                      raft::ReplicaId) {};
@@ -23,7 +23,7 @@ struct StewardWatch {
                                                                        raft::ReplicaId) {};
 };
 
-// How far a branch has come that follows a group led here.
+// Returns the progress of a branch that follows a group led here.
 using FollowerPlaces = std::function<std::optional<partition::Progress>(base::GroupId follower)>;
 
 class Steward {
@@ -32,19 +32,19 @@ public:
             partition::Partitions& partitions, DirectoryClient& client, const Hails& hails,
             clock::DurableClock& clock, FollowerPlaces place_of, StewardWatch watch);
 
-    // Until it is ended. Looks whenever the directory has changed, and now and then.
+    // Runs until it is cancelled. Acts whenever the directory changes, and periodically.
     world::Task<void> run();
 
 private:
-    // What is known about a group since this node leads it.
+    // The state kept for a group while this node leads it.
     struct Leading {
         std::uint64_t term = 0;
         std::uint64_t life = 0;
-        // The life of the copy that has been read linearizably since; 0: it has not been.
+        // The copy's life at the last linearizable read in this term; 0: no such read yet.
         std::uint64_t read_in_life = 0;
         raft::Membership membership;  // The last that was logged.
-        bool busy = false;            // A task is at it.
-        time::MonoTime move_again{};  // Not before, after a home could not move.
+        bool busy = false;            // A task is tending the group.
+        time::MonoTime move_again{};  // The earliest retry after a home could not move.
         // The standbys of that epoch and version stand in the log at or before this index.
         std::pair<std::uint64_t, std::uint64_t> standbys;
         std::uint64_t standbys_index = 0;
@@ -81,7 +81,7 @@ private:
     world::Task<base::Result<bool>> hand_to_better(base::GroupId group);
     [[nodiscard]] Leadership leadership(const shard::Group& group) const;
     [[nodiscard]] bool may_take_over(const shard::Group& group, raft::ReplicaId id) const;
-    // Its node stays, and has no reason to lead nothing.
+    // Whether the node is active, and has no Excuse.
     [[nodiscard]] bool may_lead(base::NodeId node) const;
 
     world::World& world_;
@@ -94,7 +94,7 @@ private:
     FollowerPlaces place_of_;
     StewardWatch watch_;
     std::map<base::GroupId, Leading> leading_;
-    world::Scope tasks_;  // End first.
+    world::Scope tasks_;  // Declared last, so its tasks end before the members they use.
 };
 
 }  // namespace distkv::control

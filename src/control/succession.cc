@@ -21,10 +21,10 @@ constexpr std::uint8_t kSurvivorsVersion = 1;
 // Far more than two steady clocks drift apart during a permission.
 constexpr time::Duration kDriftMargin = 20ms;
 
-// Survivors get so long to pass each other what they lack. One that is not level then is copied.
+// Survivors get this long to pass each other what they lack. One that is not level then is copied.
 constexpr time::Duration kLevelFor = 1500ms;
 
-// Successors that lose writes wait so long for those of the keyspace's other partitions.
+// Successors that lose writes wait this long for those of the keyspace's other partitions.
 constexpr time::Duration kGatherFor = 4s;
 
 bool is_confirmed(const directory::Partition& home, GroupId branch) {
@@ -42,7 +42,7 @@ std::vector<GroupId> answered(const directory::State& state, GroupId home,
     return branches;
 }
 
-// Whether so many of a home's branches have all that the keyspace must keep, without a standby.
+// Whether this many of a home's branches have all that the keyspace must keep, without a standby.
 bool are_enough(const directory::State& state, GroupId home, std::size_t branches) {
     return state.find(state.find(home)->keyspace)->protection.strong_only &&
            branches == state.followers_of(home).size();
@@ -104,8 +104,7 @@ base::Result<Survivors> decode_survivors(base::ByteView bytes) {
 bool may_depose(const directory::State& state, GroupId home, const Survivors& survivors) {
     const directory::Partition& partition = *state.find(home);
     const directory::FailoverRule rule = state.find(partition.keyspace)->protection.failover;
-    // A group that is changing seems silent when any replica is. Its leader's answer disproves
-    // that.
+    // A changing group seems silent if any replica is. An answer from its leader disproves that.
     if (directory::is_changing(partition) && survivors.contains(home)) {
         return false;
     }
@@ -154,7 +153,7 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
         (move.lossy && !state.may_lose(partition) && !are_enough(state, home, fenced.size()))) {
         return std::nullopt;
     }
-    // Where stamps run ahead of all clocks, the old home went on from there while it was permitted.
+    // If stamps run ahead of all clocks, the old home kept stamping from there while permitted.
     move.after = std::max(move.after, closed.ahead_by(move.lossy ? unheard : permitted));
     const auto tip_of = [&](GroupId branch) { return survivors.at(branch).tip; };
     move.to = *std::ranges::max_element(fenced, {}, tip_of);

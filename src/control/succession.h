@@ -10,7 +10,7 @@
 
 namespace distkv::control {
 
-// A home counts as lost after so long without an answer.
+// A home counts as lost after this long without an answer.
 inline constexpr time::Duration kFailoverSilence = std::chrono::seconds(2);
 
 // What the leaders of branches have said.
@@ -32,8 +32,8 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, b
                                                 const Survivors& survivors, time::Duration since,
                                                 time::Hlc now);
 
-// Takes the successors of one keyspace's homes, and makes them cut it at one stamp if they lose
-// writes (decision 27). Removes those that wait for the rest; no home was deposed after `since`.
+// Makes the successors of one keyspace's homes cut it at one stamp if they lose writes (decision
+// 27). Removes moves that must wait for the rest. `since`: the time since the last deposition.
 void cut_together(const directory::State& state, const Survivors& survivors, time::Duration since,
                   std::vector<directory::MoveHome>& moves);
 
