@@ -9,7 +9,7 @@ namespace distkv::history {
 
 namespace {
 
-using Counts = std::map<std::uint64_t, std::uint64_t>;  // Of each counter, at least so much.
+using Counts = std::map<std::uint64_t, std::uint64_t>;  // A lower bound for each counter.
 
 void learn(Counts& known, std::uint64_t key, std::uint64_t count) {
     known[key] = std::max(known[key], count);
@@ -31,7 +31,7 @@ constexpr std::string_view kNames[] = {"read your writes", "monotonic reads", "m
                                        "writes follow reads"};
 struct Known {
     Counts by[std::size(kNames)];
-    Counts writes_of;  // What their sessions knew has been learnt, up to that count.
+    Counts writes_of;  // Up to this count, the writers' knowledge has been learnt.
     Counts& operator[](Guarantee guarantee) { return by[static_cast<std::size_t>(guarantee)]; }
 };
 
@@ -108,7 +108,7 @@ private:
     std::vector<std::string> violations_;
 };
 
-// How far each counter had come by when: as answered, the greatest count so far.
+// The highest count of each counter so far, over time.
 class Progress {
 public:
     void take(std::uint64_t key, std::int64_t when, std::uint64_t count) {

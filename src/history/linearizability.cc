@@ -15,7 +15,7 @@ std::string text_of(const Value& value) {
 }
 
 struct Step {
-    bool explains = false;  // The register would have answered so.
+    bool explains = false;  // The register would have given this answer.
     Value after{};
 };
 
@@ -38,7 +38,7 @@ Step step(const Op& op, const Value& state) {
 class Search {
 public:
     Search(std::vector<const Op*> ops, Budget budget) : ops_(std::move(ops)), budget_(budget) {
-        // Those called at one moment stay as they stand in the history.
+        // Operations called at the same moment keep their order in the history.
         std::ranges::sort(ops_, [](const Op* a, const Op* b) {
             return a->called != b->called ? a->called < b->called : a < b;
         });
@@ -80,8 +80,8 @@ public:
 private:
     struct Frame {
         std::size_t next;  // The first operation that was not tried here.
-        std::size_t op;    // The one placed to come here,
-        Value before;      // and the value before it.
+        std::size_t op;    // The operation placed to get here.
+        Value before;      // The register's value before it.
     };
     struct Choice {
         std::size_t op;
@@ -117,7 +117,7 @@ private:
         return std::nullopt;
     }
 
-    // Whether nobody has been where placing this one would lead.
+    // Whether placing this operation leads to a configuration that was not seen before.
     bool is_new(std::size_t op, const Value& state) {
         placed_[op] = true;
         const bool fresh = seen_.emplace(placed_, state).second;
@@ -146,7 +146,7 @@ private:
     std::set<std::pair<std::vector<bool>, Value>> seen_;
     std::size_t first_left_ = 0;
     std::size_t count_ = 0;
-    std::size_t left_ = 0;  // That returned; the others need no place.
+    std::size_t left_ = 0;  // Unplaced operations that returned; the others need no place.
     std::size_t furthest_ = 0;
     std::size_t stuck_at_ = 0;
     std::uint64_t steps_ = 0;
@@ -176,7 +176,7 @@ Verdict check_linearizable(const std::vector<Op>& history, Budget budget) {
     std::map<std::uint64_t, std::vector<const Op*>> keys;
     for (const Op& op : history) {
         CHECK(!op.returned || *op.returned >= op.called);
-        if (op.kind != OpKind::kRead || op.returned) {  // A read that nobody heard says nothing.
+        if (op.kind != OpKind::kRead || op.returned) {  // An unanswered read says nothing.
             keys[op.key].push_back(&op);
         }
     }
