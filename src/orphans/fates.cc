@@ -15,7 +15,7 @@ using world::Task;
 namespace {
 
 constexpr std::uint8_t kQuestionVersion = 1;
-constexpr std::size_t kWritesMax = 1024;  // Of one question.
+constexpr std::size_t kWritesMax = 1024;  // Per question.
 constexpr int kAskAttempts = 4;
 constexpr time::Duration kOutboxDrainsIn = std::chrono::milliseconds(50);
 

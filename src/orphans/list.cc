@@ -134,7 +134,7 @@ Task<Result<void>> List::remove(std::span<const Listed> orphans) const {
 
 Task<Result<void>> List::read_into(std::span<const Op> gets, std::vector<Listed>& all) const {
     auto reply = co_await execute(std::vector(gets.begin(), gets.end()), {});
-    if (!reply && reply.error().code == Errc::kInvalid && gets.size() > 1) {  // Too long a reply.
+    if (!reply && reply.error().code == Errc::kInvalid && gets.size() > 1) {  // Reply too long.
         CO_TRY(co_await read_into(gets.first(gets.size() / 2), all));
         co_return co_await read_into(gets.subspan(gets.size() / 2), all);
     }

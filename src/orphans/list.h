@@ -18,7 +18,7 @@ namespace distkv::orphans {
 
 struct Listed : Orphan {
     model::KeyspaceId keyspace;
-    model::Version version;  // Of its entry in the list.
+    model::Version version;  // The version of its entry in the list.
 };
 
 // Returns the keyspace whose orphans this one lists, if it is a list.
@@ -28,7 +28,7 @@ class List {
 public:
     static constexpr std::size_t kShortValueBytes = 1024;
 
-    // As this node's copy of the directory has them. The parts must outlive the lists.
+    // Returns all lists in this node's copy of the directory. The parts must outlive the lists.
     static std::vector<List> all(const Parts& parts);
     // A new list gets its home where that branch has its home. If the branch is about to become the
     // home, changes do not insist on a second region: none may be left.
@@ -39,7 +39,7 @@ public:
 
     // Leaves entries that exist as they are.
     world::Task<base::Result<void>> add(std::span<const Orphan> orphans) const;
-    // Oldest first.
+    // Returns the orphans, oldest first.
     world::Task<base::Result<std::vector<Listed>>> read() const;
     world::Task<base::Result<base::Bytes>> whole_value(const Orphan& orphan) const;
     // Changes all entries or none. Returns false if one has changed since it was read.

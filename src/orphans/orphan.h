@@ -47,15 +47,15 @@ struct Orphan {
     Kind kind = Kind::kSet;
     model::SlotId slot;
     base::Bytes key;
-    base::Bytes value;  // Afterwards. An entry of the list has only the beginning of a long one.
+    base::Bytes value;  // The value after the write. A list entry has only the start of a long one.
     std::uint64_t value_bytes = 0;
-    std::int64_t by = 0;  // Of kIncrement, if the request is known.
+    std::int64_t by = 0;  // The amount of a kIncrement, if the request is known.
     model::Lifetime lifetime{.kind = model::Lifetime::Kind::kKeeps};
     bool key_existed = false;
     partition::LostWrite write;
-    std::uint64_t number = 0;  // Among the request's writes to this key.
+    std::uint64_t number = 0;  // Its position among the request's writes to this key.
     model::Client client;
-    bool never_acknowledged = false;  // Else it may have been.
+    bool never_acknowledged = false;  // If false, it may have been acknowledged.
     bool unsure = false;              // See partition::Fate.
 
     State state = State::kOpen;

@@ -24,8 +24,8 @@ struct Parts {
     // Plans a keyspace of one partition with that name, regions and replication.
     std::function<base::Result<directory::CreateKeyspace>(const directory::Keyspace&)> plan;
 
-    // For one request. It is shorter than the wait before a failover with loss, which could bring
-    // back an orphan while its repair is under way.
+    // The timeout of one request. It is shorter than the wait before a failover with loss, which
+    // could bring back an orphan while its repair is under way.
     static constexpr time::Duration kPatience = std::chrono::seconds(5);
     [[nodiscard]] time::Budget budget() const {
         return time::Budget::starting(world.mono_now(), kPatience);

@@ -17,7 +17,7 @@ using world::Task;
 namespace {
 
 constexpr std::size_t kKeysAtOnce = 32;
-constexpr std::size_t kRepairBytes = std::size_t{2} << 20;  // Of the entries of one repair.
+constexpr std::size_t kRepairBytes = std::size_t{2} << 20;  // Bounds the entries of one repair.
 
 class Resolution {
 public:
@@ -56,7 +56,7 @@ private:
     struct Key {
         std::vector<Listed> open;
         std::map<model::ProposalId, std::vector<Listed>> interrupted;
-        std::map<time::Hlc, time::Hlc> restored;  // The stamps of repairs, and of their sources.
+        std::map<time::Hlc, time::Hlc> restored;  // Maps a repair's stamp to its source's.
     };
 
     Task<Result<void>> read_keys() {
@@ -162,7 +162,7 @@ private:
         co_return Result<void>();
     }
 
-    // These ids have an incarnation of their own, so other requests do not push their answers out.
+    // These ids have their own incarnation, so that other requests do not evict their answers.
     [[nodiscard]] Result<model::ProposalId> new_id() const {
         return model::ProposalId{parts_.world.node().value, partition::kRepairIncarnation,
                                  TRY(parts_.clock.stamp_now()).word};
@@ -197,7 +197,7 @@ private:
         }
         auto reply = co_await parts_.coordinator.execute_once(std::move(request));
         if (!reply && reply.error().detail.contains(partition::kListedAsOrphan)) {
-            // The repair was written, and lost in another failover. Its own orphan goes on.
+            // The repair was written, and lost in another failover. It is now an orphan itself.
             co_return model::Reply{.answers = {model::OpReply()}};
         }
         co_return reply;

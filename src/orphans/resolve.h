@@ -16,11 +16,11 @@
 namespace distkv::orphans {
 
 struct Order {
-    std::optional<directory::OrphanRule> rule = {};  // None: the keyspace's.
+    std::optional<directory::OrphanRule> rule = {};  // nullopt: the keyspace's rule.
     bool discards = false;
     std::string id = {};                           // Empty: all orphans.
-    std::uint64_t from = 0;                        // Skips so many keys.
-    time::MonoTime until = time::MonoTime::max();  // Then it only finishes the keys that it began.
+    std::uint64_t from = 0;                        // The number of keys to skip.
+    time::MonoTime until = time::MonoTime::max();  // After this, it begins no more keys.
 };
 
 // Counts the chosen orphans that were unresolved before.
@@ -28,7 +28,7 @@ struct Resolved {
     std::uint64_t applied = 0;
     std::uint64_t discarded = 0;
     std::uint64_t open = 0;
-    std::optional<std::uint64_t> next;  // The time ran out: Order::from of the next call.
+    std::optional<std::uint64_t> next;  // If the time ran out: Order::from for the next call.
 };
 
 // Under any rule it finishes interrupted repairs, and removes orphans that a second failover has

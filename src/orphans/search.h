@@ -50,11 +50,11 @@ private:
     std::vector<directory::Failover> failovers_;
 
     time::Hlc reached_;
-    std::map<time::Hlc, time::Hlc> gaps_;  // The last stamp of each, and the one before its first.
+    std::map<time::Hlc, time::Hlc> gaps_;  // Each gap's last stamp, to the stamp before the gap.
 
-    model::KeyName key_;                        // Whose rows are being read,
-    crdt::KeyState present_;                    // its newest cells,
-    std::map<time::Hlc, crdt::Effects> cells_;  // and those above the cutoff.
+    model::KeyName key_;                        // The key whose rows are being read.
+    crdt::KeyState present_;                    // Its newest cells.
+    std::map<time::Hlc, crdt::Effects> cells_;  // Its cells above the cutoff.
 
     std::vector<Orphan> found_;
     std::size_t bytes_ = 0;

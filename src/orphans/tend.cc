@@ -20,8 +20,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kLookEvery = 500ms;
-// Requests that wait in the returning region get so long to reach the new home. They would be
-// refused after they are listed.
+// Requests that wait in the returning region get this long to reach the new home. Once they are
+// listed, they would be refused.
 constexpr time::Duration kRetriesArriveIn = 3s;
 // A successor that cannot list the writes above its cut keeps them, so that clients can go on.
 constexpr time::Duration kCutWithin = 10s;
@@ -92,7 +92,7 @@ private:
         std::vector<Orphan> found = search_.take();
         // Unacknowledged writes to a list are repeated by their writers.
         std::erase_if(found, [&](const Orphan& one) { return is_list_ && one.never_acknowledged; });
-        // A successor has no home to ask. What clients retry later leaves the list in tend_list().
+        // A successor has no home to ask. tend_list() later removes the writes that clients retry.
         std::vector fates(found.size(), partition::Fate::kLost);
         if (!makes_cut(parts_, branch_, loss_)) {
             fates = CO_TRY(co_await ask_fates(parts_, keyspace_, found));
@@ -258,7 +258,7 @@ private:
     std::set<GroupId> busy_;
     std::map<GroupId, Seen> tended_;
     std::map<GroupId, int> failures_;
-    world::Scope tasks_;  // End first.
+    world::Scope tasks_;  // Declared last, so its tasks end before the members they use.
 };
 
 }  // namespace

@@ -6,7 +6,7 @@
 
 namespace distkv::orphans {
 
-// Runs until it is ended.
+// Runs until it is cancelled.
 world::Task<void> tend(Parts parts);
 
 }  // namespace distkv::orphans
