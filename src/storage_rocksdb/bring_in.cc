@@ -20,7 +20,7 @@ rocksdb::ReadOptions walking(bool in_one_part) {
 
 namespace {
 
-// The bytes it has come by.
+// Returns the number of bytes that it visited.
 Result<std::size_t> walk(rocksdb::Iterator& at, const storage::Range& range,
                          std::size_t bytes_max) {
     std::size_t bytes = 0;
@@ -38,8 +38,8 @@ Result<std::size_t> walk(rocksdb::Iterator& at, const storage::Range& range,
 
 }  // namespace
 
-// A lookup brings in filters, and holds on to the block alone that has what it found. Newer
-// versions may lie in blocks before it; so a walk to the key holds all that it passes.
+// A lookup loads the filters, but pins only the block with its result. Newer versions may lie in
+// earlier blocks, so an iterator also seeks the key, and pins all blocks that it passes.
 Result<Pins> bring_keys(const StateRef& state, const std::vector<Bytes>& keys) {
     std::vector<storage::Range> places;
     rocksdb::ReadOptions how;
@@ -59,8 +59,8 @@ Result<Pins> bring_keys(const StateRef& state, const std::vector<Bytes>& keys) {
 Result<Pins> bring_ranges(const StateRef& state, const std::vector<storage::Range>& ranges,
                           std::size_t bytes_max) {
     struct Found {
-        StateRef state;                                       // Goes last.
-        std::deque<std::pair<Bytes, rocksdb::Slice>> bounds;  // The walks point to them.
+        StateRef state;  // Declared first, so it is freed last.
+        std::deque<std::pair<Bytes, rocksdb::Slice>> bounds;  // The iterators point to these.
         std::vector<std::unique_ptr<rocksdb::Iterator>> walks;
     };
     auto found = std::make_shared<Found>(state);
@@ -69,7 +69,7 @@ Result<Pins> bring_ranges(const StateRef& state, const std::vector<storage::Rang
         rocksdb::ReadOptions how = walking(may_be_filtered(range.from, range.until));
         how.snapshot = state->at();
         how.pin_data = true;
-        if (!range.until.empty()) {  // Else it steps over all removed rows that follow.
+        if (!range.until.empty()) {  // Without a bound it would scan all deleted rows that follow.
             auto& [until, bound] = found->bounds.emplace_back(range.until, rocksdb::Slice());
             bound = until;
             how.iterate_upper_bound = &bound;

@@ -1,5 +1,5 @@
-// Reads off the reactor, which may touch the disk: afterwards a lookup in memory finds what it
-// needs.
+// Prefetching: reads that run off the reactor and may touch the disk, so that a later lookup finds
+// its blocks in memory.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@
 
 namespace distkv::storage_rocksdb {
 
-// A state of the database, held for those who look at it, on the reactor and off it.
+// A RocksDB snapshot, shared by its readers on and off the reactor.
 class State {
 public:
     explicit State(StoreRef store) : store_(std::move(store)), at_(store_->db().GetSnapshot()) {}
@@ -34,21 +34,21 @@ private:
 };
 using StateRef = std::shared_ptr<const State>;
 
-// A walk may ask filters only if it stays in one part. A prefetch must walk as its reader will,
-// because a walk that asks filters passes other blocks.
+// An iterator may use filters only if it stays in one part. A prefetch must use the same options as
+// its reader, because an iterator that uses filters visits different blocks.
 rocksdb::ReadOptions walking(bool in_one_part);
 
-// Blocks that stay in memory for as long as somebody has this.
+// Keeps blocks in memory for as long as it is held.
 using Pins = std::shared_ptr<const void>;
 
 base::Result<Pins> bring_keys(const StateRef& state, const std::vector<base::Bytes>& keys);
-// Beyond the end of each range too, up to the next key: first() comes to it.
+// Also reads past the end of each range, up to the next key, because first() gets that far.
 base::Result<Pins> bring_ranges(const StateRef& state, const std::vector<storage::Range>& ranges,
                                 std::size_t bytes_max);
 
-// What was brought in may be evicted before whoever wanted it has looked, and again, for ever: a
-// look at one key of 16 MiB needs a block of that size from each file that may have it. So the last
-// few are held, whatever the size of the cache.
+// Pins the last few prefetches, whatever the size of the cache. Otherwise their blocks could be
+// evicted before the reader uses them, again and again: a lookup of one key of 16 MiB needs a block
+// of that size from each file that may have it.
 class Brought {
 public:
     explicit Brought(StoreRef store) : store_(std::move(store)) {}

@@ -8,17 +8,17 @@
 
 namespace distkv::storage_rocksdb {
 
-// Rows of no part are in no such filter.
+// Rows that belong to no part are in no such filter.
 class PartOfRow : public rocksdb::SliceTransform {
 public:
-    // Files remember it: what stands here must never mean something else. Files that remember
-    // another name are searched without their filters.
+    // Files store this name, so its meaning must never change. Files with another name are searched
+    // without their filters.
     [[nodiscard]] const char* Name() const override { return "distkv.PartOfRow"; }
     [[nodiscard]] bool InDomain(const rocksdb::Slice& row) const override;
     [[nodiscard]] rocksdb::Slice Transform(const rocksdb::Slice& row) const override;
 };
 
-// Whether a walk from `from` to before `until` may ask the filters.
+// Whether an iterator over [from, until) may use the filters.
 bool may_be_filtered(base::ByteView from, base::ByteView until);
 
 }  // namespace distkv::storage_rocksdb

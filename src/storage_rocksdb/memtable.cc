@@ -17,9 +17,9 @@ using rocksdb::Slice;
 
 namespace {
 
-constexpr std::size_t kLevelsMax = 12;  // One row in four reaches the next one: for 16 million.
+constexpr std::size_t kLevelsMax = 12;  // One row in four goes a level up: enough for 16 million.
 
-// What a length stands before. (RocksDB's own function for it cannot be inlined here.)
+// Decodes the length-prefixed key of a row. (RocksDB's own function cannot be inlined here.)
 Slice key_of(const char* row) {
     std::uint32_t bytes = 0;
     for (unsigned shift = 0;; shift += 7) {
@@ -31,8 +31,8 @@ Slice key_of(const char* row) {
     }
 }
 
-// The lowest link of a row. Those of its higher levels stand before it, what RocksDB has written of
-// the row behind it:
+// The lowest link of a row. The links of its higher levels precede it, and RocksDB's data for the
+// row follows it:
 //
 //     link of the highest level, ..., link of level 0
 //     varint length, then so many bytes: the key, and 8 bytes that say when it was written
@@ -52,7 +52,7 @@ std::uint64_t written(const Slice& key) {
     return when;
 }
 
-// Of one key the newest comes first.
+// Orders by key, and the versions of one key newest first.
 bool comes_before(const Slice& a, const Slice& b) {
     const std::size_t a_bytes = a.size() - sizeof(std::uint64_t);
     const std::size_t b_bytes = b.size() - sizeof(std::uint64_t);
@@ -64,14 +64,14 @@ bool comes_before(const Slice& a, const Slice& b) {
 
 class Rows {
 public:
-    using Before = std::array<Link*, kLevelsMax>;  // On each level the last one before a key.
+    using Before = std::array<Link*, kLevelsMax>;  // On each level, the last row before a key.
 
-    // The first row that does not come before the key; null: there is none.
+    // Returns the first row that does not come before the key; null if there is none.
     Link* find(const Slice& key, Before& before) {
         return descend(key, kLevelsMax, head(), nullptr, before);
     }
 
-    // From the lowest level on, so that whoever sees it on one level finds it on those below.
+    // Links from the lowest level up, so a reader that sees the row on one level finds it below.
     void insert(Link* row, std::size_t levels) {
         move_finger_to(row->key());
         for (std::size_t level = 0; level < levels; ++level) {
@@ -100,12 +100,12 @@ public:
     }
 
 private:
-    // Goes on from `last` on the level below `levels`, where `found` does not come before the key.
+    // Searches the levels below `levels` from `last`. `found` is known not to come before the key.
     static Link* descend(const Slice& key, std::size_t levels, Link* last, Link* found,
                          Before& before) {
         for (std::size_t level = levels; level-- > 0;) {
             Link* next = last->at(level).load(std::memory_order_acquire);
-            // What was found on one level is on all below, so its key need not be looked at again.
+            // A row found on one level is on all below, so its key need not be compared again.
             while (next != found && comes_before(next->key(), key)) {
                 last = next;
                 next = last->at(level).load(std::memory_order_acquire);
@@ -116,7 +116,7 @@ private:
         return found;
     }
 
-    // Rows come in sorted batches, so the next one belongs a little behind the last. The search
+    // Rows come in sorted batches, so the next one belongs shortly after the last. The search
     // climbs from there only as high as it must.
     void move_finger_to(const Slice& key) {
         if (finger_[0] == nullptr || !comes_before(finger_[0]->key(), key)) {
@@ -140,7 +140,7 @@ private:
     Link* unless_head(Link* link) { return link == head() ? nullptr : link; }
 
     std::array<Link, kLevelsMax> head_;
-    Before finger_{};  // On each level the last one up to the newest row. The writer's alone.
+    Before finger_{};  // On each level, the last row up to the newest one. Only the writer uses it.
 };
 
 class Walk : public rocksdb::MemTableRep::Iterator {
@@ -169,15 +169,15 @@ private:
     Link* at_ = nullptr;
 };
 
-// Two types of RocksDB that have no public header can be used by MemTableRep alone: the key of a
-// lookup, and an arena. This is one for the time of such a use.
+// Only MemTableRep can use two RocksDB types that have no public header: the key of a lookup, and
+// an arena. Look is a temporary MemTableRep for such a use.
 class Look final : public rocksdb::MemTableRep {
 public:
     Look(Rows& rows, rocksdb::Arena* arena)
         : MemTableRep(reinterpret_cast<rocksdb::Allocator*>(arena)),  // Its only base.
           walk_(rows) {}
 
-    // Get() asks for one and leaves it to us.
+    // Get() asks for an iterator, and does not free it.
     Iterator* GetIterator(rocksdb::Arena* /*arena*/) override { return &walk_; }
 
     void Insert(rocksdb::KeyHandle /*row*/) override { CHECK(false, "rows come to a Memtable"); }
@@ -188,7 +188,7 @@ private:
     Walk walk_;
 };
 
-// Room for a T in what the table allocates.
+// Allocates aligned room for a T from the table's allocator.
 template <class T>
 T* allocate(rocksdb::MemTableRep& from, std::size_t bytes) {
     char* room = nullptr;
@@ -231,13 +231,13 @@ public:
         Look look(rows_, arena);
         return new (allocate<Walk>(look, sizeof(Walk))) Walk(rows_);
     }
-    size_t ApproximateMemoryUsage() override { return 0; }  // Beyond what it has allocated.
+    size_t ApproximateMemoryUsage() override { return 0; }  // Apart from its allocator's memory.
 
 private:
     mutable Rows rows_;
     base::Rng rng_{0};
-    Link* allocated_ = nullptr;  // The row that comes next,
-    std::size_t levels_ = 0;     // and on how many levels.
+    Link* allocated_ = nullptr;  // The row to be inserted next.
+    std::size_t levels_ = 0;     // Its number of levels.
 };
 
 class Memtables : public rocksdb::MemTableRepFactory {

@@ -1,9 +1,9 @@
-// Where RocksDB keeps rows that are in no file yet: a skip list. RocksDB has one too, but Debian
-// builds it with its assertions, which make three of every four comparisons: a row took 15,000
-// instructions, and takes 1,400 here.
+// The memtable, where RocksDB keeps rows that are in no file yet: a skip list. RocksDB has one too,
+// but Debian builds it with assertions, which make three of every four comparisons. There a row
+// took 15,000 instructions; here it takes 1,400.
 //
 // One thread writes at a time, so allow_concurrent_memtable_write must be off; others may read
-// meanwhile. Rows neither move nor go before the whole list does.
+// meanwhile. Rows never move, and are freed only with the whole list.
 #pragma once
 
 #include <memory>

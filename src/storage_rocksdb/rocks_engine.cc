@@ -55,7 +55,7 @@ public:
     Result<Place> seek(ByteView key) override {
         const std::uint64_t misses = cache().misses();
         const ByteView from = std::max(key, ByteView(range_.from));
-        // It walks as a prefetch of the rest of its range does, so that both pass the same blocks.
+        // Use the same options as a prefetch of the remaining range, so both visit the same blocks.
         const bool in_one_part = may_be_filtered(from, range_.until);
         if (std::exchange(in_one_part_, in_one_part) != in_one_part || !walk_) {
             rocksdb::ReadOptions how = from_memory(state_->at(), in_one_part);
@@ -112,7 +112,7 @@ rocksdb::Status remove_range(const Batch::Change& change, rocksdb::WriteBatch& o
     if (MUTANT(engine_loses_range) && !until.empty()) {
         until.remove_suffix(1);
     }
-    // RocksDB takes a range that ends before it begins for an error.
+    // RocksDB treats a range that ends before it begins as an error.
     return rocksdb::Slice(change.key).compare(until) < 0 ? out.DeleteRange(change.key, until)
                                                          : rocksdb::Status();
 }
@@ -300,20 +300,20 @@ private:
         return storage::Sequence{applied_};
     }
 
-    // The engine may have gone when the blocks come.
+    // Static, because the engine may be gone when the blocks arrive.
     static Task<Result<void>> keep(std::shared_ptr<Brought> brought, Task<Result<Pins>> bringing) {
         brought->add(CO_TRY(co_await std::move(bringing)));
         co_return Result<void>();
     }
 
-    // They keep memtables and files alive for as long as nobody reads.
+    // Drops the iterator and the pins, which would keep memtables and files alive while idle.
     void let_go() {
         walk_.reset();
         brought_->clear();
     }
 
-    // An iterator that is kept: to make one costs more than to seek with it. Without the bound it
-    // would step over all removed rows that follow the range.
+    // Reuses one iterator, because creating one costs more than a seek. Without the upper bound it
+    // would step over all deleted rows that follow the range.
     rocksdb::Status find_first(ByteView from, ByteView until) {
         const bool of_one_part = may_be_filtered(from, until);
         walks_until_ = until_bytes_.assign(until);
@@ -345,7 +345,7 @@ private:
         return at == nullptr ? std::make_shared<const State>(store_) : state_of(*at);
     }
 
-    // A stall while the background work is in trouble will not pass by itself.
+    // Converts a failed write to an error. A stall after a background error will not end by itself.
     base::Error refusal(const rocksdb::Status& status) {
         base::Error error = to_error(status);
         auto trouble = store_->watcher().trouble();
@@ -392,13 +392,13 @@ private:
     std::uint64_t applied_;
     std::shared_ptr<Brought> brought_ = std::make_shared<Brought>(store_);
     Bytes until_bytes_;
-    rocksdb::Slice walks_until_;               // Points into them; walk_ reads it at each seek.
-    std::unique_ptr<rocksdb::Iterator> walk_;  // Goes before the store does.
-    bool walks_in_part_ = false;               // Filters let it see one part at a time.
-    rocksdb::ReadOptions lookup_ = from_memory(nullptr);  // Costs more to make than to keep.
+    rocksdb::Slice walks_until_;               // Points into until_bytes_; read by each seek.
+    std::unique_ptr<rocksdb::Iterator> walk_;  // Destroyed before store_.
+    bool walks_in_part_ = false;               // walk_ uses filters, and sees one part at a time.
+    rocksdb::ReadOptions lookup_ = from_memory(nullptr);  // Kept, because it is costly to build.
     bool heals_ = false;
     std::uint64_t sheds_wanted_ = 0;
-    world::Scope healing_;  // Ends first.
+    world::Scope healing_;  // Declared last, so its tasks end before the members they use.
 };
 
 Result<void> check(const RocksOptions& options) {

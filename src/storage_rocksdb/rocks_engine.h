@@ -1,11 +1,11 @@
-// The engine on RocksDB. One engine, one reactor, one database with one column family: a flush of
-// it is one prefix of the batches. There is no write-ahead log in it: the log of the node is.
+// The engine on RocksDB. An engine has one reactor and one database with one column family, so a
+// flush persists a prefix of the batches. RocksDB's write-ahead log is off: the node's log serves.
 //
-// What may wait (opening, flushing, prefetching, compacting) runs off the reactor; what runs on it
-// looks at memory only (the memtables and the block cache) and never waits for a stall.
+// Work that may block (opening, flushing, prefetching, compacting) runs off the reactor. Work on
+// the reactor reads only memory (the memtables and the block cache), and never waits for a stall.
 //
-// After trouble in the background (no space, a failing disk), apply() and flush() answer kFull or
-// kUnknown until a flush() succeeds. Once an apply() was refused, the engine tries that by itself.
+// After a background error (no space, a failing disk), apply() and flush() return kFull or kUnknown
+// until a flush() succeeds. Once an apply() was refused, the engine retries flushes by itself.
 //
 // Chosen settings, with figures: docs/decisions/0005-rocksdb-settings.md.
 #pragma once
@@ -27,9 +27,9 @@
 namespace distkv::storage_rocksdb {
 
 struct RocksOptions {
-    std::string directory;  // Absolute. Made if its parent is there.
+    std::string directory;  // Absolute. Created if its parent exists.
 
-    // Blocks of data, indexes and filters; nothing else of what is on the disk stays in memory.
+    // The cache for data, index and filter blocks. Nothing else from the disk stays in memory.
     std::size_t cache_bytes = std::size_t{256} << 20;
 
     // A memtable is written to the disk when it has grown to this; writes stall when
@@ -42,22 +42,22 @@ struct RocksOptions {
 inline constexpr int kMemtablesMax = 4;
 inline constexpr std::size_t kCacheBytesMin = base::limits::kBlockCacheBytesMin;
 
-// Opens what is there, or begins a new database. kCorrupt: damaged; verify() says more. kInvalid:
-// the options are wrong. kRetry: another process (or an engine not yet gone) has it open.
+// Opens the database, or creates a new one. kCorrupt: damaged; verify() says more. kInvalid: the
+// options are wrong. kRetry: another process (or an engine not yet gone) has it open.
 world::Task<base::Result<std::unique_ptr<storage::BulkEngine>>> open(world::World& world,
                                                                      RocksOptions options);
 
-// The rest reads a database that no engine has open, changes nothing, and blocks.
+// The functions below read a database that no engine has open. They block, and change nothing.
 
-// What is wrong with it, one sentence each, naming the file; none: every checksum is right.
+// Returns one sentence for each problem, naming the file; none if every checksum is right.
 std::vector<std::string> verify(const std::string& directory);
 
-// Every entry, in order of keys. kCorrupt: it ended at damage.
+// Visits every entry in key order. kCorrupt: it stopped at damage.
 base::Result<void> for_each_entry(
     const std::string& directory,
     const std::function<void(base::ByteView key, base::ByteView value)>& each);
 
-// What is in it, for people: files, levels, sizes, sequence numbers.
+// Returns a description for people: files, levels, sizes, sequence numbers.
 base::Result<std::string> describe(const std::string& directory);
 
 }  // namespace distkv::storage_rocksdb

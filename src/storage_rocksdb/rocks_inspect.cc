@@ -1,4 +1,4 @@
-// What a database that nobody has open is like, and what is wrong with it.
+// Describes and verifies a database that no engine has open.
 #include <algorithm>
 #include <filesystem>
 #include <string>
@@ -51,7 +51,7 @@ Result<void> verify_table(const std::string& path) {
                        : Result<void>(fail(Errc::kCorrupt, path + ": " + status.ToString()));
 }
 
-// Without the file that lists those that count, all are looked at.
+// Lists all tables in the directory, for when the list of live ones cannot be read.
 std::vector<std::string> tables_in(const std::string& directory) {
     std::vector<std::string> paths;
     std::error_code error;
@@ -101,8 +101,8 @@ std::string text_of(rocksdb::DB& db, const std::string& directory) {
     return text;
 }
 
-// Damaged tables first: when the database cannot be opened because of one, what RocksDB says may
-// name the file that lists it instead.
+// Reports damaged tables first: if one keeps the database from opening, RocksDB's error may name
+// the file that lists it instead.
 Result<std::vector<std::string>> problems_of(const std::string& directory) {
     std::vector<std::string> problems;
     const auto db = open_read_only(directory);

@@ -40,14 +40,14 @@ base::Error to_error(const rocksdb::Status& status) {
     return {Errc::kUnknown, std::move(text)};
 }
 
-// One part: a block of the largest value must fit into it, and only one reactor asks.
+// One cache shard: a block of the largest value must fit into it, and only one reactor uses it.
 std::shared_ptr<rocksdb::Cache> make_cache(const RocksOptions& options) {
     return rocksdb::NewLRUCache(options.cache_bytes, 0);
 }
 
 namespace {
 
-// It is not the caller's doing, and nobody knows what became of it.
+// A background error is not the caller's fault, and its outcome is unknown.
 base::Error background_error(const rocksdb::Status& status) {
     base::Error error = to_error(status);
     if (error.code == Errc::kRetry || error.code == Errc::kInvalid) {
@@ -71,15 +71,15 @@ rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::
     chosen.memtable_prefix_bloom_size_ratio = 0.02;
     chosen.allow_concurrent_memtable_write = false;
     chosen.max_background_jobs = options.background_threads;
-    // Nothing is tried again behind our back; see Store::flush().
+    // RocksDB must not retry by itself; see Store::flush().
     chosen.max_bgerror_resume_count = 0;
-    // What was not flushed is in the node's log: nobody waits for it at the end.
+    // Unflushed data is in the node's log, so shutdown need not wait for a flush.
     chosen.avoid_flush_during_shutdown = true;
-    // One small key after another, each a version of its own: level compaction keeps space low.
+    // The load is many small keys, each a version of its own: level compaction keeps space low.
     chosen.compaction_style = rocksdb::kCompactionStyleLevel;
     chosen.level_compaction_dynamic_level_bytes = true;
-    // Twice what is usual: partitions that come and go have everything flushed, and each file that
-    // this makes would bring the next compaction nearer, which rewrites the level below.
+    // Twice the default. Adding or removing a partition flushes everything, and each such file
+    // would bring the next compaction nearer, which rewrites the level below.
     chosen.level0_file_num_compaction_trigger = 8;
     chosen.max_bytes_for_level_base = 8 * options.memtable_bytes;
     chosen.compression = rocksdb::kLZ4Compression;
@@ -123,7 +123,7 @@ Result<void> check_current_is_there(const std::string& directory) {
     return {};
 }
 
-// ---- what RocksDB's threads tell
+// ---- Events from RocksDB's threads
 
 void Watcher::raise_durable(std::uint64_t sequence) {
     std::uint64_t known = durable_.load();
@@ -200,7 +200,7 @@ Store::~Store() {
     static_cast<void>(db_->Close());
 }
 
-// For what is in memory. Resume() flushes that, and never returns when there is no room for it.
+// Whether the disk can take the memtables. Resume() flushes them, and hangs if there is no room.
 bool Store::has_room() const {
     std::uint64_t bytes = 0;
     db_->GetIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &bytes);
@@ -213,10 +213,10 @@ Result<void> Store::flush(std::uint64_t applied) const {
     const std::lock_guard alone(flushing_);
     rocksdb::FlushOptions how;
     how.wait = true;
-    how.allow_write_stall = true;  // A stall waits for a flush: it must not wait for the stall.
+    how.allow_write_stall = true;  // A stall waits for a flush, so the flush must not wait.
     rocksdb::Status status = db_->Flush(how);
     if (!status.ok() && has_room()) {
-        // Trouble that is over (space was made) has to be taken back before anything works.
+        // RocksDB stays stopped after an error, even once its cause is gone, until Resume().
         status = db_->Resume();
         if (status.ok()) {
             watcher_->clear_trouble();
@@ -286,7 +286,7 @@ Result<void> Store::checkpoint(const std::string& directory) const {
     if (!status.ok()) {
         return std::unexpected(to_error(status));
     }
-    // RocksDB syncs the directory, not its name in the one above.
+    // RocksDB syncs the new directory, but not its entry in the parent.
     const std::string parent = std::filesystem::path(directory).parent_path().string();
     const int fd = ::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     const bool synced = fd >= 0 && ::fsync(fd) == 0;

@@ -1,5 +1,5 @@
 // A RocksDB database with our settings; internal to this module. Work that runs off the reactor
-// shares it, so that it outlives an engine whose task was cancelled in between.
+// shares ownership, so the database outlives an engine whose task was cancelled meanwhile.
 #pragma once
 
 #include <atomic>
@@ -21,12 +21,12 @@ namespace distkv::storage_rocksdb {
 // kFull for no space, kCorrupt, kRetry for a stall or a held lock, else kUnknown.
 base::Error to_error(const rocksdb::Status& status);
 
-// Our settings, with that block cache; `env` null is the machine's.
+// Returns our settings, with that block cache. A null `env` means the default one.
 rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::Cache> cache,
                           rocksdb::Env* env);
 std::shared_ptr<rocksdb::Cache> make_cache(const RocksOptions& options);
 
-// A damaged file can make a library throw where it parses text; what that says is kCorrupt.
+// A damaged file can make a library throw while it parses text. This turns that into kCorrupt.
 template <class Work>
 auto without_exceptions(Work work) -> decltype(work()) {
     try {
@@ -37,11 +37,11 @@ auto without_exceptions(Work work) -> decltype(work()) {
     }
 }
 
-// Files of a database without the one that says which of them count: RocksDB would begin anew and
-// delete them.
+// Fails if the directory has database files but no CURRENT file, which says which of them count.
+// RocksDB would start a new database and delete them.
 base::Result<void> check_current_is_there(const std::string& directory);
 
-// Told by RocksDB's threads.
+// Receives events from RocksDB's threads.
 class Watcher : public rocksdb::EventListener {
 public:
     void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& info) override;
@@ -50,16 +50,16 @@ public:
     void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason reason, rocksdb::Status error,
                               bool* auto_recovery) override;
 
-    // All up to here is durable.
+    // Notes that everything up to this sequence is durable.
     void raise_durable(std::uint64_t sequence);
     [[nodiscard]] std::uint64_t durable() const { return durable_.load(); }
     [[nodiscard]] std::uint64_t compactions() const { return compactions_.load(); }
 
-    // What the background work failed with and has not recovered from.
+    // Returns the background error that has not been recovered from, if any.
     [[nodiscard]] std::optional<base::Error> trouble() const;
     void clear_trouble();
 
-    // Counts flushes that have ended and troubles that have begun. One can wait for the next.
+    // Counts completed flushes and background errors. A thread can wait for the next one.
     [[nodiscard]] const std::atomic<std::uint32_t>& news() const { return news_; }
 
 private:
@@ -74,7 +74,7 @@ private:
 // The pointers are constant, the database behind them is not; it does its own locking.
 class Store {
 public:
-    // Blocks.
+    // Blocks the calling thread.
     static base::Result<std::shared_ptr<const Store>> open(const RocksOptions& options,
                                                            rocksdb::Env* env);
     Store(std::unique_ptr<rocksdb::DB> db, std::shared_ptr<Watcher> watcher,
@@ -88,7 +88,7 @@ public:
     [[nodiscard]] Watcher& watcher() const { return *watcher_; }
     [[nodiscard]] WatchedCache& cache() const { return *cache_; }
 
-    // Each blocks.
+    // Each of these blocks the calling thread.
     [[nodiscard]] base::Result<void> flush(std::uint64_t applied) const;
     [[nodiscard]] base::Result<void> compact(const storage::Range& range) const;
     [[nodiscard]] base::Result<std::uint64_t> disk_bytes(const storage::Range& range) const;

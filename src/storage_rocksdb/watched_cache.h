@@ -1,9 +1,9 @@
-// A block cache that counts what one thread looked for and did not find; internal to this module.
+// A block cache that counts the misses of one thread; internal to this module.
 //
-// Why: in RocksDB 7.8 an iterator over files with range deletions may step over a file that it
-// could not read, and say that all is well (fixed upstream in 8.6). To a reading that may touch
-// memory only, a block that is not in the cache is such a file. So a cursor does not believe an
-// iterator during whose step a block was missed: it answers "would block".
+// Why: in RocksDB 7.8 an iterator over files with range deletions may skip a file that it could not
+// read, and report no error (fixed upstream in 8.6). For a memory-only read, that includes a file
+// whose block is not in the cache. So if a block was missed during a step, a cursor distrusts its
+// iterator, and answers "would block".
 #pragma once
 
 #include <algorithm>
@@ -26,11 +26,11 @@ public:
     // From now on counts for the calling thread, and only for it.
     void watch_this_thread() { watched_ = std::this_thread::get_id(); }
 
-    // To be asked by that thread.
+    // Only the watched thread may call this.
     [[nodiscard]] std::uint64_t misses() const { return misses_; }
 
-    // Pinned blocks may take more than all room there is; then every index and filter would be
-    // dropped as soon as it was looked at, and found missing again.
+    // Grows the cache if pinned blocks fill it. Otherwise every index and filter would be evicted
+    // right after use, and be missing again.
     void leave_room_beside_pins() {
         cache_->SetCapacity(std::max(capacity_, cache_->GetPinnedUsage() + capacity_ / 2));
     }
@@ -44,7 +44,7 @@ public:
         return counted(cache_->Lookup(key, helper, create, priority, wait, stats));
     }
 
-    // The rest is the cache's own.
+    // The rest only forwards to the wrapped cache.
     const char* Name() const override { return "WatchedCache"; }
     rocksdb::Status Insert(const rocksdb::Slice& key, void* value, std::size_t charge,
                            DeleterFn deleter, Handle** handle, Priority priority) override {
@@ -94,7 +94,7 @@ private:
     }
 
     std::shared_ptr<rocksdb::Cache> cache_;
-    std::size_t capacity_;  // As it was made.
+    std::size_t capacity_;  // The original capacity.
     std::atomic<std::thread::id> watched_;
     std::uint64_t misses_ = 0;  // Touched by the watched thread only.
 };
