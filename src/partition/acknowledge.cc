@@ -93,7 +93,7 @@ time::Hlc Partitions::held_by_standbys(const Leading& leading, const Record& rec
     return std::max(held, leading.acknowledged);
 }
 
-// It never goes back: a branch that becomes a standby later is confirmed only when it has all this.
+// Never decreases: a branch that becomes a standby later is confirmed only when it has all this.
 time::Hlc Partitions::acknowledged(Leading& leading, const Record& record) {
     if (record.state.is_home()) {
         leading.acknowledged = held_by_standbys(leading, record);

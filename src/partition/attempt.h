@@ -1,4 +1,4 @@
-// What came of trying a request in one step, without waiting. Private to the module.
+// The result of trying a request in one step, without waiting. Private to the module.
 #pragma once
 
 #include <cstdint>
@@ -11,32 +11,32 @@
 
 namespace distkv::partition {
 
-// What must happen before it is tried again:
-struct BringIn {  // this is brought into memory,
+// Results that say what must happen before the request is tried again:
+struct BringIn {  // These rows must be brought into memory.
     std::vector<storage::Range> rows;
-    bool is_for_all = false;  // It is what eviction needs, and all writers of the group ask for it.
+    bool is_for_all = false;  // Eviction needs the rows, so all writers of the group ask for them.
 };
-struct AwaitApplied {  // this entry, of the present term, is applied,
+struct AwaitApplied {  // This entry of the current term must be applied.
     raft::Position at;
 };
-struct AwaitCeiling {  // no later leader lives by an earlier time, or stamps there,
+struct AwaitCeiling {  // The ceiling must reach this, so no later leader reads or stamps below it.
     time::Hlc moment;
 };
-struct AwaitClock {};  // this node's clock may go on.
-struct GoOn {};        // Nothing: others have had a turn.
+struct AwaitClock {};  // This node's clock must be able to give stamps again.
+struct GoOn {};        // The request only yields, to give other tasks a turn.
 
-// Or it is done: at once,
+// Results that end the request. This one is answered at once.
 struct Answered {
     model::Reply reply;
 };
 struct Scanned {};  // The page is complete.
-// or when the entry is applied.
+// The request is answered when the entry is applied.
 struct Appended {
     raft::Position at;
     model::Reply reply;
 };
 
-// or when the standbys have the writes up to the stamp of the reply.
+// The request is answered when the standbys have the writes up to the stamp of the reply.
 struct HeldBack {
     model::Reply reply;
 };
@@ -47,15 +47,15 @@ struct Partitions::Attempt {
         came_to;
 };
 
-// Requests on the way from one wait to the next; beyond it something is wrong with the store or the
-// network, and whoever asks may ask again.
+// Attempts per request, with a wait between two. If more are needed, something is wrong with the
+// store or the network, and the client may retry.
 inline constexpr int kAttemptsMax = 1000;
 
-// Keys that an attempt asks to be brought in before it is tried again.
+// The most keys that one attempt asks to bring into memory.
 inline constexpr std::size_t kBringAtOnce = 1000;
 
-// kInvalid when the answers, `bytes` so far, come to more than a reply holds: thousands of reads
-// may each ask for the same large value.
+// Adds an answer to the reply. Returns kInvalid if the answers, `bytes` so far, exceed what a reply
+// holds: thousands of reads may each ask for the same large value.
 base::Result<void> add_answer(model::OpReply answer, std::size_t& bytes, model::Reply& reply);
 
 }  // namespace distkv::partition

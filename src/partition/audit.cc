@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kEvery = 1s;
-constexpr time::Duration kBreath = 2ms;  // Between two steps: it has all the time in the world.
+constexpr time::Duration kBreath = 2ms;  // The pause between two steps; audits are not urgent.
 
 }  // namespace
 
@@ -36,7 +36,7 @@ Result<Sum> Partitions::sum_at(GroupId id, std::uint64_t index) const {
     }
     const StoreMachine::Audited& audited = machine->audited();
     if (audited.index < index && machine->now().mark.at.index >= index) {
-        // It began anew behind that moment, from its disk or from a snapshot.
+        // The replica restarted past that index, from its disk or from a snapshot.
         return base::fail(Errc::kNotFound, "this replica did not see that state");
     }
     if (audited.index < index || !audited.sum) {
@@ -54,7 +54,7 @@ Task<void> Partitions::sum_up() {
     }
 }
 
-// The machine may go, or be told of another audit, while this is at it.
+// The machine may be destroyed, or get another audit, while this task waits.
 Task<void> Partitions::sum_up(GroupId id) {
     StoreMachine* machine = store_.find(id);
     if (machine == nullptr || !machine->audited().snapshot) {
@@ -75,7 +75,7 @@ Task<void> Partitions::sum_up(GroupId id) {
     if (sum && machine->life() == life) {
         machine->audited().sum = *sum;
     } else {
-        machine->audited() = {};  // Nobody need wait for it.
+        machine->audited() = {};  // Tells callers not to wait for this sum.
     }
 }
 

@@ -1,4 +1,4 @@
-// What a branch takes over of the one that it follows: entries of its log, or a copy of all it has.
+// Applies what a branch takes from the one that it follows: log entries, or a full copy.
 #include <algorithm>
 #include <utility>
 
@@ -10,7 +10,7 @@ namespace distkv::partition {
 using base::Errc;
 using base::Result;
 
-// Whoever proposed it did not know what had been decided meanwhile.
+// Checks the state again: the proposer could not know what would be decided in the meantime.
 void StoreMachine::stage(const Configure& configure, std::uint64_t index, Staged& staged) const {
     const GroupState now = staged.state.value_or(now_.state);
     if (!now.check_next(configure.state)) {
@@ -46,7 +46,7 @@ void StoreMachine::stage(const Joined& joined, Staged& staged) const {
     }
 }
 
-// Two leaders may both have taken over the same; and who proposed it may have missed some.
+// Checks the position: two leaders may have proposed the same entries, or one may have missed some.
 Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const {
     const Record::Cursor stands = staged.followed.value_or(now_.followed);
     const bool continues = stands == Record::Cursor{followed.source, followed.after} ||
@@ -70,7 +70,7 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
     const Record::Copying copying = staged.copying.value_or(now_.copying);
     if (copying.next_piece > 0 && copying.as_of.index <= followed.until) {
         remove(rows_of(beside_of(staged.state.value_or(now_.state))), staged.batch);
-        staged.copying = Record::Copying{};  // Nobody needs it any more.
+        staged.copying = Record::Copying{};  // The copy is no longer needed.
     }
     return {};
 }
@@ -86,7 +86,7 @@ Result<void> StoreMachine::check(const Copied& copied) const {
     return {};
 }
 
-// Where a copy comes, while everybody reads what is there already.
+// Returns the state with the spare space, where a copy is built while reads use the current one.
 GroupState StoreMachine::beside_of(GroupState state) const {
     const bool first_is_free = state.own_space != model::space_of(group_);
     state.own_space = first_is_free ? model::space_of(group_) : model::second_space_of(group_);
@@ -105,7 +105,7 @@ Result<void> StoreMachine::stage(Copied copied, Staged& staged) const {
     }
     const GroupState beside = beside_of(state);
     if (copied.number == 0) {
-        remove(rows_of(beside), staged.batch);  // Of a copy that was broken off.
+        remove(rows_of(beside), staged.batch);  // Left by an interrupted copy.
         staged.needs_record = true;
     }
     for (Copied::Row& row : copied.rows) {

@@ -15,9 +15,9 @@ constexpr std::size_t kWays = 8;
 constexpr std::int64_t kPlacesMin = 64;
 constexpr std::int64_t kPlacesMax = 32'768;  // 512 KiB.
 
-constexpr std::int64_t kSamplesOfOne = 5;  // For each key that goes, as Redis.
+constexpr std::int64_t kSamplesOfOne = 5;  // Samples per evicted key, as in Redis.
 constexpr std::size_t kAtOnce = 100;
-constexpr std::uint64_t kBytesAtOnce = std::uint64_t{4} << 20;  // They are loaded.
+constexpr std::uint64_t kBytesAtOnce = std::uint64_t{4} << 20;  // Evicted keys are loaded.
 
 std::uint32_t hash_of(base::ByteView key) {
     return static_cast<std::uint32_t>(model::scan_hash(key));

@@ -16,14 +16,14 @@
 
 namespace distkv::partition {
 
-// When keys were used last, and how often. A new key takes the place of the least worthy of eight.
+// Tracks when and how often keys were used. A new key replaces the least worthy of eight.
 class Uses {
 public:
-    using Worth = std::pair<std::uint64_t, std::uint64_t>;  // The least goes first.
+    using Worth = std::pair<std::uint64_t, std::uint64_t>;  // The lowest is evicted first.
 
     // `keys` is how many the partition has; the table grows with it.
     void note(base::ByteView key, model::Eviction by, time::Hlc now, std::int64_t keys);
-    // The count of uses, if they matter, and the stamp of the last. Zeros if it is not known.
+    // Returns the count of uses, if the policy needs it, and the last use. Zeros if unknown.
     [[nodiscard]] Worth worth_of(std::uint32_t hash, model::Eviction by, time::Hlc now) const;
 
 private:
@@ -49,14 +49,14 @@ public:
         Uses::Worth worth = {};
     };
 
-    // An entry is on its way that adds this to the counts.
+    // Records what a pending entry will add to the counts.
     void note_appended(std::uint64_t index, const KeyCounts& adds);
     void note_applied(std::uint64_t index);
-    // What the entries on their way will add.
+    // What the pending entries will add.
     [[nodiscard]] const KeyCounts& pending() const { return pending_; }
 
-    // The size up to which writes are taken. It is the limit, unless the partition was larger when
-    // that was set: then it comes down by half of what is evicted, so that writes go on meanwhile.
+    // The size up to which writes are accepted. It is the limit, unless the partition was larger
+    // when the limit was set. Then it drops by half of what is evicted, so that writes continue.
     [[nodiscard]] std::uint64_t allowed() const { return allowed_; }
     void note_limit(std::uint64_t limit, std::uint64_t size);
     void note_freed(std::uint64_t bytes);
@@ -66,14 +66,14 @@ public:
     void add_sample(storage::ScannedKey key, base::Rng& rng);
     void forgive_samples() { samples_owed_ = 0; }
 
-    // Returns the candidates that should go first, as many as free so many bytes or fit one entry.
+    // Returns the candidates to evict first: enough to free `bytes`, at most what fits one entry.
     std::span<const Candidate> choose(std::uint64_t bytes, model::Eviction by, time::Hlc now);
-    // Forgets the first of those that were chosen.
+    // Forgets the first `count` of the chosen candidates.
     void drop(std::size_t count);
 
     Uses uses;
-    base::Bytes cursor;         // Where sampling goes on. Empty: at the first key.
-    bool lap_is_barren = true;  // No key since the first could be evicted.
+    base::Bytes cursor;         // Where sampling resumes; empty means at the first key.
+    bool lap_is_barren = true;  // This pass over the keys has found none to evict so far.
 
 private:
     static constexpr std::size_t kCandidatesMax = 256;

@@ -18,7 +18,7 @@ using world::Task;
 namespace {
 
 constexpr time::Duration kHomeSilentAfter = std::chrono::seconds(1);
-constexpr std::size_t kTakenBackBytes = std::size_t{1} << 20;  // At once, unless one is larger.
+constexpr std::size_t kTakenBackBytes = std::size_t{1} << 20;  // Per entry, or one larger write.
 
 // Removes what a request has written. What it replaced is still there, and shows again.
 Result<void> undo(const Outcome& outcome, storage::Batch& batch) {
@@ -130,7 +130,7 @@ Result<void> Partitions::check_cut(GroupId id, time::Hlc cut) {
                                            : check_listed(leading, {record.tip(), cut});
 }
 
-// Reads the log backwards from `index`, which it moves. Each write names the one before it.
+// Reads the log backwards from `index`, and updates `index`. Each write names the one before it.
 Task<Result<TakenBack>> Partitions::latest_writes(GroupId id, Loss& loss, std::uint64_t& index) {
     TakenBack back;
     for (std::size_t bytes = 0; index > 0; --index) {

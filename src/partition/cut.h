@@ -1,5 +1,5 @@
 // A failover with loss cuts all partitions of a keyspace at one stamp (decision 27). So a branch
-// must be able to take back its latest writes. This is what its replicas agree on about that.
+// must be able to take back its latest writes. Cuts is the replicated state that allows this.
 //
 //     varint  firm stamp, last closed stamp; number of cuts, then of each, ascending: epoch, stamp
 #pragma once
@@ -14,15 +14,15 @@
 
 namespace distkv::partition {
 
-// A branch can take back the writes of so long before its closed time.
+// A branch can take back writes up to this long before its closed time.
 inline constexpr time::Duration kCutReach = std::chrono::seconds(10);
 
 struct Cuts {
-    // Writes up to this are never taken back. What later ones replace stays in every replica.
+    // Writes up to this are never taken back. Every replica keeps what later writes replace.
     time::Hlc firm;
     // The closed time of a branch whose home is silent, else 0. Its next leader needs it.
     time::Hlc last_closed;
-    // Writes of that epoch or an earlier one were taken back above that stamp.
+    // By epoch: writes of that epoch or an earlier one were taken back above that stamp.
     std::map<std::uint64_t, time::Hlc> made;
 
     // Returns what `firm` becomes once the branch has every write up to `closed`.

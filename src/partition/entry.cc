@@ -28,7 +28,7 @@ enum class Kind : std::uint8_t {
     kBundle = 11,
 };
 
-constexpr std::uint8_t kFailure = 0;  // Where a reply has its version.
+constexpr std::uint8_t kFailure = 0;  // In place of a reply's version byte.
 constexpr std::uint8_t kSkipsStandbys = 1;
 constexpr std::uint8_t kIsStrong = 2;
 constexpr std::uint8_t kHasMessages = 4;
@@ -281,7 +281,7 @@ Result<void> unbundle_into(base::ByteView bytes, std::vector<base::ByteView>& al
     return {};
 }
 
-// Feature level 1: the id of the request stands in the header.
+// At feature level 1, the id of the request is in the header.
 void encode_one_request(model::EntryHeader header, const Changes& changes, base::Encoder& out) {
     CHECK(changes.outcomes.size() == 1, "feature level 1 has one request an entry");
     const Outcome& outcome = changes.outcomes.front();

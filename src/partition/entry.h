@@ -55,16 +55,16 @@
 
 namespace distkv::partition {
 
-// Of an entry that a request comes to. Another region's branch wraps it into one of its own.
+// The size limit of a request's entry. Another region's branch wraps it in an entry of its own.
 inline constexpr std::size_t kRequestEntryBytesMax =
     base::limits::kValueBytesMax + (std::size_t{512} << 10);
 
-// What it takes beside the change set to list a write as an orphan, and to take it back. Only
+// What is needed, besides the change set, to list a write as an orphan and to take it back. Only
 // homes with branches write hints.
 struct Hints {
     // A cell holds only the total of all increments.
     struct Increment {
-        std::uint64_t place = 0;  // Among the keys of the change set.
+        std::uint64_t place = 0;  // Index into the keys of the change set.
         std::int64_t by = 0;
         std::int64_t sum = 0;
 
@@ -78,7 +78,7 @@ struct Hints {
     bool operator==(const Hints&) const = default;
 };
 
-// What evaluating a request came to.
+// The result of evaluating a request.
 struct Outcome {
     model::ProposalId request;
     std::uint64_t needs_from = 0;
@@ -92,7 +92,7 @@ struct Outcome {
     bool operator==(const Outcome&) const = default;
 };
 
-// Of one request or more, each evaluated on top of those before it. Together they take effect.
+// One or more requests, each evaluated on top of those before it. They take effect together.
 struct Changes {
     std::vector<Outcome> outcomes;
 
@@ -118,7 +118,7 @@ struct Configure {
     bool operator==(const Configure&) const = default;
 };
 
-// Every key goes, and what there was of them before. The header's proposal says who asked for it.
+// Removes every key and its history. The header's proposal identifies the request.
 struct Clear {
     std::uint64_t needs_from = 0;
     base::Bytes answer;
@@ -126,14 +126,14 @@ struct Clear {
     bool operator==(const Clear&) const = default;
 };
 
-// Every replica sums up what it has here, to be compared.
+// Makes every replica checksum its state at this entry, so that replicas can be compared.
 struct Audit {
     bool operator==(const Audit&) const = default;
 };
 
-// What the branch in another region has committed, from behind `after` up to `until`, as it stands
-// in its log; empty ones stand for what does not concern keys. It takes effect with the new place
-// in that log, or, if it does not begin where the last one ended, not at all.
+// Entries that another region's branch has committed, at positions in (`after`, `until`] of its
+// log. Empty ones stand for entries that do not concern keys. They take effect together with the
+// new position in that log, or not at all if they do not begin where the last Followed ended.
 struct Followed {
     base::GroupId source;
     std::uint64_t after = 0;
@@ -146,24 +146,24 @@ struct Followed {
     bool operator==(const Followed&) const = default;
 };
 
-// A piece of all that the branch in another region has, as of a position of its log: for one that
-// has nothing yet, or was away for longer than that log reaches back. It comes beside what is
-// there, and takes its place with the last piece.
+// One piece of a full copy of another region's branch, as of a position of its log. It is for a
+// branch that has nothing yet, or was away for longer than that log reaches back. The copy is built
+// beside the existing rows, and replaces them with the last piece.
 struct Copied {
     struct Row {
-        bool is_past = false;  // Of storage::past_rows(), else of storage::slots().
-        base::Bytes name;      // Behind what tells whose row it is.
+        bool is_past = false;  // The row is in storage::past_rows(), else in storage::slots().
+        base::Bytes name;      // Without the prefix that says whose row it is.
         base::Bytes value;
 
         bool operator==(const Row&) const = default;
     };
     base::GroupId source;
     std::uint64_t index = 0;
-    std::uint64_t attempt = 0;  // Pieces of different ones do not make a whole.
+    std::uint64_t attempt = 0;  // Pieces of different attempts must not be combined.
     std::uint64_t number = 0;
     std::vector<Row> rows;
-    base::Bytes record;   // Of the source, with the last piece.
-    time::Hlc past_from;  // The same: from when on the past is there.
+    base::Bytes record;   // The source's record. Only the last piece has it.
+    time::Hlc past_from;  // Where the readable past begins. Only the last piece has it.
 
     bool operator==(const Copied&) const = default;
 };
@@ -177,7 +177,7 @@ struct Closed {
 };
 
 // The latest writes of a branch as they stood in the home's log, newest first. Each is undone if it
-// is the newest by then, and not firm (cut.h).
+// is the newest write at that point, and not firm (cut.h).
 struct TakenBack {
     std::vector<base::Bytes> entries;
 
@@ -189,7 +189,7 @@ struct Entry {
     std::variant<Changes, Configure, Clear, Audit, Followed, Copied, Joined, Closed, TakenBack>
         what;
 
-    // Whether what it supersedes stays for those who read the past.
+    // Whether the versions that it supersedes are kept for reads of the past.
     [[nodiscard]] bool keeps_the_past() const { return header.feature_level >= 2; }
     // Whether it cannot be taken back, or must not be.
     [[nodiscard]] bool is_firm() const;
@@ -202,19 +202,19 @@ base::Bytes encode(const Entry& entry);
 
 // A bundle is this head, then Encoder::bytes() of each entry.
 inline constexpr base::ByteView kBundleHead{"\1\2\0\13", 4};
-// Returns the entries in a bundle; none for no bytes; for any other entry, that entry.
+// Returns the entries of a bundle, none for empty bytes, and any other entry as it is.
 base::Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes);
 
-// The keys get the space of the partition that the entry is for.
+// The decoded keys get `space`, the space of the partition that the entry is for.
 base::Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space);
 
-// Returns what a branch has taken over of that group with that entry of its log; nullopt if it is
-// of another kind, or of another group: positions there mean something else.
-// Without a `source`, any group will do.
+// Decodes a Followed entry from a branch's log. Returns nullopt if the entry is of another kind, or
+// follows a group other than `source`, where positions mean something else. Without a `source`, any
+// group will do.
 base::Result<std::optional<Followed>> followed_in(
     const raft::Entry& entry, std::optional<base::GroupId> source = std::nullopt);
 
-// What stands as `answer`: the reply, or the failure.
+// Encodes the field `answer`: the reply, or the failure.
 base::Bytes encode_answer(const base::Result<model::Reply>& answer);
 base::Result<model::Reply> decode_answer(base::ByteView bytes);
 bool is_failure(base::ByteView answer);

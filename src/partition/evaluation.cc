@@ -87,7 +87,7 @@ Result<KeyState> Evaluation::element(const model::KeyName& name, crdt::Tag tag,
         } else if (!is_index && MUTANT(partition_ignores_missing_elements)) {
             return KeyState();
         } else if (const auto amounts = crdt::amount_tag(tag)) {
-            // What was set and what was added stand apart, and both must be in memory at once.
+            // An element's value and amounts are stored apart, and must be in memory together.
             missing_.push_back(storage::everything_below(prefix));
             load.missing =
                 storage::everything_below(storage::element_prefix(name, *amounts, element));
@@ -120,7 +120,7 @@ Result<bool> Evaluation::open_keys(const model::Request& request) {
     return missing_.empty();
 }
 
-// Goes on after an operation that misses something, so that all is brought in together.
+// Continues after an operation that misses rows, so that all rows are brought in together.
 Result<bool> Evaluation::run(const model::Request& request, const LastWrites& gone,
                              model::Reply& reply) {
     for (const model::Watched& watched : request.watched) {

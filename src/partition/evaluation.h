@@ -1,5 +1,4 @@
-// A request, evaluated on the keys of a partition: as they are, or as the overlay says they will
-// be.
+// Evaluates a request on the keys of a partition, as they are or as the overlay says they will be.
 #pragma once
 
 #include <vector>
@@ -33,7 +32,7 @@ public:
 
     // Whether it has read something that is not applied yet.
     [[nodiscard]] bool rests_on_overlay() const { return rests_on_overlay_; }
-    // Since when all keys that it found expired have been so; zero if there are none.
+    // Returns when the last of the expired keys that it found expired; zero if it found none.
     [[nodiscard]] time::Hlc gone_since();
     // What the changes add to the counts of the partition.
     [[nodiscard]] KeyCounts adds();

@@ -1,6 +1,6 @@
-// Keeps a partition within its memory limit, at the leader. A write that finds it full evicts
-// first, in the same step. Removals count as soon as they are appended, so it need not wait for
-// them.
+// Keeps a partition within its memory limit, at the leader. A write that finds the partition full
+// evicts first, in the same step. Removals count as soon as they are appended, so the write need
+// not wait for them.
 #include <algorithm>
 #include <utility>
 
@@ -20,14 +20,14 @@ namespace {
 constexpr storage::PageLimit kPage{.items = 64, .looked_at = 256};
 constexpr int kPagesAtOnce = 32;
 
-// So much of the limit is freed beyond what is needed, so that one entry serves many writes.
+// Eviction frees the limit divided by this on top of the need, so one entry serves many writes.
 constexpr std::uint64_t kSpareShare = 64;
 
 std::unexpected<base::Error> out_of_memory() {
     return base::fail(base::Errc::kFull, "OOM command not allowed when used memory > 'maxmemory'.");
 }
 
-// As they will be when all that is on the way has been applied.
+// Returns the counts as they will be when all pending entries are applied.
 KeyCounts counts_ahead(Cache& cache, const Record& record) {
     cache.note_applied(record.mark.at.index);
     KeyCounts counts = cache.pending();
@@ -96,8 +96,8 @@ Task<Result<void>> Partitions::bring_in_once(GroupId id, std::vector<storage::Ra
     co_return co_await store_.bring_in(std::move(rows));
 }
 
-// Goes round and round through the keys. They stand in the order of their slots, which is as good
-// as a random one. Returns nullopt if there are candidates.
+// Cycles through the keys. They are ordered by slot, which is as good as a random order. Returns
+// nullopt if there are candidates.
 Result<std::optional<Partitions::Attempt>> Partitions::sample(Leading& leading,
                                                               const GroupState& state) {
     Cache& cache = leading.cache;
@@ -171,7 +171,7 @@ Result<Partitions::Attempt> Partitions::evict(GroupId id, Leading& leading, cons
                   std::move(reply));
 }
 
-// A limit may have been lowered while nobody writes. A request without operations only makes room.
+// A limit may be lowered while no client writes. A request without operations only makes room.
 Task<void> Partitions::shrink(GroupId id) {
     const StoreMachine* const machine = store_.find(id);
     if (machine == nullptr) {

@@ -1,4 +1,4 @@
-// How a branch takes over what another region's has committed.
+// How a branch takes over what another region's branch has committed.
 #include <utility>
 
 #include "base/mutant.h"
@@ -13,12 +13,12 @@ using world::Task;
 
 namespace {
 
-// 0: there is no whole state of it here.
+// Returns the position in the log of `source`; 0 if there is no whole state from it here.
 std::uint64_t taken_from(GroupId source, const Record& record) {
     return record.followed.source == source ? record.followed.index : 0;
 }
 
-// No replica could apply what cannot be read, or what the source wrote while it was no home.
+// Refuses entries that no replica could apply: unreadable, or written while the source was no home.
 Result<void> check_entries(const Followed& next, model::SpaceId space) {
     for (const base::ByteView bytes : TRY(next.unbundled())) {
         const Entry entry = TRY(decode_entry(bytes, space));
@@ -58,8 +58,8 @@ void Partitions::believe(GroupId id, Leading& leading, const Told& told) {
     followed_.wake_all();
 }
 
-// Only a leader that is sure to lead gives permission: its lease holds, or it commits an entry. A
-// later leader then knows that all permissions were given before it began.
+// A leader gives permission only if it is sure that it leads: its lease holds, or it commits an
+// entry. A later leader then knows that all permissions were given before it began.
 Task<Result<Standing>> Partitions::follow(GroupId id, Followed next, Told told) {
     const GroupId source = next.source;
     const std::uint64_t until = next.until;
@@ -140,7 +140,7 @@ Result<time::Hlc> Partitions::promised(GroupId id) {
                      leading.looked});
 }
 
-// Stamps ascend along the log. Whoever leads next begins above the ceiling.
+// Stamps ascend along the log, and the next leader begins above the ceiling.
 time::Hlc Partitions::close(GroupId id) {
     const Result<Leading*> found = lead_now(id);
     if (!found) {

@@ -10,14 +10,14 @@
 
 namespace distkv::partition {
 
-// A standby's receipt permits its home to answer for so long after the parcel was sent. It is as
-// long as the silence that starts a failover, so it has run out by then if the home is dead.
+// A standby's receipt permits its home to answer for this long after the parcel was sent. It equals
+// the silence that starts a failover, so it has run out by then if the home is dead.
 inline constexpr time::Duration kStandbyPermission = std::chrono::seconds(2);
 
-// What comes to a branch with entries of its home's log. It holds once the branch has them.
+// What a home tells a branch along with entries of its log. It holds once the branch has them.
 struct Told {
     std::uint64_t epoch = 0;
-    // The home had no more than this at that moment of the branch's clock; nullopt: it may have
+    // The home had no further entries at that time, by the branch's clock. nullopt: it may have
     // had.
     std::optional<time::MonoTime> current_at = {};
     time::Hlc closed;        // The home will stamp nothing more up to this.
@@ -27,20 +27,20 @@ struct Told {
 
 // What the branch answers.
 struct Standing {
-    std::uint64_t taken = 0;    // Of the home's log, for good.
-    std::uint64_t expects = 0;  // With what is on the way.
-    time::Hlc newest;           // The last write among what is taken.
+    std::uint64_t taken = 0;    // The position in the home's log that the branch has committed.
+    std::uint64_t expects = 0;  // The same, including pending entries.
+    time::Hlc newest;           // The stamp of the last write up to `taken`.
     bool permits = false;       // See kStandbyPermission.
 
     bool operator==(const Standing&) const = default;
 };
 
-// How far a branch has come, as the leader of its home knows it.
+// How far a branch has come, as the home's leader knows it.
 struct Progress {
-    std::optional<std::uint64_t> taken;  // Of the home's log; nullopt: the branch has not said.
+    std::optional<std::uint64_t> taken;  // In the home's log; nullopt: the branch has not said.
     std::uint64_t committed = 0;         // At the home.
-    // The branch has all that was committed so long ago. Until it has `caught_up` once, this is the
-    // time since the leader began to send.
+    // The branch has everything that was committed this long ago. Until it has `caught_up` once,
+    // this is the time since the leader began to send.
     time::Duration lag{};
     bool caught_up = false;
     time::Hlc closed;  // The branch knows that it has every write up to this.
@@ -48,14 +48,14 @@ struct Progress {
 
 // What the leader of a branch says when its home seems to be lost.
 struct Survivor {
-    std::uint64_t epoch = 0;  // It takes nothing of earlier ones any more.
+    std::uint64_t epoch = 0;  // The branch accepts nothing from earlier epochs any more.
     Tip tip;
     time::Hlc closed;            // It has every write up to this.
     time::Duration silence{};    // Since it last knew that it had everything.
     time::Duration permitted{};  // Since it last gave permission, at least.
     time::Duration unheard{};    // Since it last got news, from its home or through another region.
     time::Hlc firm;              // It can take back every write above this.
-    bool was_told = false;       // The home has told it `closed`. Else that is only its last write.
+    bool was_told = false;       // `closed` came from the home. Else it is only the last write.
 
     bool operator==(const Survivor&) const = default;
 };

@@ -34,7 +34,7 @@ bool is_as_it_was(const model::Watched& watched, const crdt::KeyState& state, ti
     if (watched.version == model::Version() || MUTANT(partition_forgets_gone_keys)) {
         return true;
     }
-    // Of a key whose time has come, everything may still be there.
+    // An expired key may still have all its cells.
     constexpr time::Hlc kBeforeItsTime{};
     const time::Hlc remains = commands::version_of(state, kBeforeItsTime).hlc;
     return std::max(remains, gone.last_written(watched.key)) <= watched.version.hlc;

@@ -1,9 +1,9 @@
-// When keys were last written to that are not there any more. A transaction that watches a missing
-// key must hear of one that came and went, and in the store nothing is left of such a key.
+// Tracks when keys that no longer exist were last written. A transaction that watches a missing key
+// must notice if the key came and went, but the store keeps nothing of such a key.
 //
-// In the memory of the leader that saw them go; what went before it began to lead, it takes to have
-// gone just then. Keys share places: one that goes may stand for another, and a transaction be
-// refused that need not be. Its client tries again, as it must in any case.
+// This lives in the memory of the leader that saw the keys go. It assumes that any earlier key went
+// just when it began to lead. Keys share hash buckets, so a transaction may be refused needlessly.
+// Its client then retries, as it must be prepared to anyway.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@
 
 namespace distkv::partition {
 
-// When keys were last written, at the latest. Keys share places, so its size is fixed.
+// An upper bound on when each key was last written. Keys share buckets, so the size is fixed.
 class LastWrites {
 public:
     LastWrites() = default;
@@ -24,7 +24,7 @@ public:
     void add(base::ByteView key, time::Hlc written);
     void add_all(time::Hlc written) { all_ = written; }
 
-    // Not earlier than the last write that was added for the key.
+    // Returns a stamp no earlier than the last write that was added for the key.
     [[nodiscard]] time::Hlc last_written(base::ByteView key) const;
 
 private:
@@ -34,11 +34,11 @@ private:
     std::vector<time::Hlc> places_;
 };
 
-// Since when a key is gone that has had its time by `now`; zero: it lives, or never did. Whoever
-// says so binds all later leaders: none may live by an earlier time.
+// Returns when the key expired, if it has by `now`; zero if it lives or never existed. Reporting an
+// expiry binds all later leaders: none may judge expiry by an earlier time.
 time::Hlc gone_since(const crdt::Header& header, time::Hlc now);
 
-// The watched key is what it was; `now` is what keys live by.
+// Returns whether the watched key is unchanged. Expiry is judged as of `now`.
 bool is_as_it_was(const model::Watched& watched, const crdt::KeyState& state, time::Hlc now,
                   const LastWrites& gone);
 

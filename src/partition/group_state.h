@@ -11,9 +11,8 @@
 //             number, each group
 //     varint  memory limit in bytes; byte its policy
 //
-// Each version before lacks one more item at the end. Each is written
-// while more would say nothing: so programs that know only version 1 can read it until a cluster
-// uses what is new.
+// Each earlier version lacks one more item at the end. The encoder writes the lowest version that
+// holds the state, so programs that know only version 1 can read it until newer features are used.
 #pragma once
 
 #include <cstdint>
@@ -29,28 +28,28 @@ namespace distkv::partition {
 
 struct GroupState {
     model::KeyspaceId keyspace;        // 0: nothing was decided yet.
-    std::uint64_t policy_version = 0;  // Of the keyspace's policy that holds here.
-    std::uint64_t lineage = 0;         // Stays when a partition is cut into two.
-    std::uint64_t epoch = 0;           // Of whoever may write: grows with each hand-over.
+    std::uint64_t policy_version = 0;  // The version of the keyspace's policy that applies here.
+    std::uint64_t lineage = 0;         // Stays the same when a partition is split.
+    std::uint64_t epoch = 0;           // Identifies the writer; grows with each hand-over.
     model::SlotRange slots;
     bool sealed = false;  // No more writes as of this epoch, and no strong reads.
-    // Whose rows the store has them as; 0: as the keyspace's (model/key_name.h). Only a copy of
-    // another branch changes it (branch.cc).
+    // The space under which the store keeps the rows; 0 means the keyspace's (model/key_name.h).
+    // Only a copy from another branch changes it (branch.cc).
     model::SpaceId own_space;
-    model::Origin origin{{1}, 1};  // Who writes here.
-    // How long versions are kept that the present needs no more; 0: kShortHistory.
+    model::Origin origin{{1}, 1};  // The origin of writes made here.
+    // How long superseded versions are kept; 0 means kShortHistory.
     std::uint64_t history_ms = 0;
     // The branch whose log this one takes over (entry.h, Followed); 0: it takes writes itself.
     base::GroupId follows;
-    // Of a home that was another branch before: what the former one has stamped or promised; and
-    // from where on its log is that of a home. Before, it has what was taken over.
+    // For a home that was a follower before: `after` bounds what the former home stamped or
+    // promised. Its log is a home's from `home_since` on; before that, it holds followed entries.
     time::Hlc after;
     std::uint64_t home_since = 0;
-    bool has_branches = false;  // Another one could take over, so a home needs permission.
+    bool has_branches = false;  // Another branch could take over, so a home needs permission.
     // Writes may be unacknowledged. A branch learns it from its home's log, before any such write.
     bool has_standbys = false;
     bool needs_standby = false;  // The home takes no writes without one.
-    // Of a home: the branches that must have a write before it is acknowledged.
+    // At a home: the branches that must have a write before it is acknowledged.
     std::uint64_t standbys_version = 0;
     std::vector<base::GroupId> standbys;
     model::MemoryLimit limit = {};  // This partition's share.
@@ -66,13 +65,13 @@ struct GroupState {
         return slots.from <= slot && slot < slots.until;
     }
 
-    // Whether `next` may take this one's place: same keyspace, same lineage, nothing goes back.
+    // Checks that `next` may replace this state: same keyspace, same lineage, nothing goes back.
     [[nodiscard]] base::Result<void> check_next(const GroupState& next) const;
 
-    // What version 2 has no room for.
+    // Whether the state has anything that version 2 cannot encode.
     [[nodiscard]] bool knows_other_homes() const;
 
-    // What version 1 has no room for.
+    // Whether the state has anything that version 1 cannot encode.
     [[nodiscard]] bool says_more() const;
 
     void encode(base::Encoder& out) const;

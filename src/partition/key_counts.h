@@ -1,9 +1,9 @@
-// How many keys a partition has, and how large they are, so that nobody has to read them to know.
-// The leader counts what a request changes, because only there the keys are at hand; everybody adds
-// it up.
+// How many keys a partition has and how large they are, so that no scan is needed to find out. The
+// leader counts what a request changes, because only it has the keys loaded. Every replica adds
+// these changes up.
 //
-// A key whose time has come counts until it has been reaped, as Redis does it.
-// Entries of feature level 1 count no bytes, so `bytes` is too low by what they have left.
+// An expired key counts until it has been reaped, as in Redis.
+// Entries of feature level 1 count no bytes, so `bytes` is too low by what they wrote.
 #pragma once
 
 #include <cstdint>
@@ -17,8 +17,8 @@ namespace distkv::partition {
 struct KeyCounts {
     std::int64_t keys = 0;
     std::int64_t expiring = 0;  // Keys that need the reaper: they have an expiry, or debris.
-    std::int64_t bytes = 0;     // Of keys and values.
-    std::int64_t evicted = 0;   // Keys, ever.
+    std::int64_t bytes = 0;     // The size of keys and values.
+    std::int64_t evicted = 0;   // Keys evicted so far.
 
     bool operator==(const KeyCounts&) const = default;
 
@@ -50,7 +50,7 @@ struct KeyCounts {
     [[nodiscard]] bool has_size() const { return bytes != 0 || evicted != 0; }
 };
 
-// Of one key: one or none.
+// Returns what one key contributes: a count of one or zero.
 KeyCounts counted(base::ByteView key, const crdt::KeyState& state);
 
 }  // namespace distkv::partition

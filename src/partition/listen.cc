@@ -1,4 +1,4 @@
-// Events: kept as entries are applied, and told by the leader to listeners.
+// Events: replicas keep them as entries are applied, and the leader serves them to listeners.
 #include <algorithm>
 
 #include "partition/attempt.h"
@@ -72,7 +72,7 @@ void Partitions::forget_old_events() {
     }
 }
 
-// Silence must mean that nothing happens: so only a leader answers that is known to be recent.
+// An empty page must mean that nothing happened, so only a leader known to be recent answers.
 Task<Result<void>> Partitions::check_recent(GroupId id, const model::EventQuery& query) {
     static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
     const Here replica = CO_TRY(here(id));

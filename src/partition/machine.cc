@@ -18,7 +18,7 @@ using world::Task;
 
 namespace {
 
-constexpr int kLookupsMax = 100;  // Of a lookup that was brought in and has gone again.
+constexpr int kLookupsMax = 100;  // Bounds the retries when a prefetched row is dropped again.
 
 }  // namespace
 
@@ -31,7 +31,7 @@ StoreMachine::~StoreMachine() {
     store_.leave(group_);
 }
 
-// One of the rows that the store keeps for itself; no bytes: there is none.
+// Reads one of the rows that the store keeps for itself. Returns empty bytes if there is none.
 Task<Result<base::Bytes>> StoreMachine::own_row(base::Bytes key) {
     for (int attempt = 0; attempt < kLookupsMax; ++attempt) {
         storage::Lookup found = CO_TRY(store_.engine().get(key, nullptr));
@@ -114,7 +114,7 @@ Result<void> StoreMachine::stage(Entry decoded, std::uint64_t index, Staged& sta
     return stage_effects(std::move(decoded), staged);
 }
 
-// What it does to keys, wherever it was decided.
+// Stages the entry's effects on keys, whether this group or a followed one committed it.
 Result<void> StoreMachine::stage_effects(Entry entry, Staged& staged) const {
     if (entry.header.hlc != time::Hlc{}) {
         staged.seen.raise({entry.header.hlc, entry.header.origin});
@@ -133,7 +133,7 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
     const bool has_past = staged.past_from.value_or(past_kept_from_) != time::Hlc{};
     const bool keeps = has_past || entry.keeps_the_past();
     if (keeps && !has_past) {
-        begin_past_at(entry.header.hlc, staged);  // What was written before has left none.
+        begin_past_at(entry.header.hlc, staged);  // Earlier writes kept no past.
     }
     const bool is_home = (staged.state ? *staged.state : now_.state).is_home();
     for (Outcome& outcome : changes.outcomes) {
@@ -159,7 +159,7 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
     return {};
 }
 
-// The past goes with the keys.
+// Removes the keys and their past.
 void StoreMachine::stage(Clear clear, const Entry& entry, Staged& staged) const {
     remove(rows_of(staged.state.value_or(now_.state)), staged.batch);
     staged.sets.clear();
@@ -180,8 +180,8 @@ void StoreMachine::begin_past_at(time::Hlc stamp, Staged& staged) const {
     staged.past_from = stamp;
 }
 
-// Rows without a slot are named by a group. One that has its keys in its second space has a second
-// number for these.
+// Rows without a slot are named by a group id. While a group has its keys in its second space, it
+// uses a second id for these rows.
 storage::GroupId StoreMachine::rows_id(const GroupState& state) const {
     const bool is_second = state.own_space == model::second_space_of(group_);
     return is_second ? storage::GroupId{group_.value + model::kGroupIdMax + 1} : group_;
@@ -229,8 +229,8 @@ void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
     record.mark = after;
 }
 
-// After a crash the rows tell nobody whose they are, nor which of two spaces is the one to read: so
-// where that changes, the record is in the same batch.
+// After a crash, the rows alone do not say which partition owns them, or which of two spaces to
+// read. So a batch that changes either also writes the record.
 Record StoreMachine::add_next_record(Staged& staged, const Mark& after) {
     Record next = now_;
     settle(staged, after, next);
@@ -313,7 +313,7 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
         settle(staged, after, now_);
     }
     store_.applied().wake_all();
-    // It is the last: see looks_behind(). Who cannot show that state says so (audit.cc).
+    // The audit is the last entry (looks_behind()). An inexact replica reports that (audit.cc).
     if (staged.audits && now_.is_whole() &&
         (is_exact() || MUTANT(partition_audits_what_is_not_there))) {
         audited_ = Audited{.index = after.at.index,
@@ -327,7 +327,7 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
 }
 
 bool StoreMachine::looks_behind(const raft::Entry& entry) const {
-    constexpr std::size_t kAuditBytesMax = 32;  // A quick look at the others.
+    constexpr std::size_t kAuditBytesMax = 32;  // Rules out larger entries without decoding them.
     if (entry.kind != raft::EntryKind::kNormal || entry.body.size() > kAuditBytesMax) {
         return false;
     }
@@ -367,7 +367,7 @@ void StoreMachine::begin_anew() {
     audited_ = Audited{};
 }
 
-// Everything but the record: those of its keys, then what belongs to their past.
+// Returns all rows but the record: those of the keys, then those that belong to their past.
 std::vector<storage::Range> StoreMachine::rows_of(const GroupState& of) const {
     if (!of.is_decided()) {
         return {};
@@ -392,8 +392,8 @@ void StoreMachine::remove(std::vector<storage::Range> ranges, storage::Batch& ba
     }
 }
 
-// Of an earlier replica, or of one that is lost, nobody but the record knows what it has left. (Of
-// one whose record is damaged, nobody.)
+// Only the record says which rows an earlier or lost replica has left. If the record is damaged,
+// they cannot be found.
 Task<Result<void>> StoreMachine::destroy() {
     if (!opened_) {
         const Result<Mark> opened = co_await open();
@@ -403,14 +403,14 @@ Task<Result<void>> StoreMachine::destroy() {
     }
     if (!has_rows_ && !store_.going().contains(group_)) {
         opened_ = false;
-        co_return Result<void>();  // It never was. A flush would be dear to all others.
+        co_return Result<void>();  // Nothing was stored. A flush would slow the other groups.
     }
     store_.going().insert(group_);
     storage::Batch batch;
     batch.remove(storage::partition_key(group_));
     remove(rows_of(now_), batch);
     begin_anew();
-    opened_ = false;  // Whoever flushes from now on writes no record of it.
+    opened_ = false;  // Later flushes write no record of it.
     CO_TRY(co_await store_.apply(std::move(batch)));
     CO_TRY(co_await store_.engine().flush());
     store_.going().erase(group_);

@@ -1,8 +1,8 @@
-// The state of one partition, as the host of its group sees it: applies what the leader has
-// evaluated, blindly; saves and loads all of it.
+// The state of one partition, as the host of its group sees it. It blindly applies what the leader
+// has evaluated, and saves and loads the whole state.
 //
-// Its record is written with the first rows that there may be, and then whenever the engine is to
-// be flushed: so after a crash somebody always knows whose the rows are.
+// Its record is written with the first rows that it may have, and then before each flush of the
+// engine. So after a crash it is always known which partition owns the rows.
 #pragma once
 
 #include <functional>
@@ -37,47 +37,47 @@ public:
     world::Task<base::Result<void>> load(shard::Source& source, const shard::Mark& mark) override;
     world::Task<base::Result<void>> destroy() override;
 
-    // Hands on all rows as they are now, for a branch in another region; then the record and where
-    // the past begins, which belong to them.
+    // copy() passes all rows as they are now to `take`, for a branch in another region. It returns
+    // the record and the beginning of the past that go with those rows.
     using TakeRow = std::function<world::Task<base::Result<void>>(Copied::Row)>;
     struct Copy {
         Record record;
         time::Hlc past_from;
     };
     world::Task<base::Result<Copy>> copy(const TakeRow& take);
-    // Whether every replica here could apply it.
+    // Checks that every replica of this group could apply the piece.
     [[nodiscard]] base::Result<void> check(const Copied& copied) const;
 
     [[nodiscard]] bool looks_behind(const raft::Entry& entry) const override;
     void may_have_seen(raft::Position most) override { rows_until_ = most; }
 
-    // Whether the rows are those of now(). After a crash they may be from later, until the log has
-    // been applied as far again: what a later entry removes is there, beside what it writes.
+    // Whether the rows match now(). After a crash they may be ahead of it until the log has been
+    // replayed that far: rows that a later entry removes are there beside the rows that it writes.
     [[nodiscard]] bool is_exact() const {
         return has_passed(now_.mark.at, rows_until_) && has_passed(now_.mark.at, now_.rows_until);
     }
 
-    // Of everything that was applied.
+    // The record as of the last applied entry.
     [[nodiscard]] const Record& now() const { return now_; }
 
-    // Not earlier than the last write to that key, and not later than the last write to any.
+    // Returns a stamp between the last write to that key and the last write to any key.
     [[nodiscard]] time::Hlc last_written(base::ByteView key) const {
         return written_.last_written(key);
     }
 
-    // From this stamp on the past can be read; 0: none of it.
+    // The past can be read from this stamp on; 0 means not at all.
     [[nodiscard]] time::Hlc past_kept_from() const { return past_kept_from_; }
-    // Whether everything as of that moment is still here; kInvalid says from when on it is.
+    // Checks that the state as of that moment is still kept. kInvalid says from when on it is.
     [[nodiscard]] base::Result<void> check_past(time::Hlc as_of) const;
 
-    // Removes versions that the present has not needed since `until`, a bounded step. kRetry: the
-    // engine takes no writes.
+    // trim() removes versions that were superseded by `until`, one bounded step per call. It
+    // returns kRetry if the engine takes no writes.
     struct Trimmed {
         bool all = false;        // There is nothing more to remove.
         storage::Range missing;  // Not empty: bring this into memory first.
     };
     base::Result<Trimmed> trim(time::Hlc until);
-    // Bytes of names that wait in memory to be removed, and the way to have them in the engine.
+    // Bytes of names that await removal in memory. write_past_down() moves them to the engine.
     [[nodiscard]] std::size_t past_waiting() const { return past_.bytes(); }
     base::Result<void> write_past_down();
     void past_was_written();
@@ -88,7 +88,7 @@ public:
         GroupState state;
         model::VersionVector seen;
         std::uint64_t keys_counted = 0;
-        std::unique_ptr<storage::Snapshot> snapshot;  // None: somebody is at it.
+        std::unique_ptr<storage::Snapshot> snapshot;  // Null once a task has taken it to sum it up.
         std::optional<storage::Checksum> sum;
     };
     [[nodiscard]] Audited& audited() { return audited_; }
@@ -97,7 +97,7 @@ public:
     [[nodiscard]] bool wants_record() const { return opened_ && recorded_ != now_.mark; }
     void add_record(storage::Batch& batch);
     void recorded(const shard::Mark& mark) { recorded_ = mark; }
-    // Changes when everything was thrown away: what was recorded before then says nothing any more.
+    // Changes when the whole state is discarded. Anything recorded before that is void.
     [[nodiscard]] std::uint64_t life() const { return life_; }
 
 private:
@@ -146,8 +146,8 @@ private:
     Store& store_;
     storage::GroupId group_;
     GroupEvents& events_;
-    bool opened_ = false;   // Else there may be a record, and what is here is not what it says.
-    bool has_rows_ = true;  // Or a record; as far as is known.
+    bool opened_ = false;   // If false, the engine may have a record not reflected here.
+    bool has_rows_ = true;  // The engine may have rows or a record of this group.
     std::uint64_t life_;
     Record now_;
     raft::Position rows_until_;  // The rows contain no entry beyond it.
@@ -155,9 +155,9 @@ private:
     LastWrites written_;  // Tells keys apart only where the keyspace has standbys.
     Past past_;
     time::Hlc past_kept_from_;       // 0: none is kept.
-    base::Bytes past_written_from_;  // No row of past_rows() stands before; empty: there are none.
+    base::Bytes past_written_from_;  // No row of past_rows() is before it; empty: there are none.
     Audited audited_;
-    std::optional<shard::Mark> recorded_;  // Durable.
+    std::optional<shard::Mark> recorded_;  // The mark of the last durable record.
 };
 
 }  // namespace distkv::partition

@@ -20,7 +20,7 @@ struct HashOfId {
 
 }  // namespace
 
-// Nothing walks over the maps, so their order does not matter.
+// Nothing iterates over the maps, so their order does not matter.
 struct Overlay::Tables {
     struct Part {
         std::uint64_t index = 0;
@@ -45,7 +45,7 @@ struct Overlay::Tables {
 
     std::deque<Part> parts;  // Indexes ascend.
     boost::unordered_flat_map<ByteView, Part*> newest;
-    std::deque<std::pair<std::uint64_t, model::ProposalId>> requests;  // The same.
+    std::deque<std::pair<std::uint64_t, model::ProposalId>> requests;  // Indexes ascend.
     boost::unordered_flat_map<model::ProposalId, std::uint64_t, HashOfId> indexes;
     base::Encoder packed;
 };
@@ -73,7 +73,7 @@ void Overlay::put(std::uint64_t index, ByteView prefix, const crdt::Effect& only
 
 void Overlay::put(std::uint64_t index, const model::ProposalId& id) {
     if (id.sequence == 0) {
-        return;  // It has no name; others that have none are not its repetitions.
+        return;  // The request has no id, so its retries cannot be recognized.
     }
     tables_->indexes[id] = index;
     tables_->requests.emplace_back(index, id);

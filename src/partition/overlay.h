@@ -1,8 +1,8 @@
-// What a leader has proposed and not yet applied: the keys as they will be. A command is evaluated
-// on these before it is evaluated on the store, so that commands need not wait for each other.
+// What a leader has proposed and not yet applied: the keys as they will be. A command looks here
+// before it looks in the store, so that commands need not wait for each other.
 //
-// Of one term of one leader: when it ends, nobody knows which of it will ever happen, and all is
-// dropped.
+// An overlay belongs to one term of one leader. When the term ends, it is unknown which entries
+// will commit, and the overlay is dropped.
 #pragma once
 
 #include <cstdint>
@@ -23,12 +23,12 @@ public:
     Overlay& operator=(Overlay&& other) noexcept;
 
     // Returns the core of a key, or one element, by its prefix in the store; nullopt if it is not
-    // on the way. The cells are packed (storage/packed_state.h), and valid until the next change.
+    // pending. The cells are packed (storage/packed_state.h), and valid until the next change.
     [[nodiscard]] std::optional<base::ByteView> find(base::ByteView prefix) const;
     void put(std::uint64_t index, base::ByteView prefix, const crdt::KeyState& cells);
     void put(std::uint64_t index, base::ByteView prefix, const crdt::Effect& only_cell);
 
-    // A request that is on the way, so that its repetition waits for it.
+    // Records a pending request, so that a retry of it waits for it.
     void put(std::uint64_t index, const model::ProposalId& id);
     [[nodiscard]] std::optional<std::uint64_t> find(const model::ProposalId& id) const;
 
@@ -39,7 +39,7 @@ public:
 
 private:
     struct Tables;
-    std::unique_ptr<Tables> tables_;  // Its hash maps cost much to compile.
+    std::unique_ptr<Tables> tables_;  // Hidden here because its hash maps are slow to compile.
 };
 
 }  // namespace distkv::partition

@@ -82,7 +82,7 @@ Result<Partitions::Leading*> Partitions::lead(GroupId id, const Here& here) {
         if (!MUTANT(partition_forgets_former_promises)) {
             leading.past_read = state.after;
         }
-        if (leads_on) {  // As another home: what it has promised holds.
+        if (leads_on) {  // Same leader, new epoch: its promises still hold.
             leading.past_read = std::max(leading.past_read, before.past_read);
             leading.looked = before.looked;
             leading.closed = before.closed;
@@ -91,7 +91,7 @@ Result<Partitions::Leading*> Partitions::lead(GroupId id, const Here& here) {
         leading.permitted_at = leads_on ? before.permitted_at : world_.mono_now();
         leading.heard_at = leads_on ? before.heard_at : world_.mono_now();
         leading.gone = LastWrites(leading.seen.newest());
-        // Far ahead is only what comes from stamps that ran ahead, not from looking at keys.
+        // Capped: stamps may have run far ahead, but the times at which keys were read cannot.
         leading.lived_by =
             std::min(std::max({core.stamp_floor(), leading.seen.newest(), state.after}),
                      time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.looks_ahead_max));
@@ -156,7 +156,7 @@ std::uint64_t Partitions::requests_of(GroupId id) const {
     return found == nullptr ? 0 : found->requests;
 }
 
-// The entry is written even when the state is that already: then it is certain that it is decided.
+// Writes the entry even if the state is unchanged, to be certain that the state is committed.
 Task<Result<void>> Partitions::configure(GroupId id, GroupState state) {
     const Here replica = CO_TRY(here(id));
     Leading* leading = CO_TRY(lead(id, replica));

@@ -1,4 +1,4 @@
-// The partitions that have a replica on this reactor, towards whoever asks something of them.
+// The partitions that have a replica on this reactor, as their callers see them.
 //
 // A write, at the leader:
 //     load what is wanted of its keys (overlay, tier, engine)   may wait for the disk, then again
@@ -7,16 +7,16 @@
 // So commands take effect in the order in which they were evaluated, each on the outcome of all
 // before it, and none waits for another.
 //
-// A read waits until what is applied here is recent enough, and looks at nothing else. What it says
-// must hold for every later leader, too. Where that follows from nothing in the log (a key is gone
-// because its time has come; nothing more will be written as of a moment that has passed) it needs
-// a ceiling (raft/core.h), and may wait for a quorum to promise it.
+// A read waits until the applied state is recent enough, and looks at nothing else. Its answer must
+// also hold for every later leader. Some answers follow from nothing in the log: that a key has
+// expired, or that nothing more will be written as of a past moment. These need a ceiling
+// (raft/core.h), and may wait for a quorum to promise it.
 //
-// Where other regions could take over, a home needs permission, and answers wait until the standbys
-// have what they show (acknowledge.cc).
+// Where other regions could take over, a home needs permission, and an answer waits until the
+// standbys have the writes that it shows (acknowledge.cc).
 //
-// Errors of both: kRedirect: not the leader, the detail says who is; kRetry: nothing has happened;
-// kUnknown: it may have happened, or may still; kInvalid: never will.
+// Errors of both: kRedirect: this is not the leader, and the detail says who is; kRetry: nothing
+// has happened; kUnknown: it may have happened, or may still; kInvalid: it never will.
 #pragma once
 
 #include <functional>
@@ -50,26 +50,26 @@ class Evaluation;
 class ScanWalk;
 
 struct PartitionOptions {
-    // A ceiling is asked for so far ahead of the clock: a leader that follows begins above it.
-    // Longer means that fewer reads wait for one, and stamps that run further ahead after a change.
+    // A ceiling is requested this far ahead of the clock; the next leader begins above it. With a
+    // longer window fewer reads wait for one, but stamps run further ahead after a leader change.
     time::Duration ceiling_window = std::chrono::milliseconds(500);
 
-    // How far ahead of its clock a new leader believes that one before it has looked at keys: a
-    // clock that was further ahead would not have been believed.
+    // A new leader assumes that earlier leaders read keys at most this far ahead of its own clock.
+    // A clock that was further ahead would have been refused.
     time::Duration looks_ahead_max = time::SkewLimits{}.refusal;
 
-    // Names of versions that are to go wait in memory; more of them, a partition, in the engine.
+    // Names of superseded versions wait in memory up to this size per partition, then on disk.
     std::size_t past_names_bytes_max = std::size_t{1} << 20;
 
-    // No request of that node is taken whose name is later: its clock must be wrong.
+    // Requests from that node with a later stamp in their id are refused: its clock must be wrong.
     std::function<time::Hlc(base::NodeId)> latest_from = [](base::NodeId) { return time::kHlcMax; };
 
     // The level of formats that may be written now (model/feature_level.h): every replica can read
-    // it. The next leader may know only of a lower one for a while, and so may this one after a
-    // start: what a group began to write at a higher level must bear that.
+    // it. The next leader, or this one after a restart, may know only a lower level for a while.
+    // Whatever a group began to write at a higher level must tolerate that.
     std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
 
-    // The letters of notify-keyspace-events. They hold until the caller waits.
+    // The letters of notify-keyspace-events. The view is valid until the caller waits.
     std::function<base::ByteView()> notified = [] { return base::ByteView(); };
 
     // Whether the directory has lately named that group as the home of that epoch.
@@ -82,16 +82,16 @@ public:
     Partitions(world::World& world, shard::Host& host, Store& store, clock::DurableClock& clock,
                PartitionOptions options);
 
-    // The request stands where it is until it is answered.
+    // The request must stay alive and in place until it is answered.
     world::Task<base::Result<model::Reply>> execute(base::GroupId group,
                                                     const model::Request& request);
 
-    // The same of a request that only reads, if nothing has to be waited for.
+    // Like execute(), for a request that only reads. Returns nullopt if it would have to wait.
     std::optional<base::Result<model::Reply>> read_now(base::GroupId group,
                                                        const model::Request& request);
 
-    // The short way of most GETs: a string in the memory tier that has no lifetime. Returns nullopt
-    // for anything else, and if anything would have to be waited for or refused.
+    // The fast path of most GETs: a string in the memory tier that has no lifetime. Returns nullopt
+    // for anything else, and if the read would have to wait or be refused.
     std::optional<model::ValueView> get_now(base::GroupId group, std::uint64_t policy_version,
                                             const model::Context& context, model::SlotId slot,
                                             base::ByteView key);
@@ -117,63 +117,63 @@ public:
     world::Task<base::Result<model::PastPage>> versions(base::GroupId group,
                                                         model::PastQuery query);
 
-    // What has happened in a partition, as its leader knows it. It waits a while for something.
+    // Returns events of a partition, as its leader knows them. Waits a while if there are none.
     world::Task<base::Result<model::EventPage>> listen(base::GroupId group,
                                                        model::EventQuery query);
 
-    // Where there is no room for a group: kFull for whatever would need more of it. Reads and
-    // removals go on, so that people can make room, and so does what keeps the store itself small.
+    // While a group has no room, requests that need more get kFull. Reads and removals continue, so
+    // that users can make room, and so does the work that keeps the store itself small.
     void set_room(std::function<bool(base::GroupId)> has_room) { has_room_ = std::move(has_room); }
 
-    // Until it is ended: takes away keys whose time has come, where this node leads. Nobody sees
-    // them any more; what is won is room. Also evicts where a partition is above its memory limit.
+    // Runs until cancelled. Removes expired keys where this node leads; they are invisible already,
+    // so this only frees space. Also evicts where a partition is above its memory limit.
     world::Task<void> reap();
 
-    // Until it is ended: removes versions that the present needs no more, and that are older than
-    // what the keyspace keeps of its past.
+    // Runs until cancelled. Removes superseded versions that are older than the history that the
+    // keyspace keeps.
     world::Task<void> trim();
 
-    // Comparing replicas: the leader has the group agree on a moment, at an index of its log; every
-    // replica sums up what it has then, while sum_up() runs; sum_at() has it some time later.
+    // Comparing replicas: the leader appends an audit entry, and returns its index. Every replica
+    // sums up its state at that index while sum_up() runs; sum_at() has the sum some time later.
     world::Task<base::Result<std::uint64_t>> begin_audit(base::GroupId group);
     world::Task<void> sum_up();
-    // kRetry: not yet; kNotFound: not any more.
+    // Returns kRetry if the sum is not ready yet, kNotFound if it is not available any more.
     [[nodiscard]] base::Result<Sum> sum_at(base::GroupId group, std::uint64_t index) const;
 
-    // That were evaluated here since this node leads the group.
+    // Counts the requests evaluated here since this node began to lead the group.
     [[nodiscard]] std::uint64_t requests_of(base::GroupId group) const;
 
-    // Up to which moment a group that is led here has stamped all that it ever will, within what is
-    // applied. Zero: that is not known.
+    // For a group that is led here: returns a stamp up to which all writes are applied, and no more
+    // will be stamped. Returns zero if that is not known.
     [[nodiscard]] time::Hlc close(base::GroupId group);
 
-    // Takes over what the branch has committed that this one follows (entry.h); returns when that
-    // is committed here, too. Nothing happens where it does not begin at `expects`.
+    // Appends entries that the followed branch has committed (entry.h), and returns once they are
+    // committed here too. Appends nothing if they do not begin at Standing::expects.
     world::Task<base::Result<Standing>> follow(base::GroupId group, Followed next, Told told);
 
-    // Lets a branch go on in the log of a new home, if it holds what that one began with.
+    // Lets a branch continue in the log of a new home, if it holds what that home began with.
     world::Task<base::Result<void>> join(base::GroupId group, std::uint64_t epoch, Joined home);
 
-    // Takes a piece of a copy of that branch; kRetry: another piece comes next, or another copy.
+    // Takes a piece of a copy. Returns kRetry if another piece, or another copy, is expected.
     world::Task<base::Result<void>> take_copy(base::GroupId group, std::uint64_t epoch,
                                               Copied piece);
-    // Of a group that is led here, for a branch that follows it.
+    // Copies a home that is led here, for a branch that follows it.
     world::Task<base::Result<StoreMachine::Copy>> copy(base::GroupId group,
                                                        const StoreMachine::TakeRow& take);
 
     // A branch that is led here takes no copy until its loss is listed.
     [[nodiscard]] std::optional<Loss> unlisted(base::GroupId group);
     void note_listed(base::GroupId group, const Loss& loss);
-    // kRetry while a branch that is led here has writes above the cut: they are its loss.
+    // Returns kRetry while a branch that is led here has writes above the cut: they are its loss.
     base::Result<void> check_cut(base::GroupId group, time::Hlc cut);
-    // Takes a listed loss back; `loss` says afterwards what is left. kNotFound: that is impossible.
+    // Takes a listed loss back, and sets `loss` to what is left. Returns kNotFound if it cannot.
     world::Task<base::Result<void>> take_back(base::GroupId group, Loss& loss);
     // Says which writes a home that is led here has. It refuses retries of the others from now on.
     world::Task<base::Result<std::vector<Fate>>> judge(base::GroupId group,
                                                        std::vector<LostWrite> writes);
 
-    // How old what is here can be, at most, as the leader of a branch that follows knows it; and
-    // up to when nothing more will be stamped.
+    // What the leader of a following branch knows: an upper bound on the age of its data, and the
+    // stamp up to which nothing more will be written.
     struct Freshness {
         time::Duration age;
         time::Hlc closed;
@@ -182,8 +182,8 @@ public:
     [[nodiscard]] std::optional<Freshness> freshness_of(base::GroupId group) const;
     [[nodiscard]] std::optional<time::Duration> age_of(base::GroupId group) const;
 
-    // Of a branch that is led here, and could take over: it has had its first copy, or may be
-    // empty.
+    // Describes a branch that is led here and could take over: it has had its first copy, or
+    // `may_be_empty` is set.
     [[nodiscard]] base::Result<Survivor> survivor(base::GroupId group, bool may_be_empty);
 
     // Tells a home that is led here what a branch has answered to a parcel.
@@ -203,13 +203,13 @@ public:
     // Whether the group is a home that is led here, and no other region can have taken over.
     [[nodiscard]] bool has_permission(base::GroupId group);
 
-    // Makes the answers that wait for standbys look again, up to that stamp.
+    // Wakes the answers that wait for standbys, up to that stamp, so that they check again.
     void wake_answers(base::GroupId group, time::Hlc until = time::kHlcMax);
 
-    // Has the group decide on its state. kInvalid: it has decided on another one.
+    // Commits a new state of the group. Returns kInvalid if it has decided on another one.
     world::Task<base::Result<void>> configure(base::GroupId group, GroupState state);
 
-    // Of a sealed group that is led here: whoever takes writes after it stamps above this.
+    // For a sealed group that is led here: returns the stamp above which its successor must write.
     [[nodiscard]] base::Result<time::Hlc> promised(base::GroupId group);
 
 private:
@@ -220,40 +220,40 @@ private:
         std::uint64_t epoch = 0;
         std::uint64_t requests = 0;
         Overlay overlay;
-        model::VersionVector seen;                 // Applied, or on the way.
-        LastWrites gone;                           // The same.
-        std::optional<GroupState> state_proposed;  // On the way.
+        model::VersionVector seen;                 // Covers applied and pending writes.
+        LastWrites gone;                           // Covers applied and pending writes.
+        std::optional<GroupState> state_proposed;  // Proposed, and not applied yet.
         std::uint64_t state_index = 0;
-        // How far the branch will be with what is on the way; once that entry is applied, the
-        // record says how far it is.
+        // The branch's position in the followed log, including pending entries. Once the entry at
+        // `followed_index` is applied, the record has the position.
         std::uint64_t followed = 0;
         std::uint64_t followed_index = 0;
-        std::optional<time::MonoTime> current_at;  // Nothing was missing here that was there then.
-        time::Hlc closed;                // Nothing will be stamped up to this that is not here.
-        std::uint64_t closed_index = 0;  // Of the last entry that tells it.
-        std::uint64_t last_index = 0;    // Of the entries of requests.
+        std::optional<time::MonoTime> current_at;  // The branch has all that its home had then.
+        time::Hlc closed;  // Every write that will ever be stamped up to this is here.
+        std::uint64_t closed_index = 0;  // The index of the last Closed entry.
+        std::uint64_t last_index = 0;    // The last entry of requests or of following.
         struct Bundle {
             raft::Position at;
             std::size_t bytes = 0;
         };
         Bundle bundle;  // The last entry of requests. More may join it.
-        // The last that clears; nothing is evaluated before it is applied.
+        // The index of the last Clear entry. Nothing is evaluated before it is applied.
         std::uint64_t clear_index = 0;
-        time::Hlc past_read;  // What was at that moment has been told: no stamp may fall below.
+        time::Hlc past_read;  // The past was read up to this moment: no stamp may fall below.
         time::Hlc ceiling_wanted;
-        time::Hlc lived_by;  // What time_of() goes on from: what it was at this moment.
+        time::Hlc lived_by;  // time_of() counts on from this value, which it had at `lived_at`.
         time::MonoTime lived_at{};
-        time::Hlc looked;  // Something was found gone, or was evaluated, as of then.
+        time::Hlc looked;  // The latest time as of which a key was found gone or was evaluated.
 
         time::Hlc acknowledged;                     // The standbys have every write up to this.
-        std::map<base::GroupId, Receipt> receipts;  // Of a home: the best of each branch.
-        time::MonoTime permitted_at{};              // Of a branch: it gave no permission later.
-        time::MonoTime heard_at{};                  // Of a branch: it got no news later.
+        std::map<base::GroupId, Receipt> receipts;  // At a home: the best one per branch.
+        time::MonoTime permitted_at{};  // At a branch: it gave no permission after this.
+        time::MonoTime heard_at{};      // At a branch: it got no news after this.
 
         std::optional<Loss> loss;
         std::optional<Loss> listed;
 
-        // No key is to go before that, as far as reap() knows. 0: it has not looked yet.
+        // No key expires before this, as far as reap() knows. 0: it has not looked yet.
         std::uint64_t next_expiry_ms = 0;
         time::MonoTime reap_again{};
 
@@ -308,7 +308,7 @@ private:
     [[nodiscard]] static base::Result<void> check_route(const GroupState& state,
                                                         model::KeyspaceId keyspace,
                                                         std::uint64_t policy_version);
-    // kRetry: it is sealed, and promises nothing more: another branch is about to take over.
+    // Returns kRetry if the group is sealed. It promises no more: another branch is taking over.
     [[nodiscard]] static base::Result<void> check_open(const GroupState& state);
     [[nodiscard]] static base::Result<void> check_takes_writes(const GroupState& state);
     [[nodiscard]] static base::Result<void> check_slot(const GroupState& state, model::SlotId slot);
@@ -419,9 +419,9 @@ private:
     PlainSets plain_sets_;
     base::Encoder encoded_;  // The buffer of append().
     std::multimap<std::pair<base::GroupId, time::Hlc>, world::Signal*> waiting_;  // For standbys.
-    std::set<base::GroupId> bringing_;  // They wait for rows that eviction needs.
+    std::set<base::GroupId> bringing_;  // Groups that are loading rows for eviction.
     world::Signal brought_{world_.scheduler()};
-    world::Signal followed_;  // Some branch here has come further.
+    world::Signal followed_;  // Woken when a branch here has made progress.
     std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
 };
 

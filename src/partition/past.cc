@@ -10,7 +10,7 @@ using base::Bytes;
 
 namespace {
 
-// A chunk goes as a whole, when its last version may: so it spans little time.
+// A chunk is removed as a whole, once its last version may go. So it must span little time.
 constexpr std::size_t kChunkBytes = std::size_t{64} << 10;
 constexpr time::Duration kChunkSpan = std::chrono::milliseconds(500);
 

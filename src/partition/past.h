@@ -1,12 +1,12 @@
-// Versions that the present needs no more. They stay in the store for those who read the past, and
-// go when their time has come, by the names that the entries listed (KeyChange::superseded).
+// Superseded versions. They stay in the store for reads of the past. When they are old enough, they
+// are removed by the names that the entries listed (KeyChange::superseded).
 //
-// The names wait in chunks, oldest first. Chunks are written into the engine only together with the
-// partition's record, in one batch: so whatever the record covers is never forgotten, and what
-// comes after it is noted again from the log, behind all that is in the engine. They must go in
-// their order: were a tombstone removed before what it hides, that would show again.
+// The names wait in chunks, oldest first. Chunks are written to the engine only in one batch with
+// the partition's record. So names that the record covers are never lost, and later ones are noted
+// again from the log, after all those in the engine. Versions must be removed in order: if a
+// tombstone went before the version that it hides, that version would show again.
 //
-// What one entry names goes together, for the same reason.
+// For the same reason, the versions that one entry names are removed together.
 //
 //     name of a chunk's row   storage::past_key()
 //     value                   storage::encode_superseded() of each entry
@@ -35,18 +35,18 @@ public:
         bool has_epochs = false;
     };
 
-    // What an entry of that stamp supersedes. One that may be taken back needs its epoch.
+    // Notes what the entry stamped `at` supersedes. `epoch` is needed if it may be taken back.
     void note(time::Hlc at, const storage::ChangeSet& changes, std::optional<std::uint64_t> epoch);
 
     // Adds the removal of the versions that a chunk names to the batch.
     static base::Result<void> remove(base::ByteView names, model::SpaceId space, const Cuts& cuts,
                                      storage::Batch& batch);
 
-    // Adds all that waits here to the batch; forget() once that is applied.
+    // Adds all chunks in memory to the batch. Call forget() once the batch is applied.
     void write_down(storage::GroupId group, storage::Batch& batch) const;
     void forget() { chunks_.clear(), bytes_ = 0; }
 
-    // The first chunk here, if all of it is that old.
+    // Returns the first chunk if none of its stamps is above `until`, else null.
     [[nodiscard]] const Chunk* due(time::Hlc until) const;
     void drop_first();
 

@@ -11,7 +11,7 @@ namespace distkv::partition {
 
 namespace {
 
-// Each key is compared with those before it, and the buffers stay.
+// Small limits: each key is compared with those before it, and the buffers are never freed.
 constexpr std::size_t kSetsMax = 32;
 constexpr std::size_t kValueBytesMax = std::size_t{16} << 10;
 

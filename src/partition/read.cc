@@ -1,4 +1,4 @@
-// Reads: of what is applied here, once that is recent enough.
+// Reads. They look at the state applied here, once that is recent enough.
 #include <algorithm>
 #include <utility>
 
@@ -30,8 +30,8 @@ bool shows_the_home(const GroupState& state, const model::Context& context, bool
 
 }  // namespace
 
-// It makes the checks of read_now() and try_read(), each once. Such a string stays as it is until
-// the next write, so the time of day does not matter.
+// Makes the checks of read_now() and try_read(), each once. A string without a lifetime stays as it
+// is until the next write, so the time does not matter.
 std::optional<model::ValueView> Partitions::get_now(GroupId id, std::uint64_t policy_version,
                                                     const model::Context& context,
                                                     model::SlotId slot, base::ByteView key) {
@@ -83,8 +83,8 @@ std::optional<Result<Reply>> Partitions::read_now(GroupId id, const Request& req
         return std::unexpected(std::move(attempt).error());
     }
     if (auto* answered = std::get_if<Answered>(&attempt->came_to)) {
-        ++next_seed_;  // Otherwise read() goes on with it, so that what is in memory is no
-                       // likelier.
+        // Only on success: otherwise read() reuses the seed, so random picks do not favor memory.
+        ++next_seed_;
         return std::move(answered->reply);
     }
     return std::nullopt;
@@ -126,11 +126,11 @@ Task<Result<Reply>> Partitions::read(GroupId id, const Request& request) {
     co_return base::fail(Errc::kRetry, "the keys do not stay in memory long enough to be read");
 }
 
-// The time that the keys of a group live by. It follows the leader's wall, and never goes back
-// behind what any leader before it has promised not to look beyond. Where that is ahead of the
-// wall, it goes on a tenth slower than the oscillator until the wall has come up: so a wall that
-// was an hour ahead for a moment does not stop it for an hour, and what each change of the leader
-// adds does not add up for ever.
+// Returns the time by which the keys of a group expire. It follows the leader's wall clock, but
+// never falls behind the time that earlier leaders promised not to look beyond. While it is ahead
+// of the wall clock, it runs a tenth slower than the monotonic clock. So a wall clock that was
+// briefly an hour ahead does not stop it for an hour, and the lead that each change of the leader
+// adds does not accumulate.
 time::Hlc Partitions::time_of(Leading& leading) {
     const time::Hlc wall = time::Hlc::at(clock_.stamping_wall());
     const time::MonoTime now = world_.mono_now();
@@ -151,14 +151,14 @@ bool Partitions::is_strong(GroupId id, const Here& here, const Request& request)
             here.machine.now().state.is_home() && check_permission(id, here));
 }
 
-// The stamps of a group ascend along its log: who has one has all before it.
+// The stamps of a group ascend along its log, so a replica that has one has all earlier ones.
 bool Partitions::has_seen(GroupId id, const Here& here, time::Hlc seen) const {
     const Leading* const leading = leading_.find(id);
     const time::Hlc closed = leading == nullptr ? time::Hlc{} : leading->closed;
     return std::max(here.machine.now().seen.newest(), closed) >= seen;
 }
 
-// What a client has just written at the home is on its way here, as the answer was.
+// Waits briefly: a write that the client has just made at the home is already on its way here.
 Task<Result<void>> Partitions::await_session(GroupId id, const Request& request) {
     const time::MonoTime due = world_.mono_now() + kSessionPatience;
     while (!has_seen(id, CO_TRY(here(id)), request.context.seen)) {
@@ -175,8 +175,8 @@ Task<Result<void>> Partitions::wait_followed() {
     co_return Result<void>();
 }
 
-// What a branch answers must be as recent as was asked, and only its leader knows how recent it is.
-// A home without permission is like a branch of unknown age.
+// A branch's answer must be as recent as the client asked, and only its leader knows its age. A
+// home without permission is like a branch of unknown age.
 Result<void> Partitions::check_branch(GroupId id, const Here& here, const model::Context& context,
                                       bool strong) {
     if (shows_the_home(here.machine.now().state, context, strong)) {
@@ -216,8 +216,8 @@ std::optional<std::uint64_t> Partitions::age_us_of(GroupId id, const Here& here,
     return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::microseconds>(*age).count());
 }
 
-// Who answers without asking the leader may lag, but must show what once was. A learner has never
-// had everything; and after a crash there may be parts of later states.
+// A replica that answers without the leader may lag, but must show a state that once existed. A
+// learner has never had everything, and after a crash there may be parts of later states.
 Result<void> Partitions::check_alone(const Here& here) {
     const bool votes = here.group.core.membership().is_voter(here.group.replica);
     if ((votes && here.machine.is_exact()) || MUTANT(partition_answers_too_early)) {
@@ -226,8 +226,8 @@ Result<void> Partitions::check_alone(const Here& here) {
     return base::fail(Errc::kRedirect, "the replica here has not caught up yet");
 }
 
-// No later leader falls behind the ceiling. Where more keys go, others will ask for them soon: so
-// the next ceiling is wanted before they need it.
+// Returns whether every later leader will find the key expired too: none falls behind the ceiling.
+// More keys may expire soon, so this requests the next ceiling before reads need it.
 bool Partitions::stays_gone(GroupId id, const Here& here, Leading& leading, time::Hlc since) {
     const time::Hlc ceiling = here.group.core.ceiling();
     if (since > ceiling) {
@@ -243,7 +243,7 @@ bool Partitions::stays_gone(GroupId id, const Here& here, Leading& leading, time
 
 namespace {
 
-// For a client that wants to know.
+// Adds a step to the explanation, if the client asked for one.
 void explain_layer(const Request& request, base::NodeId node, bool was_in_memory) {
     if (request.context.explanation != nullptr) {
         request.context.explanation->add(
@@ -254,8 +254,8 @@ void explain_layer(const Request& request, base::NodeId node, bool was_in_memory
 
 }  // namespace
 
-// Keys come and go by time, and two replicas' clocks differ; so only the leader says what has gone,
-// and only if every later one will say so too. A key found alive needs no such care.
+// Keys expire by time, and the clocks of replicas differ. So only the leader reports a key as
+// expired, and only if every later leader will agree. A key found alive needs no such care.
 Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
                                                  const Request& request, bool strong,
                                                  std::uint64_t seed) {
@@ -271,8 +271,8 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
     }
     TRY(check_branch(id, here, request.context, strong));
     Reply reply{.age_us = age_us_of(id, here, request.context, strong)};
-    // Whatever is stamped up to this has been applied here. A follower may have heard more than it
-    // was sent: up to when nothing was written. (At a branch, others write.)
+    // Every write stamped up to this is applied here. A follower may know a later stamp up to which
+    // nothing was written. (Not at a branch, whose writes are made elsewhere.)
     reply.at = here.machine.now().seen.newest();
     const GroupState& state = here.machine.now().state;
     if (!leading && state.is_home() && !state.sealed) {

@@ -1,4 +1,4 @@
-// Reads of the past, at the leader: what there was at a moment, and what will always have been.
+// Reads of the past, at the leader. The state as of a moment never changes once it has been read.
 #include <algorithm>
 #include <utility>
 
@@ -17,9 +17,9 @@ using model::Reply;
 using model::Request;
 using world::Task;
 
-// From here on nothing is stamped at or below that moment (0: now), by this leader or a later one,
-// and all that was has been applied here. Answers with the moment. Stamps may be ahead of the
-// clock, and what has them is no less there: so now is not before the latest.
+// Closes the past up to `as_of` (0: now), and returns that moment. Afterwards no leader stamps at
+// or below it, and all writes up to it are applied here. Stamps may be ahead of the clock, and
+// their writes exist all the same, so "now" is never before the newest stamp.
 Task<Result<time::Hlc>> Partitions::close_past(GroupId id, time::Hlc as_of) {
     static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
     const time::Hlc newest = CO_TRY(here(id)).machine.now().seen.newest();

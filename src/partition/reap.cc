@@ -1,5 +1,5 @@
-// Takes away keys whose time has come, at the leader. They do not show any more, so there is no
-// hurry; but they take room, and count.
+// Removes expired keys, at the leader. They are invisible already, so there is no hurry; but they
+// take space, and are still counted.
 #include <algorithm>
 #include <utility>
 
@@ -17,9 +17,9 @@ namespace {
 
 constexpr time::Duration kEvery = 1s;
 constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
-constexpr std::size_t kAtOnce = 100;  // In one entry.
+constexpr std::size_t kAtOnce = 100;  // Keys per entry.
 
-// Between two walks through a partition there is so much more time than one takes.
+// The pause between two walks through a partition is this many times as long as a walk.
 constexpr std::int64_t kRestFactor = 20;
 
 std::uint64_t millis_of(time::Hlc now) {
@@ -54,7 +54,7 @@ Task<Result<void>> Partitions::reap(GroupId id) {
         leading->next_expiry_ms > millis_of(time_of(*leading)) || began < leading->reap_again) {
         co_return Result<void>();
     }
-    leading->next_expiry_ms = UINT64_MAX;  // From now on whoever writes an expiry notes it.
+    leading->next_expiry_ms = UINT64_MAX;  // From now on, each write with an expiry lowers it.
     std::uint64_t next_expiry_ms = UINT64_MAX;
     storage::Range rows = storage::slots(state.space(), state.slots);
     for (bool ended = false; !ended;) {

@@ -19,9 +19,9 @@ public:
     RecentEvents(world::Scheduler& scheduler, std::size_t bytes_max)
         : bytes_max_(bytes_max), added_(scheduler) {}
 
-    // Stamps ascend.
+    // Stamps must ascend.
     void add(time::Hlc at, time::MonoTime now, model::Event event);
-    // Events up to that stamp are not all here.
+    // Drops the events up to that stamp; has_gap() reports them as missing.
     void forget_until(time::Hlc stamp);
     void forget_old(time::MonoTime now);
 
@@ -51,20 +51,20 @@ private:
     world::Signal added_;
 };
 
-// Those of one group on this node. They outlive its replica, because listeners wait in them.
+// The events of one group on this node. They outlive its replica, because listeners wait on them.
 struct GroupEvents {
     explicit GroupEvents(world::Scheduler& scheduler)
         : changes(scheduler, std::size_t{2} << 20),
           messages(scheduler, 2 * base::limits::kValueBytesMax) {}
 
-    // Call it with the replica's newest stamp. If that has changed by another way than add(), such
-    // as a start or a snapshot, the events between are missing.
+    // Call this with the replica's newest stamp. If the stamp has changed other than through add(),
+    // such as by a restart or a snapshot, the events in between are missing.
     void stands_at(time::Hlc stamp);
 
     RecentEvents changes;
     RecentEvents messages;
     time::Hlc newest;
-    std::optional<time::MonoTime> changes_asked;  // When last; nullopt: none are kept.
+    std::optional<time::MonoTime> changes_asked;  // Last request; nullopt: no changes are kept.
 };
 
 }  // namespace distkv::partition

@@ -1,5 +1,5 @@
-// Everything that a partition's entries have come to beside the rows of its keys: one row of the
-// engine, and the beginning of a saved state.
+// All the replicated state of a partition except the rows of its keys. It is one row of the engine,
+// and the beginning of a saved state.
 //
 //     byte    7, then varint index, varint term of rows_until: only if the index is not 0
 //     byte    6, then the size of the keys (key_counts.h): only if they have one
@@ -35,7 +35,7 @@ inline bool has_passed(raft::Position applied, raft::Position bound) {
 
 struct Record {
     shard::Mark mark;
-    model::VersionVector seen;  // Of each origin, all up to that stamp has been applied.
+    model::VersionVector seen;  // For each origin, all writes up to that stamp are applied.
     GroupState state;
     KeyCounts counts;
     Remembered remembered;
@@ -47,7 +47,7 @@ struct Record {
         bool operator==(const Cursor&) const = default;
     };
     Cursor followed;
-    // A copy that comes beside what is here (entry.h, Copied).
+    // A copy that is being built beside the existing rows (entry.h, Copied).
     struct Copying {
         Cursor as_of;
         std::uint64_t attempt = 0;
@@ -59,7 +59,7 @@ struct Record {
     Reigns reigns;
     Retries retries;
     Cuts cuts;
-    // It was loaded with rows of later entries, up to this one (machine.h, is_exact).
+    // The state was loaded with rows of later entries, up to this one (machine.h, is_exact).
     raft::Position rows_until;
 
     [[nodiscard]] Tip tip() const { return {reigns.last().epoch, seen.newest()}; }

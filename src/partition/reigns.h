@@ -18,7 +18,7 @@
 namespace distkv::partition {
 
 struct Reign {
-    std::uint64_t epoch = 0;  // In which it began. 0: the reign of the partition's founder.
+    std::uint64_t epoch = 0;  // The epoch in which it began; 0 for the partition's founder.
     time::Hlc inherited;      // The newest write of earlier reigns that it has: their cutoff.
     time::Hlc above;          // All its own writes are stamped above this.
 

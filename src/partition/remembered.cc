@@ -47,10 +47,10 @@ void Remembered::add(const model::ProposalId& id, std::uint64_t needs_from, time
     Life& life = place->second;
     life.last = std::max(life.last, at);
     if (is_new && !MUTANT(partition_forgets_forgotten)) {
-        life.gone = forgotten_;  // It may have been here before.
+        life.gone = forgotten_;  // This coordinator may have been forgotten earlier.
     }
-    // Whoever evaluated it could not know yet that everything up to it would have gone by now: what
-    // stood before it in the log was not applied then.
+    // The number may be among those dropped already. The leader could not know that when it
+    // evaluated the request: earlier entries were not applied yet.
     if (id.sequence > life.gone) {
         const auto [kept, is_first] = life.answers.try_emplace(id.sequence);
         if (is_first) {
@@ -65,7 +65,7 @@ void Remembered::add(const model::ProposalId& id, std::uint64_t needs_from, time
         drop_first(life);
     }
     keep_within_bounds();
-    // Only then, and by stamps alone, so that all replicas forget at the same entry.
+    // Only for a new coordinator, and by stamps alone, so all replicas forget at the same entry.
     if (is_new) {
         forget_the_silent(at);
     }
@@ -90,8 +90,8 @@ void Remembered::drop_first(Life& life) {
     life.answers.erase(first);
 }
 
-// Whoever has been silent for longest loses all answers at once: those are the least likely to be
-// asked for, and the search for the next is rare then.
+// The coordinator that has been silent longest loses all its answers at once. They are the least
+// likely to be needed, and this keeps the search for a victim rare.
 void Remembered::keep_within_bounds() {
     while (bytes_ > limits_.all_bytes_max) {
         const auto silent = std::ranges::min_element(lives_, {}, [](const auto& life) {
@@ -103,7 +103,7 @@ void Remembered::keep_within_bounds() {
     }
 }
 
-// Those that have said nothing for long; and when there are still too many, whoever spoke first.
+// Forgets coordinators that have long been silent; then, while too many are left, the least recent.
 void Remembered::forget_the_silent(time::Hlc now) {
     const auto forget = [this](auto life) {
         const Life& its = life->second;

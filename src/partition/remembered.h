@@ -1,11 +1,11 @@
-// Proposals that have been applied, with what was answered, so that a request that is sent again
-// (to another leader, after a silence) takes effect once and gets the first answer. Part of the
-// replicated state: every replica remembers the same.
+// Applied proposals with their answers. A request that is sent again (to another leader, or after a
+// timeout) takes effect once and gets the first answer. Part of the replicated state: every replica
+// remembers the same.
 //
-// A coordinator numbers its requests by its clock (the word of a stamp), so upwards, and says with
-// each below which number it needs no more answers; so little is kept. What exceeds the bounds goes
-// from the lowest number on, and a request at or below what has gone is answered kUnknown: it may
-// have happened.
+// A coordinator numbers its requests by its clock (the word of a stamp), so the numbers ascend.
+// Each request says below which number the coordinator needs no more answers, so little is kept.
+// Beyond the bounds, the lowest numbers are dropped first. A request at or below a dropped number
+// is answered kUnknown: it may have happened.
 //
 //     byte    version, 1
 //     varint  number of coordinators, then of each, ascending:
@@ -25,13 +25,13 @@
 namespace distkv::partition {
 
 struct RememberedLimits {
-    std::size_t answers_max = 4096;                  // Of one coordinator,
-    std::size_t bytes_max = std::size_t{256} << 10;  // and their bytes.
+    std::size_t answers_max = 4096;                  // Per coordinator.
+    std::size_t bytes_max = std::size_t{256} << 10;  // Per coordinator.
     std::size_t coordinators_max = 4096;             // A cluster's nodes, and their earlier lives.
-    // Of the answers of all. It all stands in one record, which is written with every flush, and
-    // must fit into a piece of a saved state.
+    // Bounds the answers of all coordinators together. They are all in one record, which is written
+    // with every flush, and must fit into a piece of a saved state.
     std::size_t all_bytes_max = std::size_t{4} << 20;
-    time::Duration forgotten_after = std::chrono::minutes(10);  // Far longer than anybody retries.
+    time::Duration forgotten_after = std::chrono::minutes(10);  // Far longer than any retry.
 };
 
 class Remembered {
@@ -39,14 +39,14 @@ public:
     Remembered() = default;
     explicit Remembered(RememberedLimits limits) : limits_(limits) {}
 
-    // The answer, if it was applied; nothing if it was not; kUnknown if that is no longer known.
+    // Returns the answer if the proposal was applied, nullopt if not, kUnknown if it is forgotten.
     [[nodiscard]] base::Result<std::optional<base::Bytes>> find(const model::ProposalId& id) const;
 
-    // It was applied at that stamp; its coordinator needs no answers below `needs_from`.
+    // Records a proposal applied at `at`. Its coordinator needs no answers below `needs_from`.
     void add(const model::ProposalId& id, std::uint64_t needs_from, time::Hlc at,
              base::Bytes answer);
 
-    // It was taken back, and may run again.
+    // Forgets a proposal that was taken back, so that it may run again.
     void remove(const model::ProposalId& id);
 
     [[nodiscard]] std::size_t answers() const;
@@ -65,7 +65,7 @@ private:
         auto operator<=>(const Name&) const = default;
     };
     struct Life {
-        std::uint64_t gone = 0;  // All up to here.
+        std::uint64_t gone = 0;  // Answers up to this number were dropped.
         time::Hlc last;
         std::map<std::uint64_t, base::Bytes> answers;
         std::size_t bytes = 0;
@@ -78,8 +78,8 @@ private:
 
     RememberedLimits limits_;
     std::map<Name, Life> lives_;
-    std::size_t bytes_ = 0;        // Of all answers.
-    std::uint64_t forgotten_ = 0;  // The highest number of a coordinator that went as a whole.
+    std::size_t bytes_ = 0;        // The total size of all answers.
+    std::uint64_t forgotten_ = 0;  // The highest number of any coordinator forgotten as a whole.
 };
 
 }  // namespace distkv::partition

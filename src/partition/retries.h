@@ -18,7 +18,7 @@ namespace distkv::partition {
 
 class Retries {
 public:
-    static constexpr std::size_t kRequestsMax = 4096;  // Of one reign. The oldest ones stay.
+    static constexpr std::size_t kRequestsMax = 4096;  // Per reign. The oldest ones stay.
     static constexpr std::size_t kReignsMax = 16;
 
     [[nodiscard]] static bool began_before(const model::ProposalId& id, const Reign& reign) {

@@ -11,7 +11,7 @@ using world::Task;
 namespace {
 
 constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
-constexpr std::size_t kLengthBytesMax = 10;  // Of a varint.
+constexpr std::size_t kLengthBytesMax = 10;  // The longest varint.
 
 }  // namespace
 
@@ -41,7 +41,7 @@ Task<Result<std::optional<base::Bytes>>> PieceReader::next() {
             used_ = held_.size() - in.rest().size();
             co_return found;
         }
-        // The length is there, and is too much; or it will never end.
+        // The length is too large, or its varint never ends.
         const std::size_t held = held_.size() - used_;
         if (held > base::limits::kFrameBytesMax + kLengthBytesMax) {
             co_return std::unexpected(bytes.error());

@@ -1,5 +1,5 @@
-// A whole partition on its way to another node: cut into pieces anywhere on one side, put together
-// again on the other.
+// A whole partition in transit to another node. The sender cuts the bytes into pieces at arbitrary
+// points, and the receiver puts them together again.
 //
 //     bytes   the record (machine.h)
 //     rows in order, each: bytes name, bytes value
@@ -17,7 +17,7 @@ class PieceWriter {
 public:
     explicit PieceWriter(shard::Sink& sink) : sink_(sink) {}
 
-    // Passes a piece on whenever there is enough.
+    // Sends a piece to the sink whenever enough bytes have gathered.
     world::Task<base::Result<void>> add(base::ByteView bytes);
     world::Task<base::Result<void>> finish();
 
@@ -30,7 +30,7 @@ class PieceReader {
 public:
     explicit PieceReader(shard::Source& source) : source_(source) {}
 
-    // Nothing at the end; kCorrupt when that comes in the middle of one.
+    // Returns nullopt at the end, and kCorrupt if the bytes end in the middle of an item.
     world::Task<base::Result<std::optional<base::Bytes>>> next();
 
 private:

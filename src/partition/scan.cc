@@ -16,8 +16,8 @@ constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
 
 }  // namespace
 
-// What was acknowledged before the scan is here when the read has been confirmed; and what is here
-// only becomes newer. Whether a key has gone, only a leader says.
+// Once the read is confirmed, every write acknowledged before the scan is here, and the state only
+// gets newer. Only a leader may report a key as expired.
 Task<Result<model::ScanPage>> Partitions::scan(GroupId id, model::Scan scan) {
     static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
     ScanWalk walk(scan);
@@ -48,7 +48,7 @@ Result<Partitions::Attempt> Partitions::try_scan(GroupId id, const model::Scan& 
         return base::fail(base::Errc::kRedirect, "the branch here has not received everything yet");
     }
     walk.page.keys_there = static_cast<std::uint64_t>(record.counts.keys);
-    if (options_.feature_level() >= 2) {  // A former program could not read it.
+    if (options_.feature_level() >= 2) {  // An older version could not read the field.
         walk.page.at = record.seen.newest();
         walk.page.usage = {.expiring = static_cast<std::uint64_t>(record.counts.expiring),
                            .bytes = record.counts.size(),

@@ -13,7 +13,7 @@ bool ScanWalk::take(storage::ScannedKey key) {
         return true;
     }
     if (finds_) {
-        return false;  // It was not found: end() will say so.
+        return false;  // The resume key was not found; end() reports that.
     }
     const bool is_cut = page.keys.size() >= model::kScanKeysMax || bytes_ >= model::kScanBytesMax;
     if (is_cut && !new_slot) {

@@ -1,4 +1,4 @@
-// Cuts what a partition has into pages of a scan (model/scan.h). Pure; private to the module.
+// Cuts the keys of a partition into pages of a scan (model/scan.h). Pure; private to the module.
 #pragma once
 
 #include "model/scan.h"
@@ -11,13 +11,13 @@ public:
     explicit ScanWalk(const model::Scan& scan)
         : scan_(scan), slot_(scan.from.slot()), finds_(scan.from.hash() != 0) {}
 
-    // The next key in the order of the store. False: the page is full, and ends before this one.
+    // Takes the next key in the order of the store. Returns false if the page ends before this key.
     bool take(storage::ScannedKey key);
 
-    // There are no more keys. False: the key behind which to go on is gone; its slot begins anew.
+    // Call at the end of the keys. Returns false if the resume key is gone; its slot starts over.
     bool end();
 
-    // Where in the store to go on; empty: where slot() begins.
+    // Where to resume in the store; empty means at the beginning of slot().
     base::Bytes at;
     [[nodiscard]] model::SlotId slot() const { return slot_; }
 
@@ -27,8 +27,8 @@ public:
 
 private:
     model::Scan scan_;
-    model::SlotId slot_;  // Of the last key.
-    bool finds_;          // Goes by, up to the key that the last page ended with.
+    model::SlotId slot_;  // The slot of the last key.
+    bool finds_;          // Still skipping keys, up to the one that ended the last page.
     std::size_t bytes_ = 0;
 };
 

@@ -17,12 +17,12 @@ namespace {
 
 constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
 constexpr std::size_t kBringBytes = std::size_t{1} << 20;
-constexpr int kRowsAtOnce = 256;        // Then others have a turn.
-constexpr std::size_t kSpaceBytes = 4;  // Of a row's name (storage/version_key.h).
+constexpr int kRowsAtOnce = 256;        // Then the task yields.
+constexpr std::size_t kSpaceBytes = 4;  // The start of a row's name (storage/version_key.h).
 
 }  // namespace
 
-// What is here at one moment.
+// The whole state at one moment.
 struct StoreMachine::Whole {
     std::unique_ptr<storage::Snapshot> snapshot;
     Record record;
@@ -35,7 +35,7 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed) {
         co_return base::fail(Errc::kRetry, "the log has not been applied again yet");
     }
     if (!past_.empty()) {
-        CO_TRY(write_past_down());  // It travels as rows.
+        CO_TRY(write_past_down());  // The names are saved as rows.
     }
     Whole whole{store_.engine().snapshot(), now_, past_kept_from_, rows_id(now_.state)};
     if (!is_exact()) {
@@ -45,7 +45,7 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed) {
     if (!whole.record.state.is_decided() || !is_exact()) {
         co_return whole;
     }
-    // What is damaged must not spread.
+    // Check the state first: damage must not spread to other replicas.
     const auto keys = static_cast<std::uint64_t>(whole.record.counts.keys);
     const auto sum =
         CO_TRY(co_await sum_up(store_, whole.record.state, whole.record.seen, *whole.snapshot, {}));
@@ -82,7 +82,7 @@ Task<Result<Mark>> StoreMachine::save(shard::Sink& sink) {
     co_return whole.record.mark;
 }
 
-// The replica may go while it lasts: nothing of this object is touched after the first wait.
+// The replica may be destroyed during the copy, so `this` is not touched after the first wait.
 Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
     Store& store = store_;
     if (!now_.is_whole()) {
@@ -114,7 +114,7 @@ Task<Result<void>> StoreMachine::save_rows(Store& store, storage::Range rows,
             place = CO_TRY(cursor->seek(rows.from));
             continue;
         }
-        rows.from = base::Bytes(cursor->key()) + '\0';  // Where to go on.
+        rows.from = base::Bytes(cursor->key()) + '\0';  // Where to resume.
         CO_TRY(co_await take(base::ByteView(rows.from).substr(0, rows.from.size() - 1),
                              base::Bytes(cursor->value())));
         if (n % kRowsAtOnce == 0) {
@@ -125,14 +125,14 @@ Task<Result<void>> StoreMachine::save_rows(Store& store, storage::Range rows,
     co_return Result<void>();
 }
 
-// The old rows go, and so does whatever a load that was broken off has left. From here on the
-// record says where the rows stand, and that nothing has been applied to them.
+// Removes the old rows, and any that an interrupted load has left. From here on the record says
+// where the rows are, and that nothing has been applied to them.
 Task<Result<void>> StoreMachine::begin_load(const Record& saved) {
     storage::Batch batch;
     remove(rows_of(now_), batch);
     remove(rows_of(saved), batch);
     begin_anew();
-    // Also for whoever flushes meanwhile, or destroys what is here by then.
+    // A concurrent flush or destroy() needs these too.
     now_.state = saved.state;
     now_.copying = saved.copying;
     add_record(batch);

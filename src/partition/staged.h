@@ -8,14 +8,14 @@
 
 namespace distkv::partition {
 
-// What a run of entries comes to, before any of it has happened: all of it happens, or nothing.
+// The effects of a run of entries, collected before any is applied. All of them apply, or none.
 struct StoreMachine::Staged {
     storage::Batch batch;
     struct Set {
         time::Hlc at;
         bool keeps_the_past = false;
         storage::ChangeSet changes;
-        std::optional<std::uint64_t> epoch;  // At a branch, which may take it back.
+        std::optional<std::uint64_t> epoch;  // Set at a branch, which may take it back.
         base::Bytes writer = {};
     };
     std::vector<Set> sets;
@@ -28,17 +28,17 @@ struct StoreMachine::Staged {
         bool is_taken_back = false;
     };
     std::vector<Done> done;
-    model::VersionVector seen;  // Afterwards.
-    Cuts cuts;                  // Afterwards.
+    model::VersionVector seen;  // As it will be after the run.
+    Cuts cuts;                  // As it will be after the run.
     bool takes_back = false;    // What the memory tier has is outdated.
     std::optional<Reigns> reigns;
     std::optional<GroupState> state;
     std::optional<Record::Cursor> followed;
     std::optional<Record::Copying> copying;
-    bool needs_record = false;  // In the same batch, so that a crash leaves no rows of nobody.
-    std::optional<Remembered> remembered;  // Of a copy, in the place of what was there.
-    std::optional<Retries> retries;        // The same.
-    KeyCounts counts;                      // Afterwards.
+    bool needs_record = false;  // It goes in the same batch, so a crash leaves no unowned rows.
+    std::optional<Remembered> remembered;  // From a copy; replaces the current one.
+    std::optional<Retries> retries;        // From a copy; replaces the current one.
+    KeyCounts counts;                      // As they will be after the run.
     bool clears = false;  // What the memory tier has is outdated, and so are names of the past.
     std::optional<time::Hlc> past_from;
     bool audits = false;

@@ -88,7 +88,7 @@ struct Store::Recorded {
     shard::Mark mark;
 };
 
-// Waits out a stall: whoever loads many rows and then flushes may just have caused it.
+// Waits out a stall: a caller that loads many rows and then flushes may just have caused one.
 Task<Result<void>> Store::put_record(GroupId group, std::vector<Recorded>& recorded) {
     for (;;) {
         StoreMachine* machine = find(group);
@@ -117,7 +117,7 @@ Task<Result<void>> Store::flush_alone() {
         groups.push_back(group);
     }
     for (const GroupId group : groups) {
-        // One batch a partition: together they may be too large.
+        // One batch per partition: together they may be too large.
         CO_TRY(co_await put_record(group, recorded));
         co_await world_.yield();
     }

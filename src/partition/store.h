@@ -1,5 +1,5 @@
-// What the partitions of one reactor share: an engine and a memory tier. And when it is flushed:
-// everything in one engine becomes durable together, so one flush serves all of them.
+// What the partitions of one reactor share: an engine, a memory tier, and flushes. Everything in
+// one engine becomes durable together, so one flush serves all partitions.
 //
 // What an engine keeps of a partition:
 //   * Rows of its slots, as entries were applied.
@@ -44,17 +44,17 @@ public:
     [[nodiscard]] storage::MemoryTier& tier() { return tier_; }
     [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }
 
-    // Entries that need more are refused.
+    // Entries of a higher feature level are refused.
     [[nodiscard]] std::uint64_t feature_level_known() const { return feature_level_known_; }
 
     // The level of formats that may be written now.
     std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
 
-    // The newest state of a key, from the tier or the engine; or what has to be brought in first.
+    // Returns a key's newest state from the tier or the engine, or what must be brought in first.
     base::Result<storage::Load> load(const model::KeyName& name, const storage::Want& want = {});
     world::Task<base::Result<void>> bring_in(std::vector<storage::Range> missing);
 
-    // A batch that must be taken, sooner or later: waits out a stall and a full disk.
+    // Applies a batch that must not be dropped: waits out a write stall or a full disk.
     world::Task<base::Result<void>> apply(storage::Batch batch);
 
     // Makes all partitions durable as they are, or were when a flush that is under way began.
@@ -68,12 +68,12 @@ public:
         return events_.try_emplace(group, world_.scheduler()).first->second;
     }
 
-    // Of the partitions here, while they live.
+    // Each partition here registers its machine for as long as it lives.
     void enter(storage::GroupId group, StoreMachine& machine);
     void leave(storage::GroupId group);
     [[nodiscard]] std::uint64_t next_life() { return ++lives_; }
     [[nodiscard]] StoreMachine* find(storage::GroupId group);
-    // What was removed of these is not durable yet: a crash would bring it back.
+    // Groups whose removal is not durable yet: a crash would bring their rows back.
     [[nodiscard]] std::set<storage::GroupId>& going() { return going_; }
     [[nodiscard]] const base::IdMap<storage::GroupId, StoreMachine*>& machines() const {
         return machines_;

@@ -1,5 +1,5 @@
-// What a replica had at one index of its group's log, summed up: equal on all replicas, or one of
-// them is damaged.
+// The checksum of a replica at one index of its group's log. It is equal on all replicas, unless
+// one of them is damaged.
 //
 //     byte version, 1; varint index; 8 bytes high, 8 bytes low; varint keys; varint keys counted
 #pragma once
@@ -15,16 +15,16 @@ struct Sum {
     std::uint64_t index = 0;
     storage::Checksum of;
 
-    // What the replica's own record says. Another number than what was found: it is damaged for
-    // certain, whoever agrees with it.
+    // The key count in the replica's own record. If it differs from the keys found, the replica is
+    // certainly damaged, even if other replicas agree with it.
     std::uint64_t keys_counted = 0;
 
     [[nodiscard]] bool is_sound() const { return keys_counted == of.keys; }
     bool operator==(const Sum&) const = default;
 };
 
-// Of what those slots had in the snapshot, which must be all that was seen then. A pause after each
-// step leaves others their time.
+// Sums up the state's slots in the snapshot, which must hold exactly `seen`. Pauses after each step
+// to leave time for other work.
 world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState state,
                                                     model::VersionVector seen,
                                                     const storage::Snapshot& at,

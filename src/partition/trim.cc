@@ -1,4 +1,4 @@
-// What a partition keeps of its past, and when it goes.
+// How much of its past a partition keeps, and how the rest is removed.
 #include <algorithm>
 #include <utility>
 
@@ -17,7 +17,7 @@ namespace {
 
 constexpr time::Duration kEvery = 250ms;
 
-// Where a keyspace keeps no history: long enough for whoever reads several keys as of one moment.
+// For a keyspace that keeps no history: long enough to read several keys as of one moment.
 constexpr time::Duration kShortHistory = 3s;
 
 time::Duration history_of(const GroupState& state) {
@@ -51,8 +51,8 @@ Result<void> StoreMachine::check_past(time::Hlc as_of) const {
                                                 " on, not from " + to_string(as_of.physical()));
 }
 
-// Chunks in the engine are older than those in memory. Where the past begins is written with the
-// batch that removes something, so that nobody reads where versions are gone.
+// Chunks in the engine are older than those in memory. The batch that removes versions also writes
+// where the past now begins, so that no read goes where versions are missing.
 Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
     if (!now_.state.is_home() && now_.cuts.firm < now_.seen.newest() &&
         !MUTANT(partition_trims_before_it_is_firm)) {
@@ -98,8 +98,8 @@ Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
     return Trimmed{};
 }
 
-// With the record: names from after it are noted again from the log, and must not stand in the
-// engine before older ones.
+// Writes the record too: names from after the record are noted again from the log, and must not be
+// in the engine before older ones.
 Result<void> StoreMachine::write_past_down() {
     storage::Batch batch;
     if (MUTANT(partition_past_goes_out_of_order)) {
@@ -124,14 +124,14 @@ Task<void> Partitions::trim() {
         co_await world_.sleep_for(kEvery);
         forget_old_events();
         for (const GroupId group : host_.groups()) {
-            // Whatever hinders it, the next round goes on from there.
+            // Errors are ignored: the next round resumes where this one stopped.
             static_cast<void>(note_closed(group));
             static_cast<void>(co_await trim(group));
         }
     }
 }
 
-// Not while the log is applied again: what a later entry supersedes is still the present then.
+// Does nothing while the log is replayed: what a later entry supersedes is still current then.
 Task<Result<void>> Partitions::trim(GroupId id) {
     for (;;) {
         static_cast<void>(CO_TRY(here(id)));

@@ -1,4 +1,4 @@
-// The versions that a key has had, as people saw it, at the leader.
+// Lists the versions that a key has had, as clients saw it, at the leader.
 #include <set>
 #include <utility>
 
@@ -22,8 +22,8 @@ constexpr storage::PageLimit kRowsAtOnce{.items = 1000, .looked_at = 1000};
 
 }  // namespace
 
-// When something of the key was written, newest first: at most so many moments, and the one before.
-// What was written within a microsecond was one request, and is one moment.
+// Returns when any cell of the key was written, newest first: at most `most` moments, and the one
+// before. Writes within one microsecond belong to one request, and count as one moment.
 Task<Result<std::vector<time::Hlc>>> Partitions::moments_of(GroupId id, const model::KeyName& name,
                                                             time::Hlc until, std::size_t most) {
     std::set<time::Hlc> moments;
@@ -37,7 +37,7 @@ Task<Result<std::vector<time::Hlc>>> Partitions::moments_of(GroupId id, const mo
                 moments.insert(row.cell.dot.hlc.end_of_micro());
             }
         }
-        // Of what was before, only the last moment counts: since then it was as it is kept.
+        // Before `kept_from` only the last moment counts: it gave the key its oldest kept state.
         const auto kept = moments.upper_bound(kept_from);
         if (kept != moments.begin()) {
             moments.erase(moments.begin(), std::prev(kept));

@@ -20,14 +20,14 @@ using world::Task;
 
 namespace {
 
-// A longer one is not remembered: it would stand in the log beside the value that it repeats.
+// A longer answer is not remembered: it would be in the log beside the value that it repeats.
 constexpr std::size_t kAnswerBytesMax = 4096;
 
-// A request joins a bundle only up to this size, so that messages and parcels keep theirs.
+// A request joins a bundle only up to this size, so that messages and parcels keep their bounds.
 constexpr std::size_t kBundleBytesMax = std::size_t{64} << 10;
 
-// No leader whose clock passes for right stamps farther ahead of ours: whoever says that a client
-// has seen more has made it up.
+// No leader with an accepted clock stamps further ahead of ours. A claim that a client has seen a
+// later stamp is made up.
 constexpr time::Duration kStampedAheadMax = std::chrono::seconds(2);
 
 bool needs_room(const Request& request) {
@@ -126,7 +126,7 @@ std::optional<Result<Partitions::Begun>> Partitions::begin_write(GroupId id,
     return begun;
 }
 
-// Time may have passed since it began, and the entry may be applied already.
+// Time may have passed since begin_write(), and the entry may be applied already.
 Task<Result<void>> Partitions::await_write(GroupId id, model::WriteLevel level,
                                            const Begun& begun) {
     const shard::Group* const group = host_.find(id);
@@ -161,7 +161,7 @@ const char* Partitions::name_of(const Attempt& waits) {
                                                             : "let others go first";
 }
 
-// For a client that wants to know.
+// Adds a step to the explanation, if the client asked for one.
 void Partitions::explain(GroupId id, const Request& request, time::MonoTime began,
                          std::string_view what, time::Hlc at) const {
     if (request.context.explanation != nullptr) {
@@ -173,8 +173,8 @@ void Partitions::explain(GroupId id, const Request& request, time::MonoTime bega
     }
 }
 
-// Ahead of the wall, so that others need not wait; and never of what runs ahead of it already,
-// because the leader before had such a ceiling: else that grew with every change of the leader.
+// The ceiling is ahead of the wall clock, so that other reads need not wait. No window is added to
+// `moment`: it may be ahead through a former leader's ceiling, and would grow with each leader.
 time::Hlc Partitions::ceiling_for(time::Hlc moment) {
     return std::max(time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.ceiling_window),
                     moment);
@@ -186,7 +186,7 @@ Task<Result<void>> Partitions::wait(GroupId id, Attempt& attempt) {
                                                  : store_.bring_in(std::move(bring_in->rows)));
     }
     if (const auto* applied = std::get_if<AwaitApplied>(&attempt.came_to)) {
-        // Whatever became of it: the next attempt sees.
+        // The outcome is ignored: the next attempt sees it.
         static_cast<void>(co_await host_.outcome(id, applied->at));
         co_return Result<void>();
     }
@@ -203,8 +203,8 @@ Task<Result<void>> Partitions::wait(GroupId id, Attempt& attempt) {
     co_return Result<void>();
 }
 
-// It has a stamp in it, and is remembered by that. Where the group itself is ahead, that is as
-// late.
+// A request is remembered by the stamp in its id, so that must not be too far ahead. If the group's
+// own stamps are ahead, the id may be as late as they are.
 Result<void> Partitions::check_name(const Leading& leading, const Request& request) const {
     const time::Hlc named{request.id.sequence};
     const base::NodeId node{request.id.coordinator};
@@ -217,8 +217,8 @@ Result<void> Partitions::check_name(const Leading& leading, const Request& reque
                                           to_string(node));
 }
 
-// What a client writes is stamped above all that it has seen, in other partitions too: so a session
-// that finds this write finds that as well, wherever it looks.
+// A client's write is stamped above all that the client has seen, in other partitions too. So a
+// session that sees this write also sees those earlier ones, wherever it reads.
 Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& request) {
     const Here replica = TRY(here(id));
     Leading* leading = TRY(lead(id, replica));
@@ -270,8 +270,8 @@ Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& req
                           : evaluate(id, *leading, replica, request);
 }
 
-// All that is on the way comes before it, and nothing is evaluated until it is applied: so it need
-// not be known here what will be there then.
+// All pending entries come before the Clear, and nothing is evaluated until it is applied. So the
+// leader need not know which keys will exist by then.
 Result<Partitions::Attempt> Partitions::clear(GroupId id, Leading& leading, const Here& here,
                                               const Request& request) {
     Reply reply;
@@ -301,8 +301,8 @@ model::EntryHeader Partitions::header_of(const Leading& leading, const GroupStat
             .transaction = {}};
 }
 
-// Returns the index of its entry, which it shares with the other requests of this pass. From now on
-// the request counts as one that is on the way.
+// Returns the index of the entry, which the request shares with the others of this pass. From now
+// on the request counts as pending.
 Result<std::uint64_t> Partitions::append(GroupId id, Leading& leading, const Entry& entry,
                                          const Request& request) {
     encoded_.clear();
@@ -334,11 +334,11 @@ Result<std::uint64_t> Partitions::append(GroupId id, Leading& leading, const Ent
     return at.index;
 }
 
-// Stamps from `first` on, all above everything that was stamped or read here before, and none
-// before the time as of which all is evaluated, `looked`: so what is found gone stays so. They need
-// no promise, because whoever leads later has the entry, and begins above it; or nobody has heard
-// of it. Where the group is ahead of the clock, the clock does not follow, or it would take all
-// other groups with it.
+// Takes `count` stamps from `first` on. They are above everything stamped or read here before. They
+// are not below `looked`, the time of the evaluation, so a key found expired stays so. They need no
+// ceiling: a later leader either has the entry and begins above it, or the entry was never seen. If
+// the group is ahead of the clock, the clock does not follow, because it would pull all other
+// groups along.
 Result<std::optional<Partitions::Attempt>> Partitions::take_stamps(Leading& leading,
                                                                    const Here& here,
                                                                    std::size_t count,
@@ -356,14 +356,14 @@ Result<std::optional<Partitions::Attempt>> Partitions::take_stamps(Leading& lead
     if (!MUTANT(partition_gone_keys_return)) {
         first = std::max(first, leading.looked);
     }
-    // The past is read as of the end of a microsecond: so nobody sees half of a request there.
+    // The past is read as of the end of a microsecond. Stay in one, so no read sees half a request.
     if (first.counter() + count > time::Hlc::kCounterMax + 1) {
         first = time::Hlc{first.end_of_micro().word + 1};
     }
     return std::nullopt;
 }
 
-// From the first stamp to the append nothing waits, so that nothing comes between.
+// Nothing waits between the first stamp and the append, so no other request comes in between.
 Result<Partitions::Attempt> Partitions::evaluate(GroupId id, Leading& leading, const Here& here,
                                                  const Request& request) {
     const GroupState& state =
@@ -409,17 +409,17 @@ Result<Partitions::Attempt> Partitions::append_plain_sets(GroupId id, Leading& l
     return Attempt{Appended{{*index, leading.term}, std::move(reply)}};
 }
 
-// What changed nothing is answered at once where a read would be: if it depends on nothing that is
-// on the way, nor on a key's end that a later leader may not know of, and this is the leader for
-// certain. Else it stands in the log like all others.
+// A request that changed nothing is answered at once if a read would be: it depends on no pending
+// write and on no expiry that a later leader may not know of, and this node is certainly the
+// leader. Otherwise it goes into the log like any other.
 Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
                                                model::EntryHeader header, const Request& request,
                                                Evaluation& evaluation, Reply reply) {
     commands::Written written = TRY(evaluation.workspace().finish());
     header.hlc = reply.at = evaluation.workspace().writer().dot.hlc;
     const Record& record = store_.find(id)->now();
-    // An earlier attempt may still come, and must find this answer remembered. Or it has changed
-    // something at a former home, and is no orphan there.
+    // An earlier attempt may still arrive, and must find this answer remembered. Or it changed
+    // something at a former home, and must not count as an orphan there.
     const bool may_be_retry =
         request.is_repeated || Retries::began_before(request.id, record.reigns.last());
     // A strong write makes the state that it has found firm (cut.h), and that takes an entry.
