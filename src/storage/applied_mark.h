@@ -1,5 +1,5 @@
-// The mark that tells after a crash which prefix of the batches an engine kept: one key, written in
-// each batch, whose value is the number of the batch (of the log entry that made it).
+// The mark tells which prefix of the batches an engine kept after a crash. It is one key, written
+// in each batch; its value is the number of the batch (the index of the log entry that made it).
 //
 //     value: version u8 1, index u64 little-endian
 #pragma once
@@ -18,7 +18,7 @@ using AppliedIndex = base::Id<struct AppliedIndexTag>;
 base::Bytes encode_mark(AppliedIndex index);
 base::Result<AppliedIndex> decode_mark(base::ByteView value);
 
-// Applies the batch with the mark in it, so that no crash can part them.
+// Applies the batch with the mark in it, so that no crash can separate them.
 base::Result<Sequence> apply_marked(Engine& engine, Batch batch, base::ByteView mark_key,
                                     AppliedIndex index);
 

@@ -17,13 +17,13 @@ public:
     struct Change {
         Kind kind;
         base::ByteView key;
-        base::ByteView value;  // Of kRemoveRange: the first key that stays.
+        base::ByteView value;  // For kRemoveRange: the first key that stays.
     };
 
     void put(base::ByteView key, base::ByteView value) { add({Kind::kPut, key, value}); }
     void remove(base::ByteView key) { add({Kind::kRemove, key, {}}); }
 
-    // Every key k with from <= k < until, by unsigned bytes: none if until <= from.
+    // Removes every key k with from <= k < until, by unsigned bytes; none if until <= from.
     void remove_range(base::ByteView from, base::ByteView until) {
         add({Kind::kRemoveRange, from, until});
     }

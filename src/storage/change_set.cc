@@ -141,11 +141,11 @@ KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Ef
         const crdt::Cell& newest = *std::as_const(state).find(effect.field);
         const bool lost = newest.dot != effect.cell.dot;
         if (lost && crdt::is_shared(effect.field.tag)) {
-            // It is a version all the same: it stands beneath in the history.
+            // The losing cell is still a version: it is stored below the newest in the history.
             change.effects.push_back(effect);
         }
         if (merged.changed) {
-            // Not as it came: a cell keeps what the ones before it knew.
+            // Store the merged cell, not the incoming one: it keeps what earlier versions knew.
             if (lost) {
                 effect.cell = newest;
             } else {
@@ -195,7 +195,7 @@ void add_to(Batch& batch, const KeyChange& change) {
 }
 
 void add_present_to(Batch& batch, const KeyChange& change) {
-    std::size_t unborn = 0;  // Written and superseded in one: never stored.
+    std::size_t unborn = 0;  // Counts cells that this change both writes and supersedes.
     for (const crdt::Effect& effect : change.effects) {
         const bool stays = std::ranges::none_of(change.superseded, [&](const RowName& row) {
             return row.dot == effect.cell.dot && row.field == effect.field;

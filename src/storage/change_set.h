@@ -1,5 +1,5 @@
 // What one log entry does to the store: cells of keys, and what its evaluator counted about them.
-// Made where a command is evaluated or a stream merged; everybody else applies it blindly.
+// It is made where a command is evaluated or a stream merged; all replicas apply it blindly.
 //
 //     byte    version, 2
 //     varint  number of keys, then of each:
@@ -35,8 +35,8 @@ struct RowName {
 struct KeyChange {
     model::KeyName name;
     crdt::Effects effects;
-    std::optional<crdt::Summary> summary;  // Where it changed. An empty one goes.
-    // Versions that the present needs no more (trim.h); a cell above may be among them.
+    std::optional<crdt::Summary> summary;  // Set if it changed. An empty one is removed.
+    // Versions that the present no longer needs (trim.h); a cell of `effects` may be among them.
     std::vector<RowName> superseded;
 
     bool operator==(const KeyChange&) const = default;
@@ -48,7 +48,7 @@ struct ChangeSet {
     bool operator==(const ChangeSet&) const = default;
 };
 
-// Whose keys they are is not said: each replica has them in its own space.
+// The encoding omits the space of the keys: each replica keeps them in its own.
 inline constexpr std::uint8_t kChangeSetVersion = 2;
 void encode_change_set(const ChangeSet& changes, base::Encoder& out,
                        std::uint8_t version = kChangeSetVersion);
@@ -56,20 +56,20 @@ base::Bytes encode_change_set(const ChangeSet& changes, std::uint8_t version = k
 base::Result<ChangeSet> decode_change_set(base::ByteView bytes,
                                           model::SpaceId space);  // Checks every cell.
 
-// Merges the effects into what was loaded of the key, and says what changes in the store: cells
-// that are not new there leave nothing. What a rule drops is added to `dropped`.
+// Merges the effects into the loaded state of the key, and returns what changes in the store. Cells
+// that are not new there change nothing. Whatever a rule drops is added to `dropped`.
 KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects,
                      std::vector<crdt::Dropped>& dropped);
 
-// With the past: what is superseded stays until somebody removes it.
+// These two keep the past: superseded versions stay until they are removed later.
 void add_to(Batch& batch, const KeyChange& change);
 Batch to_batch(const ChangeSet& changes);
 
-// Without it: what is superseded goes at once, or is never stored.
+// This keeps no past: superseded versions are removed at once, or never stored.
 void add_present_to(Batch& batch, const KeyChange& change);
 
-// The names of all that the changes supersede, each key once, so that they take no more than in the
-// entry; none: no bytes. And their removal.
+// Encodes the names of all superseded versions (no bytes if there are none), and removes them by
+// those names. Each key is written once, so the names take no more space than in the entry.
 //
 //     of each key that has any: varint slot, bytes key, varint number of versions, then of each:
 //       byte tag, bytes element, dot

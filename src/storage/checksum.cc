@@ -22,7 +22,7 @@ void Checksum::add(const Checksum& other) {
 
 namespace {
 
-constexpr std::size_t kSpaceBytes = 4;  // Of a row's name (version_key.h).
+constexpr std::size_t kSpaceBytes = 4;  // The start of a row's name (version_key.h).
 
 Checksum hash_of(base::Encoder digest, base::ByteView key, std::uint64_t keys) {
     digest.bytes(key.substr(kSpaceBytes));

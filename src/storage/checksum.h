@@ -1,9 +1,9 @@
-// Logical checksums: what the keys of a range come to as of a vector, whatever engine holds them,
-// whatever was collected or compacted. Replicas and regions compare these, never bytes on disk.
+// Logical checksums of the keys of a range as of a vector. They do not depend on the engine, on
+// collection or on compaction. Replicas and regions compare these, never bytes on disk.
 //
-// Whose rows they are does not count (model/key_name.h, SpaceId): it differs between regions.
+// The space of the rows (model/key_name.h, SpaceId) does not count: it differs between regions.
 //
-// The sum of the ranges of a cut is the sum of the whole, so that a difference is found by halving.
+// The sums of subranges add up to the sum of the whole, so a difference is found by bisection.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace distkv::storage {
 struct Checksum {
     std::uint64_t high = 0;
     std::uint64_t low = 0;
-    std::uint64_t keys = 0;  // Of which something lives.
+    std::uint64_t keys = 0;  // Keys that have something live.
 
     void add(const Checksum& other);
     bool operator==(const Checksum&) const = default;
@@ -42,19 +42,19 @@ private:
     base::Bytes key_;
     crdt::KeyState core_;
     crdt::Effects element_;
-    bool has_element_ = false;  // One lives.
+    bool has_element_ = false;  // The key has a live element.
 };
 
-// Of one key, all of whose cells are there.
+// Returns the checksum of one key. `state` must have all its cells.
 Checksum checksum_of(const model::KeyName& name, const crdt::KeyState& state);
 
 struct ChecksumStep {
-    std::optional<base::Bytes> next;  // Where to go on; none: the range is done.
+    std::optional<base::Bytes> next;  // Where to resume; nullopt if the range is done.
     Range missing;                    // Not empty: bring this into memory first.
 };
 
-// Adds so many cells, at least one. `as_of` must be readable (threshold.h). Ask all steps of one
-// sum with one snapshot: collection may go on meanwhile.
+// Adds up to `cells_max` cells, at least one. `as_of` must be readable (threshold.h). Use one
+// snapshot for all steps of a sum: collection may run meanwhile.
 base::Result<ChecksumStep> checksum(Engine& engine, const Range& range,
                                     const model::VersionVector& as_of, const Snapshot& at,
                                     std::size_t cells_max, Summer& into);

@@ -38,7 +38,7 @@ public:
             return {};
         }
         if (key.section == Section::kIntent) {
-            busy_ = intents_ = true;  // Somebody is about to write: later.
+            busy_ = intents_ = true;  // A transaction is about to write: collect later.
             return {};
         }
         if (cells_.empty() || cells_.back().field != key.field) {
@@ -46,7 +46,7 @@ public:
         }
         CellRows& cell = cells_.back();
         if (!limit_.covers(key.dot)) {
-            // What is above the limit may build on what is below: nothing of the element goes yet.
+            // A version above the limit may build on older ones: keep the whole element for now.
             busy_ = true;
             return {};
         }
@@ -61,7 +61,7 @@ public:
         return {};
     }
 
-    // All rows of an element were seen. Of the header nothing goes before the rest has been seen.
+    // Called after an element's last row. The header is kept until the rest of the key was seen.
     void end_element() {
         if (!cells_.empty() && cells_.front().field.tag == crdt::Tag::kHeader) {
             header_cells_ = std::move(at_limit_);
@@ -87,8 +87,8 @@ public:
                 header_cells_.erase(field);
             }
         }
-        // A key of which nothing but a register is left needs no summary. (Only one that was seen
-        // in one step: between two, something may have been written where the first had passed.)
+        // A key that has only a register left needs no summary. (The key must have been seen in one
+        // step: between two steps, a row may have been written where the first had passed.)
         if (summary_ && !more_stays_ && !header_busy_ && header_cells_.empty()) {
             step_.batch.remove(prefix_ + static_cast<char>(crdt::Tag::kSummary));
             touch();
@@ -215,9 +215,9 @@ private:
         return place == Cursor::Place::kEnd ? Cursor::Place::kAtKey : place;
     }
 
-    // At the first row of another element or key. True: the step has done enough. It then ends
-    // before all that the element or the key may have: until the next step something may be written
-    // before what is there now.
+    // Called at the first row of another element or key. Returns true if the step has done enough.
+    // The step then ends before any row that the element or key could have, because a row may be
+    // written in front of the current one before the next step.
     Result<bool> turn(const VersionKey& at, bool same_key, bool enough) {
         element_ = element_prefix(at.name, at.field.tag, at.field.element);
         if (same_key) {

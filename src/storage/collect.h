@@ -1,11 +1,11 @@
-// Collection of what no reader can need any more, a bounded step at a time.
+// Collects versions that no reader can need any more, one bounded step at a time.
 //
-// Of the versions of a cell that the limit covers only the newest is needed; and not even that one
-// if it shows nothing and never will (crdt::garbage). What goes, goes by ordinary removals in a
-// batch: so it works alike on every engine, a tombstone can never go before the version that it
-// hides, and it is as crash-safe as any write. (RocksDB's compaction filters would spare the
-// removals. They see one version at a time, in no order across levels, and cannot know the other
-// cells of an element; docs/decisions/0009-versions.md.)
+// A cell needs only the newest of its versions that the limit covers, and not even that one if it
+// shows nothing and never will (crdt::garbage). Versions go by ordinary removals in a batch. So
+// collection works alike on every engine, never removes a tombstone before the version that it
+// hides, and is as crash-safe as any write. (RocksDB's compaction filters would spare the removals.
+// But they see one version at a time, in no order across levels, and cannot know the other cells of
+// an element; docs/decisions/0009-versions.md.)
 #pragma once
 
 #include <cstddef>
@@ -19,24 +19,24 @@
 
 namespace distkv::storage {
 
-// Where a step begins. What stands beside the place is known from the steps before.
+// Where a step begins, and what the earlier steps have learned about the key there.
 struct CollectFrom {
     base::Bytes at;
-    std::size_t key_bytes = 0;  // Of `at`, that name the key; 0: it is the beginning of a key.
+    std::size_t key_bytes = 0;  // How many bytes of `at` name the key; 0 at the start of a key.
     bool covered_stay = false;  // Cells of this key that its header clears are still there.
 };
 
 struct CollectStep {
     Batch batch;                      // To be applied before the next step is made.
-    std::optional<CollectFrom> next;  // None: the range is done.
+    std::optional<CollectFrom> next;  // nullopt if the range is done.
     Range missing;                    // Not empty: bring this into memory first.
-    std::vector<base::Bytes> keys;    // Prefixes of those that lost cells: forget them in caches.
+    std::vector<base::Bytes> keys;    // Prefixes of keys that lost cells: drop them from caches.
     std::size_t versions_removed = 0;
     std::size_t rows_seen = 0;
 };
 
-// Until so many rows were seen, and to the end of an element. The range ends with `until` and lies
-// inside one space. One limit for all steps of one pass.
+// Runs until it has seen `rows_max` rows and reached the end of an element. The range ends at
+// `until` and lies inside one space. All steps of one pass must use the same limit.
 base::Result<CollectStep> collect(Engine& engine, const CollectFrom& from, base::ByteView until,
                                   const model::VersionVector& limit, std::size_t rows_max);
 

@@ -1,16 +1,16 @@
-// An ordered map from bytes to bytes that keeps what was flushed: what stands below the versioned
-// store. Two implementations: RocksDB (storage_rocksdb), and memory (memory_engine.h), which the
-// simulator uses. A node puts a third in front of either, which writes late and sorted
-// (storage_late). One conformance suite holds all to what is promised here.
+// An ordered map from bytes to bytes that keeps what was flushed: the layer below the versioned
+// store. It has two implementations: RocksDB (storage_rocksdb), and memory (memory_engine.h), which
+// the simulator uses. A node puts a third in front of either, which writes late and sorted
+// (storage_late). One conformance suite holds all three to the promises below.
 //
 //   * apply() is atomic, takes effect at once, and is durable after a flush: a crash goes back to
 //     some prefix of the batches, at least to that of the last flush that was acknowledged. There
-//     is no log of its own. Whoever needs to know which prefix it was writes a mark into each batch
+//     is no log of its own. To know which prefix it was, a caller writes a mark into each batch
 //     (the applied log index) and reads it back after the start.
 //   * Nothing called directly waits. What would need the disk answers "would block"; the caller
 //     lets prefetch() bring it into memory, off the reactor, and asks again. It may have been
 //     dropped again by then, so a caller asks in a loop with a bound.
-//   * Keys are ordered as unsigned bytes. Any bytes are a key, none too.
+//   * Keys are ordered as unsigned bytes. Any bytes are a valid key, even empty ones.
 //
 // One engine belongs to one reactor. Snapshots and cursors must be gone before their engine.
 //
@@ -35,7 +35,7 @@
 
 namespace distkv::storage {
 
-// Counts what was applied, from any start: a later batch has a greater one.
+// Numbers the applied batches, from an arbitrary start: a later batch has a greater number.
 using Sequence = base::Id<struct SequenceTag>;
 
 enum class Presence : std::uint8_t { kFound, kAbsent, kWouldBlock };
@@ -54,14 +54,14 @@ public:
     Snapshot& operator=(const Snapshot&) = delete;
 };
 
-// From `from` on, up to and without `until`; an empty `until` is the end of all keys.
+// The keys in [from, until). An empty `until` means the end of all keys.
 struct Range {
     base::Bytes from;
     base::Bytes until;
 };
 
-// Walks a range, upwards, of one unchanging state. After kWouldBlock or an error it is where it
-// was not: seek() again.
+// Walks a range of one unchanging state in ascending order. After kWouldBlock or an error its
+// position is undefined: seek() again.
 class Cursor {
 public:
     enum class Place : std::uint8_t { kAtKey, kEnd, kWouldBlock };
@@ -71,7 +71,7 @@ public:
     Cursor(const Cursor&) = delete;
     Cursor& operator=(const Cursor&) = delete;
 
-    // To the first key that is not below `key`.
+    // Moves to the first key that is not below `key`.
     virtual base::Result<Place> seek(base::ByteView key) = 0;
     virtual base::Result<Place> next() = 0;
 
@@ -104,7 +104,7 @@ public:
     Engine(const Engine&) = delete;
     Engine& operator=(const Engine&) = delete;
 
-    // `at` null: the newest state.
+    // A null `at` means the newest state.
     virtual base::Result<Lookup> get(base::ByteView key, const Snapshot* at) = 0;
 
     // The first entry of the range in the newest state: cheaper than a cursor that is asked once.
@@ -113,15 +113,15 @@ public:
     virtual base::Result<std::unique_ptr<Cursor>> cursor(Range range, const Snapshot* at) = 0;
     virtual std::unique_ptr<Snapshot> snapshot() = 0;
 
-    // Bring into memory, as far as there is room, what get() of these keys, first() of a
-    // range, or a cursor over the first `bytes_max` bytes of a range, will look at in the state
-    // `at`; at least what it takes to come to the first key. (The state matters: an old version
+    // These bring rows of the state `at` into memory, as far as there is room: the rows that get()
+    // of these keys, first() of a range, or a cursor over the first `bytes_max` bytes of a range
+    // will look at, and at least enough to reach the first key. (The state matters: an old version
     // lies elsewhere than the newest, and a cursor over an old state may have to pass any number of
-    // newer keys.) The snapshot may go before the task ends. Without a snapshot, make a new cursor
-    // afterwards: the rows may have moved, even if nothing was applied.
+    // newer keys.) The snapshot may be destroyed before the task ends. Without a snapshot, make a
+    // new cursor afterwards: the rows may have moved, even if nothing was applied.
     //
-    // Of many ranges, those in front come first, and as many as fit into kPrefetchBytesMax: who
-    // asks in a loop gets on with each turn.
+    // Ranges are taken in order, as many as fit into kPrefetchBytesMax. So a caller that asks in a
+    // loop makes progress with each turn.
     virtual world::Task<base::Result<void>> prefetch(std::vector<base::Bytes> keys,
                                                      const Snapshot* at) = 0;
     virtual world::Task<base::Result<void>> prefetch_ranges(std::vector<Range> ranges,
@@ -133,14 +133,14 @@ public:
     // Makes durable what was applied before the call.
     virtual world::Task<base::Result<void>> flush() = 0;
 
-    // All batches up to this one are durable; grows also by itself. Cheap: ask once a pass.
+    // All batches up to this one are durable. It also grows without flush(). Cheap to poll.
     [[nodiscard]] virtual Sequence durable() const = 0;
 
-    // Rewrites the range: what was removed gives its space back.
+    // Rewrites the range to free the space of removed rows.
     virtual world::Task<base::Result<void>> compact(Range range) = 0;
 
-    // A copy of the present state, durable, in a new directory that an engine of the same kind can
-    // be opened on; cheap where files can be shared.
+    // Writes a durable copy of the current state to a new directory, on which an engine of the same
+    // kind can be opened. Cheap where files can be shared.
     virtual world::Task<base::Result<void>> checkpoint(std::string directory) = 0;
 
     [[nodiscard]] virtual EngineStats stats() const = 0;

@@ -91,7 +91,7 @@ Result<void> Inspection::own_record(ByteView key, ByteView value) {
         return {};
     }
     if (key == partition_key({id})) {
-        return {};  // What it holds is for partitions to say, which are above this floor.
+        return {};  // Only the partition module, a higher layer, can decode it.
     }
     return fail(Errc::kCorrupt, "a record of the store's own of an unknown kind");
 }

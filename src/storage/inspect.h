@@ -1,4 +1,4 @@
-// Looks at every row of a store, for people: how much there is of what, and what no row may be.
+// Inspects every row of a store for an operator: counts the rows by kind, and reports invalid ones.
 // Rows come in order, from any engine.
 #pragma once
 
@@ -16,13 +16,13 @@
 namespace distkv::storage {
 
 struct SpaceCensus {
-    std::uint64_t keys = 0;  // Of which there is any row.
+    std::uint64_t keys = 0;  // Keys that have any row.
     std::uint64_t cells = 0;
     std::uint64_t versions = 0;
-    std::uint64_t gone = 0;  // Versions that only say what is gone.
+    std::uint64_t gone = 0;  // Tombstones: versions that only say what is gone.
     std::uint64_t intents = 0;
     std::uint64_t summaries = 0;
-    std::uint64_t bytes = 0;  // Of names and values, before compression.
+    std::uint64_t bytes = 0;  // The size of names and values, before compression.
 };
 
 class Inspection {

@@ -19,7 +19,7 @@ using Place = VersionWalk::Place;
 
 namespace {
 
-// Adds all cells of the range. False: something is missing.
+// Adds all cells of the range. Returns false if some rows are not in memory.
 Result<bool> add_range(VersionWalk& walk, ByteView from, ByteView until, Load& load,
                        std::size_t cells_max = SIZE_MAX) {
     Place place = TRY(walk.seek(from));
@@ -50,7 +50,7 @@ Bytes end_of_core(const KeyName& name) {
     return end;
 }
 
-// What a lookup of a register found behind its key's prefix. False: it is no version that counts.
+// Takes the row that a lookup of a register found. Returns false if that version does not count.
 Result<bool> take_register(const First& first, std::size_t prefix_bytes,
                            const model::VersionVector* as_of, Load& load) {
     const auto dot = TRY(decode_register_suffix(first.key.substr(prefix_bytes + 1)));
@@ -63,7 +63,7 @@ Result<bool> take_register(const First& first, std::size_t prefix_bytes,
     return true;
 }
 
-// A key that is nothing but a register, or nothing at all, takes one lookup. False: it is more.
+// Loads a key that is only a register, or absent, in one lookup. Returns false for any other key.
 Result<bool> load_plain(Engine& engine, const KeyName& name, Load& load) {
     const Bytes prefix = key_prefix(name);
     const Bytes end = end_of_core(name);
@@ -79,9 +79,9 @@ Result<bool> load_plain(Engine& engine, const KeyName& name, Load& load) {
            TRY(take_register(first, prefix.size(), nullptr, load));
 }
 
-// The same of the past. False: the key is or was more, or a version of another origin is in the
-// way. (What is gone since still has its rows: whatever would change what a register means stands
-// before it.)
+// Like load_plain(), for the past. Returns false if the key is or was more than a register, or if a
+// version of another origin is in the way. (Anything removed since still has its rows, and every
+// row that could change the meaning of a register sorts before it.)
 Result<bool> load_plain_as_of(Engine& engine, const KeyName& name,
                               const model::VersionVector& as_of, Load& load) {
     Bytes prefix = key_prefix(name);
@@ -125,7 +125,7 @@ Want wanted_to_merge(const crdt::Effects& effects) {
 }
 
 bool is_in_core(const Want& want, const KeyState& core) {
-    // An amount that nobody has absorbed lets its element show.
+    // An amount that is not absorbed yet makes its element visible.
     const auto lives = [&](Tag tag) { return core.summary.of(crdt::type_of(tag)) > 0; };
     const bool amounts = want.amounts && (lives(Tag::kMapAmount) || lives(Tag::kScoreAmount));
     return want.elements.empty() && !amounts && !want.whole;
@@ -134,7 +134,7 @@ bool is_in_core(const Want& want, const KeyState& core) {
 Result<Load> load_key(Engine& engine, const KeyName& name, const Want& want) {
     Load load{.state = KeyState{}, .missing = {}};
     load.state->whole = want.whole;
-    // What is plain has no summary, and so no elements either.
+    // A plain key has no summary, and so no elements either.
     if (is_in_core(want, {}) && TRY(load_plain(engine, name, load))) {
         return load;
     }

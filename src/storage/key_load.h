@@ -13,24 +13,24 @@
 
 namespace distkv::storage {
 
-// The core (every cell that belongs to no element, and the summary) always; more as named.
+// What to load besides the core (the summary, and every cell of no element), which always comes.
 struct Want {
     struct Element {
-        crdt::Tag tag;  // Of what was set; what was added comes with it.
+        crdt::Tag tag;  // The tag of the value; its amounts are loaded with it.
         base::Bytes element;
     };
     std::vector<Element> elements;
-    // Those of all elements: what deleting a key needs. Only maps and sorted sets have any, so it
-    // costs nothing more where the summary counts neither.
+    // Load the amounts of all elements, as deleting a key requires. Only maps and sorted sets have
+    // any, so this costs nothing if the summary counts neither.
     bool amounts = false;
     bool whole = false;
 };
 
-// Whether the key's core is all of what is wanted.
+// Whether the key's core holds everything that is wanted.
 bool is_in_core(const Want& want, const crdt::KeyState& core);
 
-// What merging these effects needs. (The whole key when they clear it: there may be more than they
-// clear, and that is counted anew.)
+// Returns what a merge of these effects must load. If they clear the key, that is the whole key: it
+// may have more than they clear, which must be counted again.
 Want wanted_to_merge(const crdt::Effects& effects);
 
 // Either the state, or what must be brought into memory before asking again.
@@ -39,17 +39,17 @@ struct Load {
     Range missing;
 };
 
-// The newest state. `whole` of it says whether every cell is there.
+// Loads the newest state. Its `whole` says whether every cell is there.
 base::Result<Load> load_key(Engine& engine, const model::KeyName& name, const Want& want);
 
-// The newest cells of one element, what was added to it included, and nothing of the core.
+// Loads the newest cells of one element, including its amounts, and nothing of the core.
 base::Result<Load> load_element(Engine& engine, const model::KeyName& name, crdt::Tag tag,
                                 base::ByteView element);
 
-// As it was when exactly the vector had been seen. All of it, because only then can be told what
-// showed: the summary knows the present. A string that was never more than that takes one lookup if
-// its newest version is old enough, else two. Other keys take their cells from `cells_left`, and
-// are refused (kInvalid) if that does not suffice.
+// Loads the key as it was when exactly `as_of` had been seen. It loads all cells, because the
+// summary describes only the present. A key that was always a string takes one lookup if its newest
+// version is old enough, else two. Other keys take their cells from `cells_left`, and are refused
+// (kInvalid) if that does not suffice.
 base::Result<Load> load_key_as_of(Engine& engine, const model::KeyName& name,
                                   const model::VersionVector& as_of, std::size_t& cells_left);
 

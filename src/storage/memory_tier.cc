@@ -40,13 +40,13 @@ struct HashOfHash {
 
 class MemoryTier::Parts {
 public:
-    // An element belongs to the core that was here when it came; with that core it goes. So to
-    // forget a key is to forget its core.
+    // An element belongs to the core that was here when it was added, and goes with that core. So
+    // forgetting a core forgets the whole key.
     using Core = std::uint64_t;
     static constexpr Core kNone = 0;
 
-    // The name and the cells stand right behind it, so that a lookup misses the processor's cache
-    // twice, not three times.
+    // The name and the cells follow this struct in memory, so that a lookup misses the processor's
+    // cache twice, not three times.
     struct Part {
         Core core = kNone;
         std::uint32_t slot = 0;
@@ -64,14 +64,14 @@ public:
 
     explicit Parts(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-    // Null: not here. Counts neither hit nor miss.
+    // Returns null if the part is not here. Counts neither a hit nor a miss.
     Part* find(ByteView name) {
         const auto found = places_.find(hash_of(name));
         if (found == places_.end()) {
             return nullptr;
         }
         Part& part = *found->second;
-        // The cells are read next. Their misses shall overlap with that of the name.
+        // The cells are read next. Overlap their cache misses with that of the name.
         __builtin_prefetch(part.data() + kCacheLineBytes);
         __builtin_prefetch(part.data() + 2 * kCacheLineBytes);
         if (part.name() != name || is_forgotten(part)) {
@@ -90,15 +90,15 @@ public:
         return core == nullptr ? kNone : core->core;
     }
 
-    // Says under which core elements may be kept; kNone: none was kept.
+    // Returns the core under which elements may be kept; kNone if the core was not kept.
     Core put_core(ByteView name, const KeyState& state) {
         if (const Part* const there = find(name)) {
-            return there->core;  // It is right.
+            return there->core;  // It is up to date.
         }
         return put(name, state, ++cores_) ? cores_ : kNone;
     }
 
-    // In the place of what had that name, or, for once in a very long while, its hash.
+    // Replaces the part with that name or, very rarely, another one with the same hash.
     bool put(ByteView name, const KeyState& state, Core core) {
         packed_.clear();
         pack(state, packed_);
@@ -141,7 +141,7 @@ public:
         return enter(hash, std::move(next));
     }
 
-    // The core of a key goes by the prefix of its name. The result is valid until the next call.
+    // A key's core is named by the key's prefix. The result is valid until the next call.
     ByteView name_of(model::SpaceId space, model::SlotId slot, ByteView key) {
         asked_.clear();
         put_key_prefix(space, slot, key, asked_);
@@ -155,7 +155,7 @@ public:
         }
     }
 
-    // What is here of them takes its room until the hand comes by, or something else its place.
+    // Forgotten parts keep their memory until the hand reaches them, or they are replaced.
     void forget(model::SlotRange slots) {
         last_forgotten_ = cores_;
         std::fill(forgotten_.begin() + static_cast<std::ptrdiff_t>(slots.from.value),
@@ -221,11 +221,12 @@ private:
     std::size_t bytes_max_;
     // By the hash of the name: the map need not look at names when it grows.
     boost::unordered_flat_map<std::uint64_t, Part*, HashOfHash> places_;
-    std::deque<Owned> slots_;  // The hand goes over them. A free one is null.
+    std::deque<Owned> slots_;  // The CLOCK hand goes over them. A free one is null.
     std::vector<std::uint32_t> free_;
     std::size_t hand_ = 0;
     Core cores_ = kNone;
-    std::vector<Core> forgotten_ = std::vector<Core>(model::kSlots, kNone);  // Up to this one.
+    // By slot: cores up to this number are forgotten.
+    std::vector<Core> forgotten_ = std::vector<Core>(model::kSlots, kNone);
     Core last_forgotten_ = kNone;  // Their greatest. It spares most lookups a cache miss.
     Bytes asked_;
     base::Encoder packed_;
@@ -325,7 +326,7 @@ void MemoryTier::apply(const KeyChange& change) {
         if (!crdt::has_element(field.tag)) {
             core = parts_->rewrite(core, how);
         } else if (core != nullptr) {
-            // An element goes by the prefix of the cells that were set, whichever cell is meant.
+            // An element is named by the prefix of its value cells, even for an amount.
             const Bytes name =
                 element_prefix(change.name, crdt::value_tag(field.tag), field.element);
             parts_->rewrite(parts_->find_element(name, core->core), how);

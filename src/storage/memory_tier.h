@@ -2,10 +2,10 @@
 // versioned lookup in an engine costs microseconds; a hit here does not.
 //
 // It holds parts: the core of a key (every cell that belongs to no element, and the summary), and
-// elements of collections one by one. A part that is here is right: whoever applies a change to the
-// engine tells the tier in the same step, and a part that is not here is not made by that.
+// elements of collections one by one. A part that is here is up to date: the caller that applies a
+// change to the engine tells the tier in the same step. That never adds a missing part.
 //
-// When the budget is used up, parts that nobody asked for since the hand last passed go first.
+// When the budget is used up, the CLOCK algorithm evicts parts unused since its hand last passed.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +25,7 @@ struct TierCounts {
     std::uint64_t misses = 0;
     std::uint64_t evicted = 0;
     std::size_t parts = 0;
-    std::size_t bytes = 0;  // Estimated, with what the parts cost beside their content.
+    std::size_t bytes = 0;  // An estimate that includes the overhead of each part.
 };
 
 class MemoryTier {
@@ -35,16 +35,16 @@ public:
     MemoryTier(const MemoryTier&) = delete;
     MemoryTier& operator=(const MemoryTier&) = delete;
 
-    // What is wanted, if all of it is here. (Nothing for what takes a scan: `whole`, and `amounts`
-    // where there may be any.)
+    // Returns the wanted cells if all are here. Returns nullopt for a want that takes a scan:
+    // `whole`, and `amounts` if there may be any.
     std::optional<crdt::KeyState> find(const model::KeyName& name, const Want& want = {});
 
-    // The value of a key, if that is here and all there is (packed_state.h). Else find() may know.
+    // Returns a key's value if it is here and is its only cell (packed_state.h). Else try find().
     std::optional<model::ValueView> find_lone_value(model::SpaceId space, model::SlotId slot,
                                                     base::ByteView key);
 
-    // What load_key() said about that want. A part that is larger than an eighth of the budget is
-    // not kept.
+    // Keeps what load_key() returned for that want. A part that is larger than an eighth of the
+    // budget is not kept.
     void keep(const model::KeyName& name, const Want& want, const crdt::KeyState& loaded);
 
     // The same for load_element(). `prefix` is the element's (version_key.h). An element is kept
@@ -55,19 +55,19 @@ public:
     // Returns the value of an element if it is here and is the element's only cell.
     std::optional<base::Bytes> find_lone_element(base::ByteView prefix);
 
-    // What merge_into() said, as it is applied.
+    // Applies a result of merge_into(), when the engine applies it.
     void apply(const KeyChange& change);
 
-    // Of a key, by the prefix of its name.
+    // Forgets a key, given the prefix of its name.
     void forget(base::ByteView key_prefix);
-    // Of slots, in every space; at once, however much that is.
+    // Forgets the keys of these slots in every space, in a time independent of their number.
     void forget(model::SlotRange slots);
 
     [[nodiscard]] const TierCounts& counts() const;
 
 private:
     class Parts;
-    std::unique_ptr<Parts> parts_;  // Its hash map costs much to compile.
+    std::unique_ptr<Parts> parts_;  // Hidden here because its hash map is slow to compile.
 };
 
 }  // namespace distkv::storage

@@ -15,7 +15,7 @@ using base::limits::kFrameBytesMax;
 
 namespace {
 
-// This process has written the bytes.
+// Decoding cannot fail: this process has written the bytes.
 template <class T>
 T sure(Result<T> decoded) {
     CHECK(decoded);
@@ -56,7 +56,7 @@ void put(const crdt::Effect& effect, base::Encoder& out) {
     out.nested([&] { crdt::encode_cell(effect.cell, out); });
 }
 
-// The bytes around the cell of a field. If there is no such cell, all stand before it.
+// The bytes around the cell of a field. If there is no such cell, all are in `before`.
 struct Around {
     ByteView before;
     std::optional<model::Dot> dot;
@@ -105,7 +105,7 @@ void unpack(ByteView packed, crdt::KeyState& into) {
 bool put_if_newer(ByteView packed, const crdt::Effect& effect, base::Encoder& out) {
     const Around there = find(packed, effect.field);
     if (there.dot > effect.cell.dot) {
-        return false;  // The effect lies beneath it in the history.
+        return false;  // The effect is older than the cell that is there.
     }
     out.raw(there.before);
     put(effect, out);

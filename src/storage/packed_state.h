@@ -1,5 +1,5 @@
-// Cells of a key as the memory tier and the overlay keep them: in a row of bytes, a third of what a
-// KeyState takes. Never leaves the process, so there is one version of it.
+// Cells of a key as the memory tier and the overlay keep them: packed into bytes, a third of the
+// size of a KeyState. The format never leaves the process, so it has no versions.
 #pragma once
 
 #include <optional>
@@ -12,11 +12,11 @@
 
 namespace distkv::storage {
 
-// With the summary; `whole` is not kept.
+// Packs the summary too, but not `whole`.
 void pack(const crdt::KeyState& state, base::Encoder& out);
 void pack(const crdt::Effect& only_cell, base::Encoder& out);
 
-// Adds the cells to a state, and puts the summary in the place of its own, if there is one.
+// Adds the cells to a state. A packed summary, if there is one, replaces the state's.
 void unpack(base::ByteView packed, crdt::KeyState& into);
 
 // These three write the cells as they are after a change. The first two return false, and write
@@ -25,8 +25,8 @@ bool put_if_newer(base::ByteView packed, const crdt::Effect& effect, base::Encod
 bool drop(base::ByteView packed, const RowName& row, base::Encoder& out);
 void put_summary(base::ByteView packed, const crdt::Summary& summary, base::Encoder& out);
 
-// Returns the value if its cell is all there is, as of most strings and elements. Else nullopt.
-// People see such a string whatever time it is.
+// Returns the value if its cell is the only one, as in most strings and elements; else nullopt.
+// Such a string is visible at any time.
 std::optional<model::ValueView> lone_value(base::ByteView packed);
 
 }  // namespace distkv::storage

@@ -32,7 +32,7 @@ bool is_of_one_part(ByteView from, ByteView until) {
     if (key_extent(part) != part.size()) {
         return ends_with_prefix(part, until);
     }
-    // The elements of a key begin like its core, and stand behind it.
+    // The elements of a key have the same prefix as its core, and sort after it.
     constexpr char kBehindCore = static_cast<char>(crdt::Tag::kRegister) + 1;
     return until.starts_with(part) && until.substr(part.size()) <= ByteView(&kBehindCore, 1);
 }

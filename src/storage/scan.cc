@@ -16,7 +16,7 @@ using Place = VersionWalk::Place;
 
 namespace {
 
-// The core of the key that the walk has come to, and how the walk stands afterwards.
+// Reads the core of the key that the walk is at. Returns the walk's place afterwards.
 Result<Place> read_core(VersionWalk& walk, Place place, ByteView key, crdt::KeyState& state) {
     while (place != Place::kEnd && place != Place::kWouldBlock && walk.raw_key().starts_with(key)) {
         const VersionKey at = TRY(walk.key());
@@ -52,7 +52,7 @@ Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc
         state.whole = false;
         place = TRY(read_core(walk, place, prefix, state));
         if (place == Place::kWouldBlock) {
-            break;  // The whole key again, later.
+            break;  // The next page reads this key again.
         }
         const crdt::Type type = crdt::type_at(state, {});
         if (type != crdt::Type::kNone || crdt::has_debris(state)) {
@@ -90,7 +90,7 @@ Result<Page<crdt::KeyState>> scan_elements(Engine& engine, const model::KeyName&
         amount = TRY(amounts.seek(element_prefix(name, *amount_tag, from)));
     }
     Bytes element(from);
-    // Both run side by side: an element may have what was set, what was added, or both.
+    // The two walks run side by side: an element may have a value, amounts, or both.
     while (value == Place::kAtCell || amount == Place::kAtCell) {
         if (value == Place::kWouldBlock || amount == Place::kWouldBlock) {
             break;
@@ -129,7 +129,7 @@ Result<Page<crdt::KeyState>> scan_elements(Engine& engine, const model::KeyName&
             amount = TRY(amounts.next());
         }
         if (value == Place::kWouldBlock || amount == Place::kWouldBlock) {
-            break;  // This element again, later.
+            break;  // The next page reads this element again.
         }
         page.items.push_back(std::move(state));
     }

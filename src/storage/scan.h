@@ -14,13 +14,13 @@
 
 namespace distkv::storage {
 
-// What a page found. When something was not in memory it ends early there: bring `missing` in, and
-// go on from `next`.
+// One page of results. It ends early at a row that is not in memory: bring `missing` in, and resume
+// from `next`.
 template <class Item>
 struct Page {
     std::vector<Item> items;
-    std::optional<base::Bytes> next;  // None: that was all.
-    Range missing;                    // Empty: nothing was.
+    std::optional<base::Bytes> next;  // nullopt if this is the last page.
+    Range missing;                    // Empty if nothing was missing.
 };
 
 struct ScannedKey {
@@ -30,7 +30,7 @@ struct ScannedKey {
     std::optional<std::uint64_t> expires_ms;  // Since 1970.
     bool has_debris = false;                  // If it has nothing else, it counts as expired.
     time::Hlc written = {};
-    std::uint64_t bytes = 0;  // Of its name and value.
+    std::uint64_t bytes = 0;  // The size of its name and value.
 };
 
 struct PageLimit {
@@ -38,7 +38,7 @@ struct PageLimit {
     std::size_t looked_at = 10'000;  // Keys that show nothing cost a look, too.
 };
 
-// Keys that show at `now`, and those that have expired. `range` lies inside one space.
+// Returns the keys visible at `now`, and those that have expired. `range` lies inside one space.
 base::Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc now,
                                          const PageLimit& limit, const Snapshot* at);
 

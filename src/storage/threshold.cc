@@ -31,7 +31,7 @@ VersionVector CollectionThreshold::limit(const VersionVector& settled) const {
     for (const auto& [number, held] : holds_) {
         limit.meet(held.at);
     }
-    limit.join(collected_);  // What is gone is gone.
+    limit.join(collected_);  // Collected versions cannot come back.
     return limit;
 }
 

@@ -1,9 +1,9 @@
-// Up to where old versions of a shard may be collected: never above what is settled (crdt/merge.h
-// says what that promises), nor above what anybody holds: a snapshot, a backup, a stream, a reader
-// of the past. A read of a moment that lies below what was collected is refused.
+// The bound up to which old versions of a shard may be collected. It is never above what is settled
+// (crdt/merge.h says what that promises), nor above any hold: a snapshot, a backup, a stream, a
+// reader of the past. A read as of a moment below what was collected is refused.
 //
-// The threshold is written with the first batch that collects under it, so that after a crash
-// nobody reads where versions are gone.
+// The threshold is written with the first batch that collects under it, so that after a crash no
+// read goes where versions are missing.
 //
 //     record: version u8 1, version vector
 #pragma once
@@ -20,7 +20,7 @@ namespace distkv::storage {
 
 class CollectionThreshold {
 public:
-    // What the record said at the start; empty: nothing was ever collected.
+    // `collected` comes from the record at startup; it is empty if nothing was ever collected.
     explicit CollectionThreshold(model::VersionVector collected)
         : collected_(std::move(collected)) {}
 
@@ -39,17 +39,17 @@ public:
         std::uint64_t number_;
     };
 
-    // How far collection may go, when so much is settled. Never below what it was.
+    // Returns how far collection may go, given what is settled. Never below collected().
     [[nodiscard]] model::VersionVector limit(const model::VersionVector& settled) const;
 
     // Collection has begun to work under this limit.
     void advance(const model::VersionVector& limit);
     [[nodiscard]] const model::VersionVector& collected() const { return collected_; }
 
-    // kInvalid, naming what was collected, unless everything as of that vector is still there.
+    // Returns kInvalid, naming what was collected, unless the state as of `as_of` is still kept.
     [[nodiscard]] base::Result<void> check_readable(const model::VersionVector& as_of) const;
 
-    // Who holds collection back, and where, for people.
+    // Lists the holds that keep collection back, by name, for operators.
     [[nodiscard]] std::map<std::string, model::VersionVector> holders() const;
 
 private:

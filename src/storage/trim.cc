@@ -33,7 +33,7 @@ void drop(KeyState& state, const std::vector<crdt::Field>& fields, KeyChange& ch
     }
 }
 
-// Of a key that has no elements, and never had: then all its cells are here.
+// For a key that never had elements, so that all its cells are in `state`.
 void drop_garbage(KeyState& state, const VersionVector& settled, KeyChange& change) {
     const crdt::Header header = crdt::header_of(state);
     std::vector<crdt::Field> going;

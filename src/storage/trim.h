@@ -1,9 +1,9 @@
-// Collection as a part of the write, for keys whose past nobody may read: what a change makes
-// superfluous goes in the same batch. A key that is written a million times takes one row, and one
-// that was removed takes none.
+// Collection as part of the write, for keys whose past may not be read: the versions that a change
+// supersedes are removed in the same batch. A key that is written a million times takes one row,
+// and a removed key takes none.
 //
-// For whoever evaluates, because only there the key is at hand. Everybody else applies what it
-// says. Where the past is kept, collect.h does the same later.
+// The evaluator calls this, because only it has the key loaded; replicas apply the result. Where
+// the past is kept, collect.h does the same later.
 #pragma once
 
 #include <vector>
@@ -14,9 +14,9 @@
 
 namespace distkv::storage {
 
-// merge_into(), and then `superseded` of what it answers: the versions that the effects replaced,
-// and cells that show nothing any more, also in the state. `settled` as in crdt::garbage(); it must
-// cover everything in the state and in the effects, so it is for keys that one region writes alone.
+// Calls merge_into(), then fills `superseded` with the versions that the effects replaced and the
+// cells that no longer show anything; those also leave `state`. `settled` is as in crdt::garbage().
+// It must cover the state and the effects, so this is for keys that only one region writes.
 KeyChange merge_and_trim(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects,
                          const model::VersionVector& settled, std::vector<crdt::Dropped>& dropped);
 

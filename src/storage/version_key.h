@@ -1,5 +1,5 @@
-// How versions are named in an engine. Order is what matters: all that belongs together stands
-// together, and the newest version of a cell first.
+// How versions are named in an engine. The order matters: related rows are contiguous, and the
+// newest version of a cell comes first.
 //
 //     4 bytes space (model/key_name.h), big-endian, at least 1
 //     2 bytes slot, big-endian
@@ -43,7 +43,7 @@ struct VersionKey {
     model::KeyName name;
     crdt::Field field;
     Section section = Section::kVersion;
-    model::Dot dot;  // Of an intent: none.
+    model::Dot dot;  // Empty for an intent.
 
     [[nodiscard]] bool is_summary() const { return field.tag == crdt::Tag::kSummary; }
     bool operator==(const VersionKey&) const = default;
@@ -57,13 +57,13 @@ void put_version_key(const model::KeyName& name, const crdt::Field& field, const
 base::Bytes intent_key(const model::KeyName& name, const crdt::Field& field);
 base::Bytes summary_key(const model::KeyName& name);
 
-// kCorrupt: no such name was ever written.
+// Returns kCorrupt if the bytes are not a valid name.
 base::Result<VersionKey> decode_version_key(base::ByteView bytes);
 
-// Of a register's row whose key is known already: what stands behind the tag. Nothing: an intent.
+// Decodes what follows the tag in the name of a register's row. Returns nullopt for an intent.
 base::Result<std::optional<model::Dot>> decode_register_suffix(base::ByteView suffix);
 
-// What the names of everything of a space, slot, key, tag, element, field begin with.
+// The common prefix of all names in a space, slot, key, tag, element or field.
 base::Bytes space_prefix(model::SpaceId space);
 base::Bytes slot_prefix(model::SpaceId space, model::SlotId slot);
 base::Bytes key_prefix(const model::KeyName& name);
@@ -73,36 +73,36 @@ base::Bytes tag_prefix(const model::KeyName& name, crdt::Tag tag);
 base::Bytes element_prefix(const model::KeyName& name, crdt::Tag tag, base::ByteView element);
 base::Bytes field_prefix(const model::KeyName& name, const crdt::Field& field);
 
-// The same taken from a name: how many of its bytes name its key, and its field.
+// The lengths of two prefixes of a name: that of its key, and that of its field.
 struct Extents {
     std::size_t key = 0;
     std::size_t field = 0;
 };
 base::Result<Extents> extents_of(base::ByteView bytes);
 
-// The first of them, of any bytes, in no time: the engine asks it of whatever it is given. Nothing:
-// they name no key. It is the same for all that begins with these bytes, so they can stand for it.
+// Returns Extents::key of any bytes, or nullopt if they name no key. It is fast: the engine calls
+// it on all it is given. All names that begin with that prefix have the same extent.
 std::optional<std::size_t> key_extent(base::ByteView bytes);
 
-// Of anything that begins with the prefix of a slot.
+// Returns the slot of any bytes that begin with the prefix of a slot.
 model::SlotId slot_of(base::ByteView bytes);
 
-// Behind a field's prefix: where its versions up to that stamp begin.
+// Extends a field's prefix to the name at which its versions up to that stamp begin.
 base::Bytes versions_from(base::Bytes field_prefix, time::Hlc stamp);
 
-// The first name that does not begin so. `prefix` is not all ff.
+// Returns the first name after all that begin with `prefix`. `prefix` must not be all ff.
 base::Bytes behind(base::Bytes prefix);
 Range everything_below(base::Bytes prefix);
 Range slots(model::SpaceId space, model::SlotRange range);
 
-// The store's own.
+// The names of the store's own records.
 using GroupId = base::GroupId;
 base::Bytes applied_key(GroupId group);
 base::Bytes threshold_key(GroupId group);
 base::Bytes partition_key(GroupId group);
 base::Bytes past_key(GroupId group, time::Hlc last, time::Hlc first);
 Range past_rows(GroupId group);
-// kCorrupt: it is no name that past_key() made.
+// Returns kCorrupt if past_key() did not make the name.
 base::Result<time::Hlc> last_of_past_key(base::ByteView key);
 
 }  // namespace distkv::storage

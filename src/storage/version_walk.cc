@@ -38,8 +38,7 @@ Result<Place> VersionWalk::seek(ByteView from) {
     return settle();
 }
 
-// The cursor is at the first version, intent or summary that may count. Goes on to the one that
-// does.
+// Moves the cursor from the first version, intent or summary that may count to the one that does.
 Result<Place> VersionWalk::settle() {
     for (;;) {
         const VersionKey at = TRY(key());
@@ -51,8 +50,8 @@ Result<Place> VersionWalk::settle() {
             return Place::kAtCell;
         }
         const ByteView field = raw_key().substr(0, TRY(extents_of(raw_key())).field);
-        // Of an owned cell it is known exactly which version is wanted; of a shared one, from which
-        // stamp on one may be.
+        // For an owned cell the wanted version is known exactly. For a shared cell, only the stamp
+        // at which to start looking is known.
         const time::Hlc stamp = as_of_ == nullptr               ? time::kHlcMax
                                 : crdt::is_shared(at.field.tag) ? newest_wanted_
                                                                 : as_of_->of(at.field.owner);
