@@ -9,7 +9,7 @@ namespace {
 
 constexpr time::Duration kLookEvery = 100ms;
 
-// What is over sooner is nobody's trouble; what lasts is said again now and then.
+// Shorter waits are not logged; long ones are logged again now and then.
 constexpr time::Duration kWorthTelling = 3s;
 constexpr time::Duration kAgainAfter = 30s;
 

@@ -1,4 +1,4 @@
-// Tells people, in the log, from when on a node serves, and until then what it waits for.
+// Logs when a node begins to serve, and until then what it waits for.
 #pragma once
 
 #include <functional>
@@ -9,7 +9,7 @@
 
 namespace distkv::node {
 
-// Returns when nothing is missing any more. `waits_for`: what is; empty: nothing.
+// Returns when nothing is missing any more. `waits_for` says what is missing; empty if nothing.
 world::Task<void> announce(world::World& world, std::function<std::string()> waits_for,
                            directory::Endpoints at);
 

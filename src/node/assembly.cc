@@ -42,7 +42,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// What stands below everything else, and what a group's state is made of.
+// The lowest layer of a node, which also holds the state of its groups.
 struct Ground {
     Ground(World& its_world, std::unique_ptr<storage::Engine> engine,
            const AssemblyOptions& options)
@@ -59,10 +59,10 @@ struct Ground {
     partition::Store store;
     control::DirectoryCopy copy;
     control::AddressBook addresses;
-    const control::Hails* hails = nullptr;  // Come later.
+    const control::Hails* hails = nullptr;  // Set later, by heed().
     world::Switchboard switchboard;
     peer::Calls calls;
-    // No stamp of that node that is later than this is believed.
+    // Returns the latest stamp of that node that is believed.
     std::function<time::Hlc(NodeId)> latest_from = [](NodeId) { return time::kHlcMax; };
 
     shard::HostServices services(clock::DurableClock& clock) {
@@ -144,7 +144,7 @@ struct Ground {
                             [&host](const world::Frame& frame) { host.receive(frame); });
     }
 
-    // What nodes tell each other decides who is believed, and who has room.
+    // The hails decide whose stamps are believed, and which groups have room.
     void heed(const control::Hails& said, partition::Partitions& partitions) {
         hails = &said;
         latest_from = [&said](NodeId node) { return said.clocks().latest_from(node); };
@@ -152,7 +152,7 @@ struct Ground {
     }
 };
 
-// ", and does not hear node 2 (10.0.0.2:7400)": people look there first.
+// Returns text like ", and it does not hear node 2 (10.0.0.2:7400)": operators check that first.
 std::string unheard(const Running& running) {
     std::string names;
     std::string here;
@@ -167,8 +167,8 @@ std::string unheard(const Running& running) {
     return names.empty() ? names : names + here;
 }
 
-// What is missing before this node begins to serve clients; empty: nothing. Partitions without a
-// replica here are the matter of other nodes.
+// Says what is missing before this node can serve clients; empty if nothing. Partitions without a
+// replica here are the concern of other nodes.
 std::string waits_for(const Running& running) {
     const directory::State& directory = running.directory.state();
     const directory::Member* const member = directory.find(running.world.node());
@@ -180,7 +180,7 @@ std::string waits_for(const Running& running) {
     }
     const auto base = directory.keyspace_named(directory::kDefaultKeyspace);
     for (const auto& [group, partition] : directory.contents().partitions) {
-        // A keyspace that is being made concerns only those who write to it.
+        // A keyspace that is being created concerns only the clients that write to it.
         const bool is_new = partition.reported_change == 0 && partition.keyspace != base;
         if (is_new || !directory::holds_any(partition, running.world.node())) {
             continue;
@@ -198,7 +198,7 @@ std::string waits_for(const Running& running) {
     return "";
 }
 
-// Whoever may repair the clock, or the network, reads this.
+// Returns a warning for the operator about the clock or the network; empty if all is well.
 std::string warning(const Running& running) {
     if (const auto error = running.hails.clocks().own_error()) {
         return "the clock of this node is off by " + time::to_text(*error) +
@@ -217,11 +217,11 @@ Task<void> enrol(Running& running, control::EnrolmentOptions options, Result<voi
                                  std::move(options));
     outcome = co_await enrolment.run();
     if (!outcome) {
-        running.world.ask_to_stop();  // It is not wanted, and will never be.
+        running.world.ask_to_stop();  // The cluster refuses this node for good.
     }
 }
 
-// Who serves clients, wherever there is an endpoint for them.
+// The servers for clients, each started only if it has an endpoint.
 class Front {
 public:
     Front(Running& running, RegionWatch& watch, const AssemblyOptions& options)
@@ -255,8 +255,8 @@ public:
         co_await all.join();
     }
 
-    // Nothing any more once it has served, whatever becomes of others: one death must not take all
-    // nodes out of a load balancer.
+    // Always empty once the node has served, whatever happens to other nodes: one death must not
+    // take all nodes out of a load balancer.
     std::string waits_for() {
         const std::string missing = has_served_ ? "" : node::waits_for(running_);
         has_served_ = missing.empty();
@@ -307,9 +307,9 @@ private:
     gateway::HttpServer http_;
 };
 
-// Clients that can move do so first. Leaderships are next, so that clients of other nodes need not
-// wait; this node's own are served by whoever leads then. Then clients, and other nodes, are
-// answered what they are owed. The groups are needed for all of that.
+// Clients that can move do so first. Leaderships move next, so that clients of other nodes need not
+// wait; the new leaders serve this node's own. Then the pending requests of clients and other nodes
+// are answered. The groups are needed for all of that.
 Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Duration farewell) {
     World& world = running.world;
     world::Scope meanwhile(world.scheduler());
@@ -331,7 +331,7 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Durat
     co_await front.stop();
     const auto flushed =
         co_await world::with_deadline(world.scheduler(), due, running.store.flush());
-    // Whoever had not heard of the excuse may have given something back.
+    // A node that had not heard of the excuse may have handed a leadership back.
     const std::size_t led = co_await control::hand_over(world, running.host, how_far, due);
     static_cast<void>(co_await world::with_deadline(
         world.scheduler(), std::min(due, world.mono_now() + 1s), calls.finish()));
@@ -354,7 +354,7 @@ void tend(world::Scope& actors, Running& running) {
     actors.spawn("sum_up", running.partitions.sum_up());
 }
 
-// Others lead where this node has no room; and people are told.
+// Lets other nodes lead while this one is short of room, and publishes its disk use.
 void tell_room(Running& running, Room now) {
     running.hails.excuse(control::Excuse::kNoRoom, now != Room::kEnough);
     running.host.set_room(now != Room::kNone);

@@ -1,5 +1,5 @@
-// A running node: everything that stands on one reactor, built in the order in which it is needed,
-// and taken down the other way round. Nothing clever happens here.
+// A running node: everything that runs on one reactor, built in the order in which it is needed,
+// and torn down in reverse. Nothing clever happens here.
 //
 //     clock, engine, log and groups ──► directory, who acts on it ──► clients
 //
@@ -35,48 +35,48 @@ using OpenEngine =
 
 struct AssemblyOptions {
     control::EnrolmentOptions enrolment;
-    std::vector<control::Seat> contacts;  // Whom to ask as long as the directory is not here.
+    std::vector<control::Seat> contacts;  // Nodes to ask until the directory is here.
 
     OpenEngine open_engine;
     shard::HostOptions host;
     std::size_t tier_bytes = std::size_t{256} << 20;
 
-    // Forward jumps of the wall up to this are believed at once.
+    // Forward jumps of the wall clock up to this are believed at once.
     time::Duration leap_believed = std::chrono::milliseconds(500);
 
     double distance_share = 1;  // See coordinator::Coordinator::Parts.
 
-    // No endpoint: not served.
+    // A server without an endpoint is not started.
     gateway::Server::Options resp;
     gateway::Server::Options http;
     gateway::Server::Options cluster;
     std::vector<gateway::HttpRoute> more_routes;  // Beside those of every node.
     ClientNetworks client_networks;
     gateway::AskProcess process;  // For INFO.
-    // Where others find this node, once it listens (`peer` is not known here). Left out: as
-    // `enrolment` says.
+    // Returns where others find this node, once it listens (`peer` is not known here). If null, the
+    // endpoints in `enrolment` are used.
     std::function<directory::Endpoints(Ports)> advertised;
 
-    bool peers_speak_tls = false;  // What it wants of those who join.
+    bool peers_speak_tls = false;  // Nodes that join must have the same setting.
 
-    // How it finds the others when they have moved. Nothing in it: simulated nodes do not.
+    // How the node finds the others when they have moved. Empty for simulated nodes.
     Meeting meeting;
 
     // Asks for finish_recovery() and another run() after this one. Null: recoveries are refused.
     std::function<void()> start_again;
 
-    // What may be used for leaving: handing over, finishing what clients are owed, flushing.
+    // The time allowed for leaving: handing over, answering clients, flushing.
     time::Duration farewell = std::chrono::seconds(5);
 
     std::uint64_t reserve_bytes = std::uint64_t{1} << 30;  // See room.h.
 
-    // So often the replicas of each partition are compared.
+    // How often the replicas of each partition are compared.
     time::Duration audit_every = std::chrono::hours(1);
 
     control::StewardWatch watch;
 };
 
-// What whoever accompanies the node may use, for as long as it runs.
+// The parts of a node that a Companion may use, for as long as the node runs.
 struct Running {
     world::World& world;
     clock::DurableClock& clock;
@@ -93,12 +93,12 @@ struct Running {
     ServedCluster& served;
     RoomWatch& room;
     peer::Calls& calls;
-    std::function<void(std::size_t)> set_connections_max;  // Of each listener for clients.
+    std::function<void(std::size_t)> set_connections_max;  // Per listener for clients.
 };
 using Companion = std::function<world::Task<void>(Running&)>;
 
-// Until the world asks to stop; then it leaves politely. An error: it cannot start, the cluster
-// does not want it as it is, or the disk can no longer be trusted. The companion is ended first.
+// Runs the node until the world asks to stop, then leaves gracefully. Fails if the node cannot
+// start, the cluster refuses it, or the disk can no longer be trusted. The companion ends first.
 world::Task<base::Result<void>> run(world::World& world, AssemblyOptions options,
                                     Companion companion);
 

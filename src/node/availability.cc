@@ -37,7 +37,7 @@ bool hears_partition(const directory::Partition& partition, const IsHeard& is_he
     return lead > 0;
 }
 
-// The age of the oldest of these branches. A home that has reported has none.
+// Returns the age of the oldest of these branches. A home that has reported has age 0.
 std::uint64_t oldest_us(const State& directory, const std::vector<GroupId>& groups,
                         const RegionReports& reports) {
     std::uint64_t oldest = groups.empty() ? kAgeUnknown : 0;

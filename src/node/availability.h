@@ -16,13 +16,13 @@ struct KeyspaceInRegion {
     directory::RegionId region;
 };
 
-// kRetry: a majority is silent, of the directory's voters or of a partition's replicas. The
-// region's own replicas count; the home's count if it has none.
+// Returns kRetry if a majority of the directory's voters, or of a partition's replicas, is silent.
+// The region's own replicas count; the home's count if the region has none.
 base::Result<void> check_majorities(const directory::State& directory, KeyspaceInRegion asked,
                                     const std::function<bool(base::NodeId)>& is_up);
 
-// kRedirect: the region's copy is older than tolerated. If a majority has reported and the home
-// has not, the copy is measured against the freshest one that is left.
+// Returns kRedirect if the region's copy is older than tolerated. If a majority has reported and
+// the home has not, the copy is measured against the freshest one that is left.
 base::Result<void> check_lag(const directory::State& directory, KeyspaceInRegion asked,
                              const RegionReports& reports, std::chrono::milliseconds tolerated);
 

@@ -42,7 +42,7 @@ std::string to_text(const IpAddress& address) {
     return text.data();
 }
 
-// With zeros behind so many bits.
+// Clears all but the first `bits` bits.
 IpAddress begin_of(IpAddress address, std::size_t bits) {
     for (std::size_t i = 0; i < address.size(); ++i) {
         const std::size_t kept = std::min<std::size_t>(bits - std::min(bits, 8 * i), 8);
@@ -111,7 +111,7 @@ std::string_view region_of_client(const ClientNetworks& networks, std::string_vi
     if (!endpoint) {
         return "";
     }
-    // What stands behind a '%' is a link of this machine.
+    // A '%' starts the zone id, which names a link of this machine.
     const auto address = parse_address(endpoint->host.substr(0, endpoint->host.find('%')));
     if (!address) {
         return "";

@@ -1,5 +1,5 @@
-// How people change the cluster over HTTP: what they say in JSON becomes a command for the
-// directory, and the answer says whether that has changed anything: {"changed":true}.
+// How operators change the cluster over HTTP. Their JSON becomes a command for the directory, and
+// the answer says whether that has changed anything: {"changed":true}.
 #pragma once
 
 #include <functional>
@@ -16,7 +16,7 @@ namespace distkv::node {
 
 class ClusterChange {
 public:
-    // Both must outlive it and what it makes.
+    // The arguments must outlive this object and the handlers that it makes.
     ClusterChange(world::World& world, control::DirectoryClient& directory)
         : world_(world), directory_(directory) {}
 
@@ -28,12 +28,12 @@ public:
             .has_value();
     }
 
-    // The commands that are needed, as the newest directory shows; an error is the answer.
+    // Decide returns the commands that the newest directory calls for. An error becomes the answer.
     using Commands = std::vector<directory::Command>;
     using Decide = std::function<base::Result<Commands>(const gateway::HttpTurn&)>;
     world::Task<gateway::HttpReply> make(const gateway::HttpTurn& turn, const Decide& decide) const;
 
-    // The same of what the body says.
+    // Like Decide, for one command that the JSON body describes.
     using Describe = std::function<base::Result<directory::Command>(const gateway::HttpTurn&,
                                                                     const wire::Json& body)>;
     [[nodiscard]] std::function<world::Task<gateway::HttpReply>(const gateway::HttpTurn&)> as_told(
@@ -48,7 +48,7 @@ private:
 
 inline constexpr std::size_t kChangeBytesMax = std::size_t{16} << 10;
 
-// Members of an object; the error names the one that is missing or wrong.
+// These read a member of an object; the error names the one that is missing or wrong.
 base::Result<std::uint64_t> number_in(const wire::Json& body, std::string_view name,
                                       std::optional<std::uint64_t> otherwise);
 base::Result<std::string> text_in(const wire::Json& body, std::string_view name);
@@ -56,7 +56,7 @@ base::Result<std::string> text_in(const wire::Json& body, std::string_view name)
 // Refuses members with other names than these, and suggests the nearest.
 base::Result<void> check_names(const wire::Json& body, const std::vector<std::string>& known);
 
-// kNotFound: there is none, and which one is meant perhaps.
+// Returns kNotFound, with a suggestion, if there is no such keyspace.
 base::Result<directory::KeyspaceId> find_keyspace(const directory::State& state,
                                                   std::string_view name);
 

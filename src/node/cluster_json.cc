@@ -18,11 +18,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Of what is under way a person reads the first few, and a program the number.
+// Lists are cut short: a person reads the first few items, and a program reads the total.
 constexpr std::size_t kChangesMax = 20;
 constexpr std::size_t kMovesMax = 1000;
 
-// What people want to know of a node, and only others can say.
+// Adds the facts about a node that only other nodes can report.
 void add_sight(const Sight& sight, NodeId node, Json::Object& json) {
     const NodeSight& seen = sight.nodes.at(node);
     Json::Array heard_by;

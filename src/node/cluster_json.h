@@ -1,4 +1,4 @@
-// The cluster as people and programs are told of it: GET /v1/cluster, GET /v1/cluster/plan.
+// The cluster as JSON: GET /v1/cluster, GET /v1/cluster/plan.
 #pragma once
 
 #include "control/hails.h"

@@ -57,7 +57,7 @@ Result<Command> move(const State& state, const Json& body) {
         .group = groups[partition], .expected_change = found.change, .add = to, .remove = leaves};
 }
 
-// Only when nothing is lost by it; ?forced=true gives up what is dead.
+// Removes a node only if no data is lost by it; ?forced=true gives up a dead node.
 Result<Command> remove(const State& state, const control::Hails& hails, const HttpTurn& turn) {
     const NodeId node = TRY(node_in(turn));
     const bool forced = turn.target.find("forced") == "true";

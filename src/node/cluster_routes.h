@@ -1,5 +1,4 @@
-// What operators ask of a cluster over HTTP, at any node: how it is, and what shall become of its
-// nodes.
+// HTTP routes for operators, at any node: they show the cluster and manage its nodes.
 #pragma once
 
 #include <vector>
@@ -10,7 +9,7 @@
 
 namespace distkv::node {
 
-// All must outlive them.
+// The arguments must outlive the routes.
 std::vector<gateway::HttpRoute> cluster_routes(const ClusterChange& change,
                                                control::DirectoryClient& directory,
                                                const control::Hails& hails);

@@ -22,7 +22,7 @@ std::string name_of(KeyspaceId stand_in) {
     return gateway::database_name(stand_in.value - model::kKeyspaceIdMax);
 }
 
-// Whatever is written there will be later.
+// Earlier than any write to the database.
 constexpr time::Hlc kBeginning{1};
 
 constexpr time::Duration kAgainAfter = std::chrono::milliseconds(60);
@@ -39,7 +39,7 @@ std::optional<KeyspaceId> Databases::known(KeyspaceId chosen) const {
     return serves ? found : std::nullopt;
 }
 
-// Another node may have made it, and acknowledged what was written, before the copy here hears.
+// Another node may have created it, and acknowledged writes, before the copy here hears of it.
 Task<Result<std::optional<KeyspaceId>>> Databases::find(KeyspaceId chosen, time::Budget budget) {
     if (const auto here = known(chosen)) {
         co_return here;
@@ -59,8 +59,8 @@ Task<Result<std::optional<KeyspaceId>>> Databases::find(KeyspaceId chosen, time:
     co_return known(chosen);
 }
 
-// Who comes second, or hears no answer, finds what is there. A plan is refused when a node that is
-// in it has begun to leave.
+// After a lost race or a lost answer, the next round finds the keyspace. A plan is refused if one
+// of its nodes has begun to leave.
 Task<Result<KeyspaceId>> Databases::find_or_make(KeyspaceId chosen, time::Budget budget) {
     constexpr int kPlansMax = 3;
     base::Error last;

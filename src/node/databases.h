@@ -1,7 +1,7 @@
-// The databases of gateway/database.h: which keyspaces they are, and how they come into being.
+// The databases of gateway/database.h: which keyspaces they are, and how they are created.
 //
-// Whoever has chosen one holds a stand-in for the id of its keyspace, because there may be none
-// yet, and a dropped one comes back under another id. It is looked up anew for each request.
+// A client that has selected one holds a stand-in for the id of its keyspace: the keyspace may not
+// exist yet, and a dropped one comes back under another id. Each request looks it up again.
 #pragma once
 
 #include <optional>
@@ -26,16 +26,16 @@ public:
         return {model::kKeyspaceIdMax + number};
     }
 
-    // By the copy of the directory that is here; ids of keyspaces are what they are. Nothing: it
-    // knows of none.
+    // Looks a stand-in up in this node's copy of the directory; a real id is returned as it is.
+    // Returns nullopt if the copy knows no such keyspace.
     [[nodiscard]] std::optional<model::KeyspaceId> known(model::KeyspaceId chosen) const;
 
-    // Nothing: there was none for certain when this was called, so nobody has written anything.
-    // kRetry: the directory does not say.
+    // Returns nullopt if the keyspace certainly did not exist at the call, so nothing was written
+    // to it. Returns kRetry if the directory does not answer.
     world::Task<base::Result<std::optional<model::KeyspaceId>>> find(model::KeyspaceId chosen,
                                                                      time::Budget budget);
-    // Makes it if there is none. An error: nothing has been written; kRetry unless there cannot be
-    // another keyspace.
+    // Creates the keyspace if there is none. After an error nothing has been written. The error is
+    // kRetry, unless no further keyspace can be created.
     world::Task<base::Result<model::KeyspaceId>> find_or_make(model::KeyspaceId chosen,
                                                               time::Budget budget);
 
@@ -46,7 +46,7 @@ private:
     const control::Hails& hails_;
 };
 
-// What is answered where nothing has ever been written; nothing: the operations would write.
+// Returns the reply of a database that was never written to; nullopt if the operations would write.
 std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,
                                              std::span<const model::Watched> watched,
                                              world::World& world);

@@ -1,4 +1,4 @@
-// How long a keyspace keeps its history, as people write it: "90s", "15m", "24h", "30d", "forever".
+// Parses and prints how long a keyspace keeps its history: "90s", "15m", "24h", "30d", "forever".
 #pragma once
 
 #include <cstdint>
@@ -9,10 +9,10 @@
 
 namespace distkv::node {
 
-// In milliseconds, or directory::kForEver.
+// Returns milliseconds, or directory::kForEver.
 base::Result<std::uint64_t> parse_history(std::string_view text);
 
-// In the largest unit that leaves no rest.
+// Uses the largest unit that leaves no remainder.
 std::string history_text(std::uint64_t history_ms);
 
 }  // namespace distkv::node

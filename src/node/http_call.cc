@@ -42,7 +42,7 @@ HttpSaid said_in(const wire::HttpResponse& response) {
     return said;
 }
 
-// People mix up ports, and a decoder of HTTP can only say what it lacks.
+// Explains a wrong port. Users mix up ports, and the HTTP decoder can only say what it lacks.
 base::Error explain(const base::Bytes& begin, base::Error error) {
     if (begin.empty() || begin.starts_with("HTTP/")) {
         return error;

@@ -1,4 +1,4 @@
-// Asks an HTTP server once: how a node joins a cluster, and how the program asks one.
+// Makes one HTTP request. A node uses it to join a cluster, and the program to query one.
 #pragma once
 
 #include <string>
@@ -21,8 +21,8 @@ struct HttpQuestion {
     std::string target = "/";
     std::string body = {};
     bool is_json = false;
-    std::vector<HttpText> fields = {};  // More of them.
-    std::string host = {};              // As the server is called; empty: as the endpoint.
+    std::vector<HttpText> fields = {};  // Additional header fields.
+    std::string host = {};              // The server's name; if empty, the endpoint.
 };
 
 struct HttpSaid {
@@ -30,11 +30,11 @@ struct HttpSaid {
     base::Bytes body;
     std::vector<HttpText> fields = {};
 
-    // What an error says of itself (RFC 9457), or its status.
+    // Returns the error's own description (RFC 9457), or else its status.
     [[nodiscard]] std::string problem() const;
 };
 
-// kRetry: nobody is there; kUnknown: it was asked, and no answer came.
+// Fails with kRetry if the server cannot be reached, kUnknown if it was asked and did not answer.
 world::Task<base::Result<HttpSaid>> http_call(world::World& world, HttpQuestion question,
                                               time::Budget budget);
 

@@ -26,7 +26,7 @@ namespace {
 constexpr std::size_t kReadBytes = std::size_t{64} << 10;
 constexpr int kWrongNodeStatus = 421;  // The node has done nothing, and another one can do it.
 
-// The nearest to the client first.
+// Sorts the nodes by their distance from the client, nearest first.
 std::vector<BehindDoor> in_order(const std::vector<BehindDoor>& nodes,
                                  const std::optional<time::Coordinates>& here) {
     if (!here) {
@@ -43,8 +43,8 @@ std::vector<BehindDoor> in_order(const std::vector<BehindDoor>& nodes,
     return ordered;
 }
 
-// What frames a message counts on one connection, and is said anew for the next; so is where the
-// client is, whose address the node does not see.
+// Whether a header field is forwarded. Framing fields hold for one connection, and are set again
+// for the next. So is X-Region, because the node does not see the client's address.
 bool travels(base::ByteView field) {
     constexpr base::ByteView kStay[] = {"Connection", "Content-Length",    "Expect",
                                         "Host",       "Transfer-Encoding", "Keep-Alive",
@@ -74,7 +74,7 @@ public:
     void leave() override { leaving_ = true; }
 
 private:
-    // False: nothing more is said.
+    // Returns false when the connection is finished.
     Task<bool> go_on() {
         HttpRequest request;
         switch (decoder_.find(request)) {
@@ -122,7 +122,7 @@ private:
             said = co_await ask(node, request);
             if (said ? said->status != kWrongNodeStatus
                      : said.error().code != Errc::kRetry && writes) {
-                break;  // It may have happened: nobody else is to do it again.
+                break;  // It may have happened, so no other node may repeat it.
             }
         }
         if (!said) {
@@ -145,7 +145,7 @@ private:
     Task<Result<HttpSaid>> ask(const BehindDoor& node, const HttpRequest& request) {
         HttpQuestion question{
             .endpoint = node.endpoint,
-            // Of HEAD, only the length of the body is told.
+            // For HEAD, only the length of the body is passed on.
             .method = std::string(request.method == "HEAD" ? "GET" : request.method),
             .target = std::string(request.target),
             .body = std::string(request.body)};

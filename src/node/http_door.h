@@ -1,6 +1,6 @@
-// One port for HTTP before nodes of several regions. It stands as long as its process does, and
-// answers as long as any of them lives: X-Region says where a client is, or else its address, and
-// the nearest node that can be reached serves it. Answers are those of the node, as it gave them.
+// One HTTP port in front of nodes of several regions. It lasts as long as its process, and answers
+// as long as any of the nodes lives. X-Region, or else the client's address, says where a client
+// is, and the nearest reachable node serves it. The node's answer is passed on unchanged.
 #pragma once
 
 #include <string>
@@ -15,13 +15,13 @@ namespace distkv::node {
 
 struct BehindDoor {
     std::string region;
-    time::Coordinates at;  // Of the region.
+    time::Coordinates at;  // The place of the region.
     std::string endpoint;  // For HTTP.
 };
 
 class HttpDoor {
 public:
-    // A client of whom nobody knows where it is gets the first of the nodes that lives.
+    // A client whose place is unknown gets the first node that lives.
     HttpDoor(world::World& world, gateway::Server::Options options, std::vector<BehindDoor> nodes,
              ClientNetworks networks);
 

@@ -23,14 +23,14 @@ namespace {
 constexpr const char* kFile = "identity";
 constexpr std::string_view kTitle = "DistKV data directory, format ";
 constexpr std::uint64_t kFormat = 2;
-constexpr std::size_t kChecksumLineBytes = sizeof "checksum 00000000";  // Its end included.
+constexpr std::size_t kChecksumLineBytes = sizeof "checksum 00000000";  // With its newline.
 
-// A line is three numbers and an endpoint at most; a node that there may be has one.
+// A line has at most three numbers and an endpoint, and each possible node has one line.
 constexpr std::size_t kFileBytesMax = (directory::kNodesMax + 8) * 512;
 static_assert(directory::kEndpointBytesMax + 100 < 512);
 
-// What may be in an empty directory: the first writing of the file, if it was cut short, and what
-// some file systems have where they are mounted.
+// A directory with only these counts as empty: an interrupted first write of the file, and what
+// some file systems put at their mount point.
 constexpr std::array<std::string_view, 2> kNobodys{"identity.new", "lost+found/"};
 
 std::string checksum_line(base::ByteView lines) {
@@ -39,7 +39,7 @@ std::string checksum_line(base::ByteView lines) {
     return line.data();
 }
 
-// Whether all of it can be written so that it can be read again.
+// Whether the identity can be written so that it can be read back.
 bool is_sound(const Identity& identity) {
     const auto is_seat = [](const control::Seat& seat) {
         return seat.node != base::NodeId{} && directory::is_endpoint(seat.endpoint);
@@ -54,7 +54,7 @@ bool is_sound(const Identity& identity) {
            std::ranges::all_of(member.seats, is_seat);
 }
 
-// ---- Reading. What is not there is read as nothing: decode_identity() compares the whole.
+// ---- Reading. Missing parts are read as empty: decode_identity() compares the whole.
 
 std::string_view take_until(std::string_view& text, char end) {
     const std::string_view taken = text.substr(0, text.find(end));

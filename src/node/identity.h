@@ -1,12 +1,12 @@
-// What a data directory says about itself: which node of which cluster it is. One small file,
-// readable by people, changed by nobody but the node.
+// What a data directory says about itself: which node of which cluster it is. It is one small text
+// file, and only the node changes it.
 //
 //     an empty directory ──open_identity()──► prepared ──save_identity()──► member
 //
-// The incarnation is drawn when the directory is prepared, and stays: a node that asks twice to
-// join, because it heard no answer, is told twice the same. Whatever else is in the directory was
-// written after the identity. So files without one are somebody else's, or a node's whose identity
-// is lost, and are not touched.
+// The incarnation is drawn when the directory is prepared, and never changes. So a node that heard
+// no answer and asks to join again gets the same answer. Everything else in the directory is
+// written after the identity. So files without an identity belong to another program, or to a node
+// that lost its identity, and are not touched.
 //
 //     DistKV data directory, format 2
 //     incarnation 000102030405060708090a0b0c0d0e0f
@@ -18,12 +18,12 @@
 //     seat 2 4 10.0.0.2:7400
 //     checksum 9c3f0b1a
 //
-// One that is prepared has no lines from `cluster` to `seat`. A seat is a node, its replica in the
-// directory's group, and its endpoint for peers. The feature level is the highest of the cluster
-// that the node has heard of: whoever knows less cannot read what is here, and must not begin. At
-// level 1 the line is left out, and the format is 1, which former programs read; else it is 2. The
-// checksum is the CRC-32C of all lines before. The first and the last line are so in all formats to
-// come.
+// A prepared identity has no lines from `cluster` to `seat`. A seat is a node, its replica in the
+// directory's group, and its endpoint for peers. The feature level is the cluster's highest that
+// the node has heard of: a program that knows less cannot read the data, and must not start. At
+// level 1 the line is left out and the format is 1, which older programs read; else the format is
+// 2. The checksum is the CRC-32C of all lines before it. All future formats keep the first and the
+// last line as they are.
 #pragma once
 
 #include <optional>
@@ -44,7 +44,7 @@ struct Membership {
     base::NodeId node;
     std::string region;
     std::uint64_t feature_level = 1;
-    // Of whom it heard when it joined, so that it finds somebody after a restart.
+    // The nodes that it heard of when it joined, so that it finds a peer after a restart.
     std::vector<control::Seat> seats;
 
     bool operator==(const Membership&) const = default;
@@ -52,17 +52,17 @@ struct Membership {
 
 struct Identity {
     directory::Incarnation incarnation;
-    std::optional<Membership> member;  // None: prepared.
+    std::optional<Membership> member;  // nullopt while it is only prepared.
 
     bool operator==(const Identity&) const = default;
 };
 
-// Whatever the directory is, or, if it is empty, what it is from now on. kInvalid: it is somebody
-// else's, of a later version, or not what the settings say. kCorrupt: it is damaged.
+// Reads the directory's identity, or prepares one if it is empty. Returns kInvalid if the directory
+// is foreign, of a later version, or at odds with the settings; kCorrupt if it is damaged.
 world::Task<base::Result<Identity>> open_identity(world::World& world, Settings settings);
 
-// Before the node does anything as a member. After an error either may stand there, the old one or
-// the new one.
+// Call this before the node does anything as a member. After an error the file may hold either the
+// old identity or the new one.
 world::Task<base::Result<void>> save_identity(world::World& world, Identity identity);
 
 std::string encode(const Identity& identity);

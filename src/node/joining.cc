@@ -131,7 +131,7 @@ std::string encode(const Membership& membership) {
                                         {"replica", seat.replica.value},
                                         {"endpoint", seat.endpoint}});
     }
-    // A text: many readers of JSON keep no more than 53 bits of a number.
+    // The id is a string: many JSON readers keep only 53 bits of a number.
     return Json(Json::Object{{"cluster", to_string(membership.cluster)},
                              {"name", membership.cluster_name},
                              {"node", membership.node.value},
@@ -192,7 +192,7 @@ Task<Result<Membership>> let_in(control::DirectoryClient& directory, JoinAsk ask
             .incarnation = ask.incarnation,
             .region = region ? directory.state().cluster().regions.at(*region).name : ask.region,
             .info = ask.info,
-            // The node says it itself when it runs.
+            // The node announces its endpoints itself once it runs.
             .said = time::Hlc{1}},
         budget));
     const directory::Cluster& cluster = directory.state().cluster();
@@ -233,7 +233,7 @@ gateway::HttpRoute join_route(control::DirectoryClient& directory, bool peers_sp
 Task<Result<Membership>> ask_to_join(world::World& world, std::vector<std::string> endpoints,
                                      JoinAsk ask, time::Budget budget) {
     base::Error last{Errc::kRetry, "nobody was asked"};
-    std::string why;  // Of this round: each endpoint, and what was wrong there.
+    std::string why;  // For this round: each endpoint, and what was wrong there.
     std::string told;
     time::MonoTime told_at{};
     for (std::size_t n = 0; !budget.spent(world.mono_now()); ++n) {

@@ -1,6 +1,6 @@
-// How a new node is let into a cluster: before it can speak to others as a node it must know which
-// one it is, and of which cluster, so it asks over HTTP. POST /v1/cluster/join takes a JoinAsk and
-// answers a Membership, both as JSON objects:
+// How a new node joins a cluster. It cannot speak to peers before it knows its own id and its
+// cluster, so it asks over HTTP. POST /v1/cluster/join takes a JoinAsk and answers with a
+// Membership, both as JSON objects:
 //
 //     {"secret":"...","incarnation":"00010203...","region":"eu-west","rack":"","weight":100,
 //      "software":"0.1.0","feature_level":1,"peer":"10.0.0.4:7400","resp":"...","http":"...",
@@ -8,7 +8,7 @@
 //     {"cluster":"81985529216486895","name":"shop","node":4,"region":"eu-west",
 //      "seats":[{"node":1,"replica":1,"endpoint":"10.0.0.1:7400"}]}
 //
-// Asked again, the same incarnation is told the same.
+// A repeated request of the same incarnation gets the same answer.
 #pragma once
 
 #include <string>
@@ -26,7 +26,7 @@ struct JoinAsk {
     directory::Incarnation incarnation;
     std::string region;
     directory::MemberInfo info;
-    bool peers_speak_tls = false;  // Left out, as older nodes do: they do not.
+    bool peers_speak_tls = false;  // Older nodes leave it out, which means false.
 
     bool operator==(const JoinAsk&) const = default;
 };
@@ -36,14 +36,14 @@ base::Result<JoinAsk> decode_join_ask(std::string_view json);
 std::string encode(const Membership& membership);
 base::Result<Membership> decode_membership(std::string_view json);
 
-// What the directory keeps of a secret; of an empty one zeros, which let everybody in.
+// Returns what the directory keeps of a secret. An empty secret gives zeros, which let any node in.
 directory::SecretHash hash_of(std::string_view secret);
 
-// For a server whose parts outlive it. Nodes that speak TLS let nobody in who does not, and the
-// other way round.
+// `directory` must outlive the route. A cluster whose nodes speak TLS refuses a node that does not,
+// and the other way round.
 gateway::HttpRoute join_route(control::DirectoryClient& directory, bool peers_speak_tls);
 
-// Asks one of them after the other until somebody answers. kInvalid: it is not wanted as it is.
+// Tries the endpoints in turn until one answers. Returns kInvalid if the cluster refuses the node.
 world::Task<base::Result<Membership>> ask_to_join(world::World& world,
                                                   std::vector<std::string> endpoints, JoinAsk ask,
                                                   time::Budget budget);

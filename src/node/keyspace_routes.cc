@@ -30,10 +30,10 @@ namespace {
 
 constexpr std::size_t kNameSegment = 2;  // /v1/keyspaces/{name}
 
-// Counting keys may take so long; then the answer comes without their number.
+// The timeout for counting keys; after it the answer comes without their number.
 constexpr time::Duration kCountFor = std::chrono::seconds(1);
 
-// ---- What they are
+// ---- Describing keyspaces
 
 Json names_of(const State& state, const std::vector<RegionId>& regions) {
     Json::Array names;
@@ -43,7 +43,7 @@ Json names_of(const State& state, const std::vector<RegionId>& regions) {
     return names;
 }
 
-// Partitions whose home is still on its way to the first region.
+// Counts the partitions whose home is still moving to the first region.
 std::uint64_t moving_of(const State& state, KeyspaceId id) {
     const std::vector<directory::GroupId> homes = state.partitions_in(id);
     return static_cast<std::uint64_t>(
@@ -54,7 +54,7 @@ std::uint64_t moving_of(const State& state, KeyspaceId id) {
         }));
 }
 
-// In the home region. A strong read asks only the leader, which holds a lease.
+// The quorums in the home region. A strong read asks only the leader, which holds a lease.
 Json quorums_of(const State& state, const std::vector<directory::GroupId>& homes) {
     if (homes.empty()) {
         return {};
@@ -127,10 +127,10 @@ Task<HttpReply> describe(const KeyspaceRouteParts& parts, const HttpTurn& turn) 
     co_return say(std::move(told));
 }
 
-// ---- What shall become of them
+// ---- Changing keyspaces
 
-// {"regions":["us-east","eu-west"],"home":"us-east"}; the home is the first, or is named. Empty:
-// nothing was said.
+// {"regions":["us-east","eu-west"],"home":"us-east"}; the home is the first, or is named. Returns
+// an empty list if the body names none.
 Result<std::vector<RegionId>> regions_in(const State& state, const Json& body) {
     std::vector<RegionId> regions;
     if (const Json* const names = body.find("regions")) {
@@ -175,7 +175,7 @@ Result<void> check_mode(const Json& body) {
             "; there is 'primary': one region takes the writes, the others follow");
 }
 
-// {"maxmemory":"1gb","maxmemory-policy":"allkeys-lru"}; what is not said stays as it is.
+// {"maxmemory":"1gb","maxmemory-policy":"allkeys-lru"}; a member that is left out stays as it is.
 Result<model::MemoryLimit> limit_in(const Json& body, model::MemoryLimit limit) {
     const Json* const size = body.find("maxmemory");
     if (size != nullptr && size->text() != nullptr) {
@@ -246,7 +246,7 @@ Result<ClusterChange::Commands> drop(const State& state, const HttpTurn& turn) {
     return ClusterChange::Commands{directory::DropKeyspace{TRY(find_keyspace(state, name))}};
 }
 
-// One setting of the keyspace that the path names. `make` is told its id and its version.
+// A route for one setting of the keyspace in the path. `make` gets its id and policy version.
 template <class Make>
 HttpRoute setting(const ClusterChange& change, const std::string& name, base::Bytes what,
                   const char* example, Make make) {

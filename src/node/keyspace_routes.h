@@ -1,5 +1,4 @@
-// What operators ask about keyspaces over HTTP, at any node: which there are, and what shall become
-// of them.
+// HTTP routes for operators, at any node: they list, create and change keyspaces.
 #pragma once
 
 #include <vector>
@@ -12,7 +11,7 @@
 
 namespace distkv::node {
 
-// All must outlive them.
+// The references must outlive the routes.
 struct KeyspaceRouteParts {
     clock::DurableClock& clock;
     control::DirectoryClient& directory;

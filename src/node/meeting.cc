@@ -27,7 +27,7 @@ constexpr std::size_t kBodyBytesMax = std::size_t{64} << 10;
 constexpr time::Duration kPatienceOfOne = 2s;
 constexpr time::Duration kAgainAfter = 1s;
 
-// A text: many readers of JSON keep no more than 53 bits of a number.
+// `said` is a string: many JSON readers keep only 53 bits of a number.
 Json seats_json(const std::vector<control::Seat>& seats) {
     Json::Array all;
     for (const control::Seat& seat : seats) {
@@ -96,7 +96,7 @@ HttpReply meet(const Meeting& meeting, control::DirectoryClient& directory, cons
         Json(Json::Object{{"seats", seats_json(directory.addresses().seats())}}).line() + "\n");
 }
 
-// What went wrong; empty: nothing did.
+// Returns what went wrong; empty on success.
 Task<std::string> ask(world::World& world, control::DirectoryClient& directory,
                       const Meeting& meeting, std::string endpoint) {
     const Json body = Json::Object{{"cluster", to_string(meeting.cluster)},

@@ -1,7 +1,7 @@
-// How members of a cluster find each other again when they have moved: over HTTP, for a node that
-// knows nobody's address can be told one by people (`join`). POST /v1/cluster/meet tells where
-// nodes are and answers the same, without asking the directory, which may have no majority just
-// then:
+// How members of a cluster find each other again after they have moved. They use HTTP, because an
+// operator can give a node that knows no peer's address an HTTP endpoint (`join`). The request POST
+// /v1/cluster/meet and its answer both say where nodes are. They do not need the directory, which
+// may have no majority just then:
 //
 //     {"cluster":"81985529216486895","secret":"...","seats":[{"node":3,"replica":7,
 //      "endpoint":"10.0.0.3:7400","said":"7182818284590452353"}]}
@@ -20,14 +20,14 @@ namespace distkv::node {
 
 struct Meeting {
     base::ClusterId cluster;
-    std::string secret;                  // Both must know the same.
-    std::vector<std::string> endpoints;  // Whom to ask. None: nobody.
+    std::string secret;                  // Both nodes must have the same.
+    std::vector<std::string> endpoints;  // The nodes to ask; may be empty.
 };
 
-// For a server whose parts outlive it.
+// `directory` must outlive the route.
 gateway::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory);
 
-// Asks them as long as this node has not caught up with the directory.
+// Keeps asking the endpoints until this node has caught up with the directory.
 world::Task<void> find_others(world::World& world, control::DirectoryClient& directory,
                               Meeting meeting);
 

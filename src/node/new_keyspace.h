@@ -1,4 +1,4 @@
-// A keyspace that is to be made, and where the first replicas of its partitions shall stand.
+// Plans a new keyspace, and where the first replicas of its partitions go.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ struct NewKeyspace {
     std::uint64_t history_ms = 0;
     std::vector<directory::RegionId> regions;  // Its home first. Empty: those of `default`.
     std::optional<model::Level>
-        level;  // None: session where there are several regions, else strong.
+        level;  // Default: session if there are several regions, else strong.
 };
 
 base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,

@@ -105,7 +105,7 @@ void write_keyspaces(const Running& node, MetricsText& text) {
     }
 }
 
-// Of every keyspace that has partitions here.
+// Writes the disk use of every keyspace that has partitions here.
 world::Task<void> write_disk_use(const Running& node, MetricsText& text) {
     std::vector<partition::GroupState> here;
     for (const auto& [group, machine] : node.store.machines()) {

@@ -1,4 +1,4 @@
-// What a node counts beside what its gateway does, as Prometheus reads it.
+// Writes the node's metrics, other than those of its gateway, in the format of Prometheus.
 #pragma once
 
 #include "metrics/metrics_text.h"

@@ -24,7 +24,7 @@ struct LogEnd {
 //     byte version, varint from, varint term, varint index, bytes directory
 struct Recovery {
     base::ClusterId from;
-    LogEnd end;  // Of the log that `directory` was made from.
+    LogEnd end;  // The end of the log that `directory` was made from.
     directory::Contents directory;
 
     [[nodiscard]] bool keeps(base::NodeId node) const;
@@ -42,7 +42,7 @@ struct Remnant {
     LogEnd end;
     raft::Membership members;
     directory::Contents directory;  // After its whole log, committed or not.
-    std::optional<Recovery> taken;  // The last one.
+    std::optional<Recovery> taken;  // The last recovery that the node has taken.
     std::set<base::NodeId> hears;
     std::set<base::GroupId> whole;  // Its replicas that are not known to wait for a copy.
 
@@ -51,9 +51,9 @@ struct Remnant {
 base::Bytes encode(const Remnant& remnant);
 base::Result<Remnant> decode_remnant(base::ByteView bytes);
 
-// `remnants` are of all nodes that answer; the first one names the cluster. Returns the recovery
-// that only some of them have finished, else a new one with that id. An error says why there must
-// be none.
+// `remnants` come from all nodes that answer; the first one names the cluster. Returns the recovery
+// that only some of them have finished, else a new one with that id. An error says why a recovery
+// must not happen.
 base::Result<Recovery> plan_recovery(std::vector<Remnant> remnants, base::ClusterId id,
                                      time::Hlc now);
 

@@ -1,4 +1,4 @@
-// The file `recovery` holds the last recovery that a node has taken, behind its CRC-32C (4 bytes).
+// The file `recovery` holds a CRC-32C (4 bytes), then the last recovery that the node has taken.
 //
 //     save_recovery() ──► the node ends ──► finish_recovery(): new directory, then new identity
 //

@@ -52,7 +52,7 @@ Json region_json(const directory::State& directory, RegionId id,
 
 using Pair = std::pair<RegionId, RegionId>;
 
-// Between those nodes of two regions that are nearest to each other.
+// Returns the shortest round trip between any two nodes of each pair of regions.
 std::map<Pair, std::uint64_t> shortest_ways(const directory::State& directory,
                                             const RegionReports& reports) {
     std::map<Pair, std::uint64_t> shortest;
@@ -93,7 +93,7 @@ Lag lag_of(const directory::State& directory, const std::vector<GroupId>& branch
             branch = led != report.branches.end() ? led->second : branch;
             behind = sent != report.behind.end() ? sent->second : behind;
         }
-        // Nobody may lead a new one yet, and its home counts only what comes after the copy.
+        // A new branch may have no leader yet, and its home counts only entries after the copy.
         const bool begins =
             branch ? !branch->is_whole : directory.find(group)->reported_change == 0;
         lag.begins = lag.begins || begins;

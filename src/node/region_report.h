@@ -1,5 +1,5 @@
-// What a node knows of regions and others cannot see, told to whoever asks over peer::Calls
-// (Service::kRegions). The question is byte 1, or byte 2 to hear of exposed homes too. The answer:
+// What only this node knows about regions, served over peer::Calls (Service::kRegions). The
+// question is byte 1, or byte 2 to include exposed homes. The answer:
 //
 //     byte    version: 2 if it names homes, else 1
 //     varint  count, then of each node that it hears, ascending: varint node, varint microseconds
@@ -42,7 +42,7 @@ struct RegionReport {
     std::map<base::GroupId, Branch> branches;
     std::map<base::GroupId, std::uint64_t> behind;
     std::map<base::GroupId, Exposed> exposed;
-    std::map<base::GroupId, std::uint64_t> closed;  // Of the foremost branch of each such home.
+    std::map<base::GroupId, std::uint64_t> closed;  // For the foremost branch of each such home.
 
     bool operator==(const RegionReport&) const = default;
 };

@@ -1,5 +1,4 @@
-// What operators ask about regions over HTTP, at any node: where they are, how far behind, and
-// whether they are sent anything.
+// HTTP routes for operators, at any node: where regions are, their lag, and pausing them.
 #pragma once
 
 #include <vector>
@@ -10,7 +9,7 @@
 
 namespace distkv::node {
 
-// All must outlive them.
+// The arguments must outlive the routes.
 std::vector<gateway::HttpRoute> region_routes(const ClusterChange& change, RegionWatch& watch,
                                               const control::Hails& hails);
 

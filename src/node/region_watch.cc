@@ -21,7 +21,7 @@ constexpr time::Duration kPatience = 1s;
 constexpr const char* kQuestion = "\x01";
 constexpr const char* kRpoQuestion = "\x02";
 
-// One report reads so much of the log to count writes. Clients wait while it is decoded.
+// One report reads at most this much of the log to count writes. Clients wait while it is decoded.
 constexpr std::size_t kCountedBytesMax = std::size_t{2} << 20;
 
 std::uint64_t micros(time::Duration span) {
@@ -165,7 +165,7 @@ Task<std::optional<std::uint64_t>> RegionWatch::writes_behind(base::GroupId home
     co_return writes;
 }
 
-// A failover cuts a keyspace where its last partition stands, so their leaders are asked first.
+// A failover cuts a keyspace where its slowest partition stands, so this asks their leaders first.
 Task<RegionReport> RegionWatch::own_for_rpo() {
     std::set<directory::KeyspaceId> keyspaces;
     for (const auto& [home, closed] : own().closed) {

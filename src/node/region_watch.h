@@ -1,4 +1,4 @@
-// Asks all nodes what they know of regions (region_report.h), and tells others what this one does.
+// Collects the region reports (region_report.h) of all nodes, and serves this node's own.
 #pragma once
 
 #include <set>
@@ -29,7 +29,7 @@ public:
     // Returns the reports of all nodes that answer within a second.
     world::Task<RegionReports> ask_all(time::Budget budget);
 
-    // The same with exposed homes. Lags and ages include the time that the asking took.
+    // Like ask_all(), with exposed homes. Lags and ages include the time that the asking took.
     world::Task<RegionReports> ask_for_rpo(time::Budget budget);
     // Returns this node's report, with the exposed homes that it leads.
     world::Task<RegionReport> own_for_rpo();

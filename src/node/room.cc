@@ -7,11 +7,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// In that time a fast disk takes less than half of the usual reserve.
+// In that time a fast disk fills less than half of the usual reserve.
 constexpr time::Duration kEvery = 250ms;
 
-// It has got better only when there is this much more than was missing, in percent: else it would
-// get worse and better with every file that is compacted.
+// Hysteresis: the state improves only at this percentage of the threshold. Otherwise it would flap
+// with every file that is compacted.
 constexpr std::uint64_t kPercentAgain = 110;
 
 }  // namespace

@@ -1,6 +1,6 @@
-// Watches how much room the disk has left. Of the reserve, one half is for what makes room again,
-// the other for the store itself, which must still cut its log and compact: on a disk that is
-// really full nothing would ever give room back.
+// Watches the free space on the disk. Half of the reserve is for requests that free space. The
+// other half is for the store itself, which must still cut its log and compact: on a disk that is
+// really full, nothing could ever free space.
 #pragma once
 
 #include <functional>
@@ -12,17 +12,17 @@ namespace distkv::node {
 
 enum class Room : std::uint8_t {
     kEnough,
-    kShort,  // Less than the reserve: others lead, and removals go on.
-    kNone,   // Less than half of it: the log grows no more.
+    kShort,  // Below the reserve: other nodes lead, and removals continue.
+    kNone,   // Below half of it: the log stops growing.
 };
 
 class RoomWatch {
 public:
-    // Every look is told.
+    // `tell` gets the result of every check.
     RoomWatch(world::World& world, std::uint64_t reserve_bytes, std::function<void(Room)> tell)
         : world_(world), reserve_bytes_(reserve_bytes), tell_(std::move(tell)) {}
 
-    // Until it is ended.
+    // Runs until cancelled.
     world::Task<void> run();
 
     void set_reserve(std::uint64_t bytes) { reserve_bytes_ = bytes; }

@@ -26,8 +26,8 @@ enum class SafetyState : std::uint8_t {
 inline constexpr auto kSafetyNames = std::to_array<std::string_view>(
     {"protected", "async", "catching up", "degraded", "home silent", "failing over"});
 
-// Upper bounds of the acknowledged writes that a failover loses: those of the last `us`
-// microseconds, which are so many. nullopt: no bound is known.
+// Upper bounds on the acknowledged writes that a failover loses: those of the last `us`
+// microseconds, and at most `writes` of them. nullopt means that no bound is known.
 struct Rpo {
     std::optional<std::uint64_t> us = 0;
     std::optional<std::uint64_t> writes = 0;
@@ -46,7 +46,7 @@ inline bool has_safety(const directory::Keyspace& keyspace) {
 // it has no regions.
 directory::RegionId actual_home(const directory::State& state, directory::KeyspaceId id);
 
-// False once the failover is finished, or another decision has overtaken it.
+// Returns false once the failover is finished, or another decision has overtaken it.
 bool is_under_way(const directory::State& state, directory::KeyspaceId id,
                   const directory::Failover& failover);
 

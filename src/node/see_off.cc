@@ -23,7 +23,7 @@ bool is_drained(const Running& running) {
            (self->state == directory::MemberState::kDraining || self->is_removed());
 }
 
-// The endpoints of nodes that live and stay, all of one region.
+// Returns the endpoints of nodes that live and are not leaving, all of one region.
 std::vector<std::string> successors(const Running& running) {
     const directory::State& directory = running.directory.state();
     const directory::Member* const self = directory.find(running.world.node());

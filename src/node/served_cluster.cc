@@ -22,7 +22,7 @@ using world::Task;
 
 namespace {
 
-// What clients of Redis Cluster know.
+// Translates an error into the one that clients of Redis Cluster know.
 template <class T>
 Result<T> in_words_of_clients(Result<T> result) {
     if (!result && result.error().code == Errc::kInvalid &&
@@ -133,7 +133,7 @@ Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, ba
     co_return co_await coordinator_.versions(context, std::move(key), until, versions_max);
 }
 
-// In a database that nobody has written to, as far as is known here.
+// Like execute_each(), for a database that this node does not know to exist yet.
 Task<std::vector<Result<model::Done>>> ServedCluster::execute_each_in_new(model::Context context,
                                                                           std::span<const Op> ops) {
     const bool reads = std::ranges::none_of(ops, [](const Op& op) { return writes(op.action); });
@@ -201,7 +201,7 @@ std::vector<model::SlotRange> ServedCluster::partitions(KeyspaceId chosen) {
     return slots;
 }
 
-// A database that is not made yet is heard from its beginning when it is.
+// Once a database is created, a waiting listener gets its events from the beginning.
 Task<Result<model::EventPage>> ServedCluster::listen(model::EventQuery query) {
     if (const auto keyspace = databases_.known(query.keyspace)) {
         query.keyspace = *keyspace;
@@ -261,7 +261,7 @@ std::uint64_t ServedCluster::copies_certain(KeyspaceId chosen) {
     return copies;
 }
 
-// Who serves no clients is left out: nobody could ask it.
+// Returns nullopt for a node that serves no clients: they could not ask it.
 std::optional<gateway::Member> ServedCluster::member(NodeId node) {
     const directory::Member* const member = copy_.state().find(node);
     if (member == nullptr) {
@@ -280,8 +280,8 @@ std::optional<gateway::Member> ServedCluster::member(NodeId node) {
         .id = node, .host = endpoint.substr(0, colon), .port = port, .region = region_of(node)};
 }
 
-// Of a database that nobody has written to, that of the default keyspace: whoever is asked first,
-// makes it.
+// A database that was never written to has the topology of the default keyspace. The node that gets
+// the first write creates it.
 Result<std::vector<gateway::ServedSlots>> ServedCluster::topology(KeyspaceId chosen) {
     std::vector<gateway::ServedSlots> topology;
     auto keyspace = databases_.known(chosen);

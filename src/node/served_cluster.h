@@ -1,5 +1,5 @@
-// The cluster as the gateway sees it: questions about keys go through this node's coordinator, who
-// serves what is read from its copy of the directory and from what nodes say of themselves.
+// The cluster as the gateway sees it. Requests for keys go through this node's coordinator. Which
+// node serves what comes from its copy of the directory, and from what nodes say of themselves.
 #pragma once
 
 #include "control/hails.h"
@@ -23,7 +23,7 @@ public:
           hails_(hails),
           databases_(databases) {}
 
-    // Counts for those who come from now on.
+    // Applies to clients that connect from now on.
     void set_networks(ClientNetworks networks) { networks_ = std::move(networks); }
 
     world::Task<base::Result<model::Reply>> execute(model::Context context,
@@ -65,7 +65,7 @@ public:
     time::Hlc now() override;
     const gateway::Losses& losses() override;
     std::string region_of(base::NodeId node) override;
-    // Of a place without a region, the nearest one.
+    // For a place without a region, returns the nearest region.
     base::Result<gateway::Region> find_region(base::ByteView name) override;
     gateway::Region region_of_client(base::ByteView address) override;
 
@@ -85,7 +85,7 @@ private:
     Databases databases_;
     ClientNetworks networks_;
     gateway::Losses losses_;
-    std::uint64_t losses_revision_ = 0;  // Of the directory.
+    std::uint64_t losses_revision_ = 0;  // The directory's revision that `losses_` reflects.
 };
 
 }  // namespace distkv::node

@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Who wants an overview is better served by one with a gap than by none.
+// The timeout for counting keys: an overview with a gap is better than none.
 constexpr time::Duration kCountFor = 1s;
 
 }  // namespace

@@ -27,7 +27,7 @@ public:
 
 private:
     [[nodiscard]] std::string region_of(base::NodeId node) const;
-    // How many replicas of it vote in each region.
+    // Counts the partition's voters in each region.
     [[nodiscard]] std::map<std::string, std::size_t> voters_of(
         const directory::Partition& partition) const;
 

@@ -30,7 +30,7 @@ constexpr std::array kListeners{
     Listener{"cluster", &Settings::listen_cluster, &Settings::advertise_cluster},
 };
 
-// ---- What is shown to people
+// ---- Text for error messages
 
 std::string quoted(std::string_view text) {
     return base::quoted(text.substr(0, kShownBytesMax)) +
@@ -60,7 +60,7 @@ std::string variable_of(std::string_view name) {
     return variable;
 }
 
-// What a text of the environment may mean, which has no quotes to tell.
+// Returns every value that an environment variable may mean: it has no quotes to show its type.
 std::vector<Value> readings_of(const std::string& text) {
     std::vector<Value> readings{text};
     std::int64_t number = 0;
@@ -81,8 +81,8 @@ std::vector<Value> readings_of(const std::string& text) {
     return readings;
 }
 
-// Kubernetes tells every container by such variables where the services are, and one of them may
-// be called distkv: DISTKV_SERVICE_HOST, DISTKV_PORT=tcp://..., DISTKV_PORT_6379_TCP_ADDR.
+// Kubernetes tells every container where services are by such variables, and a service may be
+// called distkv: DISTKV_SERVICE_HOST, DISTKV_PORT=tcp://..., DISTKV_PORT_6379_TCP_ADDR.
 bool is_of_kubernetes(const std::string& variable, const std::string& value) {
     const std::size_t port = variable.find("_PORT_");
     const bool number_follows =
@@ -92,7 +92,7 @@ bool is_of_kubernetes(const std::string& variable, const std::string& value) {
 
 std::string unknown(const std::string& name, const std::vector<std::string>& known) {
     const std::string what = "nothing is called " + quoted(name) + "; ";
-    // Who writes it in a wrong place means it all the same.
+    // The name may be right, but in the wrong table.
     const std::string last = name.substr(name.rfind('.') + 1);
     const auto same = std::ranges::find_if(known, [&last](const std::string& each) {
         return each == last || each.ends_with("." + last);
@@ -105,14 +105,14 @@ std::string unknown(const std::string& name, const std::vector<std::string>& kno
     return what + (near.empty() ? "docs/examples/node.toml has all there is" : near);
 }
 
-// ---- All that was said, together
+// ---- Checks across settings
 
 bool is_loopback(std::string_view host) {
     const bool number = host.find_first_not_of("0123456789.") == std::string_view::npos;
     return host == "localhost" || host == "::1" || (number && host.starts_with("127."));
 }
 
-// Where one can listen, and nobody can be called.
+// A wildcard address: a node can listen on it, but cannot be called at it.
 bool is_everywhere(std::string_view host) {
     return host == "0.0.0.0" || host == "::";
 }
@@ -136,7 +136,7 @@ private:
 
     const std::string& file_;
     Settings settings_;
-    std::map<std::string, std::string, std::less<>> places_;  // Of what was said.
+    std::map<std::string, std::string, std::less<>> places_;  // Where each setting was given.
     std::vector<std::string> mistakes_;
 };
 

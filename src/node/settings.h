@@ -1,6 +1,6 @@
-// Everything that an operator can say of a node. It stands in a file, which
-// docs/examples/node.toml explains line by line, and variables of the environment override it:
-// `resp` of [listen] is DISTKV_LISTEN_RESP, `insecure` is DISTKV_INSECURE, a list has commas.
+// Everything that an operator can set for a node. Settings come from a file, which
+// docs/examples/node.toml explains line by line, and environment variables override it: `resp` of
+// [listen] is DISTKV_LISTEN_RESP, `insecure` is DISTKV_INSECURE, and a list has commas.
 #pragma once
 
 #include <cstdint>
@@ -17,16 +17,16 @@
 
 namespace distkv::node {
 
-// An empty text always means that nobody said anything.
+// An empty text always means "not set".
 struct Settings {
-    std::string data;  // The data directory. The only one that must be said.
+    std::string data;  // The data directory. The only required setting.
     std::string region = "local";
-    std::string place;  // Coordinates of the region, where its name says nothing.
+    std::string place;  // Coordinates of the region, if its name does not give them.
     std::string rack;
     std::uint64_t weight = 100;
 
     std::string cluster_name;
-    std::vector<std::string> join;  // HTTP endpoints. None: this node founds a cluster.
+    std::vector<std::string> join;  // HTTP endpoints. If empty, this node founds a cluster.
     std::string secret_file;
     std::uint64_t partitions = 64;
     std::uint64_t replication = 3;
@@ -44,7 +44,7 @@ struct Settings {
     std::string advertise_cluster;
     bool insecure = false;
 
-    // Files. All or none: whether nodes speak TLS with each other.
+    // Paths of files. Set all to have nodes speak TLS with each other, or none.
     std::string tls_ca;
     std::string tls_certificate;
     std::string tls_key;
@@ -54,40 +54,40 @@ struct Settings {
     std::uint64_t keys_bytes = std::uint64_t{256} << 20;
     std::uint64_t reserve_bytes = std::uint64_t{1} << 30;
     base::LogLevel log_level = base::LogLevel::kInfo;
-    std::uint64_t connections = 10'000;  // Of each listener for clients.
-    std::uint64_t idle_seconds = 0;      // Before a client of RESP is sent away; 0: never.
+    std::uint64_t connections = 10'000;  // Per listener for clients.
+    std::uint64_t idle_seconds = 0;      // Before an idle RESP client is closed; 0: never.
     ClientNetworks client_networks;
 
     bool operator==(const Settings&) const = default;
 };
 
-// Of a cluster whose founder was not told a name.
+// The cluster's name if its founder was given none.
 inline constexpr std::string_view kClusterNameDefault = "distkv";
 
-// Names and values; those that do not begin with DISTKV_ are not looked at.
+// Names and values. Names that do not begin with DISTKV_ are ignored.
 using Environment = std::map<std::string, std::string>;
 
 // The error has a line for each mistake, up to ten: where it is, what is wrong, what would be
-// right. `file` is what it calls the text.
+// right. `file` is the name that errors give the text.
 base::Result<Settings> parse_settings(std::string_view toml_text, const std::string& file,
                                       const Environment& environment);
 
 // Names as errors give them, "listen.resp", in the order of the example.
 std::vector<std::string> names_of_settings();
 
-// What others are told of where this node is, once it listens and knows its ports.
+// Returns the endpoints that this node announces, once it listens and knows its ports.
 directory::Endpoints advertised(const Settings& settings, const Ports& ports);
 
-// As which a node presents itself (model/feature_level.h).
+// Returns the feature level that the node claims to know (model/feature_level.h).
 std::uint64_t feature_level_known(const Settings& settings);
 
-// What becomes of new settings while the node runs.
+// The effect of new settings on a running node.
 struct Changes {
-    Settings settings;  // What it goes on with: the old ones, and of the new what can change.
-    // Names.
+    Settings settings;  // The old settings, with those new values that can apply at once.
+    // These list settings by name.
     std::vector<std::string> applied;
     std::vector<std::string> need_restart;
-    std::vector<std::string> too_late;  // They counted when the node founded or joined its cluster.
+    std::vector<std::string> too_late;  // They only matter when a node founds or joins.
 };
 Changes changes(const Settings& old, const Settings& next);
 

@@ -13,8 +13,8 @@ using base::fail;
 
 namespace {
 
-// The parser takes a table apart by recursion, and "a.a.a.a" is four tables: with twice as much
-// text the stack of a sanitized build overflows.
+// The parser recurses into tables, and "a.a.a.a" is four tables. With twice this much text, the
+// stack of a sanitized build overflows.
 constexpr std::size_t kFileBytesMax = std::size_t{32} << 10;
 
 Value value_of(const toml::node& node) {
@@ -73,7 +73,7 @@ base::Result<Settings> parse_settings(std::string_view toml_text, const std::str
                                         "; texts stand in quotes, and docs/examples/node.toml "
                                         "shows the rest");
     }
-    // The parser has them by name, and people read from the top.
+    // The parser orders them by name, but errors should follow the order of the file.
     std::ranges::sort(said, {}, [](const Said& each) { return std::tie(each.line, each.name); });
     return settle(said, file, environment);
 }

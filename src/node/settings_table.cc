@@ -18,19 +18,19 @@ namespace {
 namespace limits = base::limits;
 using S = Settings;
 
-constexpr std::size_t kPathBytesMax = 4096;  // What Linux takes.
+constexpr std::size_t kPathBytesMax = 4096;  // The limit of Linux.
 
 constexpr std::uint64_t kKiB = 1024;
 constexpr std::uint64_t kMiB = 1024 * kKiB;
 constexpr std::uint64_t kGiB = 1024 * kMiB;
 constexpr std::uint64_t kTiB = 1024 * kGiB;
-constexpr std::uint64_t kSizeMax = 64 * kTiB;  // More than machines have: a slip of the units.
+constexpr std::uint64_t kSizeMax = 64 * kTiB;  // More than any machine has: a wrong unit.
 
 // The tier keeps nothing above an eighth of its budget (storage/memory_tier.h).
 constexpr std::uint64_t kTierBytesMin = 8 * limits::kKeyBytesMax;
 
-// What the store has in memory (a memtable) is written before the log can be cut: without room for
-// it a full disk stays full.
+// The store's memtable must be written before the log can be cut. Without room for it, a full disk
+// stays full.
 constexpr std::uint64_t kReserveBytesMin = 64 * kMiB;
 
 // The last power of two that fits.
@@ -47,7 +47,7 @@ bool is_path(std::string_view text) {
 bool is_place(std::string_view text) {
     return time::parse_coordinates(text).has_value();
 }
-// What others can be told.
+// Whether the text can be advertised to others.
 bool is_address(std::string_view text) {
     return directory::is_endpoint(text) && world::parse_endpoint(text);
 }

@@ -1,5 +1,5 @@
-// Every setting there is: its name, what it can be, where it goes in Settings, and when a new value
-// counts. Only for the files settings*.cc.
+// Every setting: its name, its allowed values, its field in Settings, and when a new value takes
+// effect. Only for the files settings*.cc.
 #pragma once
 
 #include <cstdint>
@@ -13,11 +13,11 @@
 
 namespace distkv::node {
 
-// What stands in a file, or may be meant by a text of the environment.
-struct OtherValue {};  // A date, a fraction, a table: no setting is one.
+// A value from the file, or one reading of an environment variable.
+struct OtherValue {};  // A date, a fraction or a table. No setting takes one.
 using Value = std::variant<OtherValue, std::string, std::int64_t, bool, std::vector<std::string>>;
 
-// Each kind of setting takes a value to its place and returns nothing, or says what would be right.
+// Each kind's take() stores a value and returns "", or returns what would be right.
 struct Text {
     std::string Settings::* at;
     bool (*fits)(std::string_view);
@@ -53,14 +53,14 @@ struct Whole {
 struct Size {  // In bytes: a text with a unit, or a number.
     std::uint64_t Settings::* at;
     std::uint64_t min;
-    std::string_view because;  // Why not less.
+    std::string_view because;  // The reason for `min`.
     std::string take(const Value& value, Settings& into) const;
 };
 
 enum class When : std::uint8_t {
     kAtOnce,
     kAfterRestart,
-    kNever,  // It counted when the node founded or joined its cluster.
+    kNever,  // It only matters when the node founds or joins its cluster.
 };
 
 struct Setting {
@@ -73,12 +73,12 @@ struct Setting {
 std::span<const Setting> settings_table();
 
 struct Said {
-    std::string name;  // Perhaps of no setting.
+    std::string name;  // It may be the name of no setting.
     Value value;
     std::uint32_t line = 0;
 };
 
-// What all of it comes to, with the environment over it.
+// Makes Settings of the file's values, overridden by the environment.
 base::Result<Settings> settle(const std::vector<Said>& said, const std::string& file,
                               const Environment& environment);
 

@@ -42,7 +42,7 @@ std::vector<NodeId> those(const Sight& sight, const std::function<bool(NodeId)>&
     return found;
 }
 
-// What is missing, and what to do about it. The worst comes first: people read one sentence.
+// These say what is wrong, and what to do. The worst comes first: operators read one sentence.
 
 std::string silent_nodes(const Sight& sight) {
     const auto silent = those(sight, [&](NodeId node) { return !sight.is_up(node); });
@@ -67,7 +67,7 @@ std::string silent_nodes(const Sight& sight) {
            (one ? "it" : "them") + " again; " + otherwise;
 }
 
-// After a start it takes two nodes a moment to hear each other, and others another one to know it.
+// After a start, two nodes need a moment to hear each other, and the rest another to learn of it.
 constexpr time::Duration kSettled = std::chrono::seconds(5);
 
 std::string cut_links(const Sight& sight) {
@@ -144,7 +144,7 @@ std::string troubled_nodes(const Sight& sight) {
     return "";
 }
 
-// Whom replicas can be given to, once it is up and in.
+// Counts the nodes that can be given replicas, once they are up and have joined.
 std::size_t takers(const Sight& sight, directory::RegionId region = {}) {
     return those(sight,
                  [&](NodeId node) {
@@ -189,7 +189,7 @@ Sight look(const directory::State& directory, const control::Hails& hails) {
         if (last != nullptr) {
             seen.disk = last->news.disk;
         }
-        // Whom a node heard that is silent itself, nobody knows now.
+        // If a node is silent, it is unknown which nodes it hears now.
         if (last != nullptr && hails.is_up(node)) {
             seen.hears = {last->news.hears.begin(), last->news.hears.end()};
             seen.hears_for = hails.now() - last->hears_since;

@@ -1,4 +1,4 @@
-// The cluster as one of its nodes sees it, and what people should know of that first.
+// The cluster as one of its nodes sees it, and the first thing that an operator should know.
 #pragma once
 
 #include <map>
@@ -12,21 +12,21 @@
 namespace distkv::node {
 
 struct NodeSight {
-    std::set<base::NodeId> hears;             // As it said last,
-    time::Duration hears_for{};               // and has said for so long.
-    std::optional<time::Duration> heard_ago;  // By the one who looks; nothing: never, or itself.
-    std::optional<control::DiskUse> disk;     // Nothing: it has not said.
+    std::set<base::NodeId> hears;             // The nodes that it last said it hears.
+    time::Duration hears_for{};               // How long it has been saying so.
+    std::optional<time::Duration> heard_ago;  // By Sight::here; nullopt: never, or itself.
+    std::optional<control::DiskUse> disk;     // nullopt if it has not said.
     bool clock_is_off = false;
 };
 
 struct Sight {
     const directory::State& directory;
-    base::NodeId here;                        // Who looks.
-    std::map<base::NodeId, NodeSight> nodes;  // All members; `hears` of those who are up alone.
+    base::NodeId here;                        // The observing node.
+    std::map<base::NodeId, NodeSight> nodes;  // All members; only those that are up have `hears`.
     std::size_t leaderless = 0;               // Partitions whose home has no known leader.
     std::size_t leaderless_branches = 0;      // Branches that follow a home and have none.
 
-    // Somebody hears it.
+    // Whether any node hears it.
     [[nodiscard]] bool is_up(base::NodeId node) const;
 };
 
@@ -38,7 +38,7 @@ struct Verdict {
 };
 Verdict judge(const Sight& sight);
 
-// Why a node that drains cannot give away what it has, and what would help; empty: it can.
+// Says why a draining node cannot give its replicas away, and what would help; empty if it can.
 std::string why_it_stays(const Sight& sight, base::NodeId node);
 
 }  // namespace distkv::node

@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Nodes that do not answer within this time are left out of the overview.
+// A node that does not answer within this time is listed with null counts.
 constexpr time::Duration kAnswersWithin = 500ms;
 
 std::uint64_t count(const metrics::Histogram& times) {

@@ -2,8 +2,8 @@
 //
 //     {"nodes":[{"node":1,"region":"us-east","reads":1204,"writes":17}]}
 //
-// They are counted since the node began, over all protocols; null: it did not answer in time. Any
-// node is asked, and asks the others over HTTP (?here=true: it speaks for itself alone).
+// The counts are since the node started, over all protocols; null if it did not answer in time. Any
+// node can be asked, and asks the others over HTTP (with ?here=true it answers only for itself).
 #pragma once
 
 #include "gateway/http_route.h"
