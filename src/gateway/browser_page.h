@@ -1,6 +1,6 @@
-// Serves the page that browsers get at "/": it shows the planet, and uses it. Its files stand in
-// page/ and are part of the program; they take nothing from elsewhere, and browsers are told to see
-// to that.
+// Serves the page that browsers get at "/": it shows the planet, and lets users try it. Its files
+// are in page/ and are compiled into the program. They load nothing from elsewhere, and browsers
+// are told to enforce that.
 #pragma once
 
 #include <functional>
@@ -11,10 +11,10 @@ namespace distkv::gateway {
 
 using HttpAnswer = std::function<world::Task<HttpReply>(const HttpTurn& turn)>;
 
-// The page for those who ask for one, as browsers do; for all others what that answers.
+// Serves the page to clients that ask for one, as browsers do; `for_programs` answers all others.
 HttpAnswer for_browsers(HttpAnswer for_programs);
 
-// GET /page/{file}: what the page consists of.
+// GET /page/{file}: the files of the page.
 HttpRoute page_files_route();
 
 }  // namespace distkv::gateway

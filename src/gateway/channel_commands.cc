@@ -12,7 +12,7 @@ using Kind = Subscriptions::Kind;
 
 namespace {
 
-constexpr std::size_t kSubscribedBytesMax = std::size_t{32} << 20;  // Of one connection.
+constexpr std::size_t kSubscribedBytesMax = std::size_t{32} << 20;  // Per connection.
 
 void confirm(Turn& turn, Kind kind, std::optional<ByteView> name) {
     const auto& names = turn.client.subscribed.names;

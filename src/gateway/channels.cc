@@ -137,7 +137,7 @@ void Channels::hear(KeyspaceId keyspace, const model::Event& event) {
     }
 }
 
-// A subscriber that stays connected has missed nothing.
+// Disconnects the subscribers, so that one that stays connected knows it has missed nothing.
 void Channels::miss(KeyspaceId keyspace, model::SlotRange /*slots*/) {
     for (const Subscribers& subscribers : spaces_[heard_.at(keyspace).space]) {
         for (const auto& [name, clients] : subscribers) {

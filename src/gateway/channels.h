@@ -22,13 +22,13 @@ public:
     Channels(world::World& world, Cluster& cluster)
         : cluster_(cluster), feeds_(world, cluster, model::Topic::kMessages, *this) {}
 
-    // Keyspaces with the same space share their channels. All numbered databases have one.
+    // Keyspaces with the same space share their channels. All numbered databases have the same.
     static model::KeyspaceId space_of(const Keyspace& keyspace);
 
     // Returns when every later message for clients of that keyspace will be heard.
     world::Task<base::Result<void>> prepare(const Keyspace& keyspace, time::Budget budget);
 
-    // The client has chosen its keyspace, and that is prepared.
+    // The client must have chosen its keyspace, and prepare() must have succeeded for it.
     void subscribe(Connection& client, Kind kind, base::ByteView name);
     void unsubscribe(Connection& client, Kind kind, base::ByteView name);
     void unsubscribe_all(Connection& client);

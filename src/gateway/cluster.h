@@ -1,10 +1,10 @@
-// What the gateway asks of everything behind it: the keyspaces of the whole cluster, wherever they
-// are. The gateway knows words and connections; who leads what, retries and hops are behind this.
+// The gateway's interface to everything behind it: the keyspaces of the whole cluster, wherever
+// they are. The gateway knows words and connections; leaders, retries and hops are behind this.
 //
 // Errors, and what clients are told (error_text.h):
 //     kInvalid    the request is wrong; the text is sent as it is
 //     kNotFound   there is no such keyspace
-//     kRetry      nothing happened, somebody may try again
+//     kRetry      nothing happened, the client may try again
 //     kRedirect   nothing happened: the nearest region lags, and the request wants no other
 //     kUnknown    a write may or may not have happened
 //     kFull       nothing happened, there is no room for writes
@@ -34,21 +34,21 @@
 
 namespace distkv::gateway {
 
-// The keyspace that a client is in who has chosen none.
+// The keyspace of a client that has chosen none.
 inline constexpr base::ByteView kDefaultKeyspace = "default";
 
 struct Keyspace {
     model::KeyspaceId id;
     std::string name;
-    model::Level level = model::Level::kStrong;  // Of reads that name none.
+    model::Level level = model::Level::kStrong;  // For reads that name no level.
 };
 
-// A walk through the keys of a keyspace. Every key that is there from the beginning to the end of
-// the walk is in one of its pages at least once.
+// A scan of the keys of a keyspace. Every key that exists from the beginning to the end of the scan
+// is in at least one of its pages.
 struct ScanFrom {
-    std::uint64_t cursor = 0;  // 0: the beginning. A stranger may send any other number.
+    std::uint64_t cursor = 0;  // 0: the beginning. Untrusted: a client may send any number.
     std::size_t keys_max = 10;
-    bool is_anywhere = false;  // It begins at a random place instead.
+    bool is_anywhere = false;  // Begin at a random place instead.
 };
 struct ScannedKey {
     base::Bytes key;
@@ -68,14 +68,14 @@ struct Region {
 struct Member {
     base::NodeId id;
     std::string host;
-    std::uint16_t port = 0;  // For RESP; where there is one, that for clients who choose nodes.
+    std::uint16_t port = 0;  // For RESP; the port for cluster-aware clients if there is one.
     std::string region;      // "us-east"
 };
 // Slots that the same members serve.
 struct ServedSlots {
     model::SlotRange slots;
-    std::vector<Member> members;  // Who leads stands first.
-    bool led = false;             // False: nobody is known to lead.
+    std::vector<Member> members;  // The leader comes first.
+    bool led = false;             // False if no leader is known.
 };
 
 // What INFO tells about this node.
@@ -86,7 +86,7 @@ struct NodeFacts {
     std::vector<std::uint64_t> databases;  // Those of database.h that have a keyspace; ascending.
 };
 
-// What is not given stays as it is.
+// A member that is not set stays as it is.
 struct LimitChange {
     std::optional<std::uint64_t> bytes;
     std::optional<model::Eviction> eviction;
@@ -103,28 +103,28 @@ public:
     Cluster(const Cluster&) = delete;
     Cluster& operator=(const Cluster&) = delete;
 
-    // The operations take effect together, in order, unless a watched key has changed. All keys are
-    // in one partition: otherwise kInvalid with kCrossSlot. As many answers as operations, each of
-    // the kind that its action has; none when a watched key changed.
+    // The operations take effect together and in order, unless a watched key has changed. All keys
+    // must be in one partition, else it fails with kInvalid and kCrossSlot. The reply has one
+    // answer per operation, of the kind that its action has; or none if a watched key changed.
     virtual world::Task<base::Result<model::Reply>> execute(
         model::Context context, std::vector<model::Op> ops,
         std::vector<model::Watched> watched) = 0;
 
-    // The same for operations that only read. Returns nullopt if the answer would have to wait, or
-    // would mean less than the context's level says.
+    // Like execute(), for operations that only read. Returns nullopt if the answer would have to
+    // wait, or would be weaker than the context's level.
     virtual std::optional<base::Result<model::Reply>> execute_now(
         const model::Context& context, std::span<const model::Op> ops) = 0;
 
-    // The short way of most GETs. Returns nullopt if the key has to be read by execute_now().
+    // The fast path of most GETs. Returns nullopt if the key has to be read by execute_now().
     virtual std::optional<model::ValueView> get_now(const model::Context& /*context*/,
                                                     model::SlotId /*slot*/,
                                                     base::ByteView /*key*/) {
         return std::nullopt;
     }
 
-    // Operations anywhere, each answering for itself: those of one partition take effect together
-    // and in order, those of different ones independently. One result for each, in their order.
-    // The level is that of reads which no write goes with. `ops` stand where they are until then.
+    // Runs operations on any partitions, and returns one result for each, in order. Those of one
+    // partition take effect together and in order, those of different ones independently. The level
+    // applies to reads that go with no write. `ops` must stay in place until the task ends.
     virtual world::Task<std::vector<base::Result<model::Done>>> execute_each(
         model::Context context, std::span<const model::Op> ops) = 0;
 
@@ -138,7 +138,7 @@ public:
     // Waits a while for events of one partition. After an error the caller may ask again.
     virtual world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) = 0;
 
-    // kInvalid: there is no such cursor.
+    // Returns kInvalid if there is no such cursor.
     virtual world::Task<base::Result<ScanPage>> scan(model::KeyspaceId keyspace, ScanFrom from,
                                                      time::Budget budget) = 0;
     virtual world::Task<base::Result<model::KeyCount>> count_keys(model::KeyspaceId keyspace,
@@ -146,11 +146,11 @@ public:
     // Removes every key that is there when it begins; answers when the last has gone.
     virtual world::Task<base::Result<time::Hlc>> flush(model::Context context) = 0;
 
-    // kNotFound, or kRetry while that is not known. A database (database.h) is always found: the
-    // id stands for its keyspace also when there is none yet.
+    // Fails with kNotFound, or with kRetry while that is not known. A database (database.h) is
+    // always found: the id stands for its keyspace even if there is none yet.
     virtual base::Result<Keyspace> find_keyspace(base::ByteView name) = 0;
 
-    // As this node knows it.
+    // Returns the limit as this node knows it.
     virtual model::MemoryLimit limit_of(model::KeyspaceId keyspace) = 0;
     // On success, limit_of() shows the change or a later one.
     virtual world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
@@ -158,13 +158,13 @@ public:
     // How many replicas are certain to have each acknowledged write; at least 1.
     virtual std::uint64_t copies_certain(model::KeyspaceId keyspace) = 0;
 
-    // As this node knows it: in order of slots, without gaps or overlaps.
+    // Returns this node's view, in order of slots, without gaps or overlaps.
     virtual base::Result<std::vector<ServedSlots>> topology(model::KeyspaceId keyspace) = 0;
-    // Who leads that slot, if it is another node, and clients may be sent there.
+    // Returns the slot's leader if that is another node, and clients may be sent there.
     virtual std::optional<Member> led_elsewhere(model::KeyspaceId keyspace, model::SlotId slot) = 0;
     virtual NodeFacts facts() = 0;
 
-    // This node's copy, which may lag. It is cheap to ask, and holds until the caller waits.
+    // This node's copy, which may lag. Cheap to call; the result is valid until the caller waits.
     virtual const model::SharedSettings& settings() = 0;
     // As SharedSettings::change(). On success, settings() shows the changes or later ones. With no
     // changes it only brings the copy up to date.
@@ -175,14 +175,14 @@ public:
     virtual base::ClusterId id() = 0;
     // The time that stamps are judged by.
     virtual time::Hlc now() = 0;
-    // What finished failovers may have lost. It is cheap to ask, and holds until the caller waits.
+    // What finished failovers may have lost. Cheap to call; valid until the caller waits.
     virtual const Losses& losses() = 0;
 
-    // "us-east"; empty: that is not known.
+    // Returns a name like "us-east"; empty if it is not known.
     virtual std::string region_of(base::NodeId node) = 0;
-    // Finds a region by any of its names. kInvalid: there is none; the text lists those there are.
+    // Finds a region by any of its names. If there is none, kInvalid lists the known ones.
     virtual base::Result<Region> find_region(base::ByteView name) = 0;
-    // Where clients with that address are; an id of 0: nobody has said.
+    // Returns the region of clients with that address; its id is 0 if none is configured.
     virtual Region region_of_client(base::ByteView address) = 0;
 };
 

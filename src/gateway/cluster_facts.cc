@@ -1,5 +1,5 @@
-// CLUSTER: who serves which slots, for clients that choose the node they ask. Any node answers
-// everything, so a client that knows nothing of this, or knows something old, is right as well.
+// CLUSTER: which node serves which slots, for clients that choose their nodes. Any node answers
+// everything, so a client that lacks this knowledge, or has an old version, still works.
 #include <algorithm>
 #include <map>
 
@@ -25,7 +25,7 @@ std::string node_name(base::NodeId id) {
     return digits;
 }
 
-// Nothing: the error has been said.
+// Returns nullopt if it has replied with an error.
 std::optional<std::vector<ServedSlots>> topology(Turn& turn) {
     const auto keyspace = keyspace_of(turn);
     if (!keyspace) {
@@ -78,8 +78,8 @@ void write_shard(const ServedSlots& served, RespWriter& out) {
     }
 }
 
-// A node leads some slots and follows in others, which Redis has no word for: who leads any is a
-// master of these, the others follow the first leader that they are seen with.
+// A node may lead some slots and follow in others, which Redis cannot express. A node that leads
+// any slots is shown as their master; any other follows the first leader that it is seen with.
 struct NodeLine {
     Member member;
     std::string slots;
@@ -117,7 +117,7 @@ void cluster_slots(Turn& turn) {
     turn.out.array(std::ranges::count_if(*found, &ServedSlots::led));
     for (const ServedSlots& served : *found) {
         if (!served.led) {
-            continue;  // As Redis: slots that nobody serves are left out.
+            continue;  // As in Redis, slots without a leader are left out.
         }
         turn.out.array(2 + served.members.size());
         turn.out.integer(first(served));

@@ -1,4 +1,4 @@
-// A command: what clients are told about it, and how it is done. There are four ways of doing:
+// A command: what clients are told about it, and how it is executed. There are four ways:
 //
 //     MakePlan, Run operations on keys, executed by the session, alone or in a transaction
 //     PlanHere      the same, with something that only this node knows
@@ -16,7 +16,7 @@
 
 namespace distkv::gateway {
 
-// One request, while it is answered. The words stay where they are until then.
+// One request, while it is answered. The words stay in place until then.
 struct Turn {
     Service& service;
     Connection& client;
@@ -42,7 +42,7 @@ inline bool is_planned(const Command& command) {
            std::holds_alternative<commands::Run>(command.how);
 }
 
-// Those that ask about all keys take as long as there are keys, and say nothing about others.
+// Commands about all keys are not measured: their time depends only on the number of keys.
 inline Measured measured(const Command& command) {
     return command.keys.first == 0 && command.keys.find == nullptr ? Measured::kNot
            : (command.flags & flag::kWrite) != 0                   ? Measured::kWrite

@@ -89,7 +89,7 @@ bool is_listed(const Command& command) {
     return !is_subcommand(command);
 }
 
-// As Redis 7: ten parts.
+// Writes ten parts, as Redis 7 does.
 void write_facts(const Command& command, RespWriter& out) {
     out.array(10);
     out.bulk(command.name);
@@ -148,7 +148,7 @@ void command(Turn& turn) {
     }
 }
 
-// Of any command that has subcommands.
+// HELP, for any command that has subcommands.
 void help(Turn& turn) {
     const auto subcommands = subcommands_of(*find_command(turn.words[0]));
     turn.out.array(2 * subcommands.size());

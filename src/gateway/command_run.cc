@@ -72,7 +72,7 @@ Task<void> CommandRun::fly(Service& service, model::Context context) {
     if (ops_.size() == 1) {
         co_return;
     }
-    // Reads that a write goes with see it.
+    // Reads in the same run as a write must see it.
     const bool writes =
         std::ranges::any_of(ops_, [](const model::Op& op) { return model::writes(op.action); });
     if (writes) {
@@ -82,7 +82,7 @@ Task<void> CommandRun::fly(Service& service, model::Context context) {
         if (done_[i] || done_[i].error().code != Errc::kInvalid) {
             continue;
         }
-        // Those of one partition were too much together, and nothing of them has happened.
+        // One partition's operations were too large together, and none has happened: retry each.
         context.budget = service.budget();
         auto alone = co_await service.cluster().execute_each(context, {&ops_[i], 1});
         done_[i] = std::move(alone.front());
@@ -102,7 +102,7 @@ std::optional<base::ByteView> CommandRun::say_next(wire::RespWriter& out) {
         has_wide_ = false;
         return std::nullopt;
     }
-    const Result<Done> done = std::move(done_[said_]);  // Its room is free when it is said.
+    const Result<Done> done = std::move(done_[said_]);  // Frees it after this call.
     if (done) {
         waiting_[said_].say({.of = {&done->reply, 1}, .at = done->at}, out);
     } else {

@@ -1,10 +1,10 @@
-// Commands of one client that were sent one behind the other, without waiting for replies. They fly
-// to their partitions together, so a pipeline costs one round of replication and not one for each
-// command. Reads among them that need not wait are answered while the others are collected; their
-// replies stand here until those before them are said.
+// Pipelined commands of one client. They go to their partitions together, so a pipeline costs one
+// round of replication and not one per command. Reads among them that need not wait are answered
+// while the others are collected; their replies are held here until all earlier replies are
+// written.
 //
-// What a client can see of it: operations on one key, and on keys with the same {hash tag}, take
-// effect in the order in which they were sent; others at once, in no order. Replies come in theirs.
+// What a client sees: operations on one key, or on keys with the same {hash tag}, take effect in
+// the order in which they were sent; others in any order. Replies come in the order of commands.
 #pragma once
 
 #include <cstddef>
@@ -20,36 +20,36 @@ namespace distkv::gateway {
 
 class CommandRun {
 public:
-    // Only commands of a single operation: others may answer for several keys, or none.
+    // Takes only commands of a single operation: others may answer for several keys, or none.
     static bool takes(const Plan& plan) { return plan.ops.size() == 1; }
 
-    // Takes the plan's operation, which is to fly. Only while the run is not full.
+    // Moves the plan's operation into the run. The run must not be full.
     void add(Plan& plan);
-    // Whether an operation is to fly that this one must not overtake.
+    // Whether the run has an operation that this one must not overtake.
     [[nodiscard]] bool holds_back(const model::Op& op) const;
     [[nodiscard]] bool holds_back(model::SlotId slot) const;
-    // Where the reply to a command goes that was answered meanwhile.
+    // The buffer for the replies to commands that were answered meanwhile.
     [[nodiscard]] base::Bytes& answered() { return answered_; }
 
     [[nodiscard]] bool is_empty() const { return ops_.empty(); }
     [[nodiscard]] bool is_full() const;
     [[nodiscard]] std::span<const model::Op> ops() const { return ops_; }
 
-    // Has them done, and learns what came of each, as the client does.
+    // Executes the operations, and adds each result to the client's session.
     world::Task<void> carry_out(Service& service, model::Context context, Connection& client);
 
-    // Writes the reply to the next command that flew. Returns the replies that come behind it; or
-    // nullopt if all are said, and the run is empty.
+    // Writes the reply to the next command of the run, and returns the held replies that follow it.
+    // Returns nullopt once all are written; the run is then empty.
     std::optional<base::ByteView> say_next(wire::RespWriter& out);
 
 private:
     world::Task<void> fly(Service& service, model::Context context);
 
-    // Of each operation.
+    // One per operation.
     struct Waiting {
         model::SlotId slot;
         commands::SayAnswers say;
-        std::size_t answered_from;  // The replies behind its own, in `answered_`.
+        std::size_t answered_from;  // Where the replies after its own begin in `answered_`.
     };
 
     std::vector<model::Op> ops_;
@@ -58,7 +58,7 @@ private:
     base::Bytes answered_;
     bool has_wide_ = false;
     std::size_t said_ = 0;
-    std::size_t bytes_ = 0;   // Of the operations.
+    std::size_t bytes_ = 0;   // The size of the operations.
     std::size_t values_ = 0;  // Operations that may answer with a whole value.
 };
 

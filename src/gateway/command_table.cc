@@ -260,7 +260,7 @@ constexpr Row kCommands[] = {
 // clang-format on
 
 static_assert(std::ranges::is_sorted(kCommands, {}, &Row::name));
-// What is queued is executed together, without waiting in between.
+// Queued commands are executed together, without waiting in between.
 static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
     return !std::holds_alternative<AnswerLater>(each.how) ||
            (each.flags & (kNoMulti | kEndsOrSteers)) != 0;
@@ -268,7 +268,7 @@ static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
 
 using commands::kNameBytesMax;
 
-// A row of the gateway takes the place of one with the same name that scripts use.
+// A row of the gateway replaces the row of the same name that scripts use.
 std::vector<Command> all_rows() {
     std::vector<Command> rows;
     for (const Row& each : kCommands) {

@@ -1,5 +1,4 @@
-// All commands, in one table: from it they are dispatched, and from it clients and docs/commands.md
-// are told about them.
+// All commands, in one table. It drives dispatch, what clients are told, and docs/commands.md.
 #pragma once
 
 #include <span>
@@ -9,20 +8,19 @@
 
 namespace distkv::gateway {
 
-// By name; a container's subcommands stand behind it.
+// Sorted by name; a container's subcommands follow it.
 std::span<const Command> all_commands();
 
-// In any case; null: there is none.
+// Ignores case. Returns null if there is no such command.
 const Command* find_command(base::ByteView name);
 
-// The command that the words ask for, a subcommand where there are some, with as many words as it
-// takes. kInvalid: as a client is told.
+// Returns the command or subcommand that the words ask for, and checks their number. kInvalid has
+// the text for the client.
 base::Result<const Command*> command_for(wire::RespArguments words);
 
 inline bool is_subcommand(const Command& command) {
     return command.name.find('|') != base::ByteView::npos;
 }
-// Those of a container.
 std::span<const Command> subcommands_of(const Command& container);
 
 // "fast", "write", ...: what Redis calls these.

@@ -31,7 +31,7 @@ struct Setting {
     ByteView why_fixed = {};
 };
 
-// In the order in which Redis prints them.
+// Stores the letters in the order in which Redis prints them.
 Result<void> parse_events(ByteView value, Changes& changes) {
     constexpr ByteView kInAll = "g$lshzxetd";
     if (value.find_first_not_of("Ag$lshzxeKEtmdn") != ByteView::npos) {
@@ -107,7 +107,7 @@ std::unexpected<base::Error> failed(ByteView name, ByteView why) {
                   std::string(why));
 }
 
-// A fixed setting may be set to what it is.
+// A fixed setting may be set to its current value.
 Result<Changes> changes_in(wire::RespArguments words, const std::vector<Setting>& settings) {
     if (words.size() % 2 != 0) {
         return refuse(kSyntaxError);

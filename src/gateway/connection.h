@@ -22,13 +22,13 @@ namespace distkv::gateway {
 
 struct Command;
 
-// A command of a transaction. What was received will be gone when it is executed.
+// A command of a transaction. It owns its words: the received bytes are gone by EXEC.
 struct Queued {
     const Command* command;
-    std::vector<base::Bytes> words;  // Unless it has become a plan.
+    std::vector<base::Bytes> words;  // Empty if it has become a plan.
     commands::Plan plan;
     std::size_t answers = 0;  // How many its plan gets.
-    std::string refusal;      // What is wrong with its words; told by EXEC, as Redis does.
+    std::string refusal;      // What is wrong with its words; EXEC reports it, as Redis does.
 };
 
 // From MULTI to EXEC or DISCARD.
@@ -39,13 +39,13 @@ struct Transaction {
     bool refused = false;  // A command could not be queued: EXEC does nothing.
 };
 
-// Whether a client wants to hear that this node goes (departure.h), and where to go then.
+// Whether a client wants to hear that this node is leaving (departure.h), and where to go then.
 enum class Notices : std::uint8_t { kOff, kWithEndpoint, kWithoutEndpoint };
 
 // What a client has subscribed to (channels.h).
 struct Subscriptions {
     enum Kind : std::uint8_t { kChannel, kPattern, kShard, kKinds };
-    static constexpr std::size_t kBytesOfEach = 256;  // Beside its name.
+    static constexpr std::size_t kBytesOfEach = 256;  // The overhead besides its name.
 
     std::array<std::set<base::Bytes, std::less<>>, kKinds> names;
     model::KeyspaceId space;
@@ -65,15 +65,15 @@ struct Tracked {
     bool opts_next = false;  // CLIENT CACHING was the last command,
     bool is_opted = false;   // or the one before this command or transaction.
     bool skips_own = false;
-    std::string own_name;  // Its writes go by this one then.
+    std::string own_name;  // Its writes carry this name if it skips its own.
 };
 
 struct Connection {
-    // A client that lets more wait is sent away.
+    // A client with more unsent pushes than this is disconnected.
     static constexpr std::size_t kPushesBytesMax = std::size_t{32} << 20;
 
     std::uint64_t id = 0;
-    bool chooses_nodes = false;  // By key, and wants to hear when it has chosen wrong.
+    bool chooses_nodes = false;  // It picks nodes by key, and wants MOVED for a wrong one.
     std::string peer;
     time::MonoTime since;
 
@@ -82,12 +82,12 @@ struct Connection {
     std::string name;
     std::string library;
     std::string library_version;
-    std::optional<Keyspace> keyspace;      // None: the default one, as soon as it is asked for.
-    std::set<model::KeyspaceId> selected;  // Ever.
-    Consistency consistency;               // Of its reads; what it does not say, the keyspace says.
-    time::Hlc seen;                        // The latest that its answers have told it of.
-    OwnWrites written;             // By commands whose answers tell nothing of others' writes.
-    std::optional<Region> region;  // Where it is. None: as its address says, once that is asked.
+    std::optional<Keyspace> keyspace;      // nullopt: the default one, set on first use.
+    std::set<model::KeyspaceId> selected;  // Every keyspace that it has ever selected.
+    Consistency consistency;               // For its reads; the keyspace supplies what is not set.
+    time::Hlc seen;                        // The latest stamp that its answers have shown.
+    OwnWrites written;             // By commands whose answers show no other client's writes.
+    std::optional<Region> region;  // Where it is. nullopt: looked up by its address on first use.
 
     std::uint64_t checked = 0;  // As in model::SessionToken.
     // No failover up to this one concerns the connection while it stays in this keyspace.
@@ -104,7 +104,7 @@ struct Connection {
     std::function<void()> on_push;
     std::function<void()> hang_up;  // Closes the connection as soon as the caller waits.
 
-    bool closing = false;  // After the reply of this command.
+    bool closing = false;  // Close after the reply to this command.
 
     void push(base::ByteView encoded) {
         if (pushes.size() > kPushesBytesMax) {
@@ -115,19 +115,19 @@ struct Connection {
         on_push();
     }
 
-    // In RESP2 such a client cannot tell messages from replies, so it may say little.
+    // In RESP2 a subscriber cannot tell messages from replies, so it may use only a few commands.
     [[nodiscard]] bool only_listens() const {
         return !subscribed.empty() && version == wire::RespVersion::k2;
     }
 
-    // What it has written and read: a session goes on from there.
+    // The latest stamp that it has written or read: its session continues from there.
     [[nodiscard]] time::Hlc session() const { return std::max(seen, written.latest()); }
 
     [[nodiscard]] bool wants_notices() const {
         return notices != Notices::kOff && version == wire::RespVersion::k3;
     }
 
-    // RESET. What the client has seen stays seen: pools reset connections between two uses.
+    // For RESET. What the client has seen stays seen: pools reset connections between two uses.
     void forget() {
         version = wire::RespVersion::k2;
         notices = Notices::kOff;

@@ -1,5 +1,5 @@
-// What clients say about how recent answers must be: the same words everywhere, in the spelling of
-// each place.
+// How clients say how recent answers must be. The words are the same everywhere, spelled to suit
+// each protocol.
 //
 //     CONSISTENCY bounded 500ms ONLAG fail                RESP, for the connection
 //     WITH bounded 500ms ONLAG fail GET key               RESP, for one command
@@ -22,7 +22,7 @@ namespace distkv::gateway {
 
 struct Consistency {
     std::optional<model::Level> level;
-    std::uint64_t age_max_ms = 0;  // Of kBounded.
+    std::uint64_t age_max_ms = 0;  // Only for kBounded.
     std::optional<model::OnLag> on_lag;
     std::optional<model::WriteLevel> write_level;
 
@@ -33,20 +33,20 @@ struct Consistency {
 
 base::ByteView word_for(model::WriteLevel level);  // "quorum"
 
-// Takes what it understands from the beginning of `words`, which are not empty. kInvalid: the first
-// word says nothing of the kind.
+// Parses and removes the leading words that it understands. `words` must not be empty. Returns
+// kInvalid if it does not understand the first word.
 base::Result<Consistency> take_consistency(wire::RespArguments& words);
 
-// The value of the field `Consistency`.
+// Parses the value of the HTTP field `Consistency`.
 base::Result<Consistency> parse_consistency(base::ByteView field);
 
-// One parameter of a query: level, max_staleness, on_lag or write_level. False: it is another.
+// Parses the query parameter level, max_staleness, on_lag or write_level; returns false for others.
 base::Result<bool> take_parameter(base::ByteView name, base::ByteView value, Consistency& into);
 
 // Refuses kBounded without an age, and an age without kBounded.
 base::Result<void> check(const Consistency& consistency);
 
-// Returns the session joined with that of the token. kInvalid: the text says what is wrong with it.
+// Returns the session joined with that of the token, or kInvalid with what is wrong with the token.
 base::Result<model::SessionToken> seen_with(Cluster& cluster, model::SessionToken session,
                                             base::ByteView token);
 

@@ -12,7 +12,7 @@
 
 namespace distkv::gateway {
 
-// What a request counts as when its time is taken.
+// Which latency histogram a request counts in.
 enum class Measured : std::uint8_t { kNot, kRead, kWrite };
 
 struct Counters {
@@ -22,12 +22,12 @@ struct Counters {
     std::uint64_t connections_open = 0;
     std::uint64_t commands = 0;          // Requests, whatever the protocol calls them.
     std::uint64_t answered_at_once = 0;  // By execute_now().
-    std::uint64_t protocol_errors = 0;   // Clients sent away for what they said.
+    std::uint64_t protocol_errors = 0;   // Clients disconnected for what they sent.
     std::uint64_t errors = 0;            // Answers that are an error.
     metrics::Histogram reads;
     metrics::Histogram writes;
 
-    // What its servers allow.
+    // The limits of its servers.
     std::uint64_t connections_max = 0;
     time::Duration silence_max{};
 };
@@ -38,9 +38,9 @@ struct HttpCounters : Counters {
 
 void write_metrics(const Counters& resp, const HttpCounters& http, metrics::MetricsText& text);
 
-// How long the requests of one session take: from when their last bytes could be read until their
+// Measures the requests of one session: from when their last bytes could be read until their
 // answers are handed to the system. Requests that come together and are answered together take
-// equally long, so one look at the clock serves all of them; to count one is an addition.
+// equally long, so one reading of the clock serves all of them; counting one is just an addition.
 class Stopwatch {
 public:
     void received(world::World& world) {
@@ -52,7 +52,7 @@ public:
         reads_ += what == Measured::kRead ? 1 : 0;
         writes_ += what == Measured::kWrite ? 1 : 0;
     }
-    // Returns the time, if it has looked at the clock.
+    // Returns the current time, if it had to read the clock.
     std::optional<time::MonoTime> sent(world::World& world, Counters& counters) {
         if (reads_ + writes_ == 0) {
             return std::nullopt;

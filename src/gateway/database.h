@@ -1,6 +1,6 @@
-// What clients of Redis call databases, and choose by number. 0 is the default keyspace. 1 to 15
-// are keyspaces of one partition each, so that programs written for a single Redis find all keys
-// together; each comes into being with its first write.
+// Redis's databases, which clients select by number. 0 is the default keyspace. 1 to 15 are
+// keyspaces of one partition each, so that programs written for a single Redis find all keys
+// together. Each is created by its first write.
 #pragma once
 
 #include <cstdint>
@@ -11,13 +11,13 @@
 
 namespace distkv::gateway {
 
-inline constexpr std::uint64_t kDatabases = 16;  // As Redis, unless it is told otherwise.
+inline constexpr std::uint64_t kDatabases = 16;  // The default of Redis.
 
 // "default", "db1" to "db15": what their keyspaces are called, also over HTTP. (A bare number would
 // be taken for the id of a keyspace.)
 std::string database_name(std::uint64_t number);
 
-// Nothing: it is another keyspace.
+// Returns nullopt if the keyspace is no database.
 std::optional<std::uint64_t> database_named(base::ByteView name);
 
 }  // namespace distkv::gateway

@@ -1,5 +1,5 @@
-// Tells clients that this node is about to go, and where they can go on. A client asks for that
-// with CLIENT MAINT_NOTIFICATIONS ON, and gets the push of RESP3 that Redis Enterprise sends:
+// Tells clients that this node is about to leave, and where they can go. A client asks for that
+// with CLIENT MAINT_NOTIFICATIONS ON, and gets the RESP3 push that Redis Enterprise sends:
 //
 //     ["MOVING", number of the notice, seconds that the client has, "host:port" or null]
 #pragma once
@@ -29,7 +29,7 @@ public:
     // Waits until every connection that got the notice has closed. Never fails.
     world::Task<base::Result<void>> all_moved();
 
-    // A connection that wants notices, for as long as it does.
+    // Registers a connection for as long as it wants notices.
     class Listener {
     public:
         Listener(Departure& departure, const Connection& client);

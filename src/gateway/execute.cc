@@ -18,8 +18,8 @@ using model::Reply;
 
 namespace {
 
-// The latest write that the client can know of by that answer: whoever has the version of a key has
-// all that its writer knew. Of a key that is missing, the removal has no version.
+// Returns the latest write that the client can know of by that answer. A key's version implies all
+// that its writer knew. A missing key has no version for its removal, so `at` counts.
 time::Hlc told_by(const OpReply& answer, time::Hlc at) {
     return answer.version == model::Version{} ? at : answer.version.hlc;
 }
@@ -30,7 +30,7 @@ void remember(Connection& client, time::Hlc told, bool writes) {
     }
 }
 
-// Its answer is the same, whatever was there.
+// Whether the action's answer is the same, whatever the key held.
 bool tells_nothing(const model::Action& action) {
     const auto* const set = std::get_if<model::Set>(&action);
     return set != nullptr && set->when == model::Set::When::kAlways && !set->wants_old;
@@ -47,8 +47,8 @@ void say_reply(Turn& turn, const Plan& plan, const Result<Reply>& reply, bool wr
     plan.say({.of = reply->answers, .at = reply->at}, turn.out);
 }
 
-// Of operations that were done each by itself, some were not. A write of which a part may have
-// happened has no known outcome: a client that repeats it must know that it may do so twice.
+// Returns the error when some of several independent operations failed. If part of a write may have
+// happened, its outcome is unknown: a client that retries must know that it may apply twice.
 std::string failure_of(std::span<const Result<Done>> results, bool writes) {
     const base::Error* first = nullptr;
     const base::Error* unknown = nullptr;
@@ -76,7 +76,7 @@ void say_results(Turn& turn, const Plan& plan, std::vector<Result<Done>> results
     if (!std::ranges::all_of(results, [](const auto& each) { return each.has_value(); })) {
         for (const Result<Done>& each : results) {
             if (each) {
-                remember(turn.client, each->at, writes);  // That part the client was told of.
+                remember(turn.client, each->at, writes);  // The client hears of this part.
             }
         }
         turn.out.error(failure_of(results, writes));
@@ -176,7 +176,7 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
     }
     const auto keyspace = keyspace_of(turn);
     if (!keyspace) {
-        return std::nullopt;  // Whoever carries it out says so.
+        return std::nullopt;  // The code that executes the plan reports the error.
     }
     const model::SlotId slot = placement::slot_of(plan.ops.front().key);
     for (const model::Op& op : std::span(plan.ops).subspan(1)) {

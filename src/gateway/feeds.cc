@@ -17,7 +17,7 @@ namespace {
 constexpr time::Duration kLinger = 10s;  // Clients that block come back soon.
 constexpr time::Duration kListenAgainAfter = 50ms;
 constexpr time::Duration kChangesUnheardMax = 3s;
-constexpr time::Duration kMessagesUnheardMax = 15s;  // Partitions keep them no longer.
+constexpr time::Duration kMessagesUnheardMax = 15s;  // Partitions keep messages no longer.
 
 }  // namespace
 

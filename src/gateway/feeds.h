@@ -23,14 +23,14 @@ public:
         [[nodiscard]] virtual bool wants(model::KeyspaceId keyspace) const = 0;
         // Events come once, in the order of their partition's log.
         virtual void hear(model::KeyspaceId keyspace, const model::Event& event) = 0;
-        // Events of these slots may be missing, or the partition has not answered for long. Of
-        // changes this is also said when a loop begins, the home changes, or the loop leaves it.
+        // Events of these slots may be missing, or the partition has not answered for long. For
+        // changes it is also called when a loop begins, the home changes, or a loop leaves it.
         virtual void miss(model::KeyspaceId keyspace, model::SlotRange slots) = 0;
     };
 
     Feeds(world::World& world, Cluster& cluster, model::Topic topic, Listener& listener);
 
-    // Both start what does not run yet.
+    // Both start the loops that are not running yet.
     void listen(model::KeyspaceId keyspace);
     void listen(model::KeyspaceId keyspace, model::SlotId slot);
 
@@ -47,7 +47,7 @@ private:
         time::Hlc heard;
         time::MonoTime asked_at;
     };
-    using Place = std::pair<model::KeyspaceId, model::SlotId>;  // Behind the feed's last slot.
+    using Place = std::pair<model::KeyspaceId, model::SlotId>;  // The slot after the feed's last.
 
     [[nodiscard]] time::Hlc heard(model::KeyspaceId keyspace, model::SlotId slot) const;
     void start(model::KeyspaceId keyspace, model::SlotRange slots);

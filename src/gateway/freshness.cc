@@ -11,7 +11,7 @@
 
 namespace distkv::gateway::answer {
 
-// From now on any replica may answer what this client reads.
+// From now on any replica may answer this client's reads.
 void readonly(Turn& turn) {
     turn.client.consistency.level = model::Level::kEventual;
     say_ok(turn);

@@ -21,7 +21,7 @@ namespace {
 constexpr std::uint8_t kDumpVersion = 1;
 
 using Changes = std::vector<SettingChange>;
-// Reads the words, and decides what they change of the libraries that there are.
+// Reads the words, and decides how they change the existing libraries.
 using Decide = Result<Changes> (*)(Turn& turn);
 
 std::string setting_of(ByteView library) {
@@ -138,7 +138,7 @@ Result<Changes> decide_restore(Turn& turn) {
     return changes;
 }
 
-// Returns false if it has answered with an error. It decides on settings that are up to date.
+// Calls `decide` on up-to-date settings. Returns false if it has answered with an error.
 Task<bool> change_libraries(Turn& turn, Decide decide) {
     Cluster& cluster = turn.service.cluster();
     const time::Budget budget = turn.service.budget();

@@ -20,8 +20,8 @@ constexpr ByteView kNoUsers =
     "ERR AUTH <password> called without any password configured for the default user. Are you "
     "sure your configuration is correct?";
 
-// Nobody has a password yet. As in Redis, the user "default" may then say any: programs that are
-// configured with one can connect.
+// There are no passwords yet. As in Redis, the user "default" may then give any password, so that
+// programs that are configured with one can connect.
 base::Result<void> check_user(ByteView user) {
     if (user != "default") {
         return refuse("WRONGPASS invalid username-password pair or user is disabled.");
@@ -29,7 +29,7 @@ base::Result<void> check_user(ByteView user) {
     return {};
 }
 
-// A name appears in lists of one line a connection.
+// A name appears in lists with one line per connection, so it must be one printable word.
 bool is_name(ByteView name) {
     return std::ranges::all_of(name, [](char each) { return each >= '!' && each <= '~'; });
 }
@@ -148,7 +148,7 @@ void hello(Turn& turn) {
     turn.out.bulk("role");
     turn.out.bulk("master");
     if (!zone.empty()) {
-        turn.out.bulk("availability_zone");  // As Valkey says it.
+        turn.out.bulk("availability_zone");  // As Valkey names it.
         turn.out.bulk(zone);
     }
     turn.out.bulk("modules");

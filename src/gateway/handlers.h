@@ -1,4 +1,4 @@
-// How each command is done; command_table.cc says which is which.
+// The handlers of the commands; command_table.cc maps names to them.
 #pragma once
 
 #include "gateway/command.h"

@@ -1,6 +1,6 @@
-// What a request wants the key to be (RFC 9110 13): If-Match names versions of which it must be
-// one, If-None-Match versions of which it must be none; "*" is whatever there is. The tag of a
-// version is its text: "2026-11-20T10:15:00.123456Z+42@2.1".
+// The precondition of a request (RFC 9110 13). The key's version must be one of those in If-Match,
+// and none of those in If-None-Match; "*" matches any version. The tag of a version is its text:
+// "2026-11-20T10:15:00.123456Z+42@2.1".
 #pragma once
 
 #include <optional>
@@ -11,13 +11,13 @@
 namespace distkv::gateway {
 
 struct HttpCondition {
-    std::optional<wire::EntityTags> match;       // Views of the fields.
-    std::optional<wire::EntityTags> none_match;  // The same.
+    std::optional<wire::EntityTags> match;  // Both are views of the request's fields.
+    std::optional<wire::EntityTags> none_match;
 
     [[nodiscard]] bool is_empty() const { return !match && !none_match; }
 
     enum class Verdict : std::uint8_t { kHolds, kNoMatch, kMatches };
-    // 0@0.0: there is no key.
+    // The version 0@0.0 means that the key does not exist.
     [[nodiscard]] Verdict judge(const model::Version& now) const;
 };
 

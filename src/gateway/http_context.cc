@@ -15,7 +15,7 @@ namespace {
 
 constexpr base::ByteView kSession = "X-DistKV-Session";
 
-// By what the client says, else by its address; 0: not known.
+// Returns the region that the client names, else that of its address; 0 if it is not known.
 Result<model::RegionId> region_of(Cluster& cluster, const HttpTurn& turn) {
     const auto said = wire::find_field(turn.request.fields, "X-Region");
     if (!said) {
@@ -28,8 +28,7 @@ Result<model::RegionId> region_of(Cluster& cluster, const HttpTurn& turn) {
     return found->id;
 }
 
-// Answers to requests that were under way together come in any order, so a client may bring along
-// the tokens of all.
+// Answers to concurrent requests come in any order, so a client may send the tokens of all.
 Result<model::SessionToken> seen_by(Cluster& cluster, wire::HttpFields fields) {
     model::SessionToken seen;
     for (const wire::HttpField& field : fields) {

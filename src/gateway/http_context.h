@@ -1,5 +1,4 @@
-// Reads from an HTTP request how recent its answer must be, and adds to the answer what it is
-// worth.
+// Reads how recent the answer to an HTTP request must be, and adds how recent it is to the answer.
 //
 //     X-Region               where the client is, and so which region answers
 //     X-DistKV-Session       the token of a session: of the last answer, in the next request
@@ -22,7 +21,7 @@ struct HttpContext : model::Context {
     std::optional<std::uint64_t> checked;
 };
 
-// Its level is that of the keyspace. An error is the answer to the request.
+// The context gets the keyspace's level. An error is the answer to the request.
 std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpTurn& turn,
                                                    base::ByteView keyspace);
 
@@ -35,10 +34,10 @@ base::Result<HttpView> http_wishes(const HttpTurn& turn, time::WallTime now,
 // with the rest of the query.
 base::Result<wire::HttpTarget> http_write_wishes(const HttpTurn& turn, model::Context& context);
 
-// The client has seen what happened up to then.
+// Records that the client has seen what happened up to `at`.
 void note_seen(model::Context& context, time::Hlc at);
 
-// The token to go on with.
+// Adds the session token for the client's next request.
 void add_session(HttpReply& reply, Service& service, const HttpContext& context);
 
 wire::Json age_of(const model::Certificate& certificate);  // In milliseconds; null: not known.

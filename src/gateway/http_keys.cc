@@ -54,7 +54,7 @@ Task<HttpReply> tell(Service& service, const HttpTurn& turn) {
     }
     const std::size_t wanted = from->keys_max;
     Json::Array keys;
-    do {  // A page of the cluster may be empty, and others follow.
+    do {  // A page from the cluster may be empty without being the last.
         from->keys_max = wanted - keys.size();
         const auto page = co_await service.cluster().scan(context->keyspace, *from, turn.budget);
         if (!page) {

@@ -6,7 +6,7 @@
 
 namespace distkv::gateway {
 
-// The service must outlive it.
+// The service must outlive the route.
 HttpRoute keys_route(Service& service);
 
 }  // namespace distkv::gateway

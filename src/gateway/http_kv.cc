@@ -36,14 +36,14 @@ struct Asked {
     const Bytes& key;
     HttpCondition condition;
     bool removes = false;
-    // Of GET:
+    // For GET:
     HttpView view = {};
-    // Of PUT:
+    // For PUT:
     base::ByteView value = {};
     model::Lifetime lifetime = {};
 };
 
-// What depends on the method.
+// Parses the parts of the request that depend on its method.
 base::Result<void> take_rest(Service& service, const HttpTurn& turn, Asked& asked) {
     if (turn.request.method == "DELETE") {
         asked.removes = true;
@@ -133,7 +133,7 @@ HttpReply say_value(const Asked& asked, Reply found) {
         reply.status = 304;
         return reply;
     }
-    // The value may be anything, also a page with a script; no browser is to take it for one.
+    // The value may be anything, even a page with a script. No browser may treat it as one.
     reply.fields.push_back({"Content-Type", "application/octet-stream"});
     reply.fields.push_back({"X-Content-Type-Options", "nosniff"});
     reply.body = std::move(*value).value_or(Bytes());
@@ -170,7 +170,7 @@ Task<HttpReply> get(Service& service, Asked& asked) {
 
 // ---- writing
 
-// What it was decides between 201 and 204; when it goes, only the leader knows.
+// The first Look decides between 201 and 204. The second gets the expiry, known only to the leader.
 std::vector<Op> ops_of(const Asked& asked) {
     if (asked.removes) {
         return {{asked.key, model::Remove{}}};
@@ -195,8 +195,8 @@ std::optional<HttpReply> refused(const Asked& asked, const model::Version& now) 
     return condition_failed(now);
 }
 
-// Looks at the key, and writes on the condition that it has not changed since. Who loses against
-// somebody else looks again.
+// Looks at the key, and writes on the condition that it has not changed since. Starts over if
+// another writer came first.
 Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
     constexpr int kTriesMax = 10;
     for (int i = 0; i < kTriesMax; ++i) {
@@ -239,7 +239,7 @@ Task<OrProblem<Reply>> write(Service& service, Asked& asked) {
     co_return *std::move(done);
 }
 
-// 204 rather than 200 when there was a value before: all there is to say stands in the fields.
+// Answers 204 rather than 200 when there was a value before: the fields say all there is to say.
 Task<HttpReply> put(Service& service, Asked& asked) {
     const auto done = co_await write(service, asked);
     if (!done) {

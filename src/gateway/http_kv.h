@@ -8,7 +8,7 @@
 
 namespace distkv::gateway {
 
-// The service must outlive them.
+// The service must outlive the routes.
 std::vector<HttpRoute> kv_routes(Service& service);
 
 }  // namespace distkv::gateway

@@ -11,17 +11,17 @@
 
 namespace distkv::gateway {
 
-// What the gateway cannot know about the node that it is a part of. Any may be left out.
+// What the gateway cannot know about its node. Any member may be null.
 struct NodeTold {
-    // What is missing before clients can be served; empty: nothing.
+    // Says what is missing before clients can be served; empty if nothing.
     std::function<std::string()> waits_for = nullptr;
-    // What people should look at though it serves; empty: nothing.
+    // Says what operators should look at although the node serves; empty if nothing.
     std::function<std::string()> warning = nullptr;
     // Adds families to those of the gateway.
     std::function<world::Task<void>(metrics::MetricsText& text)> add_metrics = nullptr;
 };
 
-// The service must outlive them.
+// The service must outlive the routes.
 std::vector<HttpRoute> node_routes(Service& service, NodeTold node);
 
 }  // namespace distkv::gateway

@@ -7,7 +7,7 @@
 
 namespace distkv::gateway {
 
-// As "key" what is text, as "key_base64" what is not.
+// Adds the bytes under `name` if they are text, else in base64: "key" or "key_base64".
 void add_bytes(wire::Json::Object& into, std::string name, base::ByteView bytes);
 
 HttpReply say_past(base::ByteView key, const model::PastPage& page);

@@ -25,7 +25,7 @@ using world::Task;
 
 namespace {
 
-// A body is read whole before anybody else is served.
+// Kept small: a body is parsed whole before any other client is served.
 constexpr std::size_t kWriteBytesMax = std::size_t{1} << 20;
 
 // "US-EAST": how regions are called in answers.
@@ -97,7 +97,7 @@ Json source_of(const model::Explanation& how) {
     return source;
 }
 
-// Programs that look for a region or an age find them also where there is no key.
+// A missing key is also answered with the region and the age, for programs that look for them.
 HttpReply no_such_key(const Json::Object& facts) {
     HttpReply reply = http_problem(Problem::kNoSuchKey, {});
     Json::Object members = *wire::parse_json(reply.body)->members();
@@ -125,7 +125,7 @@ HttpReply say_value(const Reply& found, Json::Object facts) {
     return said(std::move(members));
 }
 
-// ---- Who answers
+// ---- Handlers
 
 class Planet {
 public:

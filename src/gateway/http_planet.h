@@ -1,5 +1,5 @@
-// The shortest way to use a planet: POST /write, GET /read/{key}, GET /stats. Keys of the default
-// keyspace and values are text in JSON; answers say which region did what. http_kv.h has the rest.
+// The simplest API: POST /write, GET /read/{key}, GET /stats. Keys of the default keyspace and
+// values are text in JSON; answers say which region did what. http_kv.h has the rest.
 #pragma once
 
 #include <vector>
@@ -10,7 +10,7 @@
 
 namespace distkv::gateway {
 
-// Both must outlive them.
+// The arguments must outlive the routes.
 std::vector<HttpRoute> planet_routes(Service& service, Regions& regions);
 
 }  // namespace distkv::gateway

@@ -1,4 +1,4 @@
-// Errors over HTTP. Each is of a kind; its type is a path at which any node explains it:
+// Errors over HTTP. Each has a kind, whose type is a path at which any node explains it:
 //
 //     {"type":"/v1/problems/unknown-outcome","title":"The outcome is unknown","status":503,
 //      "detail":"..."}
@@ -45,7 +45,7 @@ struct ProblemKind {
     base::ByteView name;  // The last segment of its type.
     int status;
     base::ByteView title;
-    base::ByteView advice;  // What it means for whoever asked.
+    base::ByteView advice;  // What it means for the client.
 };
 std::span<const ProblemKind> problem_kinds();  // In the order of Problem.
 
@@ -54,10 +54,10 @@ inline constexpr base::ByteView kProblemPath = "/v1/problems/";
 // `detail` says what is wrong with this one, and what would be right.
 HttpReply http_problem(Problem kind, base::ByteView detail);
 
-// What the cluster could not do (cluster.h says what its errors mean).
+// For an error of the cluster (cluster.h says what its errors mean).
 HttpReply http_problem(const base::Error& error, bool writes);
 
-// What a decoder refuses.
+// For a request that the decoder refuses.
 HttpReply http_problem(const wire::HttpError& error);
 
 }  // namespace distkv::gateway

@@ -20,7 +20,7 @@ std::unexpected<base::Error> wrong(const std::string& what) {
     return base::fail(base::Errc::kInvalid, what);
 }
 
-// Parts of a millisecond count as a whole one: nothing goes before its time.
+// Rounds up to whole milliseconds, so that no key expires early.
 Result<model::Lifetime> lifetime_in(const wire::HttpTarget::Parameter& said, double millis_each) {
     double amount = 0;
     const char* end = said.value.data() + said.value.size();
@@ -55,7 +55,7 @@ Result<HttpView> http_view(const wire::HttpTarget& target, time::WallTime now) {
     for (const auto& [name, value] : target.query) {
         if (name == "as_of" && !view.as_of) {
             std::string moment = value;
-            std::ranges::replace(moment, ' ', '+');  // What '+' means in a query.
+            std::ranges::replace(moment, ' ', '+');  // A '+' in a query was decoded as a space.
             view.as_of = TRY(time::parse_past(moment, now));
         } else if (name == "certificate" && value == "true") {
             view.certificate = true;

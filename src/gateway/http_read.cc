@@ -14,7 +14,7 @@ world::Task<base::Result<model::Reply>> http_read(Service& service, model::Conte
     if (context.level == model::Level::kStrong) {
         co_return co_await cluster.execute(std::move(context), std::move(ops), {});
     }
-    model::Reply reply;  // All are of one key, and so answered together.
+    model::Reply reply;  // All operations are on one key, and so answered together.
     for (auto& each : co_await cluster.execute_each(std::move(context), ops)) {
         model::Done done = CO_TRY(std::move(each));
         reply.answers.push_back(std::move(done.reply));

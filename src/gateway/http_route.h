@@ -1,4 +1,4 @@
-// What a server of HTTP answers: a table of routes, and whoever builds the server may add to it.
+// An HTTP server answers from a table of routes. The code that builds the server may add to it.
 //
 //     routes.push_back({.method = "GET",
 //                       .path = "/v1/cluster/nodes/{node}",
@@ -11,7 +11,7 @@
 //         co_return http_json(...);  // or http_problem(Problem::kNoSuchPath, "...")
 //     }
 //
-// Whoever answers GET answers HEAD, too. An error is a problem: http_problem.h.
+// A route for GET answers HEAD, too. An error is a problem: http_problem.h.
 #pragma once
 
 #include <functional>
@@ -27,7 +27,7 @@
 
 namespace distkv::gateway {
 
-// One request, while it is answered: as many segments as the route's path has.
+// One request, while it is answered. Its target has as many segments as the route's path.
 struct HttpTurn {
     const wire::HttpRequest& request;
     const wire::HttpTarget& target;
@@ -35,7 +35,7 @@ struct HttpTurn {
     base::ByteView peer;  // The client's address.
 };
 
-// What frames the answer, Date and Cache-Control are added by the session.
+// The session adds the framing fields, Date and Cache-Control.
 struct HttpReply {
     struct Field {
         base::Bytes name;
@@ -49,13 +49,13 @@ struct HttpReply {
 struct HttpRoute {
     base::Bytes method;
     base::Bytes path;  // "{name}" is a segment of any text.
-    base::Bytes what;  // One line for people.
+    base::Bytes what;  // A one-line description.
     std::function<world::Task<HttpReply>(const HttpTurn& turn)> answer;
 
-    // What is wrong with a request, if its head already shows it; asked before the body is taken
-    // in, which `turn` therefore lacks. Nothing: go on.
+    // Checks the head of a request before its body is read, so `turn` has no body. Returns the
+    // refusal, or nullopt to go on.
     std::function<std::optional<HttpReply>(const HttpTurn& turn)> refuse = nullptr;
-    std::size_t body_bytes_max = 0;  // A longer one is refused.
+    std::size_t body_bytes_max = 0;  // A longer body is refused.
     Measured measured = Measured::kNot;
 
     // Examples for programs (openapi.h) and people.
@@ -64,9 +64,9 @@ struct HttpRoute {
         base::Bytes example;
     };
     std::vector<Parameter> query = {};
-    base::Bytes json = {};  // Of the body, if it is JSON.
+    base::Bytes json = {};  // An example body, if the route takes JSON.
 
-    // `what`, and how the body looks.
+    // Returns `what`, followed by how the body looks.
     [[nodiscard]] base::Bytes line() const;
 };
 

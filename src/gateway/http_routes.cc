@@ -45,9 +45,8 @@ void append_method(Bytes& list, ByteView method) {
     list += method == "GET" ? ", HEAD" : "";
 }
 
-// How much two paths differ: the names of keys cost nothing, and a segment that is left out or too
-// many costs its letters, up to a few. What is far longer than any path here is not read to its
-// end.
+// Returns the edit distance of two paths. Names of keys cost nothing; a missing or extra segment
+// costs its letters, up to a few. A target far longer than any route is not read to its end.
 std::size_t edits_between(const std::vector<Bytes>& ours, const HttpTarget& target) {
     constexpr std::size_t kSegmentsMax = 16;
     constexpr std::size_t kLettersMax = 32;

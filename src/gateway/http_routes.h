@@ -1,4 +1,4 @@
-// The table of routes, in order, and who answers what.
+// The table of routes, in order. It finds the route for a request.
 #pragma once
 
 #include <expected>
@@ -16,7 +16,7 @@ public:
     HttpRoutes(const HttpRoutes&) = delete;
     HttpRoutes& operator=(const HttpRoutes&) = delete;
 
-    // Who answers; or a problem that names the methods that the path has, or the nearest paths.
+    // Returns the route; or a problem that names the path's methods, or the nearest paths.
     [[nodiscard]] std::expected<const HttpRoute*, HttpReply> find(
         base::ByteView method, const wire::HttpTarget& target) const;
 

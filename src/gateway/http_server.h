@@ -1,5 +1,5 @@
-// Serves HTTP at one endpoint: the keys of all keyspaces, how this node is, and what whoever builds
-// the server adds.
+// Serves HTTP at one endpoint: the keys of all keyspaces, the state of this node, and any routes
+// that the caller adds.
 //
 //     HttpServer http(service, {.endpoint = "0.0.0.0:8009"},
 //                     {.waits_for = [&] { return steward.waits_for(); },
@@ -29,7 +29,7 @@ public:
     [[nodiscard]] std::size_t connections() const { return server_.connections(); }
 
 private:
-    HttpRoutes routes_;  // Sessions refer to it, so it goes after them.
+    HttpRoutes routes_;  // Sessions refer to it, so it is declared before the server.
     Server server_;
 };
 

@@ -20,10 +20,10 @@ using world::Task;
 
 namespace {
 
-// A browser lets the page of any stranger send requests to whatever the browser can reach, also to
-// a database behind a firewall; it only keeps the answer from the page, and for a write nobody
-// needs the answer. But it says whose page it is, and no page can change that. (A page whose own
-// name leads to this node is taken for one of ours: only a list of names could tell.)
+// Guards against cross-site requests. A browser lets any page send requests to whatever it can
+// reach, even a database behind a firewall. It only hides the answer, which a write does not need.
+// But it sends the page's Origin, and no page can change that. (A page whose own host name resolves
+// to this node is taken for one of ours: only a list of names could tell.)
 bool is_foreign(const HttpRequest& request) {
     const auto origin = wire::find_field(request.fields, "Origin");
     if (!origin || request.method == "GET" || request.method == "HEAD" ||
@@ -77,7 +77,7 @@ Task<void> HttpSession::run() {
         if (!goes_on || (leaving_ && decoder_.pending() == 0)) {
             break;
         }
-        decoder_.space(0);  // Gives back what a long body has taken.
+        decoder_.space(0);  // Frees the buffer of a long body.
         idle_ = decoder_.pending() == 0;
         begin_waiting();
         const auto received = co_await stream_.read(kReadBytes);
@@ -93,7 +93,7 @@ Task<void> HttpSession::run() {
     co_await send_away(service_.world(), stream_);
 }
 
-// False: the client is to be sent away.
+// Returns false if the connection is to be closed.
 Task<bool> HttpSession::answer_all() {
     HttpRequest request;
     for (;;) {
@@ -121,7 +121,7 @@ Task<bool> HttpSession::answer_all() {
     }
 }
 
-// Whether the body of the request may come.
+// Returns whether the body of the request may be read.
 Task<bool> HttpSession::take_in(const HttpRequest& head) {
     if (const auto refusal = judge(head)) {
         ++service_.http_counters().commands;
@@ -137,14 +137,14 @@ Task<bool> HttpSession::take_in(const HttpRequest& head) {
     co_return co_await send();
 }
 
-// False: that was the last answer.
+// Returns false if that was the last answer.
 Task<bool> HttpSession::answer(const HttpRequest& request) {
     ++service_.http_counters().commands;
     std::optional<HttpReply> reply;
     if (!request.framing.has_body()) {  // Else its head was judged before it came.
         reply = judge(request);
     } else if (request.body.size() > route_->body_bytes_max) {
-        reply = too_long(*route_);  // In chunks, whose number nobody had said.
+        reply = too_long(*route_);  // A chunked body, whose size was not announced.
     }
     if (!reply) {
         stopwatch_.count(route_->measured);
@@ -189,7 +189,7 @@ void HttpSession::append(const HttpReply& reply, const HttpManner& manner) {
     append_http_reply(replies_, reply, manner, service_.world().wall_now());
 }
 
-// False: the connection is broken.
+// Returns false if the connection is broken.
 Task<bool> HttpSession::send() {
     if (replies_.empty()) {
         co_return true;

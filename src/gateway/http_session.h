@@ -1,12 +1,12 @@
 // One client's connection over HTTP/1.1, from its first byte to its last: answers every request in
 // it, in order, one at a time, and sends answers together when requests came together.
 //
-// What can be known from the head of a request is judged before its body is taken in, and a request
-// that is refused there ends the connection: otherwise the body would have to be read to find the
-// next request. Nothing depends on how the bytes were cut.
+// The head of a request is checked before its body is read. A request that is refused there ends
+// the connection: otherwise the body would have to be read to find the next request. Nothing
+// depends on how the bytes were split into reads.
 //
-// What is held for a client is bounded: one request (its target, fields and body), the answer to
-// it, and kRepliesBytesMax of answers before. Nothing is read while answers wait to be taken.
+// The memory per client is bounded: one request (its target, fields and body), its answer, and
+// kRepliesBytesMax of earlier answers. Nothing is read while answers wait to be sent.
 #pragma once
 
 #include <optional>
@@ -20,11 +20,11 @@ namespace distkv::gateway {
 
 class HttpSession final : public Session {
 public:
-    // Beyond it, answers are sent before the next request is looked at.
+    // Beyond this, answers are sent before the next request is looked at.
     static constexpr std::size_t kRepliesBytesMax = std::size_t{64} << 10;
     static constexpr std::size_t kReadBytes = std::size_t{64} << 10;
 
-    // All must outlive the session.
+    // The arguments must outlive the session.
     HttpSession(Service& service, const HttpRoutes& routes, world::Stream& stream);
 
     world::Task<void> run() override;
@@ -47,14 +47,14 @@ private:
     wire::HttpRequestDecoder decoder_;
     base::Bytes replies_;
     Stopwatch stopwatch_;
-    // Of the request that was judged last.
+    // These two belong to the request that was judged last.
     wire::HttpTarget target_;
     const HttpRoute* route_ = nullptr;
     bool idle_ = false;
     bool leaving_ = false;
 };
 
-// Appends an answer of this server: whatever it says is of this moment.
+// Appends an answer of this server, dated `now`.
 void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
                        time::WallTime now);
 

@@ -22,7 +22,7 @@ namespace {
 // Clients ask when they connect, and must not hang while keys cannot be counted.
 constexpr Duration kPatience = 500ms;
 
-// What is found out once for all sections.
+// Facts that are gathered once for all sections.
 struct Facts {
     Turn& turn;
     NodeFacts node;
@@ -119,7 +119,7 @@ std::string stats(const Facts& facts) {
            (facts.selected ? line("evicted_keys", facts.selected->usage.evicted) : "");
 }
 
-// Any node takes writes; what replicas there are is not for clients to follow.
+// Any node takes writes, and clients need not know about replicas.
 std::string replication(const Facts& /*facts*/) {
     return line("role", "master") + line("connected_slaves", 0) + line("master_repl_offset", 0);
 }
@@ -155,7 +155,7 @@ std::string errorstats(const Facts& facts) {
     return text;
 }
 
-// Clients that choose the node they ask have a port of their own; to all others this is one server.
+// Clients that choose their nodes have a port of their own; to all others this is one server.
 std::string cluster(const Facts& facts) {
     return line("cluster_enabled", facts.turn.client.chooses_nodes ? 1 : 0) +
            line("cluster_known_nodes", facts.node.members);

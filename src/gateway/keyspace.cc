@@ -1,4 +1,4 @@
-// Commands about many keys that cannot be said as operations on each: SCAN, KEYS, DBSIZE,
+// Commands about many keys that cannot be expressed as operations on each: SCAN, KEYS, DBSIZE,
 // RANDOMKEY, FLUSHDB, FLUSHALL.
 #include <algorithm>
 #include <utility>
@@ -38,12 +38,12 @@ bool fits(const commands::ScanOptions& scan, const ScannedKey& key) {
            (!scan.type || commands::type_name(key.type) == *scan.type);
 }
 
-// The client's session goes on from there.
+// The client's session continues from that stamp.
 void note_seen(Turn& turn, time::Hlc at) {
     turn.client.seen = std::max(turn.client.seen, at);
 }
 
-// Nothing has happened when a keyspace cannot be found.
+// Replies with the error, if any, and returns true then. It counts as one where nothing happened.
 template <class T>
 bool said_error(Turn& turn, const Result<T>& keyspace) {
     if (!keyspace) {
@@ -175,7 +175,7 @@ Task<void> dbsize(Turn& turn) {
     }
 }
 
-// From a random place to the end, and then from the beginning.
+// Scans from a random place to the end, and then from the beginning.
 Task<void> randomkey(Turn& turn) {
     const auto keyspace = keyspace_of(turn);
     if (said_error(turn, keyspace)) {

@@ -69,7 +69,7 @@ void Libraries::follow(const model::SharedSettings& settings, lua::Interpreter& 
             examined = examine_library(code, interpreter);
         }
         if (!examined) {
-            version_.reset();  // It was right when it was loaded, so the node may have stalled.
+            version_.reset();  // Retry later: it loaded once, so the node may have stalled.
             continue;
         }
         const Library& library = libraries_[name] = *std::move(examined);

@@ -1,5 +1,5 @@
-// The libraries of FUNCTION. Their code stands in the settings that the cluster shares. Each node
-// runs that code once to learn which functions it has.
+// The libraries of FUNCTION. Their code is in the settings that the cluster shares. Each node runs
+// that code once to learn which functions it has.
 #pragma once
 
 #include <map>
@@ -12,7 +12,7 @@
 
 namespace distkv::gateway {
 
-// The name of a library's setting is this, and then its own.
+// The name of a library's setting is this prefix, then the library's name.
 inline constexpr base::ByteView kLibrarySetting = "library:";
 
 struct Library {
@@ -22,13 +22,13 @@ struct Library {
     std::vector<lua::Function> functions;
 };
 
-// Reads the name in "#!lua name=mine". kInvalid: as the client is told.
+// Reads the name in "#!lua name=mine". kInvalid has the text for the client.
 base::Result<std::string> name_of_library(base::ByteView code);
 base::Result<Library> examine_library(base::ByteView code, lua::Interpreter& interpreter);
 
 class Libraries {
 public:
-    // It is cheap if the settings have not changed.
+    // Updates the libraries from the settings. Cheap if those have not changed.
     void follow(const model::SharedSettings& settings, lua::Interpreter& interpreter);
 
     [[nodiscard]] const std::map<std::string, Library>& all() const { return libraries_; }
@@ -37,14 +37,14 @@ public:
         const Library* library;
         const lua::Function* function;
     };
-    // In any case. If two libraries were loaded at once with the same function, the first by name
-    // has it.
+    // Ignores case. If two libraries with the same function were loaded concurrently, the first by
+    // name wins.
     [[nodiscard]] std::optional<Found> find_function(base::ByteView name) const;
 
 private:
     std::optional<std::uint64_t> version_;
     std::map<std::string, Library> libraries_;
-    std::map<std::string, Found> functions_;  // In small letters.
+    std::map<std::string, Found> functions_;  // By name in lower case.
 };
 
 }  // namespace distkv::gateway

@@ -1,5 +1,5 @@
-// When a client has last written to each slot itself. A read needs only those of its own slot: what
-// the client wrote elsewhere, and learned nothing by, may still be on its way.
+// When a client last wrote to each slot. A read needs only the writes to its own slot. A write
+// elsewhere, whose answer told the client nothing, may still be on its way.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +18,7 @@ public:
         last = std::max(last, at);
         latest_ = std::max(latest_, at);
     }
-    // Or of a slot that shares its place: a read may wait for more than it needs, never for less.
+    // Slots share buckets, so a read may wait for more than it needs, but never for less.
     [[nodiscard]] time::Hlc of(model::SlotId slot) const { return last_[slot.value % kPlaces]; }
     [[nodiscard]] time::Hlc latest() const { return latest_; }
 

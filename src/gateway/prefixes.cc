@@ -17,7 +17,7 @@ using base::Result;
 
 namespace {
 
-// The command behind the first words, as a plan; nothing: it was said what is wrong.
+// Returns the plan of the inner command; nullopt if it has replied with an error.
 std::optional<Plan> inner_plan(Turn& inner, bool only_reads) {
     const auto command = command_for(inner.words);
     if (!command) {
@@ -41,7 +41,7 @@ std::optional<Plan> inner_plan(Turn& inner, bool only_reads) {
 
 void say(const model::Certificate& certificate, Turn& turn) {
     if (certificate.node == base::NodeId{}) {
-        turn.out.null();  // Beside an error.
+        turn.out.null();  // The command failed.
         return;
     }
     Cluster& cluster = turn.service.cluster();

@@ -1,5 +1,5 @@
-// What the gateway asks about regions, beside what it asks of the cluster (cluster.h): which there
-// are, and which of them has what. Whoever does not know says so, and clients are told.
+// What the gateway asks about regions, besides what it asks of the cluster (cluster.h): which
+// exist, and which has what. What is not known is reported to clients as unknown.
 #pragma once
 
 #include <cstdint>
@@ -16,8 +16,8 @@ namespace distkv::gateway {
 
 struct RegionFacts {
     std::string name;      // "us-east"
-    bool healthy = false;  // Somebody there serves.
-    // Keys that it has a copy of, whatever keyspace they are in. Nothing: not all could be counted.
+    bool healthy = false;  // At least one node there serves.
+    // The keys that it has a copy of, in all keyspaces; nullopt if not all could be counted.
     std::optional<std::uint64_t> records = 0;
 };
 
@@ -28,7 +28,7 @@ struct PlanetFacts {
 
 // Where a key's last write is, at the moment when it has been acknowledged.
 struct Spread {
-    std::string primary;                    // Who decides on writes of that key; empty: not known.
+    std::string primary;  // The region that decides on writes of the key; empty: not known.
     std::vector<std::string> acknowledged;  // Others that have it for certain.
     std::vector<std::string> on_the_way;    // Others that will have it, or do.
 };
@@ -40,7 +40,7 @@ public:
     Regions(const Regions&) = delete;
     Regions& operator=(const Regions&) = delete;
 
-    // That of this node; empty: not known yet.
+    // Returns the region of this node; empty if it is not known yet.
     virtual std::string here() = 0;
 
     // `replicated_to` is that of the write's model::Reply.

@@ -27,7 +27,7 @@ Task<void> RespSession::block(Turn& turn) {
     model::Op& op = plan_.ops.front();
     std::vector<base::ByteView> keys = command_->keys.in(turn.words);
     if (command_->name == "blmove" || command_->name == "brpoplpush") {
-        keys.pop_back();  // In the line of its destination it would take the turn of another.
+        keys.pop_back();  // In its destination's line it would take another client's turn.
     }
     Waiters::Waiter waiter(service_.waiters(), {.client = client_.id,
                                                 .keyspace = client_.keyspace->id,

@@ -5,8 +5,8 @@
 
 namespace distkv::gateway {
 
-// Whom an endpoint is for. Any node can answer for any key, so most clients need to know nothing;
-// those that know Redis Cluster save a hop, and want to hear when a key is led elsewhere.
+// The clients that an endpoint is for. Any node can answer for any key, so most clients need to
+// know nothing. Redis Cluster clients save a hop, and want to hear when a key is led elsewhere.
 enum class Clients : std::uint8_t { kAny, kWhoChooseNodes };
 
 class RespServer : public Server {

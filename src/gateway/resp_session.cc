@@ -22,8 +22,8 @@ namespace {
 
 constexpr time::Duration kHandshakeTakes = std::chrono::seconds(1);
 
-// What a browser sends first. A page that somebody visits must not be able to make the browser
-// write commands into a database that only the browser can reach, so nothing after it is read.
+// Detects what a browser sends first; nothing after it is read. A web page must not be able to make
+// the browser write commands into a database that only the browser can reach.
 bool is_http(RespArguments words) {
     return says(words[0], "POST") || says(words[0], "HOST:");
 }
@@ -124,7 +124,7 @@ Task<void> RespSession::run() {
     co_await send_away(service_.world(), stream_);
 }
 
-// False: the client is to be sent away.
+// Returns false if the connection is to be closed.
 Task<bool> RespSession::answer_all() {
     RespArguments words;
     for (;;) {
@@ -246,7 +246,7 @@ bool RespSession::can_fly() const {
     return is_planned(*command_) && !blocks(*command_) && CommandRun::takes(plan_);
 }
 
-// False: it cannot, and nothing has been done about it.
+// Adds the command to the run. Returns false, without any effect, if it cannot join.
 bool RespSession::join_run(RespArguments words) {
     const auto found = command_for(words);
     if (run_.is_full() || !found) {
@@ -273,7 +273,7 @@ bool RespSession::join_run(RespArguments words) {
     return true;
 }
 
-// False: the connection is broken.
+// Returns false if the connection is broken.
 Task<bool> RespSession::answer_run() {
     RespWriter out(replies_, client_.version);
     // The command that began the run has found the keyspace.
@@ -311,7 +311,7 @@ void RespSession::answer_protocol_error() {
     RespWriter(replies_, client_.version).error("ERR " + decoder_.error().detail);
 }
 
-// False: the connection is broken.
+// Returns false if the connection is broken.
 Task<bool> RespSession::send() {
     if (replies_.empty()) {
         co_return true;
@@ -339,7 +339,7 @@ void RespSession::begin_command() {
     }
 }
 
-// Only between two commands: all replies so far are in `replies_`, or sent.
+// Call this only between two commands, when all replies so far are in `replies_`, or sent.
 void RespSession::take_pushes() {
     if (!client_.pushes.empty()) {
         replies_ += std::exchange(client_.pushes, {});

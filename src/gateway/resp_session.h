@@ -1,12 +1,12 @@
 // One client's connection, from its first byte to its last: reads what has come, answers every
 // request in it, in order, sends the answers together, reads on.
 //
-// What can be answered at once costs no coroutine; only what has to wait does. Commands on single
-// keys that have to wait, and stand one behind the other in what was received, fly together
-// (command_run.h). Before anything else, what came before it is answered.
+// A command that can be answered at once costs no coroutine. Consecutive commands on single keys
+// that have to wait are executed together (command_run.h). Any other command runs only after all
+// earlier ones are answered.
 //
-// What a client has sent and what it is yet to be sent are bounded: nothing is read while replies
-// wait to be taken, and replies are sent when there are kRepliesBytesMax of them.
+// The buffers in both directions are bounded: nothing is read while replies wait to be sent, and
+// replies are sent once they reach kRepliesBytesMax.
 #pragma once
 
 #include <cstdint>
@@ -23,12 +23,12 @@ namespace distkv::gateway {
 
 class RespSession final : public Session {
 public:
-    // Beyond it, replies are sent before the next request is carried out.
+    // Beyond this, replies are sent before the next request is executed.
     static constexpr std::size_t kRepliesBytesMax = std::size_t{64} << 10;
     static constexpr std::size_t kReadBytes = std::size_t{16} << 10;
     static constexpr std::size_t kEarlyBytesMax = std::size_t{1} << 20;
 
-    // All must outlive the session.
+    // The arguments must outlive the session.
     RespSession(Service& service, world::Stream& stream, bool chooses_nodes = false);
     ~RespSession() override;
 
@@ -73,7 +73,7 @@ private:
     CommandRun run_;
     Stopwatch stopwatch_;
     CommandWatch watch_{service_.world(), service_.statistics()};
-    const Command* command_ = nullptr;  // The one that is waited for.
+    const Command* command_ = nullptr;  // The command that is being waited for.
     bool idle_ = false;
     bool leaving_ = false;
 
@@ -81,7 +81,8 @@ private:
     bool writing_ = false;
     world::Signal written_;
     world::Scope sending_pushes_;
-    std::optional<world::Scope> pushing_;  // While the client wants notices. Ends first.
+    // Set while the client wants notices. Declared last, so its task ends before the members.
+    std::optional<world::Scope> pushing_;
 };
 
 }  // namespace distkv::gateway

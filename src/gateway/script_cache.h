@@ -1,5 +1,5 @@
-// The scripts that this node knows by their SHA-1. It forgets those that were not used for longest;
-// clients then hear NOSCRIPT, and send the code again.
+// The scripts that this node knows by their SHA-1. It forgets the least recently used ones; clients
+// then get NOSCRIPT, and send the code again.
 #pragma once
 
 #include <functional>
@@ -11,21 +11,21 @@
 
 namespace distkv::gateway {
 
-// The code travels with every call.
+// Kept small, because the code travels with every call.
 inline constexpr std::size_t kScriptBytesMax = std::size_t{1} << 20;
 
 struct KnownScript {
     base::Bytes sha;
     base::Bytes code;
-    std::optional<unsigned> flags;  // None: it does not begin with #!.
+    std::optional<unsigned> flags;  // nullopt if it does not begin with #!.
 };
 
-// What it returns holds until the next call.
+// A returned pointer is valid until the next call.
 class ScriptCache {
 public:
-    // Null: it is not known.
+    // Returns null if the script is not known.
     const KnownScript* find(base::ByteView sha);
-    // kInvalid: what is wrong with the code, as the client is told.
+    // kInvalid tells the client what is wrong with the code.
     base::Result<const KnownScript*> load(base::ByteView code, lua::Interpreter& interpreter);
 
 private:

@@ -111,7 +111,7 @@ void script_flush(Turn& turn) {
     turn.out.simple("OK");
 }
 
-// A node answers nobody while a script runs.
+// There is never a script to kill: a node answers no client while one runs.
 void script_kill(Turn& turn) {
     turn.out.error("NOTBUSY No scripts in execution right now.");
 }

@@ -10,7 +10,7 @@ using base::Result;
 using world::Stream;
 using world::Task;
 
-// A session is known while it is served, also when it is cancelled in its middle.
+// Keeps a session registered while it is served, and removes it even if it is cancelled.
 class Server::Seat {
 public:
     Seat(Server& server, std::uint64_t id, Served& served) : server_(server), id_(id) {
@@ -51,7 +51,7 @@ Task<Result<void>> Server::start() {
     co_return Result<void>();
 }
 
-// Looks at all now and then: a timer for each read would cost every client something.
+// Checks all sessions periodically: a timer for each read would slow every client.
 Task<void> Server::watch_silence() {
     constexpr int kLooks = 4;
     for (;;) {
@@ -124,7 +124,7 @@ Task<void> Server::stop() {
                           {{"protocol", protocol_.name}, {"count", sessions_.size()}});
         connections_.cancel();
     }
-    co_await world_.yield();  // Then nobody is left who accepts.
+    co_await world_.yield();  // Lets the accepting task end first.
     listener_.reset();
 }
 

@@ -1,10 +1,10 @@
-// Serves clients at one endpoint: a session for each connection, as many as are allowed. What they
-// speak is said by a Protocol; see resp_server.h, http_server.h.
+// Serves clients at one endpoint: a session for each connection, up to a limit. A Protocol says
+// what they speak; see resp_server.h, http_server.h.
 //
-// Without an endpoint it serves nobody.
+// Without an endpoint it does nothing.
 //
-// stop() is polite: no more connections; those that wait for their client are closed, those that
-// are answering may finish for a while. The destructor is not.
+// stop() is graceful: it accepts no more connections, closes idle ones, and gives those that are
+// answering some time to finish. The destructor ends all at once.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ public:
     struct Options {
         std::string endpoint;
         std::size_t connections_max = base::limits::kStreamsPerListenerMax;
-        // Who neither says nor takes anything for so long is sent away. Zero: nobody.
+        // A client that neither sends nor reads for this long is disconnected. Zero: never.
         time::Duration silence_max{};
         // How long sessions that are answering may take when the server stops.
         time::Duration farewell = std::chrono::seconds(5);
@@ -42,11 +42,11 @@ public:
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
-    // kInvalid: nobody can listen there.
+    // Returns kInvalid if it cannot listen at the endpoint.
     world::Task<base::Result<void>> start();
     world::Task<void> stop();
 
-    // Counts for those who come from now on.
+    // Applies to clients that connect from now on.
     void set_connections_max(std::size_t most) {
         protocol_.counters.connections_max = options_.connections_max = most;
     }
@@ -55,12 +55,12 @@ public:
     [[nodiscard]] std::size_t connections() const { return sessions_.size(); }
 
 private:
-    // Ends the session when it is cancelled, and is ended by it.
+    // Cancelling `scope` ends the session; this object ends with the session.
     struct Served {
         std::unique_ptr<Session> session;
         world::Scope scope;
-        std::uint64_t turns = 0;  // Of the session, when it was last looked at,
-        int looks_since = 0;      // and how often that was so.
+        std::uint64_t turns = 0;  // The session's turns() at the last check.
+        int looks_since = 0;      // Checks in a row that found it silent.
     };
     class Seat;
 

@@ -5,7 +5,7 @@
 
 namespace distkv::gateway {
 
-// The Redis whose commands are spoken: clients decide by it what they may ask.
+// The version of Redis whose commands are served. Clients decide by it what they may ask.
 inline constexpr base::ByteView kRedisVersion = "7.2.0";
 
 }  // namespace distkv::gateway

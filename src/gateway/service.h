@@ -22,12 +22,12 @@ namespace distkv::gateway {
 
 class RespSession;
 
-// The RESP connections of a node, on both of its ports. Each enters and leaves by itself.
+// The RESP connections of a node, on both of its ports. Each adds and removes itself.
 struct RespSessions {
     std::map<std::uint64_t, RespSession*> by_id;
     std::uint64_t last_id = 0;
 
-    // Null if it has gone. The pointer holds until the caller waits.
+    // Returns null if it has closed. The pointer is valid until the caller waits.
     [[nodiscard]] RespSession* find(std::uint64_t id) const {
         const auto found = by_id.find(id);
         return found == by_id.end() ? nullptr : found->second;
@@ -58,12 +58,12 @@ public:
 
     [[nodiscard]] world::World& world() { return world_; }
     [[nodiscard]] Cluster& cluster() { return cluster_; }
-    [[nodiscard]] Counters& counters() { return counters_; }  // Of RESP.
+    [[nodiscard]] Counters& counters() { return counters_; }  // For RESP.
     [[nodiscard]] HttpCounters& http_counters() { return http_counters_; }
     [[nodiscard]] Departure& departure() { return departure_; }
     [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }  // It only checks code.
     [[nodiscard]] ScriptCache& scripts() { return scripts_; }
-    // As this node's copy of the settings has them. They hold until the caller waits.
+    // Follows this node's copy of the settings. The result is valid until the caller waits.
     [[nodiscard]] const Libraries& libraries() {
         libraries_.follow(cluster_.settings(), interpreter_);
         return libraries_;
@@ -87,7 +87,7 @@ public:
         }
     }
 
-    // Of a request that begins now.
+    // Returns the budget of a request that begins now.
     [[nodiscard]] time::Budget budget() {
         return time::Budget::starting(world_.mono_now(), patience_);
     }

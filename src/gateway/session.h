@@ -16,16 +16,16 @@ public:
     Session(const Session&) = delete;
     Session& operator=(const Session&) = delete;
 
-    // Until the client leaves, or is sent away.
+    // Runs until the client leaves, or is disconnected.
     virtual world::Task<void> run() = 0;
 
-    // It waits for its client, and owes it nothing: it may be cancelled.
+    // Whether it waits for its client and owes it nothing, so that it may be cancelled.
     [[nodiscard]] virtual bool is_idle() const = 0;
-    // Ends when what it owes is answered.
+    // Makes run() end once the pending requests are answered.
     virtual void leave() = 0;
 
-    // Whether nothing goes on before the client says more, or takes what it was sent; and how often
-    // it has.
+    // Whether it is blocked until the client sends more, or reads what it was sent; and how many
+    // such waits have ended.
     [[nodiscard]] bool waits_for_client() const { return waits_; }
     [[nodiscard]] std::uint64_t turns() const { return turns_; }
 
@@ -44,9 +44,9 @@ private:
     std::uint64_t turns_ = 0;
 };
 
-// Sends a client away so that what was written last arrives: if it still sends, and nobody reads,
-// the system would answer with a reset, which drops what is on its way. So the end is said, and
-// what the client says until it closes is read and thrown away, for a while.
+// Closes a connection so that the last reply arrives. If the client still sends and nothing reads,
+// the system answers with a reset, which drops data in flight. So this signals the end of the
+// stream, then for a while reads and discards what the client sends until it closes.
 world::Task<void> send_away(world::World& world, world::Stream& stream);
 
 }  // namespace distkv::gateway

@@ -53,7 +53,7 @@ void CommandWatch::begin(const Command& command, wire::RespArguments words) {
     ++batch_.back()->count;
 }
 
-// A client that has asked to wait was not served slowly.
+// Blocking commands are not timed: a client that has asked to wait was not served slowly.
 void CommandWatch::sent(const Connection& client, std::optional<time::MonoTime> now) {
     if (!batch_.empty() && !may_block_) {
         const time::Duration took = (now ? *now : world_.mono_now()) - since_;

@@ -44,20 +44,20 @@ struct Statistics {
 
     void count_error(base::ByteView code);
 
-    std::vector<Calls> calls;  // As all_commands() has them.
+    std::vector<Calls> calls;  // In the order of all_commands().
     std::map<std::string, std::uint64_t> errors;
-    Counters at_reset;  // CONFIG RESETSTAT leaves what Prometheus reads.
+    Counters at_reset;  // A baseline, so CONFIG RESETSTAT does not reset what Prometheus reads.
     SlowLog slow;
 };
 
-// Takes the time of one connection's commands. Like Stopwatch, it looks at the clock once for all
-// that are answered together. They share that time, and the first stands for them in the slow log.
+// Times the commands of one connection. Like Stopwatch, it reads the clock once for all that are
+// answered together. They share that time, and the first stands for them in the slow log.
 class CommandWatch {
 public:
     CommandWatch(world::World& world, Statistics& statistics);
 
     void begin(const Command& command, wire::RespArguments words);
-    // `now`, if the caller knows it already.
+    // Pass `now` if it is known already.
     void sent(const Connection& client, std::optional<time::MonoTime> now);
 
     [[nodiscard]] const Command* last() const { return last_; }  // Null before the first.
@@ -76,7 +76,7 @@ private:
     time::MonoTime since_;
     std::vector<Statistics::Calls*> batch_;
     bool may_block_ = false;
-    std::vector<Word> words_;  // Of the first command. Their room is used again.
+    std::vector<Word> words_;  // The first command's words. The buffers are reused.
     std::size_t word_count_ = 0;
 };
 

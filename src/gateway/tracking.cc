@@ -14,7 +14,7 @@ using model::KeyspaceId;
 
 namespace {
 
-// Of one keyspace: about a million short keys. Beyond it keys are invalidated to make room.
+// Per keyspace: about a million short keys. Beyond it, keys are invalidated to make room.
 constexpr std::size_t kTrackedBytesMax = std::size_t{128} << 20;
 constexpr std::size_t kBytesOfReader = 128;
 
@@ -75,8 +75,8 @@ void Tracking::note_tracked_reads(const Connection& client, std::span<const mode
     }
 }
 
-// The push goes out with the reply. The change itself is heard later, and by then the client
-// would have taken the old value from its cache.
+// Invalidates a key that the client writes, together with the reply. The change itself is heard
+// later, and by then the client could have taken the old value from its cache.
 void Tracking::note_write(Watch& watch, const Connection& client, ByteView key) {
     const auto found = watch.readers.find(key);
     if (client.tracked->skips_own || found == watch.readers.end() ||
@@ -183,7 +183,7 @@ void Tracking::invalidate(std::uint64_t id, std::optional<ByteView> key, ByteVie
     } else {
         out.null();
     }
-    if (key || !told.pushes.ends_with(push)) {  // Each partition tells of a FLUSHDB.
+    if (key || !told.pushes.ends_with(push)) {  // Each partition reports a FLUSHDB.
         told.push(push);
     }
 }

@@ -1,4 +1,4 @@
-// CLIENT TRACKING: tells clients that cache what they read when a key has changed.
+// CLIENT TRACKING: tells clients with a cache when a key that they have read changes.
 //
 // A key is noted before it is read, and the read is made to see every change that this node has
 // heard of. So each later change is heard, and its push follows the reply. When changes may have
@@ -26,7 +26,7 @@ public:
     world::Task<base::Result<void>> prepare(model::KeyspaceId keyspace, time::Budget budget) {
         return feeds_.begun({keyspace}, budget);
     }
-    // The client has its `tracked` and its keyspace.
+    // The client's `tracked` and keyspace must be set.
     void start(Connection& client);
     void stop(Connection& client);
 

@@ -12,7 +12,7 @@ using Opt = Tracked::Opt;
 
 namespace {
 
-// Each change is compared with all of them.
+// Kept small: each change is compared with all prefixes.
 constexpr std::size_t kPrefixesMax = 256;
 constexpr std::size_t kPrefixBytesMax = 1024;
 

@@ -61,7 +61,7 @@ std::vector<model::Watched> watched_by(const Connection& client) {
     return watched;
 }
 
-// Each command's reply, made of its part of the answers.
+// Writes each command's reply from its part of the answers.
 void say_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
     turn.out.array(transaction.queue.size());
     std::span<const model::OpReply> answers = reply.answers;
@@ -110,7 +110,7 @@ void queue(Turn& turn, const Command& command) {
     transaction.ops += queued.answers;
     if (transaction.queue.size() >= kCommandElementsMax || transaction.ops > kCommandElementsMax ||
         transaction.bytes > kRequestBytesMax) {
-        transaction.queue.clear();  // It will not be executed: its room is given back.
+        transaction.queue.clear();  // It will not be executed, so its memory is freed.
         refuse_because("ERR the transaction is too large");
         return;
     }
@@ -175,7 +175,7 @@ Task<void> exec(Turn& turn) {
         turn.out.error(error_text(context.error(), false));
         co_return;
     }
-    context->level = model::Level::kStrong;  // Whoever takes writes knows what has changed.
+    context->level = model::Level::kStrong;  // Only the leader knows what has changed.
     const auto reply = co_await turn.service.cluster().execute(*context, std::move(ops), watched);
     if (!reply) {
         turn.out.error(error_text(reply.error(), writes));
@@ -188,7 +188,7 @@ Task<void> exec(Turn& turn) {
     }
 }
 
-// What is watched is the version of each key as it is now; nothing has to be told to anybody.
+// Only notes the current version of each key; the partitions keep no state for a watch.
 Task<void> watch(Turn& turn) {
     if (turn.client.transaction) {
         turn.out.error("ERR WATCH inside MULTI is not allowed");
@@ -218,11 +218,11 @@ Task<void> watch(Turn& turn) {
     // Later reads must not be older than the versions that are watched: else EXEC would overwrite a
     // change that the client has never seen.
     turn.client.seen = std::max(turn.client.seen, reply->at);
-    // Where nothing has been written yet, it is as of 0, which would mean: whenever.
+    // An empty partition answers as of stamp 0, which would mean "at any time".
     const time::Hlc as_of = std::max(reply->at, time::Hlc{1});
     for (std::size_t i = 0; i < keys.size(); ++i) {
         const model::Version& version = reply->answers[i].version;
-        // A key that is watched already is watched since then.
+        // A key that is watched already keeps its earlier version.
         turn.client.watched.try_emplace(
             Bytes(keys[i]), version == model::Version() ? model::absent_since(as_of) : version);
     }

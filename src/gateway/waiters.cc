@@ -86,7 +86,7 @@ void Waiters::Waiter::found_nothing() {
     all_.feeds_.listen(keyspace_, slot_);
 }
 
-// With several keys it may have taken from another one than that which woke it.
+// With several keys it keeps its turn: it may have taken from a key that did not wake it.
 void Waiters::Waiter::served() {
     has_turn_ = has_turn_ && places_.size() > 1;
 }

@@ -20,7 +20,7 @@ public:
     Waiters(world::World& world, Cluster& cluster)
         : world_(world), feeds_(world, cluster, model::Topic::kChanges, *this) {}
 
-    // Returns null unless that client has found nothing, and waits.
+    // Returns the client's waiter if it has found nothing and is blocked; else null.
     [[nodiscard]] Waiter* find(std::uint64_t client) const;
     [[nodiscard]] std::size_t size() const { return blocked_.size(); }
 
@@ -39,13 +39,13 @@ private:
     Feeds feeds_;
 };
 
-// It stands in line from before the first attempt, so that no change slips between.
+// A waiter is in line from before its first attempt, so that it misses no change.
 class Waiters::Waiter {
 public:
     struct Options {
         std::uint64_t client = 0;
         model::KeyspaceId keyspace;
-        std::vector<base::ByteView> keys;  // Of one partition.
+        std::vector<base::ByteView> keys;  // All in one partition.
         bool shares = false;               // It takes nothing away from other waiters.
     };
     Waiter(Waiters& all, const Options& options);
@@ -76,7 +76,7 @@ private:
     bool shares_;
     std::vector<std::pair<Lines::iterator, Line::iterator>> places_;
     bool is_woken_ = false;
-    bool has_turn_ = false;  // It was woken, and its attempt has not ended well yet.
+    bool has_turn_ = false;  // It was woken, and its attempt has not succeeded yet.
     Release released_ = Release::kNo;
     world::Signal woken_;
 };
