@@ -86,7 +86,7 @@ Result<void> setbit(Invocation& call) {
 
 // ---- Ranges
 
-// As a client says it: both ends belong to it, and negative ones count from the end.
+// A range as a client writes it: both ends are included, and negative ones count from the end.
 struct Range {
     std::int64_t first = 0;
     std::int64_t last = -1;
@@ -100,7 +100,7 @@ Result<std::int64_t> unit_bits_in(ByteView word) {
     return says(word, "BIT") ? 1 : 8;
 }
 
-// The bits from `from` on and before `until`. They lie in the string, or there are none.
+// The bits in [from, until). They lie in the string, or there are none.
 struct Span {
     std::uint64_t from = 0;
     std::uint64_t until = 0;
@@ -169,7 +169,7 @@ Result<std::int64_t> position_of(bool bit, wire::RespArguments words, ByteView t
             return static_cast<std::int64_t>(at * 8) + std::countl_zero(found);
         }
     }
-    // A range without an end goes on into the zeros behind the string.
+    // A range without an end continues into the zeros after the string.
     const bool goes_on = !bit && words.size() < 2 && span.until > 0;
     return goes_on ? static_cast<std::int64_t>(span.until) : -1;
 }
@@ -186,7 +186,7 @@ Result<void> bitpos(Invocation& call) {
 
 // ---- BITOP
 
-// Shorter strings go on with zeros.
+// Shorter strings are padded with zeros.
 template <class Operation>
 Result<Bytes> combined(Invocation& call, Operation operation) {
     Bytes result = TRY(string_of(call.keys, call.words[3])).value_or("");

@@ -1,11 +1,11 @@
-// Strings as rows of bits. Bit 0 is the highest bit of the first byte; behind the end all are 0.
+// Strings as arrays of bits. Bit 0 is the highest bit of the first byte; bits past the end are 0.
 #pragma once
 
 #include "commands/table.h"
 
 namespace distkv::commands {
 
-// Redis takes offsets up to its own limit of a string. Only a write is held to ours.
+// Redis takes offsets up to its own limit for strings. Only writes are held to our limit.
 inline constexpr std::int64_t kBitOffsetMax = (std::int64_t{1} << 32) - 1;
 inline constexpr base::ByteView kBadBitOffset = "ERR bit offset is not an integer or out of range";
 
@@ -15,9 +15,9 @@ public:
     static base::Result<Bits> open(Invocation& call);
 
     [[nodiscard]] bool get(std::uint64_t offset) const;
-    // Makes the string long enough for that bit. kInvalid if no string may be so long.
+    // Makes the string long enough for that bit. Returns kInvalid if no string may be so long.
     base::Result<void> reach(std::uint64_t offset);
-    void set(std::uint64_t offset, bool bit);  // The string has reached it.
+    void set(std::uint64_t offset, bool bit);  // Call reach() first.
     // Writes the string if it has changed. The key keeps its expiry.
     base::Result<void> store(Invocation& call) &&;
 

@@ -17,7 +17,7 @@ struct Wait {
     std::vector<base::Bytes> words;
 };
 
-// Reads a timeout in seconds, "0.5". kInvalid: as Redis says it.
+// Parses a timeout in seconds, such as "0.5". kInvalid has Redis's text.
 base::Result<Wait> wait_of_seconds(base::ByteView timeout);
 
 // The answer to a model::Call that `did_nothing`.
@@ -25,7 +25,7 @@ base::Result<Wait> wait_of_seconds(base::ByteView timeout);
 //     varint timeout; varint number of words, then bytes of each; the reply: all the rest
 struct Blocked {
     Wait wait;
-    base::ByteView reply;  // For when the time is over.
+    base::ByteView reply;  // The reply to send on timeout.
 };
 base::Bytes encode(const Blocked& blocked);
 base::Result<Blocked> decode_blocked(base::ByteView answer);

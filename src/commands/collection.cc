@@ -200,7 +200,7 @@ Result<std::vector<Item>> Collection::items(std::uint64_t from, std::uint64_t co
 template <class MakeEffects>
 Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
     TRY(check_length("a field or member", element, base::limits::kElementBytesMax));
-    if (!existed_ && empty() && key_->header.any_setting_lives) {  // What has expired goes first.
+    if (!existed_ && empty() && key_->header.any_setting_lives) {  // First clear an expired key.
         TRY(keys_->merge(*key_, crdt::clear_key(key_->core, keys_->next_writer())));
     }
     Part& part = *TRY(keys_->part(*key_, tag_, element));

@@ -35,7 +35,7 @@ struct Item {
 
 class Collection {
 public:
-    // A missing key is an empty collection. kInvalid (WRONGTYPE) if the key has another type.
+    // A missing key is an empty collection. Returns kInvalid (WRONGTYPE) for another type.
     static base::Result<Collection> open(Workspace& keys, base::ByteView key, crdt::Type type);
 
     [[nodiscard]] std::uint64_t size() const;
@@ -58,12 +58,12 @@ public:
     base::Result<bool> put_score(base::ByteView member, double score);  // Not NaN.
     base::Result<bool> remove(base::ByteView element);
 
-    // For a position in a list that was just made. The store is not asked for it: the next attempt
-    // would make another one, and miss that.
+    // Writes a list position that was just made, without loading it. A load could never succeed:
+    // each new attempt would make another position, and miss that one.
     base::Result<void> put_fresh(base::ByteView position, base::ByteView value);
 
-    // The caller has checked that the field is an integer and the sum fits; that the score is no
-    // NaN.
+    // The caller must have checked that the field is an integer and the sum fits, or that the new
+    // score is not NaN.
     base::Result<void> add(base::ByteView field, std::int64_t by);
     base::Result<void> add_score(base::ByteView member, double by);
 

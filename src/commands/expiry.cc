@@ -37,7 +37,7 @@ bool holds(Expire::When when, std::uint64_t moment_ms, std::optional<std::uint64
     return true;
 }
 
-// The lifetime of a key that is there, whatever it had.
+// Sets the lifetime of an existing key, whatever it had before.
 StepResult set_lifetime(const Lifetime& lifetime, std::uint64_t moment_ms, const Sight& sight,
                         const crdt::Writer& writer) {
     Step step;

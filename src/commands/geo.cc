@@ -139,9 +139,9 @@ struct Search {
     bool may_store = false;
     Area area = {};
     double unit_meters = 1;
-    ByteView center_option = {};  // Which of two options has said it.
+    ByteView center_option = {};  // Which of two rival options was given.
     ByteView shape_option = {};
-    std::optional<End> order = {};  // The nearest are first.
+    std::optional<End> order = {};  // kFirst: nearest first.
     std::uint64_t count = 0;        // 0: all.
     bool takes_any = false;
     bool with_distance = false;
@@ -185,7 +185,7 @@ Result<void> read_box(RespArguments words, Search& search) {
 
 // This and the next return how many words the option has.
 Result<std::size_t> read_area_option(RespArguments words, Search& search) {
-    // An option may be repeated, but not stand beside its rival.
+    // An option may be repeated, but not combined with its rival.
     const auto is = [&](ByteView name, std::size_t length, ByteView& chosen) {
         if (!says(words[0], name) || words.size() < length || (!chosen.empty() && chosen != name)) {
             return false;
@@ -247,7 +247,7 @@ Result<std::size_t> read_option(RespArguments words, Search& search) {
     return 1;
 }
 
-// The words begin behind the key.
+// `words` are those after the key.
 Result<void> read_search(RespArguments words, Search& search) {
     if (search.form == Form::kAroundPlace) {
         search.area.center = TRY(place_in(words));

@@ -14,7 +14,7 @@ constexpr unsigned kBits = 26;
 constexpr double kCells = 1U << kBits;  // The far edge of the map is one further cell, as in Redis.
 constexpr double kEarthRadiusMeters = 6372797.560856;
 constexpr double kRadiansOfDegree = std::numbers::pi / 180;
-// Each costs two look-ups in the index. With fewer, more members outside of the area are read.
+// Each square costs two look-ups in the index. With fewer, more members outside the area are read.
 constexpr std::uint64_t kSquaresMax = 16;
 
 struct Cell {
@@ -57,7 +57,7 @@ double longitudes_of(const Area& area, double latitudes) {
     return sine >= 1 ? kLongitudeMax : 2 * std::asin(sine) / kRadiansOfDegree;
 }
 
-struct Span {  // Of columns or rows; both ends are included.
+struct Span {  // Columns or rows; both ends are included.
     std::uint64_t first = 0;
     std::uint64_t last = 0;
 
@@ -133,7 +133,7 @@ std::vector<Square> squares_over(const Area& area) {
     const double longitude = area.center.longitude;
     const Span rows = span_around(area.center.latitude, latitudes, kLatitudeMax);
     std::vector<Span> columns{span_around(longitude, longitudes, kLongitudeMax)};
-    if (std::abs(longitude) + longitudes >= kLongitudeMax) {  // It goes on at the other edge.
+    if (std::abs(longitude) + longitudes >= kLongitudeMax) {  // It wraps around the map.
         columns.push_back(
             span_around(longitude - std::copysign(360, longitude), longitudes, kLongitudeMax));
     }

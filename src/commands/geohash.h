@@ -17,7 +17,7 @@ struct Place {
     double latitude = 0;
 };
 
-// The place is on the map.
+// The place must be on the map.
 double score_of(Place place);
 // Returns the middle of the cell. Any score gives some place.
 Place place_of(double score);

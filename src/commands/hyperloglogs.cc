@@ -16,7 +16,7 @@ using namespace flag;
 
 namespace {
 
-constexpr std::uint64_t kElementsOfSketch = 25;  // Reading one takes about as long.
+constexpr std::uint64_t kElementsOfSketch = 25;  // Reading a sketch costs about as much as these.
 
 Result<OpenKey*> open_sketch(Workspace& keys, ByteView key) {
     const Type type = TRY(keys.type_of(key));

@@ -16,7 +16,7 @@ using crdt::Tag;
 namespace {
 
 constexpr std::uint8_t kNodeVersion = 1;
-// Each change writes a node of every level, so they are small.
+// Each change writes a node of every level, so nodes are small.
 constexpr std::size_t kNodeBytes = 512;
 constexpr std::size_t kSplitFrom = 6;  // Entries.
 // A range reads many leaves, so a leaf of long sort keys may grow larger. One that is filled from
@@ -198,7 +198,7 @@ Result<bool> Index::insert(ByteView sort_key) {
         root.entries = {left, *added};
         ++root.height;
     }
-    // From the top: a new separator points into the node below.
+    // Write from the top down: a new separator points into the node below.
     for (const Level& level : way) {
         TRY(write(level.number, level.node));
     }
@@ -255,7 +255,7 @@ Result<Index::Leaf> Index::leaf_at(std::uint64_t rank) {
     return leaf;
 }
 
-// Goes on past a node that is not in memory, so that all of them are brought in together.
+// Continues past a node that is not in memory, so that all of them are brought in together.
 Result<void> Index::collect(const Node& node, std::uint64_t from, std::uint64_t count,
                             std::vector<ByteView>& found) {
     for (std::size_t at = 0; at < node.entries.size() && count > 0; ++at) {

@@ -20,11 +20,11 @@ namespace distkv::commands {
 class Index {
 public:
     struct Entry {
-        base::ByteView sort_key;  // Of a child: none of its own is lower, unless it is the first.
+        base::ByteView sort_key;  // For a child: none of its keys is lower, unless it is the first.
         std::uint64_t child = 0;
         std::uint64_t count = 1;
     };
-    struct Node {  // It points into the workspace, until that node is written.
+    struct Node {  // Points into the workspace, and is valid until that node is written.
         std::uint8_t height = 0;
         std::uint64_t last_number = 0;
         std::vector<Entry> entries;
@@ -41,12 +41,12 @@ public:
 
     // Returns how many sort keys are lower.
     base::Result<std::uint64_t> rank(base::ByteView sort_key);
-    // Returns the sort keys of these ranks, which must exist. They hold until the next change.
+    // Returns the sort keys of these ranks, which must exist. Valid until the next change.
     base::Result<std::vector<base::ByteView>> range(std::uint64_t from, std::uint64_t count);
 
     struct Leaf {
         std::uint64_t number = kRoot;
-        std::uint64_t end = 0;  // The rank behind its last sort key.
+        std::uint64_t end = 0;  // The rank after its last sort key.
     };
     // Returns the leaf that holds this rank, which must exist.
     base::Result<Leaf> leaf_at(std::uint64_t rank);

@@ -1,4 +1,4 @@
-// What can be asked of a key of any type: TYPE with PEXPIRETIME, DEL; and GETDEL.
+// Actions on a key of any type: TYPE with PEXPIRETIME, and DEL. Also GETDEL.
 #include <algorithm>
 
 #include "commands/step.h"

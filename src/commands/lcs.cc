@@ -13,7 +13,7 @@ namespace {
 
 // Time and memory grow with the product of the lengths: some 50 ms and 32 MiB at this limit.
 constexpr std::uint64_t kPairsMax = std::uint64_t{4096} * 4096;
-constexpr std::uint64_t kPairsOfElement = 256;  // They take about as long as one element.
+constexpr std::uint64_t kPairsOfElement = 256;  // So many take about as long as one element.
 using Length = std::uint16_t;
 static_assert(kPairsMax < std::uint64_t{UINT16_MAX} * UINT16_MAX, "the shorter length fits");
 
@@ -59,7 +59,7 @@ struct Common {
 
 Common common_of(ByteView one, ByteView other) {
     std::vector<Length> table(one.size() * other.size());
-    // Of the subsequence that the first i bytes of one and the first k of the other share.
+    // The length of the LCS of the first i bytes of `one` and the first k of `other`.
     const auto length = [&](std::size_t i, std::size_t k) {
         return i == 0 || k == 0 ? Length{0} : table[((i - 1) * other.size()) + k - 1];
     };

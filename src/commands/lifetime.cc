@@ -26,8 +26,8 @@ Result<Lifetime> lifetime(Lifetime::Kind kind, Unit unit, ByteView amount, ByteV
     if (unit == Unit::kSeconds && __builtin_mul_overflow(ms, std::int64_t{1000}, &ms)) {
         return invalid_in(command);
     }
-    // The leader adds the time that it is, and nobody can tell it which command this was. What is
-    // refused here beyond what Redis refuses lies 292 million years ahead.
+    // The leader adds the current time, but could not name the command in an error, so check here.
+    // What this refuses and Redis accepts lies 292 million years ahead.
     constexpr auto kNowMsMax = static_cast<std::int64_t>(time::Hlc::kMicrosMax / 1000);
     if (kind == Lifetime::Kind::kFor && ms > std::numeric_limits<std::int64_t>::max() - kNowMsMax) {
         return invalid_in(command);

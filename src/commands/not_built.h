@@ -5,7 +5,7 @@
 
 namespace distkv::commands {
 
-// Takes a name in small letters, such as "move" or "client|reply".
+// Takes a name in lower case, such as "move" or "client|reply".
 bool is_not_built(base::ByteView name);
 
 }  // namespace distkv::commands

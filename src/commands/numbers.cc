@@ -26,7 +26,7 @@ StepResult write(const model::Increment& action, const Sight& sight, const crdt:
     return Step{.answer = done->reply, .effects = std::move(done->effects)};
 }
 
-// These do not: of two sums the last stays, as of two texts that were set.
+// Real increments do not add up: the last of two sums wins, as with two SETs.
 StepResult write(const model::IncrementReal& action, const Sight& sight,
                  const crdt::Writer& writer) {
     if (!sight.readable()) {

@@ -13,7 +13,7 @@ using crdt::Type;
 
 namespace {
 
-// Returns the type of the key. If it is missing, the command is answered.
+// Returns the type of the key. If the key is missing, this also writes the reply.
 Result<Type> type_or_say_null(Invocation& call) {
     const Type type = TRY(call.keys.type_of(call.words[2]));
     if (type == Type::kNone) {
@@ -67,7 +67,7 @@ Result<std::uint64_t> bytes_of(Workspace& keys, ByteView key, Type type, std::ui
     Collection collection = TRY(Collection::open(keys, key, type));
     samples = std::min(samples, collection.size());
     std::uint64_t sampled = 0;
-    // The first elements of a stream are no entries. An element stands in the index too.
+    // Samples the end: a stream's first elements are no entries. Each element is in the index too.
     for (const Item& item : TRY(collection.items(collection.size() - samples, samples))) {
         sampled += of_cell + (2 * item.element.size()) + item.value.size();
     }

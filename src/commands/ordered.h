@@ -61,7 +61,7 @@ std::uint64_t magnitude_of(std::int64_t number);
 
 struct Popped {
     base::ByteView key;
-    std::vector<Item> items;  // None: there was nothing to pop.
+    std::vector<Item> items;  // Empty if there was nothing to pop.
 };
 
 // One of the two types, with the words that Redis has for it.
@@ -74,7 +74,7 @@ struct Ordered {
     base::Result<Collection> open(Invocation& call, base::ByteView key) const;
     [[nodiscard]] base::Result<End> end_in(base::ByteView word) const;
 
-    // Notifies of the event, and of the key's end if that was its last element.
+    // Notifies of the event, and of the key's deletion if that was its last element.
     base::Result<void> notify_of_removal(Invocation& call, base::ByteView event,
                                          base::ByteView key) const;
     // Removing all elements deletes the key, which costs the same whatever its size.

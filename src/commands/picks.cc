@@ -62,7 +62,7 @@ Result<std::vector<Bytes>> pick(Invocation& call, crdt::Type type, std::int64_t 
     std::size_t bytes = 0;
     for (const std::uint64_t rank :
          (count < 0 ? any_ranks : different_ranks)(keys.rng(), collection, wanted)) {
-        // A missing node spoils the workspace. Going on brings the others in with it.
+        // A missing node spoils the workspace. Continue, so that the others are brought in with it.
         const auto sort_keys = index.range(rank, 1);
         if (sort_keys) {
             bytes += picked.emplace_back(element_of(type, sort_keys->front())).size();

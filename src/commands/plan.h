@@ -1,5 +1,5 @@
-// A command that is nothing but operations on keys: which, and how their answers are said. It can
-// be executed alone, or after others in a transaction; what it says is the same.
+// A plan is a command that consists only of operations on keys, and of a way to turn their answers
+// into a reply. It gives the same reply alone, or after others in a transaction.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ struct Plan {
     // Each operation may be in a partition of its own, and take effect on its own.
     bool is_split = false;
 
-    // For the next command, in the room of the last.
+    // Empties the plan for the next command, and keeps its memory.
     void clear() {
         ops.clear();
         say = nullptr;
@@ -35,10 +35,10 @@ struct Plan {
     [[nodiscard]] bool writes() const;
 };
 
-// kInvalid: what is wrong with the words, as the client is told.
+// kInvalid tells the client what is wrong with the words.
 using MakePlan = base::Result<void> (*)(wire::RespArguments words, Plan& plan);
 
-// How answers are said. An operation that was refused says why.
+// These turn answers into a reply. An operation that was refused gives its error.
 namespace say {
 void value(const Answers& answers, wire::RespWriter& out);        // bulk or null
 void number(const Answers& answers, wire::RespWriter& out);       // integer
@@ -50,7 +50,7 @@ void existing(const Answers& answers, wire::RespWriter& out);     // how many th
 void values(const Answers& answers, wire::RespWriter& out);       // array; null: no string
 void encoded(const Answers& answers, wire::RespWriter& out);      // of a Call
 void type(const Answers& answers, wire::RespWriter& out);
-// Of the expiry: -1 when there is none, -2 when there is no key.
+// These report the expiry: -1 when there is none, -2 when there is no key.
 void seconds_left(const Answers& answers, wire::RespWriter& out);
 void second_of_end(const Answers& answers, wire::RespWriter& out);
 void milli_of_end(const Answers& answers, wire::RespWriter& out);

@@ -47,8 +47,7 @@ Result<void> set_for(Words words, Unit unit, base::ByteView command, Plan& plan)
     return {};
 }
 
-// GETEX with a time that cannot be: Redis looks at the key first, and of a missing one it does not
-// mind.
+// GETEX with an invalid time. Redis looks at the key first, and accepts it if the key is missing.
 template <bool IsNumber>
 void wrong_time_if_there(const Answers& answers, wire::RespWriter& out) {
     const auto* value = std::get_if<model::MaybeBytes>(&answers.of.front().answer);

@@ -1,4 +1,4 @@
-// Commands on strings, SET and GETEX apart.
+// Commands on strings, other than SET and GETEX.
 #include <limits>
 
 #include "base/limits.h"
@@ -42,7 +42,7 @@ Result<void> mset(Words words, Plan& plan) {
         return refuse("ERR wrong number of arguments for 'mset' command");
     }
     for (std::size_t i = 1; i < words.size(); i += 2) {
-        // Known before anything is set; otherwise the others would be.
+        // Checked before anything is set; otherwise the other keys would be set.
         if (words[i + 1].size() > base::limits::kValueBytesMax) {
             return refuse("ERR string exceeds maximum allowed size (proto-max-bulk-len)");
         }

@@ -23,7 +23,7 @@ bool starts_as_hex(base::ByteView digits) {
     return digits.starts_with("0x") || digits.starts_with("0X");
 }
 
-// What from_chars reads of a text that has no sign.
+// Parses a text that has no sign, with from_chars.
 std::optional<long double> parse_magnitude(base::ByteView digits) {
     auto format = std::chars_format::general;
     if (starts_as_hex(digits)) {

@@ -1,8 +1,8 @@
 // Numbers as INCRBYFLOAT reads and writes them.
 //
-// In long doubles, as Redis has them: clients compare what they get digit by digit, and decimal
-// arithmetic would be right where Redis is not. It need not be the same on all machines: the leader
-// alone adds, and what it replicates is the text of the sum. Nothing of it depends on a locale.
+// They are long doubles, as in Redis: clients compare replies digit by digit, and decimal
+// arithmetic would differ where Redis is inexact. The result may differ between machines: only the
+// leader adds, and it replicates the text of the sum. Nothing depends on a locale.
 #pragma once
 
 #include <optional>
@@ -11,12 +11,12 @@
 
 namespace distkv::commands {
 
-// What strtold reads, without blanks before or behind: "1", "+.5e3", "0x1p-2", "inf". Nothing: it
-// is no number, or too large or too small to be one. (Redis takes numbers between 1e-4950 and
+// Parses what strtold does, without surrounding blanks: "1", "+.5e3", "0x1p-2", "inf". Returns
+// nullopt if the text is no number, or is out of range. (Redis takes numbers between 1e-4950 and
 // 3e-4932, which it then prints as 0.)
 std::optional<long double> parse_real(base::ByteView text);
 
-// At most 17 digits behind the point, no exponent, no zeros at the end. The number is finite.
+// Prints at most 17 decimals, with no exponent and no trailing zeros. The number must be finite.
 base::Bytes print_real(long double number);
 
 }  // namespace distkv::commands

@@ -46,7 +46,7 @@ base::ByteView type_name(std::uint8_t type) {
 namespace say {
 namespace {
 
-// Says the first error among the answers, if there is one.
+// Writes the first error among the answers, if there is one.
 bool said_error(const Answers& answers, RespWriter& out) {
     for (const OpReply& reply : answers.of) {
         if (const auto* error = std::get_if<base::Error>(&reply.answer)) {
@@ -73,7 +73,7 @@ void bulk_or_null(const MaybeBytes& bytes, RespWriter& out) {
     }
 }
 
-// `of` the moment of the end, in milliseconds.
+// Replies with `of` applied to the expiry time in milliseconds.
 template <class Of>
 void about_end(const Answers& answers, RespWriter& out, Of of) {
     if (said_error(answers, out)) {
@@ -163,7 +163,7 @@ void values(const Answers& answers, RespWriter& out) {
     out.array(answers.of.size());
     for (const OpReply& reply : answers.of) {
         if (std::holds_alternative<base::Error>(reply.answer)) {
-            out.null();  // As Redis: MGET takes a key of another type for none.
+            out.null();  // As in Redis, MGET treats a key of another type as missing.
         } else {
             bulk_or_null(as<MaybeBytes>(reply), out);
         }

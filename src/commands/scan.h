@@ -22,11 +22,11 @@ namespace distkv::commands {
 base::Result<std::uint64_t> cursor_in(base::ByteView word);
 
 struct ScanOptions {
-    std::optional<std::size_t> count;  // Cut to what a page may hold.
+    std::optional<std::size_t> count;  // Capped at what a page may hold.
     std::optional<base::ByteView> pattern;
-    std::optional<std::string> type;  // In small letters.
+    std::optional<std::string> type;  // In lower case.
 };
-// Reads the words behind the cursor. Only the scan of a keyspace takes TYPE.
+// Reads the words after the cursor. Only the scan of a keyspace takes TYPE.
 base::Result<ScanOptions> scan_options_in(wire::RespArguments words, bool takes_type);
 
 // Answers "HSCAN key cursor ...", or the same of SSCAN or ZSCAN.

@@ -22,7 +22,7 @@ struct Adding {
     bool only_greater = false;
     bool only_less = false;
     bool counts_changed = false;
-    bool increments = false;  // Of one member.
+    bool increments = false;  // Allows only one member.
 };
 // Adds to the key of the command, and answers as ZADD does.
 base::Result<void> add_members(Invocation& call, const Adding& how, std::span<const Item> members);

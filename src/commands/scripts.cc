@@ -17,8 +17,8 @@ namespace {
 
 constexpr KeyWords kScriptKeys{.find = keys_counted_by_second};
 
-// A run that has missed a part is lost. It still goes on for so many commands, to find what else is
-// missing. Otherwise a loop over 1,000 keys on the disk would run 1,000 times.
+// A run that has missed a part will be thrown away. It still continues for this many commands, to
+// find what else is missing. Otherwise a loop over 1,000 keys on the disk would run 1,000 times.
 constexpr int kLostCommandsMax = 5000;
 
 class ScriptCommands final : public lua::Commands {
@@ -81,7 +81,7 @@ private:
     int lost_ = 0;
 };
 
-// An error that the script raises is its reply, and its writes stay. A passed bound spoils the
+// An error that the script raises is its reply, and its writes stay. An exceeded bound spoils the
 // workspace.
 template <bool kIsFunction, bool kMayWrite>
 Result<void> run_script(Invocation& call) {
@@ -120,7 +120,7 @@ Result<void> script_time(Invocation& call) {
     return {};
 }
 
-// For clients, rows of the gateway take the place of all these.
+// For clients, rows of the gateway replace all these.
 // clang-format off: a table is read by its columns.
 constexpr Command kScriptCommands[] = {
     {"echo", 2, kFast, kNoKeys, "connection", "1.0.0",

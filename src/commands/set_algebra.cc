@@ -70,7 +70,7 @@ Result<Members> intersection_of(Workspace& keys, wire::RespArguments names) {
     return part_of_intersection(keys, names, UINT64_MAX);
 }
 
-// The batches double, so that a walk through keys on disk is begun anew only a few times.
+// The batches double, so that a walk through keys on disk restarts only a few times.
 Result<Members> part_of_intersection(Workspace& keys, wire::RespArguments names,
                                      std::uint64_t most) {
     std::vector<Collection> sets = TRY(open_sets(keys, names));

@@ -1,4 +1,4 @@
-// What people see of a key at one moment. Asked for once a command: it means decoding a header.
+// What clients see of a key at one moment. Make it once per command: it has to decode a header.
 #pragma once
 
 #include "crdt/header.h"
@@ -11,15 +11,15 @@ struct Sight {
     const crdt::KeyState& state;
     time::Hlc now;
     crdt::Header header;
-    crdt::Type type = crdt::Type::kNone;  // None: there is no such key.
+    crdt::Type type = crdt::Type::kNone;  // kNone if there is no such key.
 
     [[nodiscard]] bool exists() const { return type != crdt::Type::kNone; }
-    // What may be read as a string: it is one, or there is nothing.
+    // Whether it may be read as a string: it is one, or it is missing.
     [[nodiscard]] bool readable() const { return !exists() || type == crdt::Type::kString; }
 
     [[nodiscard]] std::uint64_t now_ms() const { return now.micros() / 1000; }
 
-    // Of a string; nothing: there is no such key.
+    // Returns the value of a string; nullopt if there is no such key.
     [[nodiscard]] model::MaybeBytes text() const;
 
     [[nodiscard]] model::Version version() const;

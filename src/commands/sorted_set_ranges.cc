@@ -23,8 +23,8 @@ constexpr double kInfinity = std::numeric_limits<double>::infinity();
 
 // A place between members, where a range begins or ends.
 struct Cut {
-    std::optional<End> end;  // Before or behind all members.
-    double score = 0;        // Else before the first that has at least this score,
+    std::optional<End> end;  // Set for a cut before or after all members.
+    double score = 0;        // Else it is before the first with at least this score,
     base::Bytes name;        // or this name.
 };
 
@@ -94,7 +94,7 @@ Result<Selection> select(Invocation& call, RespArguments words, By by, End from 
 }
 
 struct Query {
-    std::optional<By> by;  // These two are not set while an option may still say them.
+    std::optional<By> by;  // These two stay unset while an option may still set them.
     std::optional<End> from;
     bool stores = false;
     bool with_scores = false;

@@ -24,12 +24,12 @@ public:
     // Returns the cells of one element: what was set under that tag, and what was added.
     virtual base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
                                                  base::ByteView element) = 0;
-    // A short way: returns the element's value if that is in memory, and is its only cell.
+    // Fast path: returns the element's value if that is in memory, and is its only cell.
     virtual std::optional<base::Bytes> lone_value(const model::KeyName& /*name*/, crdt::Tag /*tag*/,
                                                   base::ByteView /*element*/) {
         return std::nullopt;
     }
-    // For scripts. The longer it lives, the fewer are compiled again.
+    // The longer the interpreter lives, the fewer scripts are compiled again.
     virtual lua::Interpreter& interpreter() = 0;
 };
 

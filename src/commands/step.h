@@ -39,7 +39,7 @@ Answer read(const model::GetRange& action, const Sight& sight);
 Answer read(const model::Look& action, const Sight& sight);
 Answer read(const model::GetTimeLeft& action, const Sight& sight);
 
-// Writing, by a writer at whose time the sight was taken. An error is one that no client made.
+// Writing. The sight was taken at the writer's time. A returned error is never a client's mistake.
 using StepResult = base::Result<Step>;
 StepResult write(const model::Set& action, const Sight& sight, const crdt::Writer& writer);
 StepResult write(const model::Append& action, const Sight& sight, const crdt::Writer& writer);
@@ -53,11 +53,11 @@ StepResult write(const model::Remove& action, const Sight& sight, const crdt::Wr
 StepResult write(const model::Expire& action, const Sight& sight, const crdt::Writer& writer);
 StepResult write(const model::Reap& action, const Sight& sight, const crdt::Writer& writer);
 
-// The moment that a lifetime (kFor, kUntil) means, in milliseconds since 1970: 0 for all before
-// that. Nothing: it is beyond what can be said, which Redis calls an invalid expire time.
+// Returns the moment that a lifetime (kFor, kUntil) means, in milliseconds since 1970, or 0 if it
+// is earlier. Returns nullopt on overflow, which Redis calls an invalid expire time.
 std::optional<std::uint64_t> moment_of(const model::Lifetime& lifetime, std::uint64_t now_ms);
 
-// The moment is now or has passed.
+// Whether the moment is now or has passed.
 inline bool has_come(std::uint64_t moment_ms, const Sight& sight) {
     return moment_ms <= sight.now_ms();
 }

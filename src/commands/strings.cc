@@ -1,5 +1,4 @@
-// SET, GET, GETEX's and GETDEL's relatives that only look at the text: APPEND, SETRANGE, GETRANGE,
-// STRLEN.
+// Actions on the text of a string: SET, GET, APPEND, SETRANGE, GETRANGE, STRLEN.
 #include <algorithm>
 
 #include "base/limits.h"
@@ -69,7 +68,7 @@ bool holds(const model::Set& action, const Sight& sight, const MaybeBytes& old) 
     return true;
 }
 
-// What it becomes after an APPEND or a SETRANGE: its lifetime stays.
+// Writes the new text after an APPEND or a SETRANGE. The key keeps its lifetime.
 StepResult written(Bytes text, const Sight& sight, const crdt::Writer& writer) {
     const auto length = static_cast<std::int64_t>(text.size());
     auto done = TRY(crdt::string_set(sight.state, std::move(text), {.keeps_ttl = true}, writer));

@@ -70,7 +70,7 @@ Result<void> sweep_last_node(Workspace& keys, OpenKey& key, Debris& debris, std:
             continue;
         }
         bytes += kSweptBytesOfElement + key.name.key.size() + entry.sort_key.size();
-        // A missing one spoils the workspace. Going on brings the others in with it.
+        // A missing one spoils the workspace. Continue, so that the others are brought in with it.
         if (const auto part =
                 keys.part(key, crdt::tag_of(type), element_of(type, entry.sort_key))) {
             TRY(sweep_element(keys, key, **part));

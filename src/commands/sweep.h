@@ -1,4 +1,4 @@
-// Gives back the room of deleted collections. Deleting a key writes one cell that hides all its
+// Frees the space of deleted collections. Deleting a key writes one cell that hides all its
 // elements. A sweep then removes them along the old index: a small collection at once, a large one
 // in further requests (model::Reap). The key's *debris* cell names the nodes that are left.
 //
@@ -11,8 +11,8 @@
 
 namespace distkv::commands {
 
-// `deleted` is the type of the collection that has just gone, if any. `bytes` is what the request
-// has swept so far; the sweep stops when that is much.
+// `deleted` is the type of the collection that was just deleted, if any. `bytes` is what the
+// request has swept so far; the sweep stops when that reaches a limit.
 base::Result<void> sweep(Workspace& keys, OpenKey& key, crdt::Type deleted, std::size_t& bytes);
 
 // Removes the element if it belongs to a deleted collection.

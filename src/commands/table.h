@@ -24,7 +24,7 @@ struct Invocation {
     Workspace& keys;
     wire::RespArguments words;
     wire::RespWriter& out;
-    // A blocking command that finds nothing sets it, and answers as after its timeout.
+    // A blocking command that finds nothing sets this, and replies as if it had timed out.
     std::optional<Wait> wait = {};
 };
 // Writes one reply, or returns kInvalid with Redis's text before it has changed anything. It may be
@@ -40,7 +40,7 @@ inline constexpr unsigned kReadonly = 2;
 inline constexpr unsigned kDenyOom = 4;  // It may need room.
 inline constexpr unsigned kFast = 8;
 inline constexpr unsigned kNoMulti = 16;       // Refused inside of a transaction.
-inline constexpr unsigned kEndsOrSteers = 32;  // Done at once inside of a transaction.
+inline constexpr unsigned kEndsOrSteers = 32;  // Executed at once inside a transaction.
 inline constexpr unsigned kAdmin = 64;
 inline constexpr unsigned kBlocking = 128;
 inline constexpr unsigned kNoScript = 256;
@@ -71,12 +71,12 @@ wire::RespArguments keys_counted_by_second(wire::RespArguments words);
 
 template <class How>
 struct Row {
-    base::ByteView name;  // In small letters.
-    int arity;            // Of all words; negative: at least so many.
+    base::ByteView name;  // In lower case.
+    int arity;            // Counts all words; negative means at least that many.
     unsigned flags;
     KeyWords keys;
     base::ByteView group;  // As Redis's documentation groups commands.
-    base::ByteView since;  // Of Redis.
+    base::ByteView since;  // The version of Redis that added it.
     base::ByteView summary;
     How how;
 
@@ -89,7 +89,7 @@ using Command = Row<std::variant<Container, MakePlan, Run>>;
 
 inline constexpr std::size_t kNameBytesMax = 32;
 
-// Rows in the order of their names, and a hash table that finds them in any case.
+// Rows in the order of their names, and a hash table that finds them, ignoring case.
 template <class Each>
 class Table {
 public:
@@ -134,7 +134,7 @@ const Table<Command>& table();
 const Command* row_for(wire::RespArguments words);
 std::unexpected<base::Error> wrong_arity(base::ByteView name);
 
-// The operation that runs these words at the partition of their first key.
+// Returns the operation that runs these words at the partition of their first key.
 model::Op call_of(wire::RespArguments words, unsigned flags, const KeyWords& keys,
                   wire::RespVersion version);
 

@@ -11,7 +11,7 @@ namespace distkv::commands {
 struct WholeValue {
     crdt::Type type = crdt::Type::kNone;
     base::Bytes bytes;  // The text of a string, or the encoded crdt::Sketch of a HyperLogLog.
-    // Of a collection. A list gets new positions when it is written, so its elements do not matter.
+    // The items of a collection. A list's `element`s do not matter: it gets new positions.
     std::vector<Item> items;
 };
 

@@ -16,7 +16,7 @@ char lower(char letter) {
     return letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;
 }
 
-// What the front of a pattern says about one byte, and how long it is.
+// Whether the first piece of a pattern matches one byte, and how long that piece is.
 struct Piece {
     bool fits = false;
     std::size_t length = 1;
@@ -98,8 +98,8 @@ std::string quoted(ByteView word) {
     return "'" + std::string(word.substr(0, kShownMax)) + "'";
 }
 
-// A star is first taken to stand for nothing; when what follows it does not fit, for one byte more.
-// Only the last star has to be gone back to: whatever an earlier one could take, it can take too.
+// A star first matches nothing, and one byte more each time the rest does not fit. Only the last
+// star needs backtracking: it can take whatever an earlier one could.
 bool matches(ByteView pattern, ByteView text) {
     std::optional<std::pair<ByteView, ByteView>> star;
     for (;;) {

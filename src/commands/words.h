@@ -1,4 +1,4 @@
-// What the words of a command say: numbers, options, patterns. As strict as Redis.
+// Parses the words of a command: numbers, options, patterns. As strict as Redis.
 #pragma once
 
 #include <cstdint>
@@ -17,15 +17,15 @@ inline std::unexpected<base::Error> refuse(base::ByteView text) {
     return base::fail(base::Errc::kInvalid, std::string(text));
 }
 
-// In any case: `word` as a client wrote it, `name` in capitals.
+// Compares, ignoring case. `word` is as the client wrote it; `name` must be in capitals.
 bool says(base::ByteView word, base::ByteView name);
 std::string lower_case(base::ByteView word);
 std::string upper_case(base::ByteView word);
 
-// The only form of a number: no plus, no blanks, no leading zeros.
+// Accepts only the canonical form: no plus, no blanks, no leading zeros.
 base::Result<std::int64_t> integer_in(base::ByteView word);
 
-// What a client wrote, as it may stand in an error: not too long.
+// Quotes a client's word for an error message, cut short if it is long.
 std::string quoted(base::ByteView word);
 
 // Glob: * ? [abc] [^a-z] \x, as KEYS and SCAN take it. Takes time proportional to the product of

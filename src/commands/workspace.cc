@@ -264,7 +264,7 @@ Result<Written> Workspace::finish() {
         }
         if (key.header.any_setting_lives &&
             crdt::type_at(key.core, key.header, {}) == crdt::Type::kNone) {
-            TRY(merge(key, crdt::clear_key(key.core, next_writer())));  // Its last element went.
+            TRY(merge(key, crdt::clear_key(key.core, next_writer())));  // Its last element is gone.
         }
         storage::KeyChange change{.name = key.name};
         change.effects.reserve(
@@ -307,7 +307,7 @@ Result<OpReply> Workspace::evaluate(ByteView name, const model::Action& action) 
     }
     Evaluated done = TRY(commands::evaluate(action, key.core, next_writer()));
     if (std::holds_alternative<model::Reap>(action)) {
-        const time::Hlc written = version_of(key.core, {}).hlc;  // Whoever reaps is no client.
+        const time::Hlc written = version_of(key.core, {}).hlc;  // Reaping is no client's write.
         TRY(merge(key, std::move(done.effects)));
         TRY(sweep(*this, key, crdt::Type::kNone, swept_bytes_));
         key.written = written;

@@ -30,19 +30,19 @@ struct Part {
 struct OpenKey {
     model::KeyName name;
     crdt::KeyState core;
-    crdt::Header header;  // Of the core.
+    crdt::Header header;  // Decoded from the core.
     std::map<std::pair<crdt::Tag, base::Bytes>, Part> parts;
     crdt::Summary stored;       // The summary after the changes that were noted so far.
     bool had_elements = false;  // The source may have some.
     bool changed = false;
-    time::Hlc written;  // When a client changed it last.
+    time::Hlc written;  // When a client last changed it.
 };
 
 struct Written {
     storage::ChangeSet changes;
     std::vector<crdt::Summary> summaries;  // What each change that has a summary replaces.
     struct Increment {
-        std::size_t place = 0;  // Of the change.
+        std::size_t place = 0;  // Index into the changes.
         std::int64_t by = 0;
         std::int64_t sum = 0;
     };
@@ -56,18 +56,18 @@ public:
 
     // ---- For the owner
 
-    // Keys live and die by `now`. Writes are stamped from `first` upwards, which is above all of
-    // `seen`; without it the workspace only reads.
+    // Expiry is judged as of `now`. Writes are stamped from `first` upwards, which must be above
+    // all of `seen`. Without `first` the workspace only reads.
     void begin(time::Hlc now, model::Dot first = {}, model::VersionVector seen = {});
 
-    // The letters of notify-keyspace-events. They must stay where they are.
+    // The letters of notify-keyspace-events. They are not copied, and must stay valid.
     void set_notified(base::ByteView kinds) { notified_ = kinds; }
 
-    // What a client did wrong is in the reply. An error means that the workspace is spoiled.
+    // A client's mistake is in the reply. An error means that the workspace is spoiled.
     base::Result<model::OpReply> run(const model::Op& op);
 
     // Give all attempts of a request the same seed. Otherwise each draws other elements, and finds
-    // those missing from memory in turn. Without a seed, the time is taken.
+    // those missing from memory in turn. Without a seed, the time is used.
     void set_seed(std::uint64_t seed) { seed_ = seed; }
 
     [[nodiscard]] bool has_changes() const { return steps_ > 0; }
@@ -79,7 +79,7 @@ public:
 
     // Runs any row whose arity fits. An error leaves a part of a reply in `call.out`.
     base::Result<void> run(const Command& command, Invocation& call);
-    // Does an action other than a Call. An error in its answer is returned as kInvalid.
+    // Runs an action other than a Call. An error in its answer is returned as kInvalid.
     base::Result<model::OpReply> act(base::ByteView key, const model::Action& action);
 
     base::Result<OpenKey*> open(base::ByteView key);
@@ -136,7 +136,7 @@ private:
     std::optional<base::Rng> rng_;
     std::optional<std::uint64_t> seed_;
     lua::Spent spent_by_scripts_;
-    std::uint64_t steps_ = 0;  // That wrote something.
+    std::uint64_t steps_ = 0;  // Counts the steps that wrote something.
     std::uint64_t walked_ = 0;
     std::size_t read_bytes_ = 0;
     std::size_t bytes_ = 0;  // About what the changes take in an entry.

@@ -36,7 +36,7 @@ struct EntryId {
 inline constexpr EntryId kLowestId{};
 inline constexpr EntryId kHighestId{UINT64_MAX, UINT64_MAX};
 
-// Both ends belong to it.
+// Both ends are included.
 struct IdRange {
     EntryId first = kLowestId;
     EntryId last = kHighestId;
@@ -44,7 +44,7 @@ struct IdRange {
 
 struct StreamEntry {
     EntryId id;
-    model::MaybeBytes stored;  // Nothing: it was deleted.
+    model::MaybeBytes stored;  // nullopt if it was deleted.
 };
 
 struct StreamFacts {
@@ -56,7 +56,7 @@ struct StreamFacts {
 // For all that is stored in a stream. Each value begins with the version byte.
 std::unexpected<base::Error> damaged_stream();
 base::Encoder begin_stream_value();
-// Reads a value. After a mistake it returns zeros, and finish() says so.
+// Decodes a value. After an error it returns zeros, and finish() reports the error.
 class StreamValue {
 public:
     explicit StreamValue(base::ByteView stored);
@@ -78,14 +78,14 @@ private:
 base::Result<EntryId> id_at_end_of(base::ByteView element);
 base::Result<std::vector<base::ByteView>> fields_and_values_in(base::ByteView stored);
 
-// It holds no state, as a collection does not.
+// Like a Collection, it holds no state.
 class XStream {
 public:
     static base::Result<XStream> open(Workspace& keys, base::ByteView key);
 
     [[nodiscard]] bool exists() const { return !all_.empty(); }
     [[nodiscard]] Collection& all() { return all_; }
-    // Return where the elements are that begin so; and those that go on with an id of that range.
+    // Return the ranks of elements with that prefix; and of those where an id in the range follows.
     base::Result<Ranks> ranks_of(base::ByteView prefix);
     base::Result<Ranks> ranks_of(const base::Bytes& prefix, IdRange range);
 
@@ -101,7 +101,7 @@ public:
     base::Result<StreamEntry> read(EntryId id);
     void want(EntryId id);
 
-    // The id is above the last one.
+    // The id must be above the last one.
     base::Result<void> add(EntryId id, wire::RespArguments fields_and_values);
     // The caller counts it in the facts. Returns whether it was there.
     base::Result<bool> remove(EntryId id);

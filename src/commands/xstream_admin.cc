@@ -152,7 +152,7 @@ Result<XStream> open_for_xinfo(Invocation& call) {
     return stream.exists() ? Result<XStream>(stream) : refuse(kNoSuchStream);
 }
 
-// Three fields.
+// Writes three fields.
 Result<void> say_progress(RespWriter& out, StreamGroup& group, const StreamHistory& history) {
     const GroupFacts facts = TRY(group.facts()).value_or(GroupFacts{});
     say_text(out, "last-delivered-id", facts.last_id.text());
@@ -189,7 +189,7 @@ Result<void> xinfo_consumers(Invocation& call) {
     return {};
 }
 
-// Two fields.
+// Writes two fields.
 Result<void> say_pending(RespWriter& out, StreamGroup& group, Ranks ranks, std::uint64_t most,
                          bool with_consumers) {
     const std::vector<PendingEntry> pending = TRY(group.read(ranks.first(most)));
@@ -208,7 +208,7 @@ Result<void> say_pending(RespWriter& out, StreamGroup& group, Ranks ranks, std::
     return {};
 }
 
-// Two fields. No list of entries is longer than `most`.
+// Writes two fields. No list of entries is longer than `most`.
 Result<void> say_contents(RespWriter& out, XStream& stream, const StreamHistory& history,
                           std::uint64_t most) {
     out.bulk("entries");

@@ -14,8 +14,8 @@ using namespace flag;
 
 namespace {
 
-// New entries that one XREADGROUP delivers of a stream. Without this bound, a group that is far
-// behind and names no COUNT would be refused for ever.
+// The most new entries that one XREADGROUP delivers per stream. Without this bound, a group that is
+// far behind and names no COUNT would be refused for ever.
 constexpr std::uint64_t kDeliveredMax = 1000;
 
 struct OpenGroup {
@@ -219,7 +219,7 @@ Result<void> xpending(Invocation& call) {
 
 // ---- Claiming
 
-// XCLAIM and XAUTOCLAIM: what is asked for, and what came of it.
+// XCLAIM and XAUTOCLAIM: the options, and the result.
 struct Claim {
     ByteView consumer;
     std::int64_t idle_ms_min = 0;

@@ -16,7 +16,7 @@ namespace {
 
 // With `~`, entries go a hundred at a time: they share the nodes of the index that are written.
 constexpr std::uint64_t kTrimmedTogether = 100;
-// One command takes no more, so that it is short. Each removal repeats the key in the log.
+// One command trims no more than this, to stay short. Each removal repeats the key in the log.
 constexpr std::uint64_t kTrimmedMax = 1000;
 constexpr std::uint64_t kTrimmedKeyBytesMax = std::uint64_t{1} << 20;
 
@@ -111,7 +111,7 @@ Result<std::int64_t> trim(Invocation& call, XStream& stream, const Trimming& tri
     return std::ssize(ids);
 }
 
-// What XADD is told of the id: "*", "5-*" or "5-1".
+// The id as XADD is given it: "*", "5-*" or "5-1".
 struct WantedId {
     std::optional<std::uint64_t> ms;
     std::optional<std::uint64_t> sequence;
@@ -221,7 +221,7 @@ Result<void> xdel(Invocation& call) {
 
 struct IdSetting {
     EntryId last_id;
-    EntryId deleted_id_max;  // The lowest id: it stays as it is.
+    EntryId deleted_id_max;  // kLowestId leaves it unchanged.
     std::optional<std::uint64_t> added;
 };
 

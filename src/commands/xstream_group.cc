@@ -16,7 +16,7 @@ constexpr char kGroup = 'g';
 constexpr char kOwned = 'o';
 constexpr char kPending = 'p';
 
-// Two names and an id are one element.
+// Two names and an id must fit into one element.
 constexpr std::size_t kNameOfReaderBytesMax = base::limits::kElementBytesMax / 4;
 
 }  // namespace
@@ -47,7 +47,7 @@ bool StreamHistory::has_gap_from(EntryId id) const {
     return length > 0 && facts.deleted_id_max >= std::max(first_id, id);
 }
 
-// It is known only at the two ends of the stream.
+// The count is known only at the two ends of the stream.
 std::optional<std::uint64_t> StreamHistory::added_up_to(EntryId id) const {
     if (added() == 0 || id == facts.last_id || (length == 0 && id < facts.last_id)) {
         return added();

@@ -31,12 +31,12 @@ struct PendingEntry {
     std::uint64_t deliveries = 1;
 };
 
-// 0 if that moment is still to come.
+// Returns 0 if that moment is still to come.
 std::int64_t idle_ms(const Workspace& keys, std::uint64_t since_ms);
-// For a group or a consumer that may be made.
+// Checks the name of a group or a consumer that may be created.
 base::Result<void> check_name(base::ByteView name);
 
-// What tells how far a group has read. Deletions among the entries can make that unknown.
+// The facts that tell how far a group has read. Deletions among the entries can make that unknown.
 struct StreamHistory {
     StreamFacts facts;
     std::uint64_t length = 0;
@@ -45,7 +45,7 @@ struct StreamHistory {
     static base::Result<StreamHistory> of(XStream& stream);
 
     [[nodiscard]] std::uint64_t added() const { return facts.removed + length; }
-    // The group is given that entry, which is its next one.
+    // Records that the group was given this entry, which is its next one.
     void advance(GroupFacts& group, EntryId id) const;
     [[nodiscard]] std::optional<std::uint64_t> lag_of(const GroupFacts& group) const;
 
@@ -64,7 +64,7 @@ public:
     [[nodiscard]] const base::Bytes& name() const { return name_; }
     base::Result<std::optional<GroupFacts>> facts();
     base::Result<void> put(const GroupFacts& facts);
-    // With its consumers and pending entries. Returns whether it was there.
+    // Also removes its consumers and pending entries. Returns whether the group existed.
     base::Result<bool> remove();
 
     base::Result<Ranks> consumers();
@@ -81,7 +81,7 @@ public:
     base::Result<std::vector<PendingEntry>> read(Ranks pending);
     base::Result<std::optional<PendingEntry>> read(EntryId id);
     void want(EntryId id);
-    // It is taken from the consumer that had it.
+    // Takes the entry away from the consumer that had it.
     base::Result<void> put(const PendingEntry& entry);
     base::Result<void> remove(const PendingEntry& entry);
 
