@@ -11,7 +11,7 @@ namespace {
 constexpr int kInstructionsAtOnce = 100;
 constexpr std::uint64_t kWorkBetweenChecks = kInstructionsAtOnce;
 constexpr std::uint64_t kWorkOfCall = 4;
-constexpr std::uint64_t kWorkOfBlock = 10;  // It is allocated, marked and freed.
+constexpr std::uint64_t kWorkOfBlock = 10;  // A block is allocated, marked and freed.
 constexpr std::size_t kBytesPerWork = 32;
 
 void note_bound(Run& run, const char* what) {

@@ -31,7 +31,7 @@ struct Width {
         return static_cast<std::int64_t>(read(in) << unused) >> unused;
     }
 
-    // Of 4 or 8 bytes.
+    // The width must be 4 or 8 bytes.
     void append_real(double value, base::Bytes& out) const {
         append(bytes == 4 ? std::bit_cast<std::uint32_t>(static_cast<float>(value))
                           : std::bit_cast<std::uint64_t>(value),

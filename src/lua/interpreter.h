@@ -19,7 +19,7 @@
 
 namespace distkv::lua {
 
-// What a script or a function says about itself. The name at place n stands for bit n.
+// The flags that a script or a function declares. The name at index n stands for bit n.
 inline constexpr std::array<base::ByteView, 5> kFlagNames = {
     "no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"};
 inline constexpr unsigned kNoWrites = 1;
@@ -27,7 +27,7 @@ inline constexpr unsigned kAllowOom = 2;
 // Returns 0 if there is none of that name.
 unsigned flag_named(base::ByteView name);
 
-// For libraries and functions. kInvalid: as Redis says it.
+// Checks the name of a library or a function. kInvalid has Redis's text.
 base::Result<void> check_name(base::ByteView name);
 
 // A function that a library has registered.
@@ -38,15 +38,15 @@ struct Function {
 };
 
 struct Script {
-    base::ByteView sha;       // Of the code. It is trusted: the compiled code is found by it.
+    base::ByteView sha;       // The code's SHA-1. It is trusted: it finds the compiled code.
     base::ByteView code;      // A first line that begins with #! is skipped.
     base::ByteView function;  // If not empty, the code is a library, and this function is called.
     wire::RespArguments keys;
     wire::RespArguments arguments;
-    std::uint64_t seed = 0;  // Of math.random.
+    std::uint64_t seed = 0;  // For math.random.
 };
 
-// What redis.call reaches.
+// The commands that redis.call reaches.
 class Commands {
 public:
     Commands() = default;
@@ -61,13 +61,13 @@ public:
     [[nodiscard]] virtual bool knows(wire::RespArguments words) const = 0;
 };
 
-// What the scripts of one request have taken. They share one bound.
+// The work and time that the scripts of one request have used. They share one bound.
 struct Spent {
     std::uint64_t work = 0;
     time::Duration time{};
 };
 
-// It costs next to nothing until it is used.
+// An interpreter costs almost nothing until it is used.
 class Interpreter {
 public:
     // The clock only ends scripts whose single instructions are slow (state.h).
@@ -78,13 +78,13 @@ public:
     Interpreter& operator=(const Interpreter&) = delete;
 
     // Writes the script's reply, or the error that it raised. Returns an error if `commands` did,
-    // or kInvalid if a bound was passed: then the caller must drop the reply and all writes.
+    // or kInvalid if a bound was exceeded: then the caller must drop the reply and all writes.
     base::Result<void> run(const Script& script, Commands& commands, Spent& spent,
                            wire::RespWriter& out);
 
-    // kInvalid: it does not compile.
+    // Returns kInvalid if the code does not compile.
     base::Result<void> check(base::ByteView code);
-    // Runs the top level of a library. kInvalid: that fails.
+    // Runs the top level of a library. Returns kInvalid if that fails.
     base::Result<std::vector<Function>> functions_of(base::ByteView code);
 
     struct State;

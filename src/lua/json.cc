@@ -11,10 +11,10 @@ namespace distkv::lua {
 
 namespace {
 
-// Also for the holes that an array may have for each of its items.
+// Also bounds the holes that an array may have for each of its items.
 constexpr int kSettingMax = kDepthMax;
 
-// Pops a value. A table that is reached on many paths is written as often.
+// Pops a value, and pays for encoding it. A table that is reached on many paths counts each time.
 void pay_for_value(lua_State* lua, Run& run, int depth) {
     constexpr std::uint64_t kWorkOfValue = 20;
     const bool is_text = lua_type(lua, -1) == LUA_TSTRING;

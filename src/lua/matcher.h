@@ -17,7 +17,7 @@ public:
     // Whether a match begins at that offset, which is at most the size of the text.
     bool matches_at(std::size_t offset);
 
-    // Of the last match.
+    // These describe the last match.
     [[nodiscard]] std::size_t end() const { return end_; }
     [[nodiscard]] base::ByteView matched() const { return text_.substr(begin_, end_ - begin_); }
     [[nodiscard]] int captures() const { return count_; }
@@ -44,7 +44,7 @@ private:
     bool open_capture(std::size_t at, const char* rest);
     bool close_capture(std::size_t at, const char* rest);
 
-    // These match one item, and move behind it.
+    // These match one item, and move past it.
     bool take_special(std::size_t& at, const char*& rest);
     bool take_balanced(std::size_t& at, char opening, char closing);
 

@@ -96,7 +96,7 @@ void append_table(lua_State* lua, Run& run, int depth) {
     }
 }
 
-// Pops it. As in Redis, functions and tables below the sixteenth level become nil.
+// Pops the value. As in Redis, functions and tables below the sixteenth level become nil.
 void append_value(lua_State* lua, Run& run, int depth) {
     constexpr int kLevels = 16;
     spend(lua, run, kWorkOfItem);
@@ -148,7 +148,7 @@ struct Unpacker {
     }
     std::uint64_t take_unsigned(std::size_t bytes) { return Width{bytes}.read(take(bytes)); }
 
-    // The count is a stranger's word, so the table grows as items come.
+    // The count is untrusted, so the table grows only as items come.
     void push_table(std::uint64_t count, bool is_map) {
         if (++depth > kDepthMax) {
             luaL_error(lua, "The input is nested too deeply.");

@@ -19,7 +19,7 @@ int push_error(lua_State* lua, ByteView text) {
     return 1;
 }
 
-// Lua's own conversion keeps only 14 digits.
+// Turns a number into text. Lua's own conversion keeps only 14 digits.
 void spell_number(lua_State* lua, int index) {
     char digits[32];
     const auto written = std::to_chars(std::begin(digits), std::end(digits),
@@ -68,7 +68,7 @@ int call_command(lua_State* lua) {
     return kRaises && run.scratch.starts_with('-') ? lua_error(lua) : 1;
 }
 
-// There are no users yet, so all that exists is allowed.
+// There are no users yet, so every command that exists is allowed.
 int check_command(lua_State* lua) {
     Run& run = state_of(lua).run;
     if (const ByteView wrong = take_words(lua, run); !wrong.empty()) {

@@ -57,7 +57,7 @@ void write_pairs(lua_State* lua, Run& run, int depth, bool is_map) {
     }
 }
 
-// It ends before the first nil.
+// The array ends before the first nil.
 void write_array(lua_State* lua, Run& run, int depth) {
     int count = 0;
     for (lua_rawgeti(lua, -1, 1); !lua_isnil(lua, -1); lua_rawgeti(lua, -1, count + 1)) {
@@ -131,7 +131,7 @@ void put_in_table(lua_State* lua, const char* name) {
     lua_setfield(lua, -2, name);
 }
 
-// Our own commands have written it, so it is whole and right.
+// Our own commands have written the reply, so it is complete and valid.
 void push_reply(lua_State* lua, ByteView& encoded) {
     spend(lua, kWorkOfReply);
     const char type = encoded[0];

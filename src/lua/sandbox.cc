@@ -43,7 +43,7 @@ void make_read_only(lua_State* lua) {
     lua_setmetatable(lua, -2);
 }
 
-// For functions that write past metatables.
+// Guards functions that bypass metatables when they write.
 int write_raw(lua_State* lua) {
     if (luaL_getmetafield(lua, 1, "__newindex") != 0) {
         if (lua_tocfunction(lua, -1) == refuse_write) {
@@ -114,7 +114,7 @@ int sort(lua_State* lua) {
     return call_guarded(lua);
 }
 
-// The count of Lua 5.1.5 overflows.
+// Guards against an overflow of the count in Lua 5.1.5.
 int unpack_table(lua_State* lua) {
     const std::int64_t count = int_or(lua, 3, length_of_table(lua)) - int_or(lua, 2, 1);
     if (count > LUAI_MAXCSTACK) {
@@ -133,7 +133,7 @@ int to_hex(lua_State* lua) {
     return call_guarded(lua);
 }
 
-// ---- Functions of our own in the place of Lua's
+// ---- Our replacements for functions of Lua
 
 // Scripts expect the text of a command's error, not its table.
 int protected_call(lua_State* lua) {
@@ -175,7 +175,7 @@ int load_pieces(lua_State* lua) {
     return load_string(lua);
 }
 
-// The collector and what it counts outlive a run.
+// Hides the collector: it and its counts outlive a run.
 int say_zero(lua_State* lua) {
     lua_pushinteger(lua, 0);
     return 1;
@@ -331,7 +331,7 @@ int call_guarded(lua_State* lua) {
 }
 
 bool compile(lua_State* lua, ByteView code, const char* name) {
-    lua_pushstring(lua, name);  // The parser does not keep it from the collector.
+    lua_pushstring(lua, name);  // The parser does not protect it from the collector.
     Pieces pieces{code};
     const bool is_right = lua_load(lua, next_piece, &pieces, name) == 0;
     lua_remove(lua, -2);

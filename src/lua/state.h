@@ -28,7 +28,7 @@ inline constexpr time::Duration kTimeMax = std::chrono::seconds(1);
 inline constexpr std::size_t kRunBytesMax = std::size_t{128} << 20;
 // A larger heap is thrown away after a run. This also bounds the cache of compiled scripts.
 inline constexpr std::size_t kKeptBytesMax = std::size_t{32} << 20;
-// Of nested tables and of a pattern's choices. Each level takes a frame of the C stack.
+// Bounds nested tables and a pattern's choices. Each level takes a frame of the C stack.
 inline constexpr int kDepthMax = 1000;
 
 struct Run {
@@ -48,7 +48,7 @@ struct Run {
     std::vector<Function> functions;
     std::vector<base::ByteView> words;
     base::Bytes scratch;  // For functions that run no code of the script while they use it.
-    base::Bytes failure;  // The error that was raised, as the client is told.
+    base::Bytes failure;  // The error that was raised, as text for the client.
 };
 
 struct Interpreter::State {
@@ -92,7 +92,7 @@ inline void spend(lua_State* lua, std::uint64_t work) {
 
 // ---- Values
 
-// Of a string or a number; empty for other values.
+// Returns the text of a string or a number; empty for other values.
 inline base::ByteView text_at(lua_State* lua, int index) {
     std::size_t size = 0;
     const char* const text = lua_tolstring(lua, index, &size);
@@ -125,7 +125,7 @@ inline bool push_field(lua_State* lua, base::ByteView name, int type) {
 void open_sandbox(lua_State* lua);
 // Pops a table, and makes it a global that scripts can only read.
 void set_library(lua_State* lua, const char* name);
-// Puts `guard` in the place of a C function of the table on top. It goes on with call_guarded().
+// Replaces a C function of the table on top by `guard`, which calls it with call_guarded().
 void guard(lua_State* lua, const char* name, lua_CFunction guard);
 int call_guarded(lua_State* lua);
 // Pushes the compiled code and returns true, or pushes what is wrong. Takes no binary chunks.

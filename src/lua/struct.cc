@@ -113,7 +113,7 @@ void append_field(lua_State* lua, const Format& field, int argument, base::Bytes
 
 int pack_fields(lua_State* lua) {
     Format format(lua);
-    lua_pushnil(lua);  // A missing argument is told as nil.
+    lua_pushnil(lua);  // A missing argument is reported as nil.
     base::Bytes& out = state_of(lua).run.scratch;
     out.clear();
     for (int argument = 2; format.next();) {
@@ -157,7 +157,7 @@ std::size_t push_unpacked(lua_State* lua, const Format& field, ByteView data, in
     return size + (field.letter == 's' ? 1 : 0);
 }
 
-// Returns the values, and then the position behind them.
+// Returns the values, and then the position after them.
 int unpack_fields(lua_State* lua) {
     Format format(lua);
     const ByteView data = text_argument(lua, 2);
