@@ -28,13 +28,13 @@ struct SpanRange {
     time::Duration min;
     time::Duration max;
 };
-// As configuration files write them, and several in a row: "10m", "1h30m".
+// Parses a span as configuration files write it, or several in a row: "10m", "1h30m".
 base::Result<time::Duration> parse_span(std::string_view text, SpanRange range);
 
-// The largest unit that leaves no fraction: parse_span() gives the same span back.
+// Uses the largest unit that leaves no fraction, so parse_span() gives the same span back.
 std::string exact_text(time::Duration span);
 
-// "'x'", cut short: what a stranger wrote goes into messages only like this.
+// Returns "'x'", cut short. Untrusted text goes into messages only like this.
 std::string in_quotes(std::string_view text);
 
 // "HOST:PORT,HOST:PORT".

@@ -16,7 +16,7 @@ class Asker {
 public:
     Asker(world::World& world, std::string at) : world_(world), at_(std::move(at)) {}
 
-    // The answer's JSON; an error is what the node says, or that it says nothing.
+    // Returns the answer's JSON. An error is the node's own, or says that it did not answer.
     world::Task<base::Result<wire::Json>> ask(std::string method, std::string target,
                                               std::string body = {}) const;
     world::Task<base::Result<wire::Json>> status() const { return ask("GET", "/v1/cluster"); }
@@ -29,7 +29,7 @@ private:
 
 using Conversation = std::function<world::Task<base::Result<void>>(const Asker&)>;
 
-// Until it has ended. `at`: the node's endpoint for HTTP.
+// Runs `talk` until it ends. `at` is the node's HTTP endpoint.
 Exit converse(const std::string& at, const Output& output, const Conversation& talk);
 
 }  // namespace distkv::distkv

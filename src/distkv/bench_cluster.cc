@@ -20,7 +20,7 @@ namespace {
 constexpr time::Duration kStartPatience = 60s;
 constexpr time::Duration kAnswerPatience = 30s;
 
-// Free at this moment: asked from the system, and given back.
+// Returns ports that are free at this moment: it binds them, and closes them again.
 Result<std::vector<std::uint16_t>> free_ports(std::size_t count) {
     std::vector<os::Fd> held;
     std::vector<std::uint16_t> ports;
@@ -84,7 +84,7 @@ Result<void> BenchCluster::start_node(std::size_t index) {
     return {};
 }
 
-// The next line that begins so; what else was said is passed over.
+// Returns the next line that starts with `begin`, and skips the others.
 Result<std::string> BenchCluster::hear(std::size_t index, const std::string& begin,
                                        time::Duration patience) {
     const time::MonoTime end = os::mono_now() + patience;

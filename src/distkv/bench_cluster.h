@@ -21,10 +21,10 @@ public:
 
     base::Result<void> tell_all(const std::string& line);
 
-    // Of all nodes that are up together; `led_by`, where given: how many groups each leads.
+    // Sums over all nodes that are up. `led_by`, if given, gets how many groups each leads.
     base::Result<NodeStats> stats(std::vector<std::uint64_t>* led_by = nullptr);
 
-    // Until `is_so` holds for all together.
+    // Waits until `is_so` holds for the summed stats.
     template <class Condition>
     base::Result<NodeStats> wait_until(time::Duration patience, const char* what, Condition is_so) {
         const time::MonoTime end = os::mono_now() + patience;
@@ -43,18 +43,18 @@ public:
         }
     }
 
-    // How long until somebody else's first entry is committed, after the leader of group 1 is
-    // killed in the middle of its work. The node comes back.
+    // Kills the leader of group 1 in the middle of its work, and returns the time until another
+    // node commits its first entry. The killed node is started again.
     base::Result<time::Duration> kill_leader();
 
-    // Sum of what "wake" took, at the slowest node; how many groups.
+    // The result of "wake": how many groups woke, and the time at the slowest node.
     struct Woken {
         std::uint64_t groups = 0;
         time::Duration slowest{};
     };
     base::Result<Woken> wake_all();
 
-    // Hears what nodes say by themselves meanwhile.
+    // Waits, and meanwhile reads what nodes say unasked.
     void rest(time::Duration span);
 
 private:

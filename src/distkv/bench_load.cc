@@ -26,10 +26,10 @@ using world::World;
 
 namespace {
 
-// What clients may have under way together; all of it stands in memory.
+// Bounds the bytes that all clients together have in flight; they are all in memory.
 constexpr std::uint64_t kBytesUnderWayMax = std::uint64_t{1} << 30;
 
-// Of etcd's clients, so many share a connection: docs/decisions/0016-load.md has the figures.
+// This many etcd clients share a connection: docs/decisions/0016-load.md has the figures.
 constexpr std::size_t kEtcdClientsAConnection = 100;
 
 time::Duration processor_time() {
@@ -125,7 +125,7 @@ Exit run_bench_load(const BenchLoad& options, const Output& output) {
     if (const Result<void> valid = validate(options); !valid) {
         return complain(output, Exit::kBadUsage, valid.error().detail);
     }
-    // Whoever sits at a terminal may end it early, and still sees what there is.
+    // A user at a terminal may end it early, and still sees the results so far.
     auto node = os::Node::make(
         {.node = {1}, .stop_on_signals = output.err_terminal, .log_level = base::LogLevel::kOff});
     if (!node) {

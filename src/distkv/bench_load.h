@@ -22,7 +22,7 @@ struct BenchLoad {
     std::vector<std::string> endpoints;
     std::string workload;  // As it was written.
     load::Recipe recipe;
-    std::optional<load::Distribution> distribution;  // None: that of the recipe.
+    std::optional<load::Distribution> distribution;  // nullopt: that of the recipe.
     std::uint64_t keys = 100'000;
     load::ValueSize size;
     std::uint64_t clients = 50;
@@ -37,7 +37,7 @@ struct BenchLoad {
     bool json = false;
 };
 
-// What each of the verbs begins with, and its options.
+// The defaults of each verb, and its options.
 BenchLoad default_load(BenchLoad::Server server);
 void add_load_options(CLI::App& app, BenchLoad& into);
 

@@ -99,7 +99,7 @@ private:
     std::unique_ptr<Host> host_;
     bool working_ = false;
     NodeStats counted_;
-    std::map<GroupId, std::uint64_t> told_;  // The last term that was said.
+    std::map<GroupId, std::uint64_t> told_;  // The last term that was reported.
     std::optional<world::Scope> tasks_;
 };
 

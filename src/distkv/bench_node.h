@@ -22,11 +22,11 @@ namespace distkv::distkv {
 
 struct BenchNode {
     std::uint64_t node = 1;
-    std::vector<std::uint16_t> ports;  // Of all nodes, on the loopback.
+    std::vector<std::uint16_t> ports;  // The ports of all nodes, on the loopback.
     std::uint64_t groups = 1;
-    std::uint64_t clients = 256;  // Of all groups; each node has all, and those of its groups work.
-    std::size_t size = 1024;      // Of an entry.
-    std::uint64_t poll_ms = 50;   // A client looks so often whether its group is led here.
+    std::uint64_t clients = 256;  // In total. Each node has all; those of groups it leads work.
+    std::size_t size = 1024;      // The bytes of an entry.
+    std::uint64_t poll_ms = 50;   // How often a client checks whether its group is led here.
     std::string data;
 };
 
@@ -35,7 +35,7 @@ struct NodeStats {
     std::uint64_t asleep = 0;
     std::uint64_t committed = 0;  // By clients here.
     std::uint64_t failed = 0;
-    std::uint64_t applied = 0;  // Entries, of anybody.
+    std::uint64_t applied = 0;  // Entries, from any node.
     std::uint64_t cpu_ns = 0;
     std::uint64_t syncs = 0;
     std::uint64_t log_bytes = 0;

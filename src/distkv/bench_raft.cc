@@ -32,13 +32,13 @@ constexpr std::size_t kNodesThatSurviveOne = 3;
 constexpr std::uint64_t kPollMs = 50;
 constexpr std::uint64_t kPollMsOfKills = 2;
 
-// The figures that were asked for (of a small machine; larger ones have room).
+// The targets, for a small machine; larger ones have room to spare.
 constexpr double kEntriesPerSecondMin = 25'000;
 constexpr double kIdleCoreShareMax = 0.01;
 constexpr time::Duration kWakeMax = 2s;
 constexpr time::Duration kFailoverMax = 1500ms;
 
-// Removed when it was ours.
+// Removes the directory at the end if the benchmark made it.
 class DataDirectory {
 public:
     DataDirectory(std::string path, bool is_ours) : path_(std::move(path)), is_ours_(is_ours) {}
@@ -216,7 +216,7 @@ Result<void> Bench::run_kills(BenchCluster& cluster) {
     std::vector<time::Duration> took;
     for (std::uint64_t i = 0; i < options_.kills; ++i) {
         took.push_back(TRY(cluster.kill_leader()));
-        // Everybody is back, and has what was written meanwhile.
+        // Wait until all nodes are back, and have what was written meanwhile.
         static_cast<void>(TRY(cluster.wait_until(
             kElectionPatience, "a leader", [](const NodeStats& all) { return all.led == 1; })));
         cluster.rest(1s);

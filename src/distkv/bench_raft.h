@@ -1,4 +1,4 @@
-// `distkv bench raft`: real processes on the loopback, real disks, and what they manage.
+// `distkv bench raft`: measures real processes on the loopback, with real disks.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +15,8 @@ struct BenchRaft {
     std::uint64_t clients = 256;
     std::size_t size = 1024;
     time::Duration length = std::chrono::seconds(10);
-    bool idle = false;        // No clients: what groups that sleep cost, and how fast they wake.
-    std::uint64_t kills = 0;  // No figures of throughput: how long until a new leader commits.
+    bool idle = false;        // No clients: measure what sleeping groups cost, and waking.
+    std::uint64_t kills = 0;  // Measure the time until a new leader commits, not throughput.
     std::string data;         // A directory; empty: a new one here, removed in the end.
     bool json = false;
     std::string program;  // What the nodes run, `bench raft-node`; empty: this program itself.

@@ -52,7 +52,7 @@ Result<void> check_keys(const toml::table& table, std::span<const std::string> k
     return {};
 }
 
-// The value under a name: `out` stays as it is when there is none.
+// Reads the value of `name` into `out`, which stays as it is when there is none.
 template <class Stored, class T>
 Result<void> take(const toml::table& table, std::string_view name, const std::string& where,
                   std::string_view like, T& out) {
@@ -174,7 +174,7 @@ Result<Nodes> read_services(const toml::table& file) {
     return nodes;
 }
 
-// Nobody calls the root, and everybody else is called once: then it is a tree.
+// The services form a tree if none calls the root, and every other one is called once.
 Result<std::string> find_root(const Nodes& nodes) {
     std::set<std::string, std::less<>> called;
     for (const auto& [name, node] : nodes) {

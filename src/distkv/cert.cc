@@ -49,7 +49,7 @@ Result<void> write_new(const std::string& path, const std::string& text) {
                           : "cannot write " + path + ": " + std::strerror(error));
 }
 
-// Both or neither.
+// Writes both files or neither.
 Result<void> write_new(const Files& files, const os::Credentials& made) {
     TRY(write_new(files.key, made.key));
     const auto written = write_new(files.certificate, made.certificate);

@@ -1,4 +1,4 @@
-// `distkv cert`: the files with which nodes of one cluster know each other (tls in
+// `distkv cert`: makes the TLS files by which the nodes of one cluster recognize each other (tls in
 // node/settings.h).
 #pragma once
 
@@ -11,11 +11,11 @@ namespace distkv::distkv {
 
 struct Cert {
     std::string out;   // The folder of the authority and of all that it signs.
-    std::string name;  // Of a node's certificate, and of its files.
+    std::string name;  // Names a node's certificate and its files.
     std::uint64_t days = 3650;
 };
 
-// Neither ever replaces a file; what they write only its owner can read.
+// Neither ever replaces a file. Only the owner can read what they write.
 Exit run_cert_create(const Cert& options, const Output& output);
 Exit run_cert_node(const Cert& options, const Output& output);
 

@@ -23,7 +23,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kBeat = 200ms;
-constexpr time::Duration kLastAnswers = 7s;  // No client waits longer for one.
+constexpr time::Duration kLastAnswers = 7s;  // No client waits longer for an answer.
 
 struct Session {
     std::unique_ptr<KvUsers> users;

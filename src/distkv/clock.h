@@ -1,4 +1,4 @@
-// `distkv clock`: what time it is, how surely, and by whose word.
+// `distkv clock`: what time it is, how certain that is, and by which source.
 #pragma once
 
 #include <optional>

@@ -27,7 +27,7 @@ namespace {
 constexpr time::Duration kPatience = 10s;
 constexpr time::Duration kPoll = 300ms;
 
-// Who is heard by others is not gone: a link is.
+// A node that others still hear is not gone; only a link is.
 Cell state_cell(const Json& node) {
     if (!is_yes(node, "up")) {
         return {items_of(node, "heard_by").empty() ? "silent" : "cut off from here", Tone::kBad};
@@ -139,8 +139,8 @@ std::optional<Json> find_node(const Json& status, std::uint64_t number) {
     return std::nullopt;
 }
 
-// Says what is wrong with the cluster, once it has been so for a while: whoever waits for something
-// may wait for that.
+// Prints what is wrong with the cluster, once it has lasted a while: it may be the reason why the
+// user is waiting.
 class Trouble {
 public:
     explicit Trouble(const Output& output) : output_(output) {}
@@ -190,7 +190,7 @@ Task<Result<void>> wait_until_none(const Asker& asker, const Output& output, std
     }
 }
 
-// What was done, for whoever reads it.
+// Reports what was done, as text or as JSON.
 void tell(const ClusterQuestion& question, const Output& output, const std::string& what) {
     if (question.json) {
         output.out << Json(Json::Object{{"done", what}}).line() << "\n";
@@ -278,7 +278,7 @@ Exit run_cluster_undrain(const ClusterQuestion& question, const Output& output) 
 
 Exit run_cluster_remove(const ClusterQuestion& question, const Output& output) {
     return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        // Who has just died is believed to be alive for a few seconds more; who is, is not removed.
+        // A node that has just died counts as alive for a few seconds, and cannot be removed yet.
         const Stopwatch since;
         while (question.dead && since.elapsed() < kPatience) {
             const auto node = find_node(CO_TRY(co_await asker.status()), question.node);
@@ -316,7 +316,7 @@ Exit run_cluster_move(const ClusterQuestion& question, const Output& output) {
 
 namespace {
 
-// Moves of a kind together: a node that joins a large cluster causes thousands.
+// Groups similar moves: a node that joins a large cluster causes thousands.
 struct Moves {
     std::string what;
     std::string from;

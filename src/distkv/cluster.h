@@ -1,5 +1,4 @@
-// `distkv cluster ...`: asks any node of a running cluster over HTTP, and
-// waits for what takes time.
+// `distkv cluster ...`: asks any node of a running cluster over HTTP, and waits for slow changes.
 #pragma once
 
 #include <cstdint>

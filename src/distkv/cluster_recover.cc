@@ -162,8 +162,8 @@ Make sure that the other nodes are off and stay off: they would go on serving th
 )";
 }
 
-// The lowest node goes first: of two operators at once, it refuses one. The others go together, so
-// that all branches are there when the new homes are chosen.
+// The lowest node goes first, so of two concurrent operators it refuses one. The others go
+// together, so that all branches are there when the new homes are chosen.
 Task<Result<void>> hand_out(world::World& world, const node::Recovery& recovery,
                             const Remnants& remnants) {
     std::map<base::NodeId, std::string> waiting;

@@ -235,7 +235,7 @@ void CommandLine::add_bench_raft(CLI::App& bench) {
         ->type_name("DIR");
     add_flag(app, "--json", bench_.json, "One line of JSON");
 
-    // What the processes are started as.
+    // The verb with which the benchmark starts its processes.
     CLI::App& node = *bench.add_subcommand("raft-node", "One node of bench raft")->group("");
     actions_[&node] = [this](const Output& output) { return run_bench_node(bench_node_, output); };
     node.add_option("--node", bench_node_.node)->required()->check(CLI::Range(1, 9));
@@ -279,7 +279,7 @@ std::string CommandLine::path_of(const CLI::App& app) const {
     return &app == &app_ ? "distkv" : path_of(*app.get_parent()) + " " + app.get_name();
 }
 
-// What is said about the first word that nobody expected.
+// Returns the error for the first unexpected word.
 std::string CommandLine::unexpected() const {
     const std::vector<std::string> extras = app_.remaining(true);
     return unexpected(deepest(), extras.empty() ? "" : extras.front());
@@ -324,7 +324,7 @@ std::string CommandLine::in_our_words(const std::string& what) const {
     return said + "; " + path_of(deepest()) + " --help shows what would be right";
 }
 
-// What the verb cannot do without, all of it.
+// Returns an error that names all required options of the verb.
 std::string CommandLine::missing() const {
     std::string needs;
     for (const CLI::Option* option : deepest().get_options()) {
@@ -375,11 +375,11 @@ Exit CommandLine::run(std::vector<std::string> words, const Output& output) {
 Exit CommandLine::dispatch(const Output& output) {
     const CLI::App& verb = deepest();
     const auto action = actions_.find(&verb);
-    // A verb that only has verbs, or none: what there is.
+    // Without a verb, or with one that only has subverbs, print the help.
     return action == actions_.end() ? print_help(app_, output) : action->second(output);
 }
 
-// Whoever reads a half-written answer must not be told that all is well.
+// Fails if the answer could not be written whole: half an answer must not look like success.
 Exit written(Exit verdict, const Output& output) {
     if (output.out.flush()) {
         return verdict;

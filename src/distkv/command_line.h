@@ -9,7 +9,7 @@
 
 namespace distkv::distkv {
 
-// `words` without the name of the program.
+// `words` do not include the name of the program.
 Exit run_command_line(std::vector<std::string> words, const Output& output);
 
 }  // namespace distkv::distkv

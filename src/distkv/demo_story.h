@@ -1,4 +1,4 @@
-// Watches a simulated planet from outside and tells in a line each time something befell a city.
+// Watches a simulated planet from outside, and prints a line whenever something happens to a city.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@ class DemoStory {
 public:
     DemoStory(sim::Planet& planet, const Output& output);
 
-    // After every event; speaks only when something is different.
+    // Call it after every event. It prints only when something has changed.
     void look();
 
 private:

@@ -25,21 +25,21 @@ namespace {
 
 constexpr auto kReadyWithin = 60s;
 
-// A planet is being made from before its first node is there until its keyspace is as it shall be.
-// Afterwards the program leaves the keyspace as its users set it. The sign is a file, so a planet
-// that was killed half-made is finished at the next start.
+// A planet is being made from before its first node exists until its keyspace is set up. Afterwards
+// the program leaves the keyspace as its users set it. A file marks this state, so a planet that
+// was killed half-made is finished at the next start.
 class Making {
 public:
     Making(const DevPlan& plan, const std::string& data) : sign_(data + "/being-made") {
         if (plan.is_planet() && !std::filesystem::exists(plan.nodes.front().data + "/identity")) {
-            std::error_code ignored;  // Nodes cannot be there either, and say why.
+            std::error_code ignored;  // Then the nodes fail too, and say why.
             std::filesystem::create_directories(data, ignored);
             std::ofstream(sign_) << "distkv dev has not finished this planet.\n";
         }
     }
     [[nodiscard]] bool is_under_way() const { return std::filesystem::exists(sign_); }
     void finish() const {
-        std::error_code ignored;  // Then it is done once more.
+        std::error_code ignored;  // On failure, the next start finishes it again.
         std::filesystem::remove(sign_, ignored);
     }
 
@@ -47,7 +47,7 @@ private:
     std::string sign_;
 };
 
-// Tries until it is done, for as long as somebody may be elected who can.
+// Retries until it succeeds or the budget is spent: a leader may still have to be elected.
 Task<Result<void>> set_default(world::World& world, const DevPlan& plan, std::string what,
                                wire::Json value, time::Budget budget) {
     const std::string body = wire::Json(wire::Json::Object{{what, std::move(value)}}).line();
@@ -71,7 +71,7 @@ Task<Result<void>> set_default(world::World& world, const DevPlan& plan, std::st
     }
 }
 
-// The default keyspace is in so many of the regions, its home the first one.
+// Puts the default keyspace into the first `regions` regions, with its home in the first.
 Task<Result<void>> spread(world::World& world, const DevPlan& plan, std::size_t regions,
                           time::Budget budget) {
     wire::Json::Array names;
@@ -87,7 +87,7 @@ Task<Result<void>> begin_at_home(world::World& world, const DevPlan& plan, time:
     co_return co_await set_default(world, plan, "acknowledge", "semi-sync", budget);
 }
 
-// Asks over HTTP, as anybody would, until it is ready or the time is up.
+// Polls over HTTP, as any client would, until the planet is ready or the time is up.
 Result<void> wait_until_ready(const DevPlan& plan, const Making& making, os::Together& together) {
     std::vector<std::string> endpoints{plan.http};
     for (const Settings& node : plan.nodes) {
@@ -103,7 +103,7 @@ Result<void> wait_until_ready(const DevPlan& plan, const Making& making, os::Tog
                 world, {.endpoint = endpoints[i], .target = "/health"}, budget);
             if (said && said->status == 200) {
                 outcome = {};
-                // At first at home alone, or replicas would move there again from everywhere.
+                // Start in the home region alone, or replicas would have to move back there.
                 if (i == 1 && making.is_under_way()) {
                     outcome = co_await begin_at_home(world, plan, budget);
                 }
@@ -127,7 +127,7 @@ Result<void> wait_until_ready(const DevPlan& plan, const Making& making, os::Tog
     return outcome;
 }
 
-// A directory that goes with this, if nobody named one.
+// The data directory. If none was named, it is a temporary one that is removed at the end.
 class DataFolder {
 public:
     explicit DataFolder(const std::string& named) : path_(named) {
@@ -167,7 +167,7 @@ Result<std::unique_ptr<os::Node>> hear_signals(os::Together& together) {
     return hearer;
 }
 
-// Until it is asked to stop.
+// Runs until it is asked to stop.
 Result<void> run(const Dev& options, const Output& output) {
     const Stopwatch since;
     const DataFolder data(options.data);
@@ -193,7 +193,7 @@ Result<void> run(const Dev& options, const Output& output) {
         welcome(plan, data.path(), since.elapsed(), output);
     }
     if (together.is_stopped()) {
-        outcome = {};  // Somebody has asked for it, or one of them knows better why.
+        outcome = {};  // The stop was requested, or a node has a better error.
     } else if (!outcome) {
         together.stop();
     }

@@ -10,14 +10,14 @@
 namespace distkv::distkv {
 
 struct Dev {
-    std::uint64_t nodes = 0;             // Of a plain cluster, all in one region; 0: of a planet.
+    std::uint64_t nodes = 0;             // For a plain cluster in one region; 0: make a planet.
     std::uint64_t nodes_per_region = 0;  // 0: as many as `data` has, or one.
-    double wan = 1;  // By how much distances between regions are longer than real ones; 0: none.
-    std::string listen = "127.0.0.1";  // Where clients come from the outside.
-    std::uint64_t resp = 7001;         // Of the first node; the others follow.
+    double wan = 1;                    // Scales the real distances between regions; 0: no distance.
+    std::string listen = "127.0.0.1";  // The address that clients connect to.
+    std::uint64_t resp = 7001;         // The first node's port; the others follow.
     std::uint64_t http = 8009;
     node::ClientNetworks networks;
-    std::string data;        // Empty: a directory that goes when it ends.
+    std::string data;        // Empty: a temporary directory.
     std::string ready_file;  // Empty: none.
     bool verbose = false;
 };

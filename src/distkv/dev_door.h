@@ -1,4 +1,4 @@
-// The port for HTTP that belongs to all nodes of `distkv dev`, on a thread of its own.
+// The HTTP port that all nodes of `distkv dev` share, on a thread of its own.
 #pragma once
 
 #include <memory>
@@ -16,7 +16,7 @@ public:
     DevDoor(const DevPlan& plan, os::Together& together) : plan_(plan), together_(together) {}
 
     base::Result<void> start();
-    // Returns when the process has been asked to stop, or an error if the port could not be had.
+    // Returns when the process has been asked to stop, or an error if the port could not be opened.
     base::Result<void> join();
 
 private:
@@ -25,7 +25,7 @@ private:
     const DevPlan& plan_;
     os::Together& together_;
     base::Result<void> outcome_;
-    std::unique_ptr<os::Node> node_;  // Ends first.
+    std::unique_ptr<os::Node> node_;  // Declared last, so it ends before the members it uses.
 };
 
 }  // namespace distkv::distkv

@@ -1,6 +1,5 @@
-// Faults that people make on a planet of `distkv dev` while it runs: links between its regions that
-// are cut or slow, clocks that are wrong, and regions that are dead. Its nodes look at them from
-// threads of their own.
+// Faults that users inject into a running `distkv dev`: cut or slow links between regions, wrong
+// clocks, and dead regions. The nodes read them from their own threads.
 #pragma once
 
 #include <array>
@@ -35,8 +34,8 @@ public:
     // {"fault":"skew","regions":["us-east"],"by":"2s"}, its clocks are ahead; "-2s": behind;
     // {"fault":"kill","regions":["us-east"]}, and "revive";
     // {"fault":"heal"}, everything, or what concerns {"regions":[...]}.
-    // kInvalid: it is none of these, or would kill the last region. kRedirect: it would kill the
-    // region that has to answer. Nothing changes in both cases. One thread calls this at a time.
+    // Returns kInvalid if it is none of these or would kill the last region, and kRedirect if it
+    // would kill the region that answers; nothing changes then. One thread calls this at a time.
     base::Result<void> take(const wire::Json& wanted, std::string_view asked_in);
 
     // {"faults":[...]}: those that are on, as take() understands them.
@@ -48,7 +47,7 @@ public:
     [[nodiscard]] std::function<time::Duration()> clock_of(const node::Settings& node) const;
 
 private:
-    using Region = std::size_t;  // Of kDevRegions.
+    using Region = std::size_t;  // An index into kDevRegions.
     struct Link {
         std::atomic<bool> cut = false;
         std::atomic<time::Duration::rep> slower = 0;  // There and back.
@@ -73,10 +72,10 @@ private:
     Power power_;
 };
 
-// Has DevFaults::take() called on a thread that may wait.
+// Calls DevFaults::take() on a thread that may wait.
 using TakeFault = std::function<world::Task<base::Result<void>>(const wire::Json& wanted)>;
 
-// GET and POST /v1/dev/faults. Null: this is no planet of `distkv dev`, and whoever asks is told.
+// GET and POST /v1/dev/faults. With null `faults` they answer that this is no `distkv dev` planet.
 std::vector<gateway::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take);
 
 }  // namespace distkv::distkv

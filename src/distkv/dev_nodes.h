@@ -1,7 +1,7 @@
 // The nodes of `distkv dev`. A region's nodes can be killed and started again while the others run.
 //
-// One thread of its own makes all such changes, one after the other: they wait for threads and
-// files, and the node that asks for one may be the next to die.
+// A separate thread makes all such changes, one after the other: they wait for threads and files,
+// and the node that asks for one may be the next to die.
 #pragma once
 
 #include <future>

@@ -17,10 +17,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::uint64_t kPeerPortsAbove = 10'000;  // Of RESP's, as Redis Cluster has its bus.
+constexpr std::uint64_t kPeerPortsAbove = 10'000;  // Above the RESP port, like Redis Cluster's bus.
 constexpr std::uint64_t kClusterPortsAbove = 100;  // For clients that know Redis Cluster.
 constexpr std::string_view kHere = "127.0.0.1";
-constexpr std::string_view kLocalRegion = "local";  // Of a plain cluster.
+constexpr std::string_view kLocalRegion = "local";  // The region of a plain cluster.
 
 std::string at(std::string_view host, std::uint64_t port) {
     return to_string(
@@ -37,7 +37,7 @@ std::uint64_t nodes_in_all(const Dev& options) {
 std::string region_of(bool planet, std::uint64_t number) {
     return std::string(planet ? kDevRegions.at(number % kDevRegions.size()) : kLocalRegion);
 }
-// "us-east-1", "node-1": what a directory has can be seen from its names.
+// "us-east-1", "node-1": the names show which nodes a data directory has.
 std::string name_of(bool planet, std::uint64_t number) {
     return planet ? region_of(true, number) + "-" + std::to_string(number / kDevRegions.size() + 1)
                   : "node-" + std::to_string(number + 1);
@@ -52,12 +52,12 @@ std::uint64_t nodes_there(const std::string& data, bool planet) {
     return there;
 }
 
-// Where clients of this machine find who listens there.
+// Returns the address at which local clients reach a listener.
 std::string reached_at(const std::string& listen) {
     return listen == "0.0.0.0" ? std::string(kHere) : listen == "::" ? "::1" : listen;
 }
 
-// The first one belongs to all nodes together.
+// The first HTTP port is shared by all nodes.
 std::uint64_t http_port_of(const Dev& options, std::uint64_t number) {
     return options.http + 1 + number;
 }
@@ -76,7 +76,7 @@ Settings settings_of(const Dev& options, const std::string& data, std::uint64_t 
     settings.advertise_cluster = at(host, options.resp + number + kClusterPortsAbove);
     settings.client_networks = options.networks;
     settings.replication = std::min<std::uint64_t>(nodes_in_all(options), 3);
-    // A laptop has other things to do.
+    // Small sizes, to suit a laptop.
     settings.cache_bytes = std::uint64_t{64} << 20;
     settings.keys_bytes = std::uint64_t{32} << 20;
     settings.reserve_bytes = std::uint64_t{256} << 20;
@@ -88,7 +88,7 @@ Settings settings_of(const Dev& options, const std::string& data, std::uint64_t 
 
 struct Port {
     os::Endpoint at;
-    std::string what;  // It is for.
+    std::string what;  // What the port is for.
 };
 std::vector<Port> ports_of(const Dev& options) {
     const auto port = [&](std::uint64_t number) { return static_cast<std::uint16_t>(number); };
@@ -106,7 +106,7 @@ std::vector<Port> ports_of(const Dev& options) {
     return ports;
 }
 
-// What is wrong with the ports; empty: nothing.
+// Returns what is wrong with the ports; empty if nothing is.
 std::string trouble_with_ports(const Dev& options) {
     const std::vector<Port> ports = ports_of(options);
     for (auto port = ports.begin(); port != ports.end(); ++port) {
@@ -150,7 +150,7 @@ Result<Dev> settle(Dev asked) {
     if (said == 0) {
         said = std::max<std::uint64_t>(there, 1);
     }
-    // A majority of those who were there is needed again, and who starts them wants all.
+    // A majority of the existing nodes is needed again, and the user will want all of them.
     if (said < there) {
         return base::fail(Errc::kInvalid, asked.data + " has " + std::to_string(there) +
                                               (planet ? " nodes a region" : " nodes") +

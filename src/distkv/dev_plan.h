@@ -1,7 +1,7 @@
 // What `distkv dev` starts: nodes in regions, each with ports and a directory of its own.
 //
-// Nodes are numbered round the regions (us-east, eu-west, asia-pac, us-east, ...), and so are their
-// ports: those of the first nodes of all regions stand together.
+// Nodes are numbered round-robin over the regions (us-east, eu-west, asia-pac, us-east, ...), and
+// so are their ports: the first nodes of all regions have adjacent ports.
 #pragma once
 
 #include <array>
@@ -19,7 +19,7 @@ namespace distkv::distkv {
 // Names of the gazetteer (time/geography.h).
 inline constexpr std::array<std::string_view, 3> kDevRegions{"us-east", "eu-west", "asia-pac"};
 
-// Decides what was left open, by what its data directory has. kInvalid: that has other nodes.
+// Fills in unset options from the data directory. Returns kInvalid if that has other nodes.
 base::Result<Dev> settle(Dev asked);
 
 struct DevPlan {
@@ -31,14 +31,13 @@ struct DevPlan {
 
     [[nodiscard]] bool is_planet() const { return nodes.front().region != nodes.back().region; }
 };
-// For settled options.
+// The options must have passed settle().
 DevPlan plan_of(const Dev& options, const std::string& data);
 
-// From a node of one region to one of the other, and back: as measured between the clouds'
-// regions there, times what was asked for.
+// Returns the round trip between two regions, as measured between cloud regions there, times `wan`.
 time::Duration round_trip(const DevPlan& plan, std::string_view one, std::string_view other);
 
-// kInvalid: one is taken. The error names ports that are free.
+// Returns kInvalid if a port is taken. The error names ports that are free.
 base::Result<void> check_ports(const Dev& options);
 
 }  // namespace distkv::distkv

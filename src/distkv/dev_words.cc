@@ -139,7 +139,7 @@ void ReadyFile::remove() const {
     }
 }
 
-// Whoever waits for the file finds all of it.
+// Renames a finished file into place, so that a waiting script never reads half of it.
 base::Result<void> ReadyFile::write(const DevPlan& plan) const {
     if (path_.empty()) {
         return {};

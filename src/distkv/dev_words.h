@@ -10,15 +10,15 @@
 
 namespace distkv::distkv {
 
-// Where the nodes are, how far apart, and commands to begin with.
+// Prints where the nodes are, how far apart, and commands to begin with.
 void welcome(const DevPlan& plan, const std::string& data, time::Duration took,
              const Output& output);
 
 // {"http":"127.0.0.1:8009","nodes":[{"region":"us-east","resp":"127.0.0.1:7001",
-//  "http":"127.0.0.1:8010"},...]}: there, and whole, for as long as this process serves.
+//  "http":"127.0.0.1:8010"},...]}. The file exists, complete, for as long as this process serves.
 class ReadyFile {
 public:
-    explicit ReadyFile(std::string path);  // Empty: none. One from before goes.
+    explicit ReadyFile(std::string path);  // Empty: none. Removes an older file.
     ~ReadyFile();
     ReadyFile(const ReadyFile&) = delete;
     ReadyFile& operator=(const ReadyFile&) = delete;

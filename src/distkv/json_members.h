@@ -1,4 +1,4 @@
-// Members of what a node answered, for people. What is missing is nothing, zero or no.
+// Read members of a node's answer for display. A missing member is empty, zero or false.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 
 namespace distkv::distkv {
 
-std::string text_of(const wire::Json& object, std::string_view name);  // Of a number, too.
+std::string text_of(const wire::Json& object, std::string_view name);  // Also takes a number.
 std::uint64_t number_of(const wire::Json& object, std::string_view name);
 bool is_yes(const wire::Json& object, std::string_view name);
 wire::Json::Array items_of(const wire::Json& object, std::string_view name);

@@ -26,7 +26,7 @@ enum class Kind : std::uint8_t { kText, kNumber, kList };
 struct Setting {
     std::string_view name;
     Kind kind;
-    bool changes;  // Also of a keyspace that is there.
+    bool changes;  // It can also be set on an existing keyspace.
     const char* example;
 };
 constexpr Setting kSettings[] = {
@@ -55,7 +55,7 @@ Json list_in(const std::string& text) {
     return items;
 }
 
-// "history=24h" as a member of what is sent. `sets`: of a keyspace that is there.
+// Turns "history=24h" into a JSON member. `sets` is true for an existing keyspace.
 Result<Json::Object::value_type> member_of(const std::string& text, bool sets) {
     const std::size_t end = std::min(text.find('='), text.size());
     const std::string name = text.substr(0, end);

@@ -1,4 +1,4 @@
-// What a load manages at this moment: on a terminal one line that draws over itself each second.
+// Shows the current figures of a load: on a terminal, one line that is redrawn each second.
 #pragma once
 
 #include <string>
@@ -18,7 +18,7 @@ public:
     LoadProgress(const LoadProgress&) = delete;
     LoadProgress& operator=(const LoadProgress&) = delete;
 
-    // Once a second, with all that has happened since the beginning.
+    // Call it once a second, with the totals since the beginning.
     void show(const load::Tally& tally, time::Duration since_begin);
 
 private:

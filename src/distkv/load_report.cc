@@ -17,7 +17,7 @@ using load::Action;
 using load::Outcome;
 using load::Tally;
 
-// Above it the client, which has one thread, may be what was measured.
+// Above this share of a core, the single-threaded client may be the bottleneck.
 constexpr double kBusyShare = 0.9;
 
 constexpr std::pair<const char*, double> kShares[] = {
@@ -35,7 +35,7 @@ double busy_share(const Outcome& outcome) {
     return seconds(outcome.processor_time) / seconds(outcome.took);
 }
 
-// Errors have been asked for, too.
+// Failed operations count too: they cost the client as well.
 double client_us(const Outcome& outcome) {
     const std::uint64_t answered = outcome.done + outcome.tally.errors();
     return 1e6 * seconds(outcome.processor_time) /

@@ -1,4 +1,4 @@
-// What a load came to: a table for people, a line of JSON for machines.
+// The result of a load: a table for people, a line of JSON for machines.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,7 @@ namespace distkv::distkv {
 
 struct LoadReport {
     BenchLoad options;
-    std::optional<load::Outcome> loaded;  // The phase before.
+    std::optional<load::Outcome> loaded;  // The loading phase, if there was one.
     load::Outcome outcome;
 };
 

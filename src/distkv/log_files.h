@@ -1,5 +1,5 @@
-// `distkv log verify` and `distkv log dump`: a look inside the shared log of a node that does not
-// run. Nothing is changed, and a damaged directory is described, not tripped over.
+// `distkv log verify` and `distkv log dump`: inspect the shared log of a stopped node. They change
+// nothing, and report a damaged directory instead of failing on it.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace distkv::distkv {
 
 struct LogQuestion {
     std::string directory;               // A node's data directory, or the log's own.
-    std::optional<std::uint64_t> group;  // Of dump: only this one.
+    std::optional<std::uint64_t> group;  // For dump: only this group.
     bool json = false;
 };
 

@@ -18,7 +18,7 @@ std::string size_text(std::uint64_t bytes);
 // "1 seed", "2 seeds"
 std::string counted(std::uint64_t number, const char* noun);
 
-// What counts of it: "71.3ms", "1.2s", "20m14s". For tables; exact_text() is for machines.
+// Keeps only the leading digits: "71.3ms", "1.2s", "20m14s". exact_text() is for machines.
 std::string short_text(time::Duration duration);
 
 }  // namespace distkv::distkv

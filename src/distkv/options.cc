@@ -13,8 +13,8 @@ CLI::App& add_verb(CLI::App& parent, const std::string& name, std::string_view o
     return verb;
 }
 
-// The check is where the value is kept, so that nobody parses it twice; and there is not more than
-// one complaint about one option: ours, which CLI11 passes on.
+// The check also stores the value, so that it is parsed only once. So an option gets at most one
+// error: ours, which CLI11 passes on.
 CLI::Option* add_option(CLI::App& app, const OptionName& name,
                         std::function<base::Result<void>(const std::string&)> take) {
     CLI::Option* const option =

@@ -18,17 +18,17 @@ class Option;
 
 namespace distkv::distkv {
 
-// What to do when this verb is the last one on the line.
+// Maps each verb to what is done when it is the last one on the line.
 using Actions = std::map<const CLI::App*, std::function<Exit(const Output&)>>;
 
-// Texts stand below the options in its help.
+// The texts are shown below the options in the verb's help.
 CLI::App& add_verb(CLI::App& parent, const std::string& name, std::string_view one_line,
                    std::string_view text, std::string_view examples);
 
-// `take` keeps what was written behind the option, or says what would be right.
+// `take` stores the option's value, or says what would be right.
 struct OptionName {
     std::string name;
-    std::string type;  // Of the value, in the help: "N".
+    std::string type;  // The value's name in the help: "N".
 };
 CLI::Option* add_option(CLI::App& app, const OptionName& name,
                         std::function<base::Result<void>(const std::string&)> take);

@@ -7,7 +7,7 @@
 
 namespace distkv::distkv {
 
-// An empty text was not given.
+// An empty text means that the option was not given.
 struct OrphansQuestion {
     std::string at = "localhost:8009";
     bool json = false;

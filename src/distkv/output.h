@@ -14,8 +14,8 @@ struct Output {
     std::ostream& err;           // Progress and complaints.
     bool out_colours = false;    // Only a terminal has them.
     bool err_terminal = false;   // A line can be drawn over.
-    std::istream* in = nullptr;  // What a file called "-" is; none: an empty one.
-    bool json = false;           // Programs read the results: complaints are among them.
+    std::istream* in = nullptr;  // What the file "-" reads; null: nothing.
+    bool json = false;           // Programs read the results, so errors go there too.
 };
 
 // What the shell sees.

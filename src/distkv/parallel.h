@@ -1,6 +1,6 @@
-// Many independent runs on a few threads, their reports taken in order. The one place in the
-// program with threads of its own: a run shares nothing with another, so the result cannot depend
-// on how many there are at a time.
+// Executes many independent runs on a few threads, and takes their reports in order. This is the
+// one place in the program with threads of its own. Runs share nothing, so the result cannot depend
+// on how many run at a time.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@ struct ParallelRuns {
     std::size_t count = 1;
     std::size_t jobs = 1;
     std::function<sim::RunReport(std::size_t index)> run;  // On any thread.
-    // These on the caller's: reports in the order of their index, and a beat now and then.
+    // These run on the caller's thread: `take` in the order of the indexes, `beat` now and then.
     std::function<void(const sim::RunReport& report)> take;
     std::function<void(std::size_t finished)> beat;
 };

@@ -33,7 +33,7 @@ struct Pair {
     const Region& a;
     const Region& b;
     double metres;
-    std::optional<time::Path> path;  // Nothing: cut off.
+    std::optional<time::Path> path;  // nullopt if they are cut off.
     time::Timeouts timeouts;
 };
 
@@ -45,7 +45,7 @@ Result<Region> region_of(const std::string& word) {
     return Region{std::string(place.name), std::string(place.city), place.at};
 }
 
-// Who names one of them here may have meant another verb.
+// A word that is no place may be a misspelt verb.
 std::string meant_verb(const std::string& word) {
     const std::array<std::string, 2> verbs{"budget", "cone"};
     const std::string near = base::suggestion(word, verbs);

@@ -13,7 +13,7 @@ struct PlanetFault {
     std::string fault;   // As DevFaults calls it; empty: only asks what is on.
     std::string region;  // By any of its names.
     std::string other;
-    std::string by;  // "300ms", of those that have a size.
+    std::string by;  // "300ms", for faults that have a size.
 };
 
 Exit run_planet(const PlanetFault& wanted, const Output& output);

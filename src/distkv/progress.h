@@ -19,7 +19,7 @@ public:
     Progress(const Progress&) = delete;
     Progress& operator=(const Progress&) = delete;
 
-    // Often; draws seldom.
+    // Call it often; it draws only now and then.
     void show(std::uint64_t done, time::Duration elapsed);
 
 private:

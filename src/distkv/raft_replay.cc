@@ -13,8 +13,8 @@ namespace {
 
 using base::Result;
 
-// The next line without its end. Not more of it than shows that it is too long, so that a stream
-// without ends fills no memory.
+// Reads the next line without its newline. Stops once the line is too long, so that a stream
+// without newlines cannot fill the memory.
 bool next_line(std::istream& in, std::string& line) {
     line.clear();
     char c = 0;
@@ -42,7 +42,7 @@ Result<void> replay(std::istream& in, const RaftReplay& options, const Output& o
         for (const std::string& each : options.trace ? happened : script.lab().describe()) {
             output.out << each << '\n';
         }
-        // Whoever types the lines wants to see the answers.
+        // A user who types the lines wants to see the answers.
         output.out << std::flush;
     }
     return {};

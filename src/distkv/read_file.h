@@ -1,4 +1,4 @@
-// A file that a person wrote, whole, and refused when it is too large to be one.
+// Reads a whole file that a person wrote. Refuses one that is too large for that.
 #pragma once
 
 #include <string>

@@ -30,7 +30,7 @@ std::string way_between(const Json& regions, const std::string& here, const std:
     return "";
 }
 
-// "Tokyo, Japan", or where somebody has said that it is: "50.11,8.68".
+// "Tokyo, Japan", or the coordinates that an operator gave: "50.11,8.68".
 std::string place_of(const Json& region) {
     const std::string latitude = text_of(region, "latitude");
     const std::string city = text_of(region, "place");

@@ -24,7 +24,7 @@ Result<Settings> settings_of(const Server& options) {
 }  // namespace
 
 std::map<std::string, std::string> environment_of_settings() {
-    // Those that speak to tests, and to no node.
+    // These variables are for tests, not for a node.
     constexpr std::string_view kOthers[] = {"DISTKV_MUTANT", "DISTKV_REWRITE", "DISTKV_SIM_"};
     std::map<std::string, std::string> found;
     for (char** each = ::environ; each != nullptr && *each != nullptr; ++each) {

@@ -12,10 +12,10 @@ struct Server {
     std::string config;
     std::map<std::string, std::string> environment;  // Overrides what the file says.
 };
-// Until it is asked to stop.
+// Runs until it is asked to stop.
 Exit run_server(const Server& options, const Output& output);
 
-// Variables of this process that settings may be in.
+// Returns the environment variables of this process that may hold settings.
 std::map<std::string, std::string> environment_of_settings();
 
 }  // namespace distkv::distkv

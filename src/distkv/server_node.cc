@@ -32,9 +32,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Until its directory says who it is, a node is nobody in particular.
+// A placeholder id, until the node has learned its own.
 constexpr base::NodeId kNobodyYet{1};
-constexpr time::Duration kJoinsFor = 24h;  // Then whoever started it may have forgotten it.
+constexpr time::Duration kJoinsFor = 24h;  // By then its operator may have forgotten it.
 constexpr time::Duration kSeatsEvery = 2s;
 constexpr time::Duration kSaveAgainAfter = 5s;
 
@@ -68,7 +68,7 @@ std::optional<os::TlsOptions> tls_of(const Settings& settings) {
                : std::nullopt;
 }
 
-// Port 0 is told when it is known; until then nobody calls there anyhow.
+// Port 0 becomes a placeholder until the real one is known; no one calls it before then.
 std::uint16_t port_in(const std::string& endpoint) {
     const auto at = world::parse_endpoint(endpoint);
     return at && at->port != 0 ? at->port : std::uint16_t{1};
@@ -117,7 +117,7 @@ Task<Result<Identity>> become_somebody(World& world, const Settings& settings, s
     co_return identity;
 }
 
-// Before it joins anybody: who cannot listen is no member. All that are taken are named together.
+// Runs before joining: a node that cannot listen must not become a member. Names all taken ports.
 Result<void> check_ports(const Settings& settings) {
     const std::pair<const char*, const std::string&> listeners[] = {
         {"listen.peer", settings.listen_peer},
@@ -142,8 +142,8 @@ Result<void> check_ports(const Settings& settings) {
                                                 "port in [listen] would be right");
 }
 
-// In a small world of its own: a world has the number of its node, which is what is to be learnt.
-// Nothing: it was asked to stop before it had joined.
+// Runs in a small world of its own, because a world needs the node's id, which is not known yet.
+// Returns nullopt if it was asked to stop before it had joined.
 Result<std::optional<Identity>> learn_identity(const ServerOptions& options,
                                                const std::string& secret) {
     os::NodeOptions small{.node = kNobodyYet};
@@ -162,8 +162,8 @@ Result<std::optional<Identity>> learn_identity(const ServerOptions& options,
     return identity;
 }
 
-// So that after a restart it finds somebody, wherever the others are by then; and that a program
-// which is too old for what is here does not begin.
+// Keeps the identity file up to date. After a restart the node then finds a peer, wherever the
+// others have moved; and a program that is too old for the data does not start.
 Task<void> keep_identity(node::Running& running, Identity identity) {
     World& world = running.world;
     control::DirectoryCopy& copy = running.directory.copy();
@@ -214,7 +214,7 @@ public:
         large.tls = tls_of(settings);
         large.network.one_way_more = options_.one_way_more;
         large.wall_ahead = options_.wall_ahead;
-        large.grace = 9s;  // Leaving takes less; whoever stops a service waits ten.
+        large.grace = 9s;  // Leaving takes less; a service manager waits ten seconds.
         large.stop_on_signals = options_.stop_on_signals;
         large.together = options_.together;
         if (options_.read_again) {
@@ -259,7 +259,7 @@ private:
                               .place = settings.place,
                               .info = info_of(settings),
                               .founds = {}};
-        // Whoever has seats has been in a cluster: another one must not be founded under its name.
+        // A node with seats has been in a cluster, and must not found another under its name.
         if (member.seats.empty()) {
             assembly.enrolment.founds =
                 directory::Bootstrap{.cluster = member.cluster,
@@ -288,7 +288,7 @@ private:
                             .connections_max = settings.connections};
         assembly.resp.silence_max = assembly.cluster.silence_max =
             std::chrono::seconds(settings.idle_seconds);
-        // Whoever speaks HTTP is used to that.
+        // HTTP clients expect idle connections to be closed.
         assembly.http.silence_max = 2min;
         assembly.resp.farewell = assembly.http.farewell = assembly.cluster.farewell =
             std::min<time::Duration>(2s, options_.farewell);
@@ -371,7 +371,7 @@ private:
     std::promise<void> listening_;
     std::future<void> listens_ = listening_.get_future();
     world::Signal* hung_up_ = nullptr;
-    std::unique_ptr<os::Node> node_;  // Ends first.
+    std::unique_ptr<os::Node> node_;  // Declared last, so it ends before the members it uses.
 };
 
 ServerNode::ServerNode(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
@@ -384,7 +384,7 @@ ServerNode::~ServerNode() {
 Result<std::unique_ptr<ServerNode>> ServerNode::start(ServerOptions options) {
     std::string secret = TRY(secret_of(options.settings));
     TRY(check_ports(options.settings));
-    // Before it joins: who cannot speak with the others is no member.
+    // Checked before joining: a node that cannot talk to the others must not become a member.
     std::unique_ptr<os::TlsContext> certificates;
     if (const auto tls = tls_of(options.settings)) {
         certificates = TRY(os::TlsContext::load(*tls));

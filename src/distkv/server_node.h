@@ -20,10 +20,10 @@ struct ServerOptions {
     base::LogDial& log_dial;  // Must outlive the node.
     base::Log::Sink log_lines = base::stderr_sink();
     bool stop_on_signals = false;  // See os::NodeOptions.
-    // Others whom a signal stops, too, and the failure of any.
+    // Other nodes that stop together with this one, on a signal or when any of them fails.
     os::Together* together = nullptr;
-    // Then SIGHUP has the settings read again: what can change while the node runs does, and the
-    // rest is logged. May wait.
+    // If set, SIGHUP calls it to read the settings again. Those that can change while the node runs
+    // take effect, and the rest is logged. It may block.
     std::function<base::Result<node::Settings>()> read_again;
     std::function<void()> start_again = nullptr;  // See node::AssemblyOptions.
     std::size_t memtable_bytes = std::size_t{64} << 20;
@@ -37,9 +37,9 @@ struct ServerOptions {
 
 class ServerNode {
 public:
-    // Learns who it is, from its directory or from the cluster that it joins (which may take as
-    // long as that is away), and starts. kInvalid: the settings, or the cluster, do not want it.
-    // Null: it was asked to stop before it had joined.
+    // Learns the node's identity, from its directory or from the cluster that it joins (it waits
+    // while that is unreachable), and starts. Returns kInvalid if the settings or the cluster
+    // refuse it, and null if it was asked to stop before it had joined.
     static base::Result<std::unique_ptr<ServerNode>> start(ServerOptions options);
 
     // Stops and joins.
@@ -53,7 +53,7 @@ public:
     void stop();
     // Ends it as a crash would: it hands nothing over, answers nothing more and flushes nothing.
     void kill();
-    // Returns when it has left. An error: its disk can no longer be trusted, or it never started.
+    // Returns when the node has left. Fails if its disk cannot be trusted, or it never started.
     base::Result<void> join();
 
 private:

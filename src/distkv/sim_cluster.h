@@ -10,7 +10,7 @@ struct SimCluster : SwarmOptions {
 
     std::size_t nodes = 0;  // In one region. 0: the seed decides.
     std::size_t regions = 1;
-    std::size_t nodes_per_region = 0;  // In several. 0: the seed decides.
+    std::size_t nodes_per_region = 0;  // With several regions. 0: the seed decides.
     bool disasters = false;
 };
 

@@ -15,10 +15,10 @@ namespace distkv::distkv {
 using wire::Json;
 namespace {
 
-// Of one seed, in the table for people; the first says the most.
+// Per seed, in the table for people; the first says the most.
 constexpr std::size_t kViolationsShown = 10;
 
-// Of the names in front of figures.
+// The width of the names in front of figures.
 constexpr std::size_t kFigureWidth = 20;
 
 double seconds(time::Duration duration) {
@@ -258,7 +258,7 @@ Exit print_summary_json(const SwarmSummary& summary, const Output& output) {
     }
     last.emplace_back("replay", std::move(replay));
     output.out << Json(std::move(last)).line() << std::endl;
-    // For who reads the log of a run that failed.
+    // For the reader of a failed run's log.
     for (const std::string& shortcoming : shortcomings(summary)) {
         if (summary.options.strict) {
             output.err << "distkv: " << shortcoming << '\n';

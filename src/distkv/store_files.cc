@@ -14,7 +14,7 @@ namespace distkv::distkv {
 using wire::Json;
 namespace {
 
-// Also a damaged one: any file that only a store has.
+// Looks for any file that only a store has, so it recognizes a damaged store too.
 bool is_store(const std::string& directory) {
     std::error_code error;
     for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
@@ -40,7 +40,7 @@ base::Result<storage::Inspection> inspect(const std::string& directory) {
     return inspection;
 }
 
-// Of files whose checksums are right: rows that no version of the program writes.
+// Lists rows that no version of the program writes, in files whose checksums are right.
 std::vector<std::string> wrong_rows(const std::string& directory) {
     const auto inspection = inspect(directory);
     if (!inspection) {

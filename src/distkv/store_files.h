@@ -1,5 +1,5 @@
-// `distkv store verify` and `distkv store stats`: a look inside the store of a node that does not
-// run. Nothing is changed, and a damaged directory is described, not tripped over.
+// `distkv store verify` and `distkv store stats`: inspect the store of a stopped node. They change
+// nothing, and report a damaged directory instead of failing on it.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 namespace distkv::distkv {
 
 struct StoreQuestion {
-    std::string directory;  // Of the store itself.
+    std::string directory;  // The store's own directory.
     bool json = false;
 };
 

@@ -39,7 +39,7 @@ Result<void> validate(const SwarmOptions& options, const Scenario& scenario) {
     return {};
 }
 
-// A file that is written to the end, or an error that names it.
+// Opens a file for writing, or returns an error that names it.
 Result<std::ofstream> open_to_write(const std::string& path) {
     std::ofstream file(path, std::ios::trunc);
     if (!file) {

@@ -1,5 +1,5 @@
-// Many seeds of one scenario: runs them, a few at a time, and says what they have shown. What
-// the scenarios of `distkv sim` have in common.
+// Runs many seeds of one scenario, a few at a time, and reports the results. All scenarios of
+// `distkv sim` share this.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,7 @@ struct SwarmOptions {
 inline constexpr std::uint64_t kSeedsMax = 1'000'000;
 inline constexpr time::Duration kSimulatedMin = std::chrono::seconds(60);
 inline constexpr time::Duration kSimulatedMax = std::chrono::hours(24);
-inline constexpr std::size_t kJobsMax = 256;  // No more than there are cores are used.
+inline constexpr std::size_t kJobsMax = 256;  // At most one job per core is used.
 
 struct Scenario {
     std::string name;
@@ -38,10 +38,10 @@ struct Scenario {
     time::Duration length_min{};
     std::string length_why;  // Less is too short for ...
 
-    // On any thread. `lines`: of the trace, where one is written.
+    // Runs on any thread. `lines` takes the trace, if one is written.
     std::function<sim::RunReport(std::uint64_t seed, sim::Trace::Lines lines)> run;
 
-    std::string options;  // Of the command that runs one seed again.
+    std::string options;  // For the command that runs one seed again.
     std::vector<world::MarkArea> areas;
     std::vector<sim::Fault> never;  // Faults that this scenario cannot have.
 };

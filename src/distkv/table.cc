@@ -40,7 +40,7 @@ bool is_control(char32_t code) {
     return code < 0x20 || (code >= 0x7f && code < 0xa0);
 }
 
-// Blocks that hold nothing else: enough for names of places, without a table of all letters.
+// Checks only whole Unicode blocks: enough for names of places, without a table of all letters.
 std::size_t width_of(char32_t code) {
     const bool combines = (code >= 0x300 && code < 0x370) || (code >= 0x200b && code < 0x2010) ||
                           (code >= 0xfe00 && code < 0xfe10);

@@ -1,5 +1,5 @@
 // A plain table of text: columns as wide as their widest cell, two blanks between them, a rule
-// under the titles. Widths are counted in places on the screen, not in bytes.
+// under the titles. Widths are counted in screen columns, not in bytes.
 #pragma once
 
 #include <cstdint>
@@ -12,10 +12,10 @@
 
 namespace distkv::distkv {
 
-// Places on a terminal: none for what combines, two for wide letters of East Asia.
+// Returns the width on a terminal: 0 for a combining character, 2 for a wide East Asian one.
 std::size_t display_width(std::string_view utf8);
 
-// The same text without control bytes, which a stranger's name must not carry into a terminal.
+// Returns the text without control bytes, which an untrusted name must not carry into a terminal.
 std::string printable(std::string_view text);
 
 enum class Align : std::uint8_t { kLeft, kRight };
