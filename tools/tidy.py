@@ -86,6 +86,9 @@ GLOBAL = re.compile(
     r"[A-Za-z_][\w:]*(?:<(?:[^=;()]|\([^=;()]*\))*>)?"
     r"[\s*&]+[A-Za-z_]\w*(?:\[\w*\])*\s*(?:[={].*)?$", re.DOTALL)
 SHARED = re.compile(r"\bshared_ptr<(?!const\b)|\bmake_shared<(?!const\b)")
+# `module/file.cc: function` in ARCHITECTURE.md, also where a line ends after the colon.
+SIGNPOST = re.compile(r"`([\w/]+\.(?:cc|h)):\s+([^`]+)`")
+FUNCTION_NAME = re.compile(r"([\w:~]+)\s*\(")
 
 
 def read_layers(path):
@@ -265,6 +268,30 @@ def check_mutants(root, src, files):
                        "that are compiled without bugs: use MUTANT in a .cc file")
 
 
+def functions_of(file):
+    """The functions that have a body in the file, each with and without the class before it."""
+    names = set()
+    for first, opened, _ in Blocks(file.code).functions:
+        if hit := FUNCTION_NAME.search("\n".join(file.code_lines[first - 1:opened])):
+            names |= {hit[1], hit[1].split("::")[-1]}
+    return names
+
+
+def check_architecture(root, files):
+    """Every `path: function` in ARCHITECTURE.md names a file that defines that function."""
+    page = root / "ARCHITECTURE.md"
+    text = page.read_text() if page.exists() else ""
+    by_key = {file.key: file for file in files}
+    for hit in SIGNPOST.finditer(text):
+        path, function = hit.groups()
+        number = text.count("\n", 0, hit.start()) + 1
+        if path not in by_key:
+            yield f"{page}:{number}: there is no src/{path}: name the file that defines {function}"
+        elif function not in functions_of(by_key[path]):
+            yield (f"{page}:{number}: src/{path} does not define {function}: write its name and "
+                   "file as the code has them")
+
+
 def read_ratchet(path):
     lines = path.read_text().splitlines() if path.exists() else []
     pairs = [line.rsplit(" ", 1) for line in lines if line and not line.startswith("#")]
@@ -288,6 +315,7 @@ def check_tree(root):
         warnings += [f"{file.path}:{file.at(hit.start())}: shared_ptr to something mutable: who "
                      "owns it?" for hit in SHARED.finditer(file.code) if "os" not in file.roles]
     errors += check_mutants(root, src, files)
+    errors += check_architecture(root, files)
     return errors, warnings
 
 
