@@ -136,10 +136,10 @@ private:
 
     // execute.cc
     // Whether all nodes know feature level 2, which brought reads of the past. kInvalid if not.
-    [[nodiscard]] bool knows_the_past() const {
+    [[nodiscard]] bool has_level_2() const {
         return parts_.directory().cluster().feature_level >= 2;
     }
-    [[nodiscard]] base::Result<void> check_knows_the_past() const;
+    [[nodiscard]] base::Result<void> check_has_level_2() const;
     // All keys of the request must be in the partition of that slot.
     world::Task<base::Result<model::Reply>> execute_there(model::SlotId slot,
                                                           model::Request request);

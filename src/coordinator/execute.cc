@@ -71,8 +71,8 @@ Task<Result<Reply>> Coordinator::execute_once(Request request) {
     co_return std::get<Reply>(CO_TRY(co_await keep_trying(slot, std::move(request), budget)));
 }
 
-Result<void> Coordinator::check_knows_the_past() const {
-    return knows_the_past()
+Result<void> Coordinator::check_has_level_2() const {
+    return has_level_2()
                ? Result<void>()
                : base::fail(Errc::kInvalid,
                             "the past can be read once all nodes run a program of feature level 2; "
@@ -81,7 +81,7 @@ Result<void> Coordinator::check_knows_the_past() const {
 
 Task<Result<model::PastPage>> Coordinator::versions(const model::Context& context, base::Bytes key,
                                                     time::Hlc until, std::uint64_t versions_max) {
-    CO_TRY(check_knows_the_past());
+    CO_TRY(check_has_level_2());
     const model::SlotId slot = placement::slot_of(key);
     model::PastQuery query{.keyspace = context.keyspace,
                            .policy_version = 0,
@@ -101,9 +101,9 @@ Task<Result<Reply>> Coordinator::execute_there(model::SlotId slot, Request reque
         CO_TRY(check_deadline(parts_, home, request, left));
     }
     if (request.context.as_of) {
-        CO_TRY(check_knows_the_past());
+        CO_TRY(check_has_level_2());
     }
-    if (!knows_the_past() && request.has_call()) {
+    if (!has_level_2() && request.has_call()) {
         co_return base::fail(Errc::kRetry,
                              "this command works once all nodes run a program of feature level 2; "
                              "distkv cluster status says which do not");

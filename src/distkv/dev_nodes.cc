@@ -79,7 +79,7 @@ Result<void> DevNodes::start_node(std::size_t number) {
                                             .memtable_bytes = std::size_t{8} << 20,
                                             .farewell = 1s,
                                             .distance_share = std::min(plan_.wan, 1.0),
-                                            .one_way_more = faults_.ways_from(plan_, settings),
+                                            .extra_delay = faults_.ways_from(plan_, settings),
                                             .wall_ahead = faults_.clock_of(settings),
                                             .more_routes = routes}));
     return {};

@@ -1,6 +1,5 @@
-// Executes many independent runs on a few threads, and takes their reports in order. This is the
-// one place in the program with threads of its own. Runs share nothing, so the result cannot depend
-// on how many run at a time.
+// Executes many independent runs on a few threads, and takes their reports in order. Runs share
+// nothing, so the result cannot depend on how many run at a time.
 #pragma once
 
 #include <cstddef>

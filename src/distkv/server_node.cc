@@ -212,7 +212,7 @@ public:
         large.data_directory = settings.data;
         large.listen = TRY(world::parse_endpoint(settings.listen_peer));
         large.tls = tls_of(settings);
-        large.network.one_way_more = options_.one_way_more;
+        large.network.extra_delay = options_.extra_delay;
         large.wall_ahead = options_.wall_ahead;
         large.grace = 9s;  // Leaving takes less; a service manager waits ten seconds.
         large.stop_on_signals = options_.stop_on_signals;

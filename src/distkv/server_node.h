@@ -30,7 +30,7 @@ struct ServerOptions {
     time::Duration farewell = std::chrono::seconds(5);  // See node::AssemblyOptions.
     double distance_share = 1;                          // Likewise.
     // See os::NetworkOptions and os::NodeOptions.
-    std::function<std::optional<time::Duration>(const os::Endpoint&)> one_way_more = nullptr;
+    std::function<std::optional<time::Duration>(const os::Endpoint&)> extra_delay = nullptr;
     std::function<time::Duration()> wall_ahead = nullptr;
     std::function<std::vector<gateway::HttpRoute>(world::World&)> more_routes = nullptr;
 };

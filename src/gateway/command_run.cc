@@ -58,7 +58,7 @@ bool CommandRun::is_full() const {
 }
 
 Task<void> CommandRun::carry_out(Service& service, model::Context context, Connection& client) {
-    co_await fly(service, std::move(context));
+    co_await execute_batch(service, std::move(context));
     for (std::size_t i = 0; i < ops_.size(); ++i) {
         if (done_[i]) {
             learn(client, ops_[i].action, waiting_[i].slot, *done_[i]);
@@ -66,7 +66,7 @@ Task<void> CommandRun::carry_out(Service& service, model::Context context, Conne
     }
 }
 
-Task<void> CommandRun::fly(Service& service, model::Context context) {
+Task<void> CommandRun::execute_batch(Service& service, model::Context context) {
     done_ = co_await service.cluster().execute_each(context, ops_);
     CHECK(done_.size() == ops_.size());
     if (ops_.size() == 1) {

@@ -43,7 +43,7 @@ public:
     std::optional<base::ByteView> say_next(wire::RespWriter& out);
 
 private:
-    world::Task<void> fly(Service& service, model::Context context);
+    world::Task<void> execute_batch(Service& service, model::Context context);
 
     // One per operation.
     struct Waiting {

@@ -91,7 +91,7 @@ struct Connection {
 
     std::uint64_t checked = 0;  // As in model::SessionToken.
     // No failover up to this one concerns the connection while it stays in this keyspace.
-    std::pair<std::uint64_t, model::KeyspaceId> unharmed;
+    std::pair<std::uint64_t, model::KeyspaceId> no_loss_up_to;
 
     std::optional<Transaction> transaction;
     std::map<base::Bytes, model::Version> watched;  // All in the keyspace above.

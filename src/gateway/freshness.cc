@@ -89,7 +89,7 @@ void session(Turn& turn) {
     }
     turn.client.seen = seen->seen;
     turn.client.checked = seen->checked;
-    turn.client.unharmed = {};
+    turn.client.no_loss_up_to = {};
     // A token is of use at session level only, so that becomes the default of the connection.
     turn.client.consistency.level = turn.client.consistency.level.value_or(model::Level::kSession);
     say_ok(turn);

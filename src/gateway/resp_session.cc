@@ -44,7 +44,7 @@ bool tells_loss(Turn& turn, const Command& command) {
         return false;
     }
     const std::pair now(losses.latest, client.keyspace->id);
-    if (std::exchange(client.unharmed, now) == now) {
+    if (std::exchange(client.no_loss_up_to, now) == now) {
         return false;
     }
     model::SessionToken session{client.session(), client.checked};
@@ -158,7 +158,7 @@ Task<bool> RespSession::answer_all() {
         Turn turn{service_, client_, words, out};
         ++service_.counters().commands;
         if (begin(turn) == Begun::kMustWait) {
-            if (can_fly()) {
+            if (can_join_run()) {
                 run_.add(plan_);
                 continue;
             }
@@ -242,7 +242,7 @@ bool RespSession::answers_get(Turn& turn, const Command& command) const {
     return !run_.holds_back(slot) && answer_plain_get(turn, turn.words[1], slot);
 }
 
-bool RespSession::can_fly() const {
+bool RespSession::can_join_run() const {
     return is_planned(*command_) && !blocks(*command_) && CommandRun::takes(plan_);
 }
 

@@ -44,7 +44,7 @@ private:
     Begun begin(Turn& turn);
     Begun begin(Turn& turn, const Command& command);
     bool answers_get(Turn& turn, const Command& command) const;
-    [[nodiscard]] bool can_fly() const;
+    [[nodiscard]] bool can_join_run() const;
     bool join_run(wire::RespArguments words);
     world::Task<bool> answer_run();
     world::Task<void> wait_for(Turn& turn);

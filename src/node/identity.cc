@@ -31,7 +31,7 @@ static_assert(directory::kEndpointBytesMax + 100 < 512);
 
 // A directory with only these counts as empty: an interrupted first write of the file, and what
 // some file systems put at their mount point.
-constexpr std::array<std::string_view, 2> kNobodys{"identity.new", "lost+found/"};
+constexpr std::array<std::string_view, 2> kIgnoredFiles{"identity.new", "lost+found/"};
 
 std::string checksum_line(base::ByteView lines) {
     std::array<char, kChecksumLineBytes + 1> line{};
@@ -132,7 +132,7 @@ Task<Result<Identity>> prepare(world::World& world, const std::string& data) {
         co_return std::unexpected(names.error());
     }
     for (const std::string& name : names.value_or(std::vector<std::string>{})) {
-        if (std::ranges::find(kNobodys, name) == kNobodys.end()) {
+        if (std::ranges::find(kIgnoredFiles, name) == kIgnoredFiles.end()) {
             co_return fail(Errc::kInvalid,
                            data + " has files, such as " + base::quoted(name) +
                                ", and no file `identity`: they are somebody else's, or it is lost. "

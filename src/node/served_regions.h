@@ -1,8 +1,5 @@
 // What clients are told about regions, by this node's copy of the directory and by what nodes say
 // of themselves.
-//
-// Regions are groups of nodes in one cluster: the replicas of a partition may stand in several, and
-// a majority of them decides.
 #pragma once
 
 #include <map>

@@ -92,7 +92,7 @@ TEST(Network, LargeFramesAsideLeaveRoomForOthers) {
 
 TEST(Network, TheWayToAPeerCanBeMadeLonger) {
     NodeOptions far = quiet_options(1);
-    far.network.one_way_more = [](const Endpoint&) { return 30ms; };
+    far.network.extra_delay = [](const Endpoint&) { return 30ms; };
     const auto a = make_node(std::move(far));
     const auto b = make_node(quiet_options(2));
     introduce(*a, 1, *b, 2);
@@ -118,7 +118,7 @@ TEST(Network, TheWayToAPeerCanBeMadeLonger) {
 TEST(Network, TheWayToAPeerCanBeCutAndMended) {
     std::optional<time::Duration> more;
     NodeOptions far = quiet_options(1);
-    far.network.one_way_more = [&more](const Endpoint&) { return more; };
+    far.network.extra_delay = [&more](const Endpoint&) { return more; };
     const auto a = make_node(std::move(far));
     const auto b = make_node(quiet_options(2));
     introduce(*a, 1, *b, 2);

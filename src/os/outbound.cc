@@ -47,7 +47,7 @@ void Outbound::set_endpoint(Endpoint endpoint) {
 }
 
 bool Outbound::send_far(base::Bytes&& payload, time::MonoTime now) {
-    const auto more = peering_.options.one_way_more(endpoint_);
+    const auto more = peering_.options.extra_delay(endpoint_);
     if (!more) {
         return true;
     }
@@ -68,7 +68,7 @@ bool Outbound::send_far(base::Bytes&& payload, time::MonoTime now) {
 
 void Outbound::pass_on_far() {
     const time::MonoTime now = peering_.world.mono_now();
-    const bool arrives = peering_.options.one_way_more(endpoint_).has_value();
+    const bool arrives = peering_.options.extra_delay(endpoint_).has_value();
     while (!far_.empty() && far_.front().due <= now) {
         far_bytes_ -= far_.front().payload.size() + wire::kFrameHeaderBytes;
         const bool has_room = !arrives || outbox_.push(std::move(far_.front().payload), now);

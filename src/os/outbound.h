@@ -38,8 +38,8 @@ public:
     // Returns false, and queues nothing, if the outbox is full.
     [[nodiscard]] bool send(base::Bytes&& payload, time::MonoTime now) {
         flush_wanted_ = true;
-        return peering_.options.one_way_more == nullptr ? outbox_.push(std::move(payload), now)
-                                                        : send_far(std::move(payload), now);
+        return peering_.options.extra_delay == nullptr ? outbox_.push(std::move(payload), now)
+                                                       : send_far(std::move(payload), now);
     }
 
     // Writes what has been queued; connects when there is no connection.
@@ -81,7 +81,7 @@ private:
     Endpoint endpoint_;
     State state_ = State::kIdle;
     Outbox outbox_;
-    std::deque<FarFrame> far_;  // In order, see NetworkOptions::one_way_more.
+    std::deque<FarFrame> far_;  // In order, see NetworkOptions::extra_delay.
     std::size_t far_bytes_ = 0;
     Alarm far_alarm_;
     std::unique_ptr<Transport> transport_;

@@ -47,7 +47,7 @@ struct NetworkOptions {
 
     // Extra one-way delay for frames to an endpoint; nullopt drops them. The answer may change at
     // any time. For planets in one process, and for tests.
-    std::function<std::optional<time::Duration>(const Endpoint&)> one_way_more = nullptr;
+    std::function<std::optional<time::Duration>(const Endpoint&)> extra_delay = nullptr;
 
     std::size_t inbound_max = base::limits::kPeersMax;
 

@@ -69,14 +69,14 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
     staged.followed = Record::Cursor{followed.source, followed.until};
     const Record::Copying copying = staged.copying.value_or(now_.copying);
     if (copying.next_piece > 0 && copying.as_of.index <= followed.until) {
-        remove(rows_of(beside_of(staged.state.value_or(now_.state))), staged.batch);
+        remove(rows_of(with_spare_space(staged.state.value_or(now_.state))), staged.batch);
         staged.copying = Record::Copying{};  // The copy is no longer needed.
     }
     return {};
 }
 
 Result<void> StoreMachine::check(const Copied& copied) const {
-    const GroupState beside = beside_of(now_.state);
+    const GroupState beside = with_spare_space(now_.state);
     for (const Copied::Row& row : copied.rows) {
         static_cast<void>(TRY(name_of(row, beside)));
     }
@@ -87,7 +87,7 @@ Result<void> StoreMachine::check(const Copied& copied) const {
 }
 
 // Returns the state with the spare space, where a copy is built while reads use the current one.
-GroupState StoreMachine::beside_of(GroupState state) const {
+GroupState StoreMachine::with_spare_space(GroupState state) const {
     const bool first_is_free = state.own_space != model::space_of(group_);
     state.own_space = first_is_free ? model::space_of(group_) : model::second_space_of(group_);
     return state;
@@ -103,7 +103,7 @@ Result<void> StoreMachine::stage(Copied copied, Staged& staged) const {
         (copied.number > 0 && under_way != Record::Copying{as_of, copied.attempt, copied.number})) {
         return {};
     }
-    const GroupState beside = beside_of(state);
+    const GroupState beside = with_spare_space(state);
     if (copied.number == 0) {
         remove(rows_of(beside), staged.batch);  // Left by an interrupted copy.
         staged.needs_record = true;
@@ -120,7 +120,7 @@ Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) cons
     Record record = TRY(decode_record(copied.record));
     const GroupState state = staged.state.value_or(now_.state);
     remove(rows_of(state), staged.batch);
-    staged.state = beside_of(state);
+    staged.state = with_spare_space(state);
     staged.state->has_standbys = record.state.has_standbys;
     staged.followed = staged.copying->as_of;
     staged.copying = Record::Copying{};

@@ -115,7 +115,7 @@ void Cache::add_sample(storage::ScannedKey key, base::Rng& rng) {
     std::erase_if(candidates_, [hash](const Candidate& each) { return each.hash == hash; });
     candidates_.push_back({.key = std::move(key), .hash = hash, .lot = rng.next()});
     --samples_owed_;
-    lap_is_barren = false;
+    lap_found_none = false;
 }
 
 std::span<const Cache::Candidate> Cache::choose(std::uint64_t bytes, Eviction by, time::Hlc now) {

@@ -72,8 +72,8 @@ public:
     void drop(std::size_t count);
 
     Uses uses;
-    base::Bytes cursor;         // Where sampling resumes; empty means at the first key.
-    bool lap_is_barren = true;  // This pass over the keys has found none to evict so far.
+    base::Bytes cursor;          // Where sampling resumes; empty means at the first key.
+    bool lap_found_none = true;  // This pass over the keys has found none to evict so far.
 
 private:
     static constexpr std::size_t kCandidatesMax = 256;

@@ -104,7 +104,7 @@ Result<std::optional<Partitions::Attempt>> Partitions::sample(Leading& leading,
     for (int n = 0; n < kPagesAtOnce && cache.wants_samples(); ++n) {
         storage::Range rows = storage::slots(state.space(), state.slots);
         if (cache.cursor.empty()) {
-            cache.lap_is_barren = true;
+            cache.lap_found_none = true;
         } else {
             rows.from = cache.cursor;
         }
@@ -123,7 +123,7 @@ Result<std::optional<Partitions::Attempt>> Partitions::sample(Leading& leading,
         }
         if (!page.next && cache.has_candidates()) {
             cache.forgive_samples();
-        } else if (!page.next && cache.lap_is_barren) {
+        } else if (!page.next && cache.lap_found_none) {
             if (leading.overlay.empty()) {
                 return out_of_memory();
             }

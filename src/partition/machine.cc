@@ -313,7 +313,7 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
         settle(staged, after, now_);
     }
     store_.applied().wake_all();
-    // The audit is the last entry (looks_behind()). An inexact replica reports that (audit.cc).
+    // The audit is the last entry (ends_batch()). An inexact replica reports that (audit.cc).
     if (staged.audits && now_.is_whole() &&
         (is_exact() || MUTANT(partition_audits_what_is_not_there))) {
         audited_ = Audited{.index = after.at.index,
@@ -326,7 +326,7 @@ Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mar
     return {};
 }
 
-bool StoreMachine::looks_behind(const raft::Entry& entry) const {
+bool StoreMachine::ends_batch(const raft::Entry& entry) const {
     constexpr std::size_t kAuditBytesMax = 32;  // Rules out larger entries without decoding them.
     if (entry.kind != raft::EntryKind::kNormal || entry.body.size() > kAuditBytesMax) {
         return false;
@@ -381,7 +381,7 @@ std::vector<storage::Range> StoreMachine::rows_of(const GroupState& of) const {
 std::vector<storage::Range> StoreMachine::rows_of(const Record& of) const {
     std::vector<storage::Range> rows = rows_of(of.state);
     if (of.copying.next_piece > 0) {
-        std::ranges::move(rows_of(beside_of(of.state)), std::back_inserter(rows));
+        std::ranges::move(rows_of(with_spare_space(of.state)), std::back_inserter(rows));
     }
     return rows;
 }

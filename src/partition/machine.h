@@ -48,7 +48,7 @@ public:
     // Checks that every replica of this group could apply the piece.
     [[nodiscard]] base::Result<void> check(const Copied& copied) const;
 
-    [[nodiscard]] bool looks_behind(const raft::Entry& entry) const override;
+    [[nodiscard]] bool ends_batch(const raft::Entry& entry) const override;
     void may_have_seen(raft::Position most) override { rows_until_ = most; }
 
     // Whether the rows match now(). After a crash they may be ahead of it until the log has been
@@ -113,7 +113,7 @@ private:
     base::Result<void> stage(const TakenBack& back, std::uint64_t index, Staged& staged) const;
     base::Result<void> stage(Copied copied, Staged& staged) const;
     base::Result<void> stage_last(const Copied& copied, Staged& staged) const;
-    [[nodiscard]] GroupState beside_of(GroupState state) const;
+    [[nodiscard]] GroupState with_spare_space(GroupState state) const;
     [[nodiscard]] base::Result<base::Bytes> name_of(const Copied::Row& row,
                                                     const GroupState& state) const;
     base::Result<void> stage(Changes changes, const Entry& entry, Staged& staged) const;

@@ -1,7 +1,7 @@
 // A whole partition in transit to another node. The sender cuts the bytes into pieces at arbitrary
 // points, and the receiver puts them together again.
 //
-//     bytes   the record (machine.h)
+//     bytes   the record (record.h)
 //     rows in order, each: bytes name, bytes value
 #pragma once
 

@@ -46,7 +46,6 @@ struct Row {
     std::vector<NodeIndex> leaving;      // Nodes that cannot take a replica of it yet.
     std::vector<NodeId> gone;            // Holders that no longer exist.
     std::vector<NodeId> draining;        // Holders that are draining.
-    bool moved = false;
     bool moved_for_load = false;
 
     [[nodiscard]] bool held_by(NodeIndex n) const;

@@ -345,7 +345,7 @@ private:
     // State of followers and candidates.
     std::map<ReplicaId, bool> votes_;
     time::MonoTime election_due_{};
-    time::MonoTime leaves_it_until_{};  // No campaign before this; others may reach more members.
+    time::MonoTime no_campaign_until_{};  // No campaign before this; others may reach more members.
     time::MonoTime promised_until_{};  // Before this time, the replica votes only for promised_to_.
     ReplicaId promised_to_;
     std::optional<time::MonoTime> leader_heard_;

@@ -294,7 +294,7 @@ void Core::check_quorum() {
     };
     if (!membership_.can_commit(heard)) {
         if (membership_.is_quorum(heard)) {
-            leaves_it_until_ = now_ + 5 * options_.timeouts.election_max;
+            no_campaign_until_ = now_ + 5 * options_.timeouts.election_max;
         }
         become_follower(hard_state_.term, kNobody);
         return;
@@ -312,7 +312,7 @@ void Core::check_quorum() {
     const bool has_had_its_time = now_ - led_since_ > 4 * options_.timeouts.election_max;
     if (self != nullptr && self->witness && has_had_its_time && better_leader() == kNobody) {
         // No voter can take over: each needs a snapshot, which a witness lacks, or is unreachable.
-        leaves_it_until_ = now_ + 5 * options_.timeouts.election_max;
+        no_campaign_until_ = now_ + 5 * options_.timeouts.election_max;
         become_follower(hard_state_.term, kNobody);
         return;
     }

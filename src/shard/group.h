@@ -54,7 +54,7 @@ struct Outgoing {
 };
 
 // Another replica of a sleeping group, and its address.
-struct Bedfellow {
+struct SleepingPeer {
     world::Address at;
     raft::ReplicaId replica;
 };
@@ -123,7 +123,8 @@ struct Group {
     time::MonoTime asleep_since{};
     std::uint64_t asleep_term = 0;
     bool asleep_leads = false;
-    std::vector<Bedfellow> bedfellows;  // On the leader: the other members. Else only the leader.
+    std::vector<SleepingPeer>
+        sleeping_peers;  // On the leader: the other members. Else only the leader.
 
     std::optional<Staged> staged;
     std::optional<Incoming> incoming;

@@ -150,7 +150,7 @@ void Host::step(Group& group, raft::Input input) {
 void Host::stepped(Group& group) {
     // An awake core makes its own promises, so the node stops making them in its name.
     if (!group.core.is_asleep()) {
-        leave_dormitories(group);
+        unlist_sleeper(group);
     }
     note_leader(group);
     touch(group);

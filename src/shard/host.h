@@ -320,7 +320,7 @@ private:
     void maybe_sleep(Group& group);
     void note_sleep(Group& group);
     void fall_asleep(Group& group);
-    void leave_dormitories(Group& group);
+    void unlist_sleeper(Group& group);
     void wake(Group& group);
     void tell_contacts(Group& group);
     void take_list(world::Address from, Neighbour& there, const PulseAnswer& answer);
@@ -399,7 +399,7 @@ private:
     std::size_t unflushed_bytes_ = 0;  // Approximate sum over all groups.
     time::MonoTime complain_again_{};
     bool flushing_ = false;
-    bool flush_hurts_ = false;  // The last flush failed for lack of room.
+    bool last_flush_failed_ = false;  // The last flush failed for lack of room.
     bool there_is_room_ = true;
     bool ended_ = false;
     world::Signal work_;

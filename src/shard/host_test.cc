@@ -129,7 +129,7 @@ TEST(Host, NoLeaseIsPromisedForAGroupThatHasJustWoken) {
         its.say(raft::MessageKind::kSleep, kTwo, 1);
         co_await world.sleep_for(10ms);
         EXPECT_TRUE(host.find(kGroup)->asleep);
-        Dormitory all;
+        SleepingGroups all;
         all.enter({kGroup, 1});
         its.say(Pulse{.number = 1, .lease = 100ms, .digest = all.digest()});
         co_await world.sleep_for(10ms);

@@ -66,7 +66,7 @@ public:
     virtual base::Result<void> apply(std::span<const raft::Entry> entries, const Mark& after) = 0;
 
     // If true, this entry ends its batch, because the machine wants to see the state after it.
-    [[nodiscard]] virtual bool looks_behind(const raft::Entry& /*entry*/) const { return false; }
+    [[nodiscard]] virtual bool ends_batch(const raft::Entry& /*entry*/) const { return false; }
 
     // Makes what was applied before the call durable, and returns its mark. Applying may go on.
     virtual world::Task<base::Result<Mark>> flush() = 0;

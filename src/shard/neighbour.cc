@@ -35,12 +35,12 @@ std::uint64_t digest_of(Sleeper sleeper) {
 
 }  // namespace
 
-void Dormitory::enter(Sleeper sleeper) {
+void SleepingGroups::enter(Sleeper sleeper) {
     CHECK(sleepers_.insert(sleeper).second);
     digest_ ^= digest_of(sleeper);
 }
 
-void Dormitory::leave(Sleeper sleeper) {
+void SleepingGroups::leave(Sleeper sleeper) {
     CHECK(sleepers_.erase(sleeper) == 1);
     digest_ ^= digest_of(sleeper);
 }

@@ -19,7 +19,7 @@
 namespace distkv::shard {
 
 // The sleeping groups on one side of a pair of hosts, and their digest.
-class Dormitory {
+class SleepingGroups {
 public:
     void enter(Sleeper sleeper);
     void leave(Sleeper sleeper);
@@ -65,14 +65,14 @@ struct Neighbour {
 
     // The sleeping groups that are led here and have a member there. The newest pulse whose digest
     // matched vouches for all groups that slept when it was sent.
-    Dormitory led;
+    SleepingGroups led;
     time::MonoTime vouched_sent_at{};
     time::Duration vouched_lease{};
     time::MonoTime answered{};                 // When its last answer arrived.
     std::map<GroupId, std::uint64_t> missing;  // Groups not asleep there, and since which pulse.
 
     // The groups that sleep here under a leader there. The last pulse counts for all of them.
-    Dormitory followed;
+    SleepingGroups followed;
     time::MonoTime heard{};
     time::MonoTime promised_until{};  // Only grows: a later promise never shortens an earlier one.
     // The closed stamp of the newest pulse whose digest matched, and when that pulse arrived.

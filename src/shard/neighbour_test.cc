@@ -8,35 +8,35 @@ namespace {
 using namespace std::chrono_literals;
 
 std::uint64_t digest_of(const std::vector<Sleeper>& sleepers) {
-    Dormitory dormitory;
+    SleepingGroups sleeping;
     for (const Sleeper& sleeper : sleepers) {
-        dormitory.enter(sleeper);
+        sleeping.enter(sleeper);
     }
-    return dormitory.digest();
+    return sleeping.digest();
 }
 
-TEST(Dormitory, TheOrderDoesNotMatter) {
+TEST(SleepingGroups, TheOrderDoesNotMatter) {
     EXPECT_EQ(digest_of({{{1}, 5}, {{2}, 5}, {{3}, 9}}), digest_of({{{3}, 9}, {{1}, 5}, {{2}, 5}}));
 }
 
-TEST(Dormitory, LeavingUndoesEntering) {
-    Dormitory dormitory;
-    EXPECT_TRUE(dormitory.empty());
-    EXPECT_EQ(dormitory.digest(), 0U);
-    dormitory.enter({{1}, 5});
-    const std::uint64_t one = dormitory.digest();
-    dormitory.enter({{2}, 7});
-    EXPECT_NE(dormitory.digest(), one);
-    dormitory.leave({{2}, 7});
-    EXPECT_EQ(dormitory.digest(), one);
-    EXPECT_EQ(dormitory.sleepers(), (std::set<Sleeper>{{{1}, 5}}));
-    dormitory.leave({{1}, 5});
-    EXPECT_EQ(dormitory.digest(), 0U);
-    EXPECT_TRUE(dormitory.empty());
+TEST(SleepingGroups, LeavingUndoesEntering) {
+    SleepingGroups sleeping;
+    EXPECT_TRUE(sleeping.empty());
+    EXPECT_EQ(sleeping.digest(), 0U);
+    sleeping.enter({{1}, 5});
+    const std::uint64_t one = sleeping.digest();
+    sleeping.enter({{2}, 7});
+    EXPECT_NE(sleeping.digest(), one);
+    sleeping.leave({{2}, 7});
+    EXPECT_EQ(sleeping.digest(), one);
+    EXPECT_EQ(sleeping.sleepers(), (std::set<Sleeper>{{{1}, 5}}));
+    sleeping.leave({{1}, 5});
+    EXPECT_EQ(sleeping.digest(), 0U);
+    EXPECT_TRUE(sleeping.empty());
 }
 
 // Few groups and small terms, as they are: no two sets of up to three look the same, nor like none.
-TEST(Dormitory, WhatDiffersHasAnotherDigest) {
+TEST(SleepingGroups, WhatDiffersHasAnotherDigest) {
     std::vector<Sleeper> all;
     for (std::uint64_t group = 1; group <= 12; ++group) {
         for (std::uint64_t term = 1; term <= 6; ++term) {

@@ -339,7 +339,7 @@ Task<void> Host::reopen(GroupId id, std::uint64_t life) {
         co_return;
     }
     abandon(*group, "the replica starts anew");
-    leave_dormitories(*group);
+    unlist_sleeper(*group);
     damaged_ -= group->tells_damage ? 1 : 0;
     groups_.erase(id);
     coming_.insert(id);
@@ -410,7 +410,7 @@ Task<Result<void>> Host::destroy(GroupId id) {
         damaged_ -= group.tells_damage ? 1 : 0;
         abandon(group, "the replica was destroyed");
         machine = std::move(group.machine);
-        leave_dormitories(group);
+        unlist_sleeper(group);
         groups_.erase(id);
         // Log the intent again: an installation may have overwritten it meanwhile.
         CO_TRY(co_await log_->write({note(id, Note::kIntent, encode_intent({}))}));

@@ -187,7 +187,7 @@ void Host::apply(Group& group) {
     entries.reserve(group.to_apply.size());
     bool looks = false;
     while (!group.to_apply.empty() && !looks) {
-        looks = group.machine && group.machine->looks_behind(group.to_apply.front());
+        looks = group.machine && group.machine->ends_batch(group.to_apply.front());
         entries.push_back(std::move(group.to_apply.front()));
         group.to_apply.pop_front();
     }

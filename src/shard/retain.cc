@@ -64,7 +64,7 @@ Task<void> Host::retain_loop() {
             static_cast<Host*>(host)->retain_.wake_all();
         });
         group->tasks.spawn("flush", flush_alone(*group, std::move(turn)));
-        if (std::exchange(flush_hurts_, false)) {
+        if (std::exchange(last_flush_failed_, false)) {
             co_await world_.sleep_for(kFlushAgainAfter);
         }
     }
@@ -76,7 +76,7 @@ Task<void> Host::flush_alone(Group& group, std::shared_ptr<void>) {
     }
     const Busy busy(*this, group);
     const Result<void> flushed = co_await flush(group);
-    flush_hurts_ = !flushed;
+    last_flush_failed_ = !flushed;
     if (!flushed && flushed.error().code != Errc::kFull && flushed.error().code != Errc::kRetry) {
         fail(flushed.error());
     }

@@ -214,7 +214,7 @@ void Host::take_list(Address from, Neighbour& there, const PulseAnswer& answer) 
         if (group.asleep_since >= answer.sent_at) {
             continue;
         }
-        for (const Bedfellow& member : group.bedfellows) {
+        for (const SleepingPeer& member : group.sleeping_peers) {
             if (member.at == from) {
                 group.core.step(world_.mono_now(), raft::PeerContact{.peer = member.replica,
                                                                      .sent_at = answer.sent_at,
@@ -248,7 +248,7 @@ void Host::take(Address from, Rouse& item) {
     for (const GroupId id : item.groups) {
         Group* group = at(id);
         if (group != nullptr && group->asleep && !group->asleep_leads &&
-            group->bedfellows.front().at == from) {
+            group->sleeping_peers.front().at == from) {
             wake(*group);
         }
     }
@@ -316,11 +316,11 @@ void Host::heed_silence(Neighbour& there) {
 // stamps nothing more up to its closed stamp, and no later leader stamps up to its ceiling.
 time::Hlc Host::closed(GroupId id) const {
     const Group* group = find(id);
-    if (group == nullptr || !group->asleep || group->asleep_leads || group->bedfellows.empty() ||
-        group->applied.at.index < group->core.log().last_index()) {
+    if (group == nullptr || !group->asleep || group->asleep_leads ||
+        group->sleeping_peers.empty() || group->applied.at.index < group->core.log().last_index()) {
         return {};
     }
-    const Neighbour& there = neighbours_.at(group->bedfellows.front().at);
+    const Neighbour& there = neighbours_.at(group->sleeping_peers.front().at);
     if (MUTANT(shard_closes_beyond_ceiling)) {
         return there.closed;
     }
@@ -357,17 +357,17 @@ void Host::note_sleep(Group& group) {
     if (stayed || (!group.asleep && !group.core.is_asleep())) {
         return;
     }
-    leave_dormitories(group);
+    unlist_sleeper(group);
     if (group.core.is_asleep()) {
         fall_asleep(group);
     }
 }
 
-void Host::leave_dormitories(Group& group) {
+void Host::unlist_sleeper(Group& group) {
     if (!group.asleep) {
         return;
     }
-    for (const Bedfellow& other : group.bedfellows) {
+    for (const SleepingPeer& other : group.sleeping_peers) {
         Neighbour& there = neighbour(other.at);
         (group.asleep_leads ? there.led : there.followed).leave({group.id, group.asleep_term});
     }
@@ -382,23 +382,23 @@ void Host::fall_asleep(Group& group) {
     group.asleep_since = world_.mono_now();
     group.asleep_term = group.core.term();
     group.asleep_leads = group.core.role() == raft::Role::kLeader;
-    group.bedfellows.clear();
+    group.sleeping_peers.clear();
     const std::vector<raft::ReplicaId> others =
         group.asleep_leads ? group.core.membership().everyone()
                            : std::vector<raft::ReplicaId>{group.core.leader()};
     for (const raft::ReplicaId id : others) {
         const auto where = services_.address_of(group.id, id);
-        const bool is_new = where && std::ranges::none_of(group.bedfellows, [&](const auto& other) {
-                                return other.at == *where;
-                            });
+        const bool is_new =
+            where && std::ranges::none_of(group.sleeping_peers,
+                                          [&](const auto& other) { return other.at == *where; });
         if (id == group.replica || !is_new) {
             continue;
         }
-        group.bedfellows.push_back({*where, id});
+        group.sleeping_peers.push_back({*where, id});
         Neighbour& there = neighbour(*where);
         (group.asleep_leads ? there.led : there.followed).enter({group.id, group.asleep_term});
     }
-    if (!group.asleep_leads && group.bedfellows.empty()) {
+    if (!group.asleep_leads && group.sleeping_peers.empty()) {
         wake(group);  // The leader's address is unknown, so its silence would go unnoticed.
     }
 }
@@ -414,7 +414,7 @@ void Host::tell_contacts(Group& group) {
         return;
     }
     const time::MonoTime now = world_.mono_now();
-    for (const Bedfellow& other : group.bedfellows) {
+    for (const SleepingPeer& other : group.sleeping_peers) {
         const Neighbour& there = neighbour(other.at);
         if (group.asleep_leads && there.vouched_sent_at > group.asleep_since) {
             group.core.step(now, raft::PeerContact{.peer = other.replica,

@@ -33,7 +33,7 @@ bool Log::wants_collection() const {
 }
 
 bool Log::oldest_may_go() const {
-    return segments_.size() > 1 && !collecting_hurts_ && !holds_damage(segments_.begin()->first);
+    return segments_.size() > 1 && !no_space_for_copies_ && !holds_damage(segments_.begin()->first);
 }
 
 // Collection also runs while writes keep coming, or a busy log would never free anything. It runs
@@ -71,7 +71,7 @@ Task<Result<void>> Log::collect() {
     const Result<void> done =
         co_await copy_forward(CO_TRY(co_await gather(segments_.begin()->first)));
     if (!done && done.error().code == Errc::kFull) {
-        collecting_hurts_ = true;
+        no_space_for_copies_ = true;
         co_return Result<void>();
     }
     co_return done;

@@ -180,18 +180,18 @@ private:
 
     // write.cc
     struct Batch;
-    [[nodiscard]] std::uint64_t even(const Batch& first) const;
+    [[nodiscard]] std::uint64_t balanced_bytes(const Batch& first) const;
     [[nodiscard]] Batch take_batch(std::uint64_t bytes);
-    [[nodiscard]] bool may_launch(const std::deque<Batch>& air,
+    [[nodiscard]] bool may_launch(const std::deque<Batch>& in_flight,
                                   const std::optional<Batch>& landed) const;
-    world::Task<void> fly(Batch& batch);
+    world::Task<void> write_batch(Batch& batch);
     world::Task<base::Error> take_back(const Batch& batch);
     void enqueue(std::vector<Record> records, Done done);
     void answer(const Submission& submission, const base::Result<void>& result);
     void tell_some(Batch& landed);
     world::Task<base::Result<void>> rest();
     world::Task<base::Result<void>> wait_for_work();
-    void refuse_all(const base::Error& why, const std::deque<Batch>& air);
+    void refuse_all(const base::Error& why, const std::deque<Batch>& in_flight);
 
     // block.cc
     struct Block;
@@ -239,7 +239,7 @@ private:
     std::uint64_t live_bytes_ = 0;
     bool covered_ = true;  // A reader of the log can tell that the last block was durable.
     std::uint64_t blocks_since_collection_ = 0;
-    bool collecting_hurts_ = false;  // Copies found no space; reset by the next write.
+    bool no_space_for_copies_ = false;  // Copies found no space; reset by the next write.
 
     std::deque<Submission> queue_;
     std::size_t queue_bytes_ = 0;

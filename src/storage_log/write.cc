@@ -110,16 +110,17 @@ struct Log::Batch {
 // the next one will hold. Once that is worth a block of its own, it is queued at once, so that the
 // disk can go on without waiting for us.
 Task<Error> Log::run() {
-    std::deque<Batch> air;  // At most two, in order.
+    std::deque<Batch> in_flight;  // At most two, in order.
     std::optional<Batch> landed;
     world::Scope flights(world_.scheduler());
     for (;;) {
-        if (may_launch(air, landed)) {
-            const bool behind = !air.empty();
-            air.push_back(take_batch(behind ? even(air.front()) : options_.batch_bytes));
-            air.back().behind = behind;
+        if (may_launch(in_flight, landed)) {
+            const bool behind = !in_flight.empty();
+            in_flight.push_back(
+                take_batch(behind ? balanced_bytes(in_flight.front()) : options_.batch_bytes));
+            in_flight.back().behind = behind;
             counts_.blocks_behind += behind ? 1 : 0;
-            flights.spawn("log_block", fly(air.back()));
+            flights.spawn("log_block", write_batch(in_flight.back()));
         }
         if (landed) {
             tell_some(*landed);
@@ -127,15 +128,15 @@ Task<Error> Log::run() {
                 landed.reset();
             }
             co_await world_.yield();  // The answered callers may have more to write.
-        } else if (!air.empty() && !air.front().outcome) {
+        } else if (!in_flight.empty() && !in_flight.front().outcome) {
             co_await work_.wait();
-        } else if (!air.empty() && *air.front().outcome) {
-            landed = std::move(air.front());
-            air.pop_front();
-        } else if (!air.empty()) {
+        } else if (!in_flight.empty() && *in_flight.front().outcome) {
+            landed = std::move(in_flight.front());
+            in_flight.pop_front();
+        } else if (!in_flight.empty()) {
             co_await flights.join();
-            refuse_all(co_await take_back(air.front()), air);
-            air.clear();
+            refuse_all(co_await take_back(in_flight.front()), in_flight);
+            in_flight.clear();
         } else if (const Result<void> rested = co_await rest(); !rested) {
             failed_ = rested.error();
         }
@@ -146,17 +147,17 @@ Task<Error> Log::run() {
     }
 }
 
-bool Log::may_launch(const std::deque<Batch>& air, const std::optional<Batch>& landed) const {
-    if (queue_.empty() || air.size() > 1 || collection_is_due()) {
+bool Log::may_launch(const std::deque<Batch>& in_flight, const std::optional<Batch>& landed) const {
+    if (queue_.empty() || in_flight.size() > 1 || collection_is_due()) {
         return false;
     }
-    if (air.empty()) {
+    if (in_flight.empty()) {
         return !landed ||
                landed->told >= std::min(landed->submissions.size(),
                                         std::max(kToldFirst, landed->submissions.size() / 2));
     }
     // A second block may be queued only if neither a new segment nor zeros come between the two.
-    const Batch& first = air.front();
+    const Batch& first = in_flight.front();
     return !landed && first.block && !first.outcome && !first.block->zeros_behind &&
            !segment_is_full() && queue_bytes_ >= std::max(options_.behind_bytes, first.bytes / 2) &&
            !MUTANT(log_skips_sync);  // The mutant handles one block at a time.
@@ -164,7 +165,7 @@ bool Log::may_launch(const std::deque<Batch>& air, const std::optional<Batch>& l
 
 // In a closed loop of writers, a large block leads to a large one and a small one to a small one,
 // and the disk idles after each small one. So the two blocks in flight share the load evenly.
-std::uint64_t Log::even(const Batch& first) const {
+std::uint64_t Log::balanced_bytes(const Batch& first) const {
     return std::min<std::uint64_t>(options_.batch_bytes, (first.bytes + queue_bytes_) / 2);
 }
 
@@ -182,7 +183,7 @@ Log::Batch Log::take_batch(std::uint64_t bytes) {
     return batch;
 }
 
-Task<void> Log::fly(Batch& batch) {
+Task<void> Log::write_batch(Batch& batch) {
     Result<void> done;
     if (segment_is_full()) {
         done = co_await next_segment();
@@ -201,7 +202,7 @@ Task<void> Log::fly(Batch& batch) {
         done = co_await put(*batch.block);
         if (done) {
             counts_.records += records.size();
-            collecting_hurts_ = false;
+            no_space_for_copies_ = false;
         }
     }
     batch.outcome = std::move(done);
@@ -271,14 +272,14 @@ Task<Result<void>> Log::wait_for_work() {
 
 // Queued submissions may build on the refused ones, so all are refused. After kFull the log can go
 // on later; after any other error it cannot.
-void Log::refuse_all(const Error& why, const std::deque<Batch>& air) {
+void Log::refuse_all(const Error& why, const std::deque<Batch>& in_flight) {
     if (why.code != Errc::kFull) {
         failed_ = why;
     }
     const std::deque<Submission> queue = std::exchange(queue_, {});
     queue_bytes_ = 0;
     const Result<void> refused = std::unexpected(why);
-    for (const Batch& batch : air) {
+    for (const Batch& batch : in_flight) {
         for (const Submission& submission : batch.submissions) {
             answer(submission, refused);
         }
