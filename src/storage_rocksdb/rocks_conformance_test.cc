@@ -104,8 +104,7 @@ public:
                                       std::unique_ptr<rocksdb::FSWritableFile>* result,
                                       rocksdb::IODebugContext* context) override {
         const auto status = FileSystemWrapper::NewWritableFile(name, options, result, context);
-        // The log of what RocksDB does is no data.
-        if (status.ok() && !name.ends_with("/LOG")) {
+        if (status.ok()) {
             *result = std::make_unique<DeadlyFile>(std::move(*result), bytes_left_);
         }
         return status;

@@ -14,6 +14,7 @@
 #include <rocksdb/utilities/checkpoint.h>
 
 #include "base/check.h"
+#include "storage_rocksdb/info_log.h"
 #include "storage_rocksdb/key_filter.h"
 #include "storage_rocksdb/memtable.h"
 
@@ -87,9 +88,6 @@ rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::
     chosen.bytes_per_sync = 1 << 20;
     // All files stay open: a lookup must never have to open one.
     chosen.max_open_files = -1;
-    chosen.info_log_level = rocksdb::WARN_LEVEL;
-    chosen.keep_log_file_num = 2;
-    chosen.max_log_file_size = std::size_t{4} << 20;
     rocksdb::BlockBasedTableOptions table;
     table.block_cache = std::move(cache);
     table.cache_index_and_filter_blocks = true;
@@ -175,6 +173,7 @@ Result<StoreRef> Store::open(const RocksOptions& options, rocksdb::Env* env) {
     TRY(check_current_is_there(options.directory));
     auto cache = std::make_shared<WatchedCache>(make_cache(options));
     rocksdb::Options chosen = settings(options, cache, env);
+    chosen.info_log = make_info_log(options.directory);
     auto watcher = std::make_shared<Watcher>();
     chosen.listeners.push_back(watcher);
     rocksdb::DB* opened = nullptr;
