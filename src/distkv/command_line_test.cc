@@ -1,3 +1,5 @@
+#include <fstream>
+
 #include <gtest/gtest.h>
 
 #include "distkv/verb_test.h"
@@ -117,6 +119,14 @@ TEST(CommandLine, AnAnswerThatCannotBeWrittenIsNoSuccess) {
         EXPECT_EQ(run_command_line({verb}, {.out = out, .err = err}), Exit::kRefused) << verb;
         EXPECT_EQ(err.str(), "distkv: could not write all of the answer; is the disk full?\n");
     }
+}
+
+TEST(CommandLine, EachMistakeInTheSettingsHasItsOwnLine) {
+    const std::string path = testing::TempDir() + "two-mistakes.toml";
+    std::ofstream(path) << "data = \"/nonexistent\"\n";
+    const Ran ran = run_words({"server", "--config", path});
+    EXPECT_EQ(ran.code, Exit::kBadUsage);
+    EXPECT_TRUE(ran.err.contains("did you mean 'node.data'?\ndistkv: ")) << ran.err;
 }
 
 TEST(CommandLine, SaysItsVersion) {

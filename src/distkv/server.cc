@@ -41,10 +41,19 @@ std::map<std::string, std::string> environment_of_settings() {
 
 namespace {
 
+// Each mistake has a line of its own.
+Exit complain_of_settings(const Output& output, std::string_view mistakes) {
+    for (std::size_t end = 0; !output.json && (end = mistakes.find('\n')) != std::string::npos;) {
+        complain(output, Exit::kBadUsage, mistakes.substr(0, end));
+        mistakes.remove_prefix(end + 1);
+    }
+    return complain(output, Exit::kBadUsage, mistakes);
+}
+
 Exit serve_once(const Server& options, const Output& output, bool& again) {
     const auto settings = settings_of(options);
     if (!settings) {
-        return complain(output, Exit::kBadUsage, settings.error().detail);
+        return complain_of_settings(output, settings.error().detail);
     }
     base::LogDial dial(settings->log_level);
     const auto node = ServerNode::start(
