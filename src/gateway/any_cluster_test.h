@@ -87,6 +87,10 @@ struct AnyAnswer {
         return {.answer = model::KeyInfo{.type = static_cast<std::uint8_t>(size % 13),
                                          .expires_ms = static_cast<std::int64_t>(size)}};
     }
+    // A call writes its own reply, which the gateway passes on.
+    OpReply operator()(const model::Call& /*call*/) const {
+        return {.answer = model::MaybeBytes(":" + std::to_string(size) + "\r\n")};
+    }
     template <class Action>
     OpReply operator()(const Action&) const {
         using A = Action;
