@@ -1,5 +1,6 @@
 #include "control/peer_clocks.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/mutant.h"
@@ -44,12 +45,17 @@ void PeerClocks::take(NodeId node, time::MonoTime sent, const ClockFacts& facts)
     if (facts.incarnation < known.incarnation) {
         return;  // From before a restart.
     }
-    if (facts.incarnation > known.incarnation) {
+    // A node that died before it had saved its ceiling comes back with the same incarnation. Its
+    // monotonic clock may then be behind that of an answer which came before this hail left.
+    const bool went_back = sent >= known.heard_at && facts.reading.mono < known.mono;
+    if (facts.incarnation > known.incarnation || went_back) {
         known = Known{.incarnation = facts.incarnation, .bounds = time::OffsetBounds()};
     }
     const time::MonoTime now = clock_.read_clocks().mono;
     known.bounds.heard(facts.reading, now, kNoFloor);
     known.bounds.echoed(sent, facts.reading, now, kNoFloor);
+    known.heard_at = now;
+    known.mono = std::max(known.mono, facts.reading.mono);
     known.goes_by = facts.goes_by;
     known.standing = facts.standing;
 }

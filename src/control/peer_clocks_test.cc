@@ -57,6 +57,24 @@ TEST(PeerClocks, TheOneThatIsOffIsNamed) {
     });
 }
 
+// Found by `distkv sim cluster --regions 3 --seed 1146`: the wall of the first life was believed
+// until the monotonic clock of the second had caught up.
+TEST(PeerClocks, ARestartIsNoticedWithoutANewIncarnation) {
+    with_clocks([](World& world, clock::DurableClock& clock, PeerClocks& clocks) -> Task<void> {
+        co_await hail(world, clock, clocks, {2}, 40s);
+        for (int answer = 0; answer < 3; ++answer) {
+            const time::MonoTime sent = clock.read_clocks().mono;
+            co_await world.sleep_for(kWay);
+            ClockFacts facts{.incarnation = 1, .reading = clock.read_clocks()};
+            facts.reading.mono -= 13s;
+            co_await world.sleep_for(kWay);
+            clocks.take({2}, sent, facts);
+            const auto offset = clocks.offset_of({2});
+            EXPECT_TRUE(offset && offset->contains(0s)) << "answer " << answer;
+        }
+    });
+}
+
 // How far the time that we go by is from a simulated wall that is right.
 time::Duration error_of(World& world, clock::DurableClock& clock) {
     return std::chrono::abs(clock.stamping_wall() - world.wall_now());
