@@ -78,7 +78,9 @@ Task<Result<Standing>> Streams::take_part(Part part, Moment echo) {
     if (part.began) {
         CO_TRY(co_await parts_.partitions.join(part.group, part.epoch, *std::move(part.began)));
     }
-    const bool tells_age = part.is_all && echo.life == parts_.clock.incarnation();
+    // An echo from the future is of a former life that died before it had saved its incarnation.
+    const bool tells_age = part.is_all && echo.life == parts_.clock.incarnation() &&
+                           echo.at <= parts_.world.mono_now();
     co_return co_await parts_.partitions.follow(
         part.group, std::move(part.what),
         {.epoch = part.epoch,
