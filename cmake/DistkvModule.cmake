@@ -1,6 +1,6 @@
 # One folder under src/ = one module = one static library `distkv_<module>`.
 #
-#   distkv_module(time LIBS GeographicLib::GeographicLib TEST_DEPS sim)
+#   distkv_module(geo LIBS GeographicLib::GeographicLib TEST_DEPS sim)
 #
 # The modules it links come from src/layers.txt. What a file is follows from the end of its name:
 #   x_test.cc   part of <module>_test          x_fuzz.cc  fuzz/<module>/x (libFuzzer)
@@ -40,17 +40,6 @@ function(distkv_add_modules layers_file)
   endforeach()
 endfunction()
 
-# The libraries of those of the named modules that exist.
-function(distkv_libraries out)
-  set(libraries "")
-  foreach(module IN LISTS ARGN)
-    if(TARGET distkv_${module})
-      list(APPEND libraries distkv_${module})
-    endif()
-  endforeach()
-  set(${out} ${libraries} PARENT_SCOPE)
-endfunction()
-
 function(distkv_module module)
   cmake_parse_arguments(M "OPTIMISE_TESTS" "TEST_SHARDS" "LIBS;TEST_DEPS;TEST_LIBS" ${ARGN})
   if(M_UNPARSED_ARGUMENTS)
@@ -61,10 +50,9 @@ function(distkv_module module)
     message(FATAL_ERROR "distkv_module(${module}) stands in folder ${folder}: give both one name")
   endif()
   get_property(deps GLOBAL PROPERTY distkv_deps_${module})
-  distkv_libraries(libraries ${deps})
-  distkv_libraries(test_libraries ${M_TEST_DEPS})
-  set(planted_test_libraries ${test_libraries})
-  list(TRANSFORM planted_test_libraries APPEND _planted)
+  list(TRANSFORM deps PREPEND distkv_ OUTPUT_VARIABLE libraries)
+  list(TRANSFORM M_TEST_DEPS PREPEND distkv_ OUTPUT_VARIABLE test_libraries)
+  list(TRANSFORM test_libraries APPEND _planted OUTPUT_VARIABLE planted_test_libraries)
 
   file(GLOB sources CONFIGURE_DEPENDS *.cc)
   file(GLOB headers CONFIGURE_DEPENDS *.h)
@@ -231,11 +219,8 @@ function(distkv_unoptimised test)
   target_compile_options(${test} PRIVATE -O0)
   distkv_precompiled(${test} test_unoptimised)
   foreach(library IN LISTS ARGN)
-    get_target_property(kind ${library} TYPE)
-    if(kind STREQUAL "STATIC_LIBRARY")
-      target_link_options(${test} PRIVATE
-        -Wl,--whole-archive,$<TARGET_FILE:${library}_planted>,--no-whole-archive)
-    endif()
+    target_link_options(${test} PRIVATE
+      -Wl,--whole-archive,$<TARGET_FILE:${library}_planted>,--no-whole-archive)
   endforeach()
 endfunction()
 

@@ -15,7 +15,7 @@ FUNCTION_LINES_MAX = 70
 COLUMNS_MAX = 100
 
 # Mechanisms are functions of (state, input, now): nothing in them may wait.
-MECHANISMS = {"time", "metrics", "wire", "model", "raft", "crdt", "directory", "storage", "commands",
+MECHANISMS = {"time", "geo", "metrics", "wire", "model", "raft", "crdt", "directory", "storage", "commands",
               "lua", "placement", "consistency", "txn"}
 NOWHERE = set()
 # Benchmarks measure the real machine, so they may use what `os` uses.
@@ -60,7 +60,7 @@ LIBRARIES = [
     (r"spdlog/", NOWHERE, NOWHERE),
     (r"fmt/(?!core\.h)", {"distkv", "scenario"}, NOWHERE),
     (r"lua5\.1/", {"lua"}, {"lua"}),
-    (r"GeographicLib/", {"time"}, NOWHERE),
+    (r"GeographicLib/", {"geo"}, NOWHERE),
     (r"gtest/|benchmark/", {"test", "bench"}, {"test"}),
 ]
 LIBRARIES = [(re.compile(header), may, may_in_header) for header, may, may_in_header in LIBRARIES]

@@ -8,7 +8,7 @@
 #include <set>
 
 #include "directory/state.h"
-#include "time/light.h"
+#include "geo/light.h"
 #include "world/world.h"
 
 namespace distkv::control {
@@ -30,7 +30,7 @@ public:
     // Checks an answer that just arrived. `off`: nodes with wrong clocks. Logs each problem once.
     void take(const Answer& answer, const std::set<base::NodeId>& off);
 
-    [[nodiscard]] const std::map<base::NodeId, time::LightCounts>& counts() const {
+    [[nodiscard]] const std::map<base::NodeId, geo::LightCounts>& counts() const {
         return monitor_.counts();
     }
     // Returns the nodes that are nearer than their region allows.
@@ -38,7 +38,7 @@ public:
 
 private:
     world::World& world_;
-    time::LightMonitor monitor_{time::LightPolicy::kReject};  // kReject's error says why.
+    geo::LightMonitor monitor_{geo::LightPolicy::kReject};  // kReject's error says why.
     std::set<base::NodeId> misplaced_;
     std::set<base::NodeId> too_early_;  // Nodes whose last answer certainly came too early.
 };

@@ -5,7 +5,7 @@
 #include "coordinator/coordinator.h"
 #include "coordinator/number.h"
 #include "directory/region_names.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
 
@@ -82,7 +82,7 @@ Result<void> Coordinator::check_has_level_2() const {
 Task<Result<model::PastPage>> Coordinator::versions(const model::Context& context, base::Bytes key,
                                                     time::Hlc until, std::uint64_t versions_max) {
     CO_TRY(check_has_level_2());
-    const model::SlotId slot = placement::slot_of(key);
+    const model::SlotId slot = model::slot_of(key);
     model::PastQuery query{.keyspace = context.keyspace,
                            .policy_version = 0,
                            .key = std::move(key),

@@ -8,7 +8,7 @@
 
 #include "coordinator/coordinator.h"
 #include "coordinator/number.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 #include "world/deadline.h"
 #include "world/scope.h"
 
@@ -74,7 +74,7 @@ private:
     void split() {
         places_.reserve(ops_.size());
         for (std::size_t i = 0; i < ops_.size(); ++i) {
-            const model::SlotId slot = placement::slot_of(ops_[i].key);
+            const model::SlotId slot = model::slot_of(ops_[i].key);
             if (const Result<Route> where = owner_.route(context_.keyspace, slot)) {
                 places_.push_back({*where, slot, i});
             } else {

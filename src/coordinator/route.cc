@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "coordinator/coordinator.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 
 namespace distkv::coordinator {
 
@@ -82,7 +82,7 @@ Result<model::SlotId> Coordinator::common_slot(model::KeyspaceId keyspace,
                                                std::span<const model::Watched> watched) const {
     std::optional<model::SlotId> first;
     const auto check = [&](base::ByteView key) -> Result<void> {
-        const model::SlotId slot = placement::slot_of(key);
+        const model::SlotId slot = model::slot_of(key);
         first = first.value_or(slot);
         if (slot != *first &&
             TRY(route(keyspace, slot)).group != TRY(route(keyspace, *first)).group) {

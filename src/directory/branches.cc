@@ -6,7 +6,7 @@
 #include "directory/state.h"
 #include "directory/weight.h"
 #include "directory/words.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 
 namespace distkv::directory {
 
@@ -73,7 +73,7 @@ bool State::has_home_in(KeyspaceId keyspace, RegionId region) const {
 
 base::Result<Answer> State::run(const AddRegion& command) {
     if (!command.at.empty()) {
-        TRY(time::parse_coordinates(command.at));
+        TRY(geo::parse_coordinates(command.at));
     }
     const auto known = region_named(command.name);
     const RegionId id = known ? *known : TRY(add_region(command.name));

@@ -6,7 +6,7 @@
 
 #include "directory/partition.h"
 #include "directory/words.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 
 namespace distkv::directory {
 namespace {
@@ -57,7 +57,7 @@ private:
                     "region " + to_string(id) + " has no proper number or name");
             require(region.incarnation >= 1 && region.incarnation <= model::kIncarnationMax,
                     "region " + to_string(id) + " has no proper incarnation");
-            require(region.at.empty() || time::parse_coordinates(region.at),
+            require(region.at.empty() || geo::parse_coordinates(region.at),
                     "region " + to_string(id) + " is at no place on Earth");
         }
         require(cluster.next_group > kDirectoryGroup, "the next group is the directory's own");

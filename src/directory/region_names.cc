@@ -8,19 +8,19 @@
 namespace distkv::directory {
 
 std::string region_name(std::string_view text) {
-    const std::string name = is_name(text) ? std::string(text) : time::spelled(text);
+    const std::string name = is_name(text) ? std::string(text) : geo::spelled(text);
     return text.size() <= kNameBytesMax && is_name(name) ? name : "";
 }
 
 base::Result<RegionId> find_region(const State& state, std::string_view text) {
-    const std::string name = time::spelled(text);
+    const std::string name = geo::spelled(text);
     if (const auto exactly = state.region_named(name)) {
         return *exactly;
     }
     std::vector<std::string> names;
     std::string list;
     for (const auto& [id, region] : state.cluster().regions) {
-        if (time::is_same_place(name, region.name)) {
+        if (geo::is_same_place(name, region.name)) {
             return id;
         }
         names.push_back(region.name);
@@ -33,14 +33,14 @@ base::Result<RegionId> find_region(const State& state, std::string_view text) {
 
 base::Result<RegionId> nearest_region(const State& state, std::string_view text) {
     base::Result<RegionId> found = find_region(state, text);
-    const auto here = time::locate(text);
+    const auto here = geo::locate(text);
     if (found || !here) {
         return found;
     }
     double nearest = std::numeric_limits<double>::infinity();
     for (const auto& [id, region] : state.cluster().regions) {
         const auto there = place_of(region).at;
-        const double metres = there ? time::geodesic_metres(*here, *there) : nearest;
+        const double metres = there ? geo::geodesic_metres(*here, *there) : nearest;
         if (!found || metres < nearest) {
             nearest = metres;
             found = id;
@@ -51,7 +51,7 @@ base::Result<RegionId> nearest_region(const State& state, std::string_view text)
 
 RegionPlace place_of(const Region& region) {
     RegionPlace found;
-    if (const auto place = time::find_place(region.name)) {
+    if (const auto place = geo::find_place(region.name)) {
         found.city = place->city;
         found.at = place->at;
         for (std::string_view left = place->aliases; !left.empty();) {
@@ -64,7 +64,7 @@ RegionPlace place_of(const Region& region) {
             found.aliases.emplace(found.aliases.begin(), place->name);
         }
     }
-    if (const auto at = time::parse_coordinates(region.at)) {
+    if (const auto at = geo::parse_coordinates(region.at)) {
         if (found.at != *at) {
             found.city = {};
         }
@@ -76,7 +76,7 @@ RegionPlace place_of(const Region& region) {
 std::optional<time::Duration> light_floor(const Region& one, const Region& other) {
     const auto here = place_of(one).at;
     const auto there = place_of(other).at;
-    return here && there ? std::optional(time::light_floor(*here, *there)) : std::nullopt;
+    return here && there ? std::optional(geo::light_floor(*here, *there)) : std::nullopt;
 }
 
 }  // namespace distkv::directory

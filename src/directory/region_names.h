@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "directory/state.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 
 namespace distkv::directory {
 
@@ -27,7 +27,7 @@ base::Result<RegionId> nearest_region(const State& state, std::string_view text)
 
 struct RegionPlace {
     std::string city;  // "Dublin, Ireland"; empty: not known.
-    std::optional<time::Coordinates> at;
+    std::optional<geo::Coordinates> at;
     std::vector<std::string> aliases;
 };
 RegionPlace place_of(const Region& region);

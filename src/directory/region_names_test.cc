@@ -61,7 +61,7 @@ TEST(RegionNames, OfAPlaceWithoutARegionTheNearestOneCounts) {
 
 TEST(RegionNames, WhereItIsComesFromPeopleOrFromTheGazetteer) {
     EXPECT_EQ(place_of({.name = "home"}).at, std::nullopt);
-    EXPECT_EQ(place_of({.name = "home", .at = "1.5,-2"}).at, (time::Coordinates{1.5, -2}));
+    EXPECT_EQ(place_of({.name = "home", .at = "1.5,-2"}).at, (geo::Coordinates{1.5, -2}));
     const RegionPlace place = place_of({.name = "us-east-1"});
     EXPECT_EQ(place.city, "Ashburn, Virginia");
     EXPECT_EQ(place.aliases, (std::vector<std::string>{"us-east", "virginia", "ashburn"}));

@@ -15,25 +15,25 @@ namespace {
 
 using base::Result;
 
-Result<time::ServiceTreeReport> check(const std::string& path) {
+Result<geo::ServiceTreeReport> check(const std::string& path) {
     const std::string text = TRY(read_config_file(path));
     const BudgetFile file = TRY(parse_budget(text, path));
-    return TRY(time::check_services(file.root, file.options));
+    return TRY(geo::check_services(file.root, file.options));
 }
 
-Tone tone_of(time::Compliance compliance) {
+Tone tone_of(geo::Compliance compliance) {
     switch (compliance) {
-        case time::Compliance::kCompliant:
+        case geo::Compliance::kCompliant:
             return Tone::kGood;
-        case time::Compliance::kTight:
+        case geo::Compliance::kTight:
             return Tone::kWarn;
-        case time::Compliance::kImpossible:
+        case geo::Compliance::kImpossible:
             return Tone::kBad;
     }
     return Tone::kPlain;
 }
 
-void print_table(const time::ServiceTreeReport& report, const Output& output) {
+void print_table(const geo::ServiceTreeReport& report, const Output& output) {
     Table table({{"service"},
                  {"region"},
                  {"floor", Align::kRight},
@@ -43,7 +43,7 @@ void print_table(const time::ServiceTreeReport& report, const Output& output) {
                  {"buffer", Align::kRight},
                  {"timeout", Align::kRight},
                  {"verdict"}});
-    for (const time::ServiceRow& row : report.rows) {
+    for (const geo::ServiceRow& row : report.rows) {
         table.row({std::string(2 * row.depth, ' ') + printable(row.name),
                    printable(row.region),
                    short_text(row.floor),
@@ -52,17 +52,17 @@ void print_table(const time::ServiceTreeReport& report, const Output& output) {
                    short_text(row.required),
                    short_text(row.buffer),
                    short_text(row.timeout) + (row.timeout_given ? "" : "*"),
-                   {std::string(time::name_of(row.compliance)), tone_of(row.compliance)}});
+                   {std::string(geo::name_of(row.compliance)), tone_of(row.compliance)}});
     }
     table.print(output.out, output.out_colours);
     output.out << "floor: light there and back; required = floor + processing + calls;\n"
                   "timeout: of whoever calls, * suggested because none was given\n";
 }
 
-void print_json(const time::ServiceTreeReport& report, const Output& output) {
+void print_json(const geo::ServiceTreeReport& report, const Output& output) {
     const auto ms = [](time::Duration duration) { return Json(time::to_millis(duration)); };
     Json::Array rows;
-    for (const time::ServiceRow& row : report.rows) {
+    for (const geo::ServiceRow& row : report.rows) {
         rows.emplace_back(Json::Object{{"service", printable(row.name)},
                                        {"region", printable(row.region)},
                                        {"depth", static_cast<std::uint64_t>(row.depth)},
@@ -74,10 +74,10 @@ void print_json(const time::ServiceTreeReport& report, const Output& output) {
                                        {"suggested_ms", ms(row.suggested)},
                                        {"timeout_ms", ms(row.timeout)},
                                        {"timeout_given", row.timeout_given},
-                                       {"verdict", time::name_of(row.compliance)},
+                                       {"verdict", geo::name_of(row.compliance)},
                                        {"why", printable(row.why)}});
     }
-    output.out << Json(Json::Object{{"verdict", time::name_of(report.compliance)},
+    output.out << Json(Json::Object{{"verdict", geo::name_of(report.compliance)},
                                     {"services", std::move(rows)}})
                       .line()
                << '\n';
@@ -86,17 +86,17 @@ void print_json(const time::ServiceTreeReport& report, const Output& output) {
 }  // namespace
 
 Exit run_budget(const PhysicsBudget& options, const Output& output) {
-    const Result<time::ServiceTreeReport> report = check(options.file);
+    const Result<geo::ServiceTreeReport> report = check(options.file);
     if (!report) {
         return complain(output, Exit::kBadUsage, report.error().detail);
     }
-    const bool fine = report->compliance == time::Compliance::kCompliant;
+    const bool fine = report->compliance == geo::Compliance::kCompliant;
     if (options.json) {
         print_json(*report, output);
         return fine ? Exit::kFine : Exit::kRefused;
     }
     print_table(*report, output);
-    for (const time::ServiceRow& row : report->rows) {
+    for (const geo::ServiceRow& row : report->rows) {
         if (!row.why.empty()) {
             output.out << '\n'
                        << painted(printable(row.name), tone_of(row.compliance), output.out_colours)
@@ -105,7 +105,7 @@ Exit run_budget(const PhysicsBudget& options, const Output& output) {
     }
     output.out << '\n'
                << painted("verdict  ", Tone::kBold, output.out_colours)
-               << painted(time::name_of(report->compliance), tone_of(report->compliance),
+               << painted(geo::name_of(report->compliance), tone_of(report->compliance),
                           output.out_colours)
                << '\n';
     return fine ? Exit::kFine : Exit::kRefused;

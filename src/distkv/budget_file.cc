@@ -12,7 +12,7 @@
 
 #include "base/suggestion.h"
 #include "distkv/arguments.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 
 namespace distkv::distkv {
 namespace {
@@ -29,7 +29,7 @@ constexpr SpanRange kProcessing{0s, 24h};
 constexpr SpanRange kTimeout{1ns, 24h};
 
 struct Node {
-    time::Service service;
+    geo::Service service;
     std::vector<std::string> calls;
 };
 using Nodes = std::map<std::string, Node, std::less<>>;
@@ -83,8 +83,8 @@ Result<void> take_span(const toml::table& table, std::string_view name, const st
     return {};
 }
 
-Result<time::Coordinates> place_of(const std::string& text, const std::string& where) {
-    const auto place = time::locate(text);
+Result<geo::Coordinates> place_of(const std::string& text, const std::string& where) {
+    const auto place = geo::locate(text);
     if (!place) {
         return fail(Errc::kInvalid, where + place.error().detail);
     }
@@ -142,11 +142,11 @@ Result<Node> read_service(const std::string& name, const toml::node& value) {
     return node;
 }
 
-Result<time::ServiceTreeOptions> read_options(const toml::table& file) {
+Result<geo::ServiceTreeOptions> read_options(const toml::table& file) {
     const std::array<std::string, 5> known{"patience", "safety", "child_percent_max", "client",
                                            "services"};
     TRY(check_keys(file, known, ""));
-    time::ServiceTreeOptions options;
+    geo::ServiceTreeOptions options;
     std::optional<time::Duration> patience;
     std::optional<std::string> client;
     TRY(take_span(file, "patience", "", kTimeout, patience));
@@ -212,14 +212,14 @@ Result<std::string> find_root(const Nodes& nodes) {
     return root;
 }
 
-Result<time::Service> grow(Nodes& nodes, const std::string& name, std::size_t depth) {
+Result<geo::Service> grow(Nodes& nodes, const std::string& name, std::size_t depth) {
     if (depth > kDepthMax) {
         return fail(Errc::kInvalid, "service " + in_quotes(name) +
                                         " is called deeper than 64; fewer calls in a row would "
                                         "be right");
     }
     auto node = nodes.extract(name);
-    time::Service service = std::move(node.mapped().service);
+    geo::Service service = std::move(node.mapped().service);
     for (const std::string& callee : node.mapped().calls) {
         service.children.push_back(TRY(grow(nodes, callee, depth + 1)));
     }

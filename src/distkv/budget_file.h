@@ -5,13 +5,13 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "time/service_tree.h"
+#include "geo/service_tree.h"
 
 namespace distkv::distkv {
 
 struct BudgetFile {
-    time::Service root;
-    time::ServiceTreeOptions options;
+    geo::Service root;
+    geo::ServiceTreeOptions options;
 };
 
 // Errors name the line or the service, and say what would be right.

@@ -6,9 +6,9 @@
 #include "distkv/moment_text.h"
 #include "distkv/number_text.h"
 #include "distkv/table.h"
+#include "geo/light.h"
 #include "time/duration_text.h"
 #include "time/hlc.h"
-#include "time/light.h"
 #include "wire/json.h"
 
 namespace distkv::distkv {
@@ -22,7 +22,7 @@ using base::Result;
 
 struct NamedEvent {
     std::string place;
-    time::Event event;
+    geo::Event event;
 };
 
 Result<NamedEvent> parse_event(const std::string& text) {
@@ -34,14 +34,14 @@ Result<NamedEvent> parse_event(const std::string& text) {
     }
     const std::string place = text.substr(0, at);
     return NamedEvent{printable(place),
-                      {TRY(time::locate(place)), TRY(parse_moment(text.substr(at + 1)))}};
+                      {TRY(geo::locate(place)), TRY(parse_moment(text.substr(at + 1)))}};
 }
 
-std::string meaning(const time::ConeVerdict& verdict) {
-    if (verdict.cone == time::Cone::kSpacelike) {
+std::string meaning(const geo::ConeVerdict& verdict) {
+    if (verdict.cone == geo::Cone::kSpacelike) {
         return "neither can have influenced the other";
     }
-    if (verdict.cone == time::Cone::kUnknown) {
+    if (verdict.cone == geo::Cone::kUnknown) {
         return "the times are not known well enough to say";
     }
     return verdict.first == 0
@@ -50,11 +50,11 @@ std::string meaning(const time::ConeVerdict& verdict) {
                      " may have influenced the " + (verdict.first < 0 ? "second" : "first");
 }
 
-Tone tone_of(time::Cone cone) {
-    return cone == time::Cone::kUnknown ? Tone::kWarn : Tone::kGood;
+Tone tone_of(geo::Cone cone) {
+    return cone == geo::Cone::kUnknown ? Tone::kWarn : Tone::kGood;
 }
 
-void print(const NamedEvent& a, const NamedEvent& b, const time::ConeVerdict& verdict,
+void print(const NamedEvent& a, const NamedEvent& b, const geo::ConeVerdict& verdict,
            const Output& output) {
     Table table({{"event"}, {"place"}, {"earliest"}, {"latest"}});
     for (const auto& [name, named] : {std::pair("first", &a), std::pair("second", &b)}) {
@@ -68,12 +68,12 @@ void print(const NamedEvent& a, const NamedEvent& b, const time::ConeVerdict& ve
                << "\n\n"
                << verdict.arithmetic << '\n'
                << painted("verdict   ", Tone::kBold, output.out_colours)
-               << painted(time::name_of(verdict.cone), tone_of(verdict.cone), output.out_colours)
+               << painted(geo::name_of(verdict.cone), tone_of(verdict.cone), output.out_colours)
                << ": " << meaning(verdict) << '\n';
 }
 
-void print_json(const time::ConeVerdict& verdict, const Output& output) {
-    output.out << Json(Json::Object{{"verdict", time::name_of(verdict.cone)},
+void print_json(const geo::ConeVerdict& verdict, const Output& output) {
+    output.out << Json(Json::Object{{"verdict", geo::name_of(verdict.cone)},
                                     {"first", std::int64_t{verdict.first}},
                                     {"kilometres", verdict.distance_metres / 1000},
                                     {"light_ms", time::to_millis(verdict.light)},
@@ -92,7 +92,7 @@ Exit run_cone(const PhysicsCone& options, const Output& output) {
     if (!a || !b) {
         return complain(output, Exit::kBadUsage, (a ? b : a).error().detail);
     }
-    const time::ConeVerdict verdict = time::light_cone(a->event, b->event);
+    const geo::ConeVerdict verdict = geo::light_cone(a->event, b->event);
     if (options.json) {
         print_json(verdict, output);
     } else {

@@ -25,9 +25,9 @@ Result<void> DevDoor::join() {
 Task<void> DevDoor::run(world::World& world) {
     std::vector<node::BehindDoor> nodes;
     for (const node::Settings& node : plan_.nodes) {
-        const auto place = time::find_place(node.region);
+        const auto place = geo::find_place(node.region);
         nodes.push_back({.region = node.region,
-                         .at = place ? place->at : time::Coordinates(),
+                         .at = place ? place->at : geo::Coordinates(),
                          .endpoint = node.advertise_http});
     }
     node::HttpDoor door(world, {.endpoint = plan_.listen_http, .farewell = 1s}, std::move(nodes),

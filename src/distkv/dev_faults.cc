@@ -7,7 +7,7 @@
 
 #include "distkv/arguments.h"
 #include "gateway/http_problem.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 
 namespace distkv::distkv {
 
@@ -51,7 +51,7 @@ std::size_t index_of(std::string_view region) {
 
 // Finds a region by any of its names.
 Result<std::size_t> region_named(const std::string& name) {
-    const auto place = time::find_place(name);
+    const auto place = geo::find_place(name);
     const std::size_t region = place ? index_of(place->name) : kDevRegions.size();
     if (region == kDevRegions.size()) {
         return base::fail(Errc::kInvalid, "there is no region " + in_quotes(name) +

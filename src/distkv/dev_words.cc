@@ -9,7 +9,7 @@
 
 #include "distkv/number_text.h"
 #include "distkv/table.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 #include "wire/json.h"
 #include "world/endpoint.h"
 
@@ -41,13 +41,13 @@ void print_regions(const DevPlan& plan, const std::vector<const Settings*>& door
     }
     Table table(std::move(columns));
     for (const Settings* door : doors) {
-        const auto here = time::find_place(door->region);
+        const auto here = geo::find_place(door->region);
         std::vector<Cell> cells{door->region, std::string(here ? here->city : ""),
                                 door->advertise_resp, door->advertise_http};
         for (const Settings* other : doors) {
-            const auto there = time::find_place(other->region);
+            const auto there = geo::find_place(other->region);
             std::string way = here && there && door != other
-                                  ? kilometres(time::geodesic_metres(here->at, there->at))
+                                  ? kilometres(geo::geodesic_metres(here->at, there->at))
                                   : "";
             if (const auto took = round_trip(plan, door->region, other->region);
                 took > time::Duration::zero()) {

@@ -10,8 +10,8 @@
 #include "distkv/arguments.h"
 #include "distkv/number_text.h"
 #include "distkv/table.h"
-#include "time/geography.h"
-#include "time/route.h"
+#include "geo/geography.h"
+#include "geo/route.h"
 #include "wire/json.h"
 
 namespace distkv::distkv {
@@ -26,22 +26,22 @@ using base::Result;
 struct Region {
     std::string name;
     std::string city;  // Empty when coordinates were given.
-    time::Coordinates at;
+    geo::Coordinates at;
 };
 
 struct Pair {
     const Region& a;
     const Region& b;
     double metres;
-    std::optional<time::Path> path;  // nullopt if they are cut off.
+    std::optional<geo::Path> path;  // nullopt if they are cut off.
     time::Timeouts timeouts;
 };
 
 Result<Region> region_of(const std::string& word) {
     if (word.find(',') != std::string::npos) {
-        return Region{printable(word), "", TRY(time::parse_coordinates(word))};
+        return Region{printable(word), "", TRY(geo::parse_coordinates(word))};
     }
-    const time::Place place = TRY(time::find_place(word));
+    const geo::Place place = TRY(geo::find_place(word));
     return Region{std::string(place.name), std::string(place.city), place.at};
 }
 
@@ -75,13 +75,13 @@ Result<std::vector<Region>> regions_of(const std::vector<std::string>& places) {
 }
 
 // The dash may stand inside a name too: the split that gives two known places is meant.
-Result<time::RegionPair> pair_named(std::string_view word, const time::RouteGraph& graph) {
+Result<geo::RegionPair> pair_named(std::string_view word, const geo::RouteGraph& graph) {
     for (std::size_t dash = word.find('-'); dash != std::string_view::npos;
          dash = word.find('-', dash + 1)) {
         const auto a = region_of(std::string(word.substr(0, dash)));
         const auto b = region_of(std::string(word.substr(dash + 1)));
         if (a && b && graph.regions().contains(a->name) && graph.regions().contains(b->name)) {
-            return time::RegionPair{a->name, b->name};
+            return geo::RegionPair{a->name, b->name};
         }
     }
     return fail(Errc::kInvalid, "--cut " + in_quotes(word) +
@@ -89,8 +89,8 @@ Result<time::RegionPair> pair_named(std::string_view word, const time::RouteGrap
                                     "dash between would be right, like us-east-eu-west");
 }
 
-Result<time::RouteGraph> graph_of(const std::vector<Region>& regions, double route_factor) {
-    time::RouteGraph graph;
+Result<geo::RouteGraph> graph_of(const std::vector<Region>& regions, double route_factor) {
+    geo::RouteGraph graph;
     for (const Region& region : regions) {
         TRY(graph.add_region(region.name, region.at));
     }
@@ -98,13 +98,13 @@ Result<time::RouteGraph> graph_of(const std::vector<Region>& regions, double rou
     return graph;
 }
 
-std::vector<Pair> pairs_of(const std::vector<Region>& regions, const time::RouteGraph& graph) {
+std::vector<Pair> pairs_of(const std::vector<Region>& regions, const geo::RouteGraph& graph) {
     std::vector<Pair> pairs;
     for (std::size_t i = 0; i < regions.size(); ++i) {
         for (std::size_t j = i + 1; j < regions.size(); ++j) {
             const Region& a = regions[i];
             const Region& b = regions[j];
-            Pair pair{a, b, time::geodesic_metres(a.at, b.at), std::nullopt, {}};
+            Pair pair{a, b, geo::geodesic_metres(a.at, b.at), std::nullopt, {}};
             if (auto path = graph.shortest(a.name, b.name)) {
                 pair.timeouts = time::suggest_timeouts(
                     {.floor_one_way = path->floor,
@@ -118,7 +118,7 @@ std::vector<Pair> pairs_of(const std::vector<Region>& regions, const time::Route
     return pairs;
 }
 
-std::string way(const time::Path& path) {
+std::string way(const geo::Path& path) {
     std::string text;
     for (const std::string& region : path.regions) {
         text += (text.empty() ? "" : " - ") + region;
@@ -129,7 +129,7 @@ std::string way(const time::Path& path) {
 void print_places(const std::vector<Region>& regions, const Output& output) {
     Table table({{"place"}, {"city"}, {"latitude, longitude"}});
     for (const Region& region : regions) {
-        table.row({region.name, region.city, time::to_string(region.at)});
+        table.row({region.name, region.city, geo::to_string(region.at)});
     }
     table.print(output.out, output.out_colours);
     output.out << '\n';
@@ -143,7 +143,7 @@ void print_distances(const std::vector<Pair>& pairs, const Output& output) {
                  {"expected round trip", Align::kRight},
                  {"slowest percent", Align::kRight}});
     for (const Pair& pair : pairs) {
-        const time::Duration floor = time::light_floor(pair.metres);
+        const time::Duration floor = geo::light_floor(pair.metres);
         const bool connected = pair.path.has_value();
         table.row({pair.a.name + " - " + pair.b.name, kilometres(pair.metres), short_text(floor),
                    short_text(2 * floor),
@@ -163,7 +163,7 @@ std::vector<Cell> timeout_cells(std::string name, const time::Timeouts& timeouts
             short_text(timeouts.partition_suspected)};
 }
 
-void print_timeouts(const std::vector<Pair>& pairs, const time::RouteGraph& graph,
+void print_timeouts(const std::vector<Pair>& pairs, const geo::RouteGraph& graph,
                     const Output& output) {
     Table table({{"suggested for"},
                  {"heartbeat", Align::kRight},
@@ -183,7 +183,7 @@ void print_timeouts(const std::vector<Pair>& pairs, const time::RouteGraph& grap
     output.out << '\n';
 }
 
-std::string diameter_text(const std::optional<time::Path>& path,
+std::string diameter_text(const std::optional<geo::Path>& path,
                           const std::optional<time::Timeouts>& timeouts) {
     if (!path || !timeouts) {
         return "none, no two places are connected";
@@ -193,14 +193,14 @@ std::string diameter_text(const std::optional<time::Path>& path,
            short_text(timeouts->consensus_floor);
 }
 
-void print_cut(const time::CutReport& cut, const Output& output) {
+void print_cut(const geo::CutReport& cut, const Output& output) {
     output.out << '\n'
                << painted("If the link " + cut.link.a + " - " + cut.link.b + " is cut:",
                           Tone::kBold, output.out_colours)
                << '\n';
     Table table(
         {{"between"}, {"round trip", Align::kRight}, {"then", Align::kRight}, {"by way of"}});
-    for (const time::Rerouted& changed : cut.rerouted) {
+    for (const geo::Rerouted& changed : cut.rerouted) {
         table.row({changed.pair.a + " - " + changed.pair.b, short_text(2 * changed.before.one_way),
                    changed.after ? Cell(short_text(2 * changed.after->one_way), Tone::kWarn)
                                  : Cell("none", Tone::kBad),
@@ -238,7 +238,7 @@ Json timeouts_json(const time::Timeouts& timeouts) {
                         {"failover_ms", milliseconds(timeouts.failover)}};
 }
 
-Json path_json(const std::optional<time::Path>& path) {
+Json path_json(const std::optional<geo::Path>& path) {
     if (!path) {
         return {};
     }
@@ -248,9 +248,9 @@ Json path_json(const std::optional<time::Path>& path) {
                         {"floor_ms", milliseconds(path->floor)}};
 }
 
-Json cut_json(const time::CutReport& cut) {
+Json cut_json(const geo::CutReport& cut) {
     Json::Array rerouted;
-    for (const time::Rerouted& changed : cut.rerouted) {
+    for (const geo::Rerouted& changed : cut.rerouted) {
         rerouted.emplace_back(Json::Object{{"a", changed.pair.a},
                                            {"b", changed.pair.b},
                                            {"before", path_json(changed.before)},
@@ -270,17 +270,17 @@ Json cut_json(const time::CutReport& cut) {
 
 struct Answer {
     std::vector<Region> regions;
-    time::RouteGraph graph;
-    std::vector<time::CutReport> cuts;  // Each on top of those before it.
+    geo::RouteGraph graph;
+    std::vector<geo::CutReport> cuts;  // Each on top of those before it.
 };
 
 Result<Answer> answer(const Physics& options) {
     Answer answer{TRY(regions_of(options.places)), {}, {}};
     answer.graph = TRY(graph_of(answer.regions, options.route_factor));
-    time::RouteGraph after = answer.graph;
+    geo::RouteGraph after = answer.graph;
     for (const std::string& word : options.cuts) {
-        const time::RegionPair link = TRY(pair_named(word, answer.graph));
-        answer.cuts.push_back(TRY(time::what_if_cut(after, link.a, link.b)));
+        const geo::RegionPair link = TRY(pair_named(word, answer.graph));
+        answer.cuts.push_back(TRY(geo::what_if_cut(after, link.a, link.b)));
         TRY(after.cut(link.a, link.b));
     }
     return answer;
@@ -296,7 +296,7 @@ void print_json(const Answer& answer, const std::vector<Pair>& pairs, const Outp
                                        {"timeouts", timeouts_json(pair.timeouts)}});
     }
     Json::Array cuts;
-    for (const time::CutReport& cut : answer.cuts) {
+    for (const geo::CutReport& cut : answer.cuts) {
         cuts.emplace_back(cut_json(cut));
     }
     const auto all = answer.graph.timeouts();
@@ -328,7 +328,7 @@ Exit run_physics(const Physics& options, const Output& output) {
                << "Light in fibre covers 200,000 km a second; cables are taken to be "
                << fixed_decimals(options.route_factor, 1)
                << " times as long\nas the straight line (--route-factor).\n";
-    for (const time::CutReport& cut : found->cuts) {
+    for (const geo::CutReport& cut : found->cuts) {
         print_cut(cut, output);
     }
     return Exit::kFine;

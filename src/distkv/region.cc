@@ -7,7 +7,7 @@
 #include "distkv/json_members.h"
 #include "distkv/number_text.h"
 #include "distkv/table.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 #include "wire/http_target.h"
 
 namespace distkv::distkv {
@@ -132,7 +132,7 @@ Exit run_region_status(const RegionQuestion& question, const Output& output) {
 }
 
 Exit run_region_add(const RegionQuestion& question, const Output& output) {
-    if (time::parse_coordinates(question.at)) {
+    if (geo::parse_coordinates(question.at)) {
         return complain(
             output, Exit::kBadUsage,
             "--at names the node that is asked; --place " + question.at + " would be right");

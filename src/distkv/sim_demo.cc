@@ -10,9 +10,9 @@
 #include "distkv/number_text.h"
 #include "distkv/stopwatch.h"
 #include "distkv/table.h"
+#include "geo/geography.h"
 #include "gossip/gossip.h"
 #include "scenario/gossip_checker.h"
-#include "time/geography.h"
 
 namespace distkv::distkv {
 namespace {
@@ -57,8 +57,8 @@ struct City {
 
 std::vector<City> cities() {
     std::vector<City> cities;
-    for (const std::string_view name : time::twelve_cities()) {
-        const auto place = time::find_place(name);
+    for (const std::string_view name : geo::twelve_cities()) {
+        const auto place = geo::find_place(name);
         CHECK(place.has_value(), name);
         std::string title(place->city.substr(0, place->city.find(',')));
         cities.push_back({{title, place->at}, std::string(place->city)});
@@ -72,7 +72,7 @@ gossip::GossipOptions options_for(world::Address self, const std::vector<City>& 
     for (std::size_t i = 0; i < cities.size(); ++i) {
         if (const base::NodeId node{i + 1}; node != self.node) {
             const auto floor =
-                time::light_floor(cities[self.node.value - 1].site.place, cities[i].site.place);
+                geo::light_floor(cities[self.node.value - 1].site.place, cities[i].site.place);
             options.peers.push_back({{node, self.reactor}, floor});
         }
     }
@@ -89,12 +89,12 @@ void print_cities(const std::vector<City>& cities, sim::Planet& planet, const Ou
                  {"light there and back", Align::kRight},
                  {"clock is wrong by", Align::kRight}});
     for (std::size_t i = 0; i < cities.size(); ++i) {
-        const double metres = time::geodesic_metres(cities[0].site.place, cities[i].site.place);
+        const double metres = geo::geodesic_metres(cities[0].site.place, cities[i].site.place);
         const time::Duration error = planet.node({i + 1}).clock().error(sim::TrueTime());
         const bool good = error >= -kHealthyClockError && error <= kHealthyClockError;
         table.row({cities[i].title,
                    kilometres(metres),
-                   short_text(2 * time::light_floor(metres)),
+                   short_text(2 * geo::light_floor(metres)),
                    {signed_text(error), good ? Tone::kPlain : Tone::kBad}});
     }
     table.print(output.out, output.out_colours);

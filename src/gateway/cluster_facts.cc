@@ -6,7 +6,7 @@
 #include "gateway/error_text.h"
 #include "gateway/execute.h"
 #include "gateway/handlers.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 
 namespace distkv::gateway::answer {
 
@@ -189,7 +189,7 @@ void cluster_myid(Turn& turn) {
 }
 
 void cluster_keyslot(Turn& turn) {
-    turn.out.integer(static_cast<std::int64_t>(placement::slot_of(turn.words[2]).value));
+    turn.out.integer(static_cast<std::int64_t>(model::slot_of(turn.words[2]).value));
 }
 
 }  // namespace distkv::gateway::answer

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "gateway/error_text.h"
 #include "gateway/execute.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 
 namespace distkv::gateway {
 
@@ -38,14 +38,14 @@ bool may_answer_a_value(const model::Action& action) {
 void CommandRun::add(Plan& plan) {
     CHECK(takes(plan) && said_ == 0);
     ops_.push_back(std::move(plan.ops.front()));
-    waiting_.push_back({placement::slot_of(ops_.back().key), plan.say, answered_.size()});
+    waiting_.push_back({model::slot_of(ops_.back().key), plan.say, answered_.size()});
     has_wide_ = has_wide_ || model::is_wide(ops_.back());
     bytes_ += model::bytes_of(ops_.back());
     values_ += may_answer_a_value(ops_.back().action) ? 1 : 0;
 }
 
 bool CommandRun::holds_back(const model::Op& op) const {
-    return model::is_wide(op) || holds_back(placement::slot_of(op.key));
+    return model::is_wide(op) || holds_back(model::slot_of(op.key));
 }
 
 bool CommandRun::holds_back(model::SlotId slot) const {

@@ -271,7 +271,7 @@ TEST(Commands, APartlyDoneWriteIsUnknown) {
         Client client = co_await stage.connect();
         co_await speak(client, {{"MSET a 1 b 2", "OK"}});
         stage.cluster.broken = {
-            placement::partition_of(placement::slot_of("b"), MemoryCluster::kPartitions).value};
+            model::partition_of(model::slot_of("b"), MemoryCluster::kPartitions).value};
         co_await speak(
             client,
             {{"DEL a b",

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "gateway/error_text.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 
 namespace distkv::gateway {
 
@@ -158,8 +158,7 @@ Result<model::Context> context_of(const Turn& turn, std::span<const model::Op> o
             ops, [](const auto& op) { return model::writes(op.action) || model::is_wide(op); })) {
         context.seen = turn.client.seen;
         for (const model::Op& op : ops) {
-            context.seen =
-                std::max(context.seen, turn.client.written.of(placement::slot_of(op.key)));
+            context.seen = std::max(context.seen, turn.client.written.of(model::slot_of(op.key)));
         }
     }
     if (turn.client.tracked) {
@@ -178,9 +177,9 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
     if (!keyspace) {
         return std::nullopt;  // The code that executes the plan reports the error.
     }
-    const model::SlotId slot = placement::slot_of(plan.ops.front().key);
+    const model::SlotId slot = model::slot_of(plan.ops.front().key);
     for (const model::Op& op : std::span(plan.ops).subspan(1)) {
-        if (placement::slot_of(op.key) != slot) {
+        if (model::slot_of(op.key) != slot) {
             return std::nullopt;
         }
     }

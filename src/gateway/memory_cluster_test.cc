@@ -74,12 +74,12 @@ Result<std::vector<OpReply>> MemoryCluster::run(KeyspaceId keyspace, std::span<c
     const commands::Written written = TRY(workspace.finish());
     last_ = std::max(last_, workspace.writer().dot.hlc);
     for (const model::Event& message : written.messages) {
-        events_.push_back({&keys, placement::slot_of(ops.front().key), last_, message});
+        events_.push_back({&keys, model::slot_of(ops.front().key), last_, message});
     }
     for (const auto& [name, key] : workspace.keys()) {
         if (key.changed) {
             events_.push_back(
-                {&keys, placement::slot_of(name), last_, {.name = name, .text = writer_}});
+                {&keys, model::slot_of(name), last_, {.name = name, .text = writer_}});
         }
     }
     happened_.wake_all();

@@ -10,7 +10,7 @@
 
 #include "crdt/key_state.h"
 #include "gateway/cluster.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 #include "world/signal.h"
 #include "world/world.h"
 
@@ -85,9 +85,7 @@ private:
     using Keys = std::map<base::Bytes, crdt::KeyState>;
 
     static std::uint64_t partition_of(model::KeyspaceId keyspace, const base::Bytes& key) {
-        return keyspace.value > 1
-                   ? 0
-                   : placement::partition_of(placement::slot_of(key), kPartitions).value;
+        return keyspace.value > 1 ? 0 : model::partition_of(model::slot_of(key), kPartitions).value;
     }
     // Whether it is answered with what a replica has. kRedirect: that lags, and nobody else may.
     base::Result<bool> takes_replica(model::Context& context) const;

@@ -7,7 +7,7 @@
 #include "gateway/handlers.h"
 #include "gateway/resp_session.h"
 #include "gateway/words.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 #include "world/deadline.h"
 
 namespace distkv::gateway {
@@ -44,7 +44,7 @@ Task<void> RespSession::block(Turn& turn) {
             turn.out.error(error_text(done.error(), plan_.writes()));
             co_return;
         }
-        learn(client_, op.action, placement::slot_of(op.key), *done);
+        learn(client_, op.action, model::slot_of(op.key), *done);
         const auto* const answer = std::get_if<model::MaybeBytes>(&done->reply.answer);
         if (answer != nullptr && *answer && done->reply.did_nothing) {
             commands::Wait wait =

@@ -9,7 +9,7 @@
 #include "gateway/execute.h"
 #include "gateway/transaction.h"
 #include "gateway/words.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 
 namespace distkv::gateway {
 
@@ -238,7 +238,7 @@ bool RespSession::answers_get(Turn& turn, const Command& command) const {
     if (command.name != "get") {
         return false;
     }
-    const model::SlotId slot = placement::slot_of(turn.words[1]);
+    const model::SlotId slot = model::slot_of(turn.words[1]);
     return !run_.holds_back(slot) && answer_plain_get(turn, turn.words[1], slot);
 }
 

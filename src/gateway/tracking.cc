@@ -5,7 +5,7 @@
 #include "base/mutant.h"
 #include "commands/table.h"
 #include "gateway/resp_session.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 
 namespace distkv::gateway {
 
@@ -107,7 +107,7 @@ void Tracking::adjust(const Connection& client, std::span<const model::Op> ops,
     }
     for (const model::Op& op : ops) {
         if (!MUTANT(gateway_tracks_stale_reads)) {
-            feeds_.catch_up(context, placement::slot_of(op.key));
+            feeds_.catch_up(context, model::slot_of(op.key));
         }
     }
 }

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/mutant.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 
 namespace distkv::gateway {
 
@@ -40,7 +40,7 @@ void Waiters::hear(KeyspaceId keyspace, const model::Event& event) {
 
 void Waiters::miss(KeyspaceId keyspace, model::SlotRange slots) {
     for (const auto& [key, line] : lines_[keyspace]) {
-        if (const model::SlotId slot = placement::slot_of(key);
+        if (const model::SlotId slot = model::slot_of(key);
             slots.from <= slot && slot < slots.until) {
             std::ranges::for_each(line, &Waiter::wake);
         }
@@ -51,7 +51,7 @@ Waiters::Waiter::Waiter(Waiters& all, const Options& options)
     : all_(all),
       client_(options.client),
       keyspace_(options.keyspace),
-      slot_(placement::slot_of(options.keys.empty() ? "" : options.keys.front())),
+      slot_(model::slot_of(options.keys.empty() ? "" : options.keys.front())),
       shares_(options.shares),
       woken_(all.world_.scheduler()) {
     for (const base::ByteView key : options.keys) {

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "clock/durable_clock.h"
+#include "geo/light.h"
 #include "gossip/message.h"
 #include "gossip/observer.h"
-#include "time/light.h"
 #include "time/offset.h"
 #include "time/skew_guard.h"
 #include "world/line_budget.h"
@@ -83,7 +83,7 @@ private:
     Observer& observer_;
     clock::DurableClock& clock_;
     time::SkewGuard guard_;
-    time::LightMonitor light_;
+    geo::LightMonitor light_;
     world::LineBudget refusals_;
     std::map<world::Address, Known> known_;
     std::map<std::uint64_t, Ping*> pings_;  // Under way, by number.

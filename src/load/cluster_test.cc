@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "load/redis_double_test.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 
 namespace distkv::load {
 namespace {
@@ -16,7 +16,7 @@ struct Leaders {
     int upper = 7002;
 
     [[nodiscard]] int of(base::ByteView key) const {
-        return placement::slot_of(key).value < 8192 ? lower : upper;
+        return model::slot_of(key).value < 8192 ? lower : upper;
     }
     [[nodiscard]] std::string slots() const {
         const auto range = [](const char* from_to, int port) {
@@ -35,7 +35,7 @@ struct Leaders {
                 return std::nullopt;
             }
             ++redirects;
-            return "-MOVED " + std::to_string(placement::slot_of(request[1]).value) +
+            return "-MOVED " + std::to_string(model::slot_of(request[1]).value) +
                    " node-1:" + std::to_string(of(request[1])) + "\r\n";
         };
     }
@@ -74,8 +74,7 @@ TEST(Cluster, WhoSendsUsRoundInCirclesIsAnError) {
             return [where](wire::RespArguments request) -> std::optional<std::string> {
                 return request[0] == "CLUSTER"
                            ? Leaders().slots()
-                           : "-MOVED " + std::to_string(placement::slot_of(request[1]).value) +
-                                 where;
+                           : "-MOVED " + std::to_string(model::slot_of(request[1]).value) + where;
             };
         };
         first.instead = away(" node-1:7002\r\n");

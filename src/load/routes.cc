@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "model/key_name.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 
 namespace distkv::load {
 
@@ -54,7 +54,7 @@ std::string host_text(ByteView host, ByteView asked) {
 
 std::size_t Routes::find(ByteView key, std::size_t client) const {
     if (!leaders_.empty()) {
-        const std::uint16_t leader = leaders_[placement::slot_of(key).value];
+        const std::uint16_t leader = leaders_[model::slot_of(key).value];
         if (leader != kNobody) {
             return leader;
         }

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "placement/slot.h"
+#include "model/slot.h"
 
 namespace distkv::load {
 namespace {

@@ -28,13 +28,13 @@ constexpr int kWrongNodeStatus = 421;  // The node has done nothing, and another
 
 // Sorts the nodes by their distance from the client, nearest first.
 std::vector<BehindDoor> in_order(const std::vector<BehindDoor>& nodes,
-                                 const std::optional<time::Coordinates>& here) {
+                                 const std::optional<geo::Coordinates>& here) {
     if (!here) {
         return nodes;
     }
     std::multimap<double, BehindDoor> by_metres;
     for (const BehindDoor& node : nodes) {
-        by_metres.emplace(time::geodesic_metres(*here, node.at), node);
+        by_metres.emplace(geo::geodesic_metres(*here, node.at), node);
     }
     std::vector<BehindDoor> ordered;
     for (const auto& [metres, node] : by_metres) {
@@ -59,7 +59,7 @@ public:
     DoorSession(world::World& world, const std::vector<BehindDoor>& nodes,
                 std::string_view region_by_address, world::Stream& stream)
         : world_(world), nodes_(nodes), stream_(stream) {
-        if (const auto place = time::locate(region_by_address)) {
+        if (const auto place = geo::locate(region_by_address)) {
             place_by_address_ = *place;
         }
     }
@@ -106,9 +106,9 @@ private:
     }
 
     Task<bool> pass_on(const HttpRequest& request) {
-        std::optional<time::Coordinates> here = place_by_address_;
+        std::optional<geo::Coordinates> here = place_by_address_;
         if (const auto said = wire::find_field(request.fields, "X-Region")) {
-            const auto place = time::locate(*said);
+            const auto place = geo::locate(*said);
             if (!place) {
                 co_return co_await refuse(
                     gateway::http_problem(Problem::kMalformed, "X-Region: " + place.error().detail),
@@ -175,7 +175,7 @@ private:
     world::World& world_;
     const std::vector<BehindDoor>& nodes_;
     world::Stream& stream_;
-    std::optional<time::Coordinates> place_by_address_;
+    std::optional<geo::Coordinates> place_by_address_;
     HttpRequestDecoder decoder_;
     bool idle_ = false;
     bool leaving_ = false;

@@ -8,14 +8,14 @@
 
 #include "gateway/counters.h"
 #include "gateway/server.h"
+#include "geo/geography.h"
 #include "node/client_networks.h"
-#include "time/geography.h"
 
 namespace distkv::node {
 
 struct BehindDoor {
     std::string region;
-    time::Coordinates at;  // The place of the region.
+    geo::Coordinates at;   // The place of the region.
     std::string endpoint;  // For HTTP.
 };
 

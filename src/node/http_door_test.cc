@@ -25,9 +25,8 @@ struct Behind {
 };
 
 BehindDoor at(const char* region, int port) {
-    return {.region = region,
-            .at = *time::locate(region),
-            .endpoint = "node-1:" + std::to_string(port)};
+    return {
+        .region = region, .at = *geo::locate(region), .endpoint = "node-1:" + std::to_string(port)};
 }
 
 Task<void> serve_one(Behind& behind, std::unique_ptr<world::Stream> stream) {

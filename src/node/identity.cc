@@ -9,7 +9,7 @@
 #include "base/crc32c.h"
 #include "base/mutant.h"
 #include "directory/words.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 
 namespace distkv::node {
 
@@ -120,7 +120,7 @@ Result<void> check(const Identity& identity, const Settings& settings) {
     if (!settings.cluster_name.empty() && settings.cluster_name != member.cluster_name) {
         return other("cluster", member.cluster_name, settings.cluster_name);
     }
-    if (!time::is_same_place(settings.region, member.region)) {
+    if (!geo::is_same_place(settings.region, member.region)) {
         return other("region", member.region, settings.region);
     }
     return {};

@@ -41,7 +41,7 @@ Result<directory::Command> add(const State& state, const Json& body) {
         }
         return directory::AddRegion{region.name, region.at};
     }
-    const auto at = time::locate(TRY(text_in(body, "place")));
+    const auto at = geo::locate(TRY(text_in(body, "place")));
     if (!at) {
         return fail(Errc::kInvalid, "place: " + at.error().detail);
     }

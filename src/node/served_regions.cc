@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "directory/partition.h"
+#include "model/slot.h"
 #include "orphans/list.h"
-#include "placement/slot.h"
 #include "world/scope.h"
 
 namespace distkv::node {
@@ -43,7 +43,7 @@ std::map<std::string, std::size_t> ServedRegions::voters_of(
 // no majority.
 Spread ServedRegions::spread_of(model::KeyspaceId keyspace, base::ByteView key,
                                 std::uint64_t replicated_to) {
-    const auto group = copy_.state().partition_of(keyspace, placement::slot_of(key));
+    const auto group = copy_.state().partition_of(keyspace, model::slot_of(key));
     if (!group) {
         return {};
     }

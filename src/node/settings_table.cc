@@ -9,7 +9,7 @@
 #include "base/limits.h"
 #include "directory/region_names.h"
 #include "directory/words.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 #include "world/endpoint.h"
 
 namespace distkv::node {
@@ -45,7 +45,7 @@ bool is_path(std::string_view text) {
            std::ranges::none_of(text, [](unsigned char c) { return c < ' '; });
 }
 bool is_place(std::string_view text) {
-    return time::parse_coordinates(text).has_value();
+    return geo::parse_coordinates(text).has_value();
 }
 // Whether the text can be advertised to others.
 bool is_address(std::string_view text) {

@@ -5,8 +5,8 @@
 
 #include "base/limits.h"
 #include "base/mutant.h"
+#include "model/slot.h"
 #include "partition/attempt.h"
-#include "placement/slot.h"
 #include "storage/packed_state.h"
 
 namespace distkv::partition {
@@ -52,7 +52,7 @@ Result<KeyState> Evaluation::take(storage::Load load) {
 Result<KeyState> Evaluation::core(model::KeyName& name) {
     TRY(check_room());
     name.space = state_.space();
-    name.slot = placement::slot_of(name.key);
+    name.slot = model::slot_of(name.key);
     if (!state_.holds(name.slot)) {
         return base::fail(Errc::kInvalid, std::string(model::kCrossSlot));
     }

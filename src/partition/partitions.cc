@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/mutant.h"
+#include "model/slot.h"
 #include "partition/attempt.h"
-#include "placement/slot.h"
 
 namespace distkv::partition {
 
@@ -143,10 +143,10 @@ Result<void> Partitions::check_route(const GroupState& state, const Request& req
         TRY(check_takes_writes(state));
     }
     for (const model::Op& op : request.ops) {
-        TRY(check_slot(state, placement::slot_of(op.key)));
+        TRY(check_slot(state, model::slot_of(op.key)));
     }
     for (const model::Watched& watched : request.watched) {
-        TRY(check_slot(state, placement::slot_of(watched.key)));
+        TRY(check_slot(state, model::slot_of(watched.key)));
     }
     return request.clears ? check_slot(state, *request.clears) : Result<void>();
 }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "placement/slot.h"
+#include "model/slot.h"
 #include "storage/packed_state.h"
 #include "storage/version_key.h"
 
@@ -43,7 +43,7 @@ bool PlainSets::take(const model::Request& request, const GroupState& state, con
         storage::KeyChange& change = changes_.keys[i];
         model::KeyName& name = change.name;
         name.space = state.space();
-        name.slot = placement::slot_of(ops[i].key);
+        name.slot = model::slot_of(ops[i].key);
         name.key = ops[i].key;
         const auto pending = overlay.find(prefix_of(name));
         const auto old = pending ? storage::lone_value(*pending)

@@ -5,8 +5,8 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/workspace.h"
+#include "model/slot.h"
 #include "partition/attempt.h"
-#include "placement/slot.h"
 
 namespace distkv::partition {
 
@@ -85,7 +85,7 @@ Result<Partitions::Attempt> Partitions::try_read_past(GroupId id, const Request&
         if (const auto found = loaded.find(key); found != loaded.end()) {
             return &found->second;
         }
-        const model::KeyName name{record.state.space(), placement::slot_of(key), base::Bytes(key)};
+        const model::KeyName name{record.state.space(), model::slot_of(key), base::Bytes(key)};
         if (!record.state.holds(name.slot)) {
             return base::fail(Errc::kInvalid, std::string(model::kCrossSlot));
         }

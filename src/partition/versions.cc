@@ -4,8 +4,8 @@
 
 #include "base/limits.h"
 #include "commands/evaluate.h"
+#include "model/slot.h"
 #include "partition/attempt.h"
-#include "placement/slot.h"
 #include "storage/scan.h"
 
 namespace distkv::partition {
@@ -59,7 +59,7 @@ Task<Result<PastPage>> Partitions::versions(GroupId id, PastQuery query) {
     const time::Hlc until = CO_TRY(co_await close_past(id, query.until));
     const GroupState state = CO_TRY(here(id)).machine.now().state;
     CO_TRY(check_route(state, query.keyspace, query.policy_version));
-    const model::SlotId slot = placement::slot_of(query.key);
+    const model::SlotId slot = model::slot_of(query.key);
     CO_TRY(check_slot(state, slot));
     const auto moments = CO_TRY(
         co_await moments_of(id, {state.space(), slot, query.key}, until, query.versions_max));

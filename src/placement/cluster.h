@@ -15,11 +15,12 @@
 
 #include "base/id.h"
 #include "model/origin.h"
-#include "placement/slot.h"
+#include "model/slot.h"
 
 namespace distkv::placement {
 
 using base::NodeId;
+using model::PartitionId;
 
 enum class MemberState : std::uint8_t {
     kActive = 0,

@@ -4,11 +4,11 @@
 
 #include <gtest/gtest.h>
 
+#include "geo/geography.h"
 #include "node/assembly.h"
 #include "scenario/resp_client.h"
 #include "sim/planet.h"
 #include "storage_memory/memory_engine.h"
-#include "time/geography.h"
 
 namespace distkv::scenario {
 namespace {
@@ -82,7 +82,7 @@ bool is_complete(const std::array<node::Running*, kServers>& servers) {
 void play(const std::function<Task<void>(Stage)>& story) {
     std::array<node::Running*, kServers> servers{};
     bool played = false;
-    const auto place = time::find_place(time::twelve_cities().front());
+    const auto place = geo::find_place(geo::twelve_cities().front());
     ASSERT_TRUE(place.has_value());
     std::vector<sim::Site> sites;
     for (std::size_t i = 1; i <= kServers + 1; ++i) {

@@ -30,7 +30,7 @@ GossipChecker::GossipChecker(sim::Planet& planet, const gossip::GossipOptions& o
       was_calm_(planet.stage().weather.on == sim::Weather::calm().on) {
     for (const auto& a : planet.nodes()) {
         for (const auto& b : planet.nodes()) {
-            floors_[{a->id(), b->id()}] = time::light_floor(a->options().place, b->options().place);
+            floors_[{a->id(), b->id()}] = geo::light_floor(a->options().place, b->options().place);
         }
     }
 }

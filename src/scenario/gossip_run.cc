@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/check.h"
+#include "geo/geography.h"
 #include "scenario/gossip_checker.h"
-#include "time/geography.h"
 
 namespace distkv::scenario {
 namespace {
@@ -17,10 +17,10 @@ constexpr time::Duration kHealthyClockError = 50ms;  // Half of the epsilon that
 
 std::vector<sim::Site> sites(std::size_t count) {
     std::vector<sim::Site> sites;
-    const auto cities = time::twelve_cities();
+    const auto cities = geo::twelve_cities();
     for (std::size_t i = 0; i < count; ++i) {
         const std::string_view name = cities[i % cities.size()];
-        const auto place = time::find_place(name);
+        const auto place = geo::find_place(name);
         CHECK(place.has_value(), name);
         const std::size_t round = i / cities.size();
         sites.push_back(
@@ -37,7 +37,7 @@ gossip::GossipOptions options_for(world::Address self, const std::vector<sim::Si
         const base::NodeId node{i + 1};
         if (node != self.node) {
             options.peers.push_back(
-                {{node, self.reactor}, time::light_floor(here.place, sites[i].place)});
+                {{node, self.reactor}, geo::light_floor(here.place, sites[i].place)});
         }
     }
     return options;

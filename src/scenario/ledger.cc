@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <ranges>
 
+#include "model/slot.h"
 #include "node/orphan_parts.h"
-#include "placement/slot.h"
 
 namespace distkv::scenario {
 
@@ -38,7 +38,7 @@ std::optional<partition::Progress> worst_of(const node::Running& running, base::
 Task<void> Ledger::write(node::Running& running) {
     const std::size_t number = writes_.size();
     const std::string key = "ledger" + std::to_string(number);
-    writes_.push_back({.key = key, .slot = placement::slot_of(key)});
+    writes_.push_back({.key = key, .slot = model::slot_of(key)});
     const auto reply = co_await running.coordinator.execute(
         {.keyspace = keyspace_,
          .budget = time::Budget::starting(running.world.mono_now(), kOutlastsAFailover)},

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "placement/slot.h"
+#include "model/slot.h"
 #include "scenario/partition_cluster.h"
 
 namespace distkv::scenario {
@@ -41,7 +41,7 @@ std::optional<std::uint64_t> number_in(const model::OpReply& reply) {
 
 std::optional<Reply> get_now(coordinator::Coordinator& coordinator, model::KeyspaceId keyspace,
                              base::ByteView key) {
-    const auto value = coordinator.get_now({.keyspace = keyspace}, placement::slot_of(key), key);
+    const auto value = coordinator.get_now({.keyspace = keyspace}, model::slot_of(key), key);
     if (!value) {
         return std::nullopt;
     }
@@ -257,7 +257,7 @@ Task<void> PartitionCluster::use_lifetime(Client& client) {
 }
 
 base::GroupId PartitionCluster::group_of(base::ByteView key) const {
-    const model::SlotId slot = placement::slot_of(key);
+    const model::SlotId slot = model::slot_of(key);
     return *std::ranges::find_if(groups_, [&](base::GroupId group) {
         const model::SlotRange slots = directory_.find(group)->slots;
         return slots.from <= slot && slot < slots.until;

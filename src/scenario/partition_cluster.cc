@@ -6,9 +6,9 @@
 #include "base/check.h"
 #include "clock/ceiling_file.h"
 #include "directory/partition.h"
+#include "geo/geography.h"
 #include "scenario/engine.h"
 #include "storage/checksum.h"
-#include "time/geography.h"
 
 namespace distkv::scenario {
 
@@ -103,7 +103,7 @@ void PartitionCluster::settle_on(sim::Planet& planet) {
 
 std::vector<sim::Site> PartitionCluster::sites() const {
     std::vector<sim::Site> sites;
-    const auto place = time::find_place(time::twelve_cities().front());
+    const auto place = geo::find_place(geo::twelve_cities().front());
     CHECK(place.has_value());
     for (std::size_t i = 1; i <= run_.nodes; ++i) {
         sites.push_back({"node-" + std::to_string(i), place->at});

@@ -1,7 +1,7 @@
 #include "scenario/places.h"
 
 #include "base/check.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 
 namespace distkv::scenario {
 
@@ -15,8 +15,8 @@ Regions first_regions(std::size_t count) {
 std::vector<sim::Site> sites_in(const Regions& regions, std::size_t machines) {
     std::vector<sim::Site> sites;
     for (std::size_t i = 0; i < machines; ++i) {
-        const auto place = time::find_place(regions.empty() ? time::twelve_cities().front()
-                                                            : regions[i % regions.size()]);
+        const auto place = geo::find_place(regions.empty() ? geo::twelve_cities().front()
+                                                           : regions[i % regions.size()]);
         CHECK(place.has_value());
         sites.push_back({"node-" + std::to_string(i + 1), place->at});
     }

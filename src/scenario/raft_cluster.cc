@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 #include "world/switchboard.h"
 
 namespace distkv::scenario {
@@ -64,10 +64,10 @@ RaftCluster::RaftCluster(const RaftRun& run)
 
 std::vector<sim::Site> RaftCluster::sites() const {
     std::vector<sim::Site> sites;
-    const auto cities = time::twelve_cities();
+    const auto cities = geo::twelve_cities();
     for (std::size_t i = 0; i < run_.voters + kSpareNodes; ++i) {
         const std::string_view city = cities[is_lan_ ? 0 : i % 3];
-        const auto place = time::find_place(city);
+        const auto place = geo::find_place(city);
         CHECK(place.has_value(), city);
         sites.push_back({std::string(city) + "-" + std::to_string(i + 1), place->at});
     }
@@ -136,7 +136,7 @@ shard::HostServices RaftCluster::services(World& world) {
                     return time::Span{};
                 }
                 const auto floor =
-                    time::light_floor(here, planet_->node(there.node).options().place);
+                    geo::light_floor(here, planet_->node(there.node).options().place);
                 return time::Span{.floor_one_way = floor, .route_one_way = 5 * floor / 2};
             },
         .close_time = [&world] { return time::Hlc::at(world.wall_now()); },

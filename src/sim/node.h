@@ -14,12 +14,12 @@
 #include <string>
 #include <vector>
 
+#include "geo/geography.h"
 #include "sim/clock.h"
 #include "sim/disk.h"
 #include "sim/exchange.h"
 #include "sim/fabric.h"
 #include "sim/stage.h"
-#include "time/geography.h"
 #include "world/world.h"
 
 namespace distkv::sim {
@@ -34,7 +34,7 @@ public:
     struct Options {
         base::NodeId id;
         std::string name;
-        time::Coordinates place;
+        geo::Coordinates place;
         std::size_t reactors = 1;
         Clock::Options clock;
     };

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 
 namespace distkv::sim {
 namespace {
@@ -86,7 +86,7 @@ void Planet::connect() {
             Duration delay = kOwnMachineDelay;
             if (from != to) {
                 delay =
-                    kSameSiteDelay + time::light_floor(from->options().place, to->options().place) *
+                    kSameSiteDelay + geo::light_floor(from->options().place, to->options().place) *
                                          route_percent / 100;
             }
             fabric_.set_link(from->id(), to->id(),

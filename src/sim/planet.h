@@ -24,7 +24,7 @@ namespace distkv::sim {
 
 struct Site {
     std::string name;
-    time::Coordinates place;
+    geo::Coordinates place;
 };
 
 struct PlanetOptions {

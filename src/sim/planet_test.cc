@@ -52,7 +52,7 @@ TEST(Planet, AFrameTakesAtLeastTheTimeOfLight) {
     });
     planet.run();
     ASSERT_EQ(taken.size(), 1U);
-    const auto floor = time::light_floor({38.9, -77.4}, {35.6, 139.7});
+    const auto floor = geo::light_floor({38.9, -77.4}, {35.6, 139.7});
     EXPECT_GE(taken[0], 2 * floor);
     EXPECT_LE(taken[0], 8 * floor);
 }

@@ -1,1 +1,1 @@
-distkv_module(time LIBS GeographicLib)
+distkv_module(time)

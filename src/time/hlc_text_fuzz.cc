@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "time/duration_text.h"
-#include "time/geography.h"
 #include "time/hlc.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -20,14 +19,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (const auto duration = time::parse_duration(text)) {
         CHECK(*duration >= time::Duration::zero());
         CHECK(time::parse_duration(time::to_text(*duration)).has_value());
-    }
-    // Looking for the nearest spelling of long names would take all the time there is.
-    constexpr std::size_t kNameBytesMax = 12;
-    const bool coordinates = text.find(',') != std::string_view::npos;
-    if (coordinates || size <= kNameBytesMax) {
-        if (const auto place = time::locate(text)) {
-            CHECK(time::validate(*place).has_value());
-        }
     }
     return 0;
 }

@@ -1,11 +1,11 @@
-#include "time/light.h"
+#include "geo/light.h"
 
 #include <algorithm>
 #include <cstdlib>
 
 #include "time/duration_text.h"
 
-namespace distkv::time {
+namespace distkv::geo {
 namespace {
 
 std::string kilometres(double metres) {
@@ -14,9 +14,10 @@ std::string kilometres(double metres) {
 
 std::string arithmetic_of(const ConeVerdict& verdict) {
     std::string text = kilometres(verdict.distance_metres) + " need light " +
-                       to_text(verdict.light) + "; the events lie " + to_text(verdict.apart_min);
+                       time::to_text(verdict.light) + "; the events lie " +
+                       time::to_text(verdict.apart_min);
     if (verdict.apart_max != verdict.apart_min) {
-        text += " to " + to_text(verdict.apart_max);
+        text += " to " + time::to_text(verdict.apart_max);
     }
     switch (verdict.cone) {
         case Cone::kTimelike:
@@ -35,9 +36,9 @@ std::string arithmetic_of(const ConeVerdict& verdict) {
 base::Result<void> LightMonitor::check(const Arrival& arrival) {
     LightCounts& counts = counts_[arrival.from];
     ++counts.checked;
-    const Duration apparent = distance(arrival.sent, arrival.received);
-    const Duration early_by = saturating_sub(arrival.floor, apparent);
-    if (early_by <= Duration::zero()) {
+    const time::Duration apparent = distance(arrival.sent, arrival.received);
+    const time::Duration early_by = time::saturating_sub(arrival.floor, apparent);
+    if (early_by <= time::Duration::zero()) {
         return {};
     }
     ++counts.early;
@@ -52,10 +53,11 @@ base::Result<void> LightMonitor::check(const Arrival& arrival) {
     ++counts.rejected;
     return base::fail(base::Errc::kInvalid,
                       "a message from node " + base::to_string(arrival.from) + " took " +
-                          to_text(apparent) + " by the clocks; light needs " +
-                          to_text(arrival.floor) + ". It is " + to_text(early_by) +
+                          time::to_text(apparent) + " by the clocks; light needs " +
+                          time::to_text(arrival.floor) + ". It is " + time::to_text(early_by) +
                           " too early, more than both clocks' errors (" +
-                          to_text(arrival.epsilons) + ") explain: one of the two clocks is wrong");
+                          time::to_text(arrival.epsilons) +
+                          ") explain: one of the two clocks is wrong");
 }
 
 std::string_view name_of(Cone cone) {
@@ -75,19 +77,20 @@ ConeVerdict light_cone(const Event& a, const Event& b) {
     verdict.distance_metres = geodesic_metres(a.place, b.place);
     verdict.light = light_floor(verdict.distance_metres);
     // From a to b, with sign.
-    const Duration least = distance(a.when.latest, b.when.earliest);
-    const Duration most = distance(a.when.earliest, b.when.latest);
-    const auto magnitude = [](Duration d) {
-        return d < Duration::zero() ? saturating_sub(Duration::zero(), d) : d;
+    const time::Duration least = distance(a.when.latest, b.when.earliest);
+    const time::Duration most = distance(a.when.earliest, b.when.latest);
+    const auto magnitude = [](time::Duration d) {
+        return d < time::Duration::zero() ? time::saturating_sub(time::Duration::zero(), d) : d;
     };
     verdict.apart_max = std::max(magnitude(least), magnitude(most));
-    const bool order_known = least > Duration::zero() || most < Duration::zero();
+    const bool order_known = least > time::Duration::zero() || most < time::Duration::zero();
     verdict.apart_min =
-        order_known ? std::min(magnitude(least), magnitude(most)) : Duration::zero();
+        order_known ? std::min(magnitude(least), magnitude(most)) : time::Duration::zero();
     if (order_known) {
-        verdict.first = least > Duration::zero() ? -1 : 1;
+        verdict.first = least > time::Duration::zero() ? -1 : 1;
     }
-    if (verdict.apart_min >= verdict.light && (order_known || verdict.light == Duration::zero())) {
+    if (verdict.apart_min >= verdict.light &&
+        (order_known || verdict.light == time::Duration::zero())) {
         verdict.cone = Cone::kTimelike;
     } else if (verdict.apart_max < verdict.light) {
         verdict.cone = Cone::kSpacelike;
@@ -96,4 +99,4 @@ ConeVerdict light_cone(const Event& a, const Event& b) {
     return verdict;
 }
 
-}  // namespace distkv::time
+}  // namespace distkv::geo

@@ -19,25 +19,25 @@
 #include <vector>
 
 #include "base/result.h"
+#include "geo/geography.h"
 #include "time/budget.h"
-#include "time/geography.h"
 
-namespace distkv::time {
+namespace distkv::geo {
 
 struct Service {
     std::string name;
     Coordinates at;
     std::string region;  // For display only.
-    Duration processing{0};
-    std::optional<Duration> timeout;  // Default: the suggestion, or `patience` for the root.
-    bool parallel = false;            // Calls its children at the same time.
+    time::Duration processing{0};
+    std::optional<time::Duration> timeout;  // Default: the suggestion, or `patience` for the root.
+    bool parallel = false;                  // Calls its children at the same time.
     std::vector<Service> children;
 };
 
 struct ServiceTreeOptions {
-    Duration patience = kPatience;
+    time::Duration patience = time::kPatience;
     double safety = 2.0;
-    std::int64_t child_percent_max = kChildPercentMax;
+    std::int64_t child_percent_max = time::kChildPercentMax;
     // Where the requests come from. If unset, the trip to the root takes no time.
     std::optional<Coordinates> client;
 };
@@ -50,13 +50,13 @@ struct ServiceRow {
     std::string name;
     std::string region;
     std::size_t depth = 0;
-    Duration floor{0};
-    Duration processing{0};
-    Duration children{0};
-    Duration required{0};   // floor + processing + children
-    Duration buffer{0};     // required x (safety - 1)
-    Duration suggested{0};  // required + buffer, and room for the children's timeouts
-    Duration timeout{0};    // As configured, or suggested.
+    time::Duration floor{0};
+    time::Duration processing{0};
+    time::Duration children{0};
+    time::Duration required{0};   // floor + processing + children
+    time::Duration buffer{0};     // required x (safety - 1)
+    time::Duration suggested{0};  // required + buffer, and room for the children's timeouts
+    time::Duration timeout{0};    // As configured, or suggested.
     bool timeout_given = false;
     Compliance compliance = Compliance::kCompliant;
     std::string why;  // The arithmetic, unless compliant.
@@ -74,4 +74,4 @@ base::Result<ServiceTreeReport> check_services(const Service& root,
 // Validates a configuration: fails with kInvalid and the arithmetic if a budget is impossible.
 base::Result<void> refuse_impossible(const ServiceTreeReport& report);
 
-}  // namespace distkv::time
+}  // namespace distkv::geo

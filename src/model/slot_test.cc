@@ -1,4 +1,4 @@
-#include "placement/slot.h"
+#include "model/slot.h"
 
 #include <string>
 
@@ -6,11 +6,10 @@
 
 #include "base/rng.h"
 
-namespace distkv::placement {
+namespace distkv::model {
 namespace {
 
 using base::ByteView;
-using model::SlotId;
 
 // The definition, bit by bit.
 std::uint16_t crc16_by_bits(ByteView bytes) {
@@ -72,23 +71,23 @@ TEST(Slot, HashTags) {
     };
     for (const Case& c : cases) {
         EXPECT_EQ(hashed_part(c.key), c.part) << c.key;
-        EXPECT_EQ(slot_of(c.key).value, crc16_by_bits(c.part) % model::kSlots) << c.key;
+        EXPECT_EQ(slot_of(c.key).value, crc16_by_bits(c.part) % kSlots) << c.key;
     }
 }
 
 TEST(Slot, PartitionsAreEqualAndCoverTheRing) {
-    for (std::uint64_t count = 1; count <= model::kSlots; count *= 2) {
+    for (std::uint64_t count = 1; count <= kSlots; count *= 2) {
         ASSERT_TRUE(can_cut_into(count));
         SlotId next{0};
         for (std::uint64_t i = 0; i < count; ++i) {
-            const model::SlotRange range = slots_of({i}, count);
+            const SlotRange range = slots_of({i}, count);
             ASSERT_EQ(range.from, next);
-            ASSERT_EQ(range.until.value - range.from.value, model::kSlots / count);
+            ASSERT_EQ(range.until.value - range.from.value, kSlots / count);
             ASSERT_EQ(partition_of(range.from, count), PartitionId{i});
             ASSERT_EQ(partition_of({range.until.value - 1}, count), PartitionId{i});
             next = range.until;
         }
-        EXPECT_EQ(next, SlotId{model::kSlots});
+        EXPECT_EQ(next, SlotId{kSlots});
     }
 }
 
@@ -99,4 +98,4 @@ TEST(Slot, OnlyPowersOfTwoCut) {
 }
 
 }  // namespace
-}  // namespace distkv::placement
+}  // namespace distkv::model

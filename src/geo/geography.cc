@@ -1,4 +1,4 @@
-#include "time/geography.h"
+#include "geo/geography.h"
 
 #include <array>
 #include <charconv>
@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 
-namespace distkv::time {
+namespace distkv::geo {
 namespace {
 
 using base::Errc;
@@ -62,12 +62,12 @@ std::string to_string(Coordinates at) {
     return {text.data(), static_cast<std::size_t>(size)};
 }
 
-Duration light_floor(double metres) {
+time::Duration light_floor(double metres) {
     CHECK(metres >= 0 && metres <= kMetresMax);
-    return Duration(static_cast<std::int64_t>(metres * kNanosPerMetre));
+    return time::Duration(static_cast<std::int64_t>(metres * kNanosPerMetre));
 }
 
-Duration light_floor(Coordinates a, Coordinates b) {
+time::Duration light_floor(Coordinates a, Coordinates b) {
     return light_floor(geodesic_metres(a, b));
 }
 
@@ -78,4 +78,4 @@ base::Result<Coordinates> locate(std::string_view name_or_coordinates) {
     return TRY(find_place(name_or_coordinates)).at;
 }
 
-}  // namespace distkv::time
+}  // namespace distkv::geo

@@ -1,10 +1,10 @@
-#include "time/service_tree.h"
+#include "geo/service_tree.h"
 
 #include <algorithm>
 
 #include "time/duration_text.h"
 
-namespace distkv::time {
+namespace distkv::geo {
 namespace {
 
 using base::Errc;
@@ -14,7 +14,7 @@ using base::Result;
 // Ample for a hand-written tree. They bound the recursion and the sums.
 constexpr std::size_t kServicesMax = 10'000;
 constexpr std::size_t kDepthMax = 64;
-constexpr Duration kDurationMax = 24h;
+constexpr time::Duration kDurationMax = 24h;
 constexpr double kSafetyMax = 1000;
 
 Result<void> validate_service(const Service& service, std::size_t depth) {
@@ -22,14 +22,14 @@ Result<void> validate_service(const Service& service, std::size_t depth) {
     if (depth > kDepthMax) {
         return fail(Errc::kInvalid, who + "calls deeper than 64");
     }
-    if (service.processing < Duration::zero() || service.processing > kDurationMax) {
+    if (service.processing < time::Duration::zero() || service.processing > kDurationMax) {
         return fail(Errc::kInvalid,
-                    who + "processing takes " + to_text(service.processing) + "; 0s to 24h");
+                    who + "processing takes " + time::to_text(service.processing) + "; 0s to 24h");
     }
     if (service.timeout &&
-        (*service.timeout <= Duration::zero() || *service.timeout > kDurationMax)) {
-        return fail(Errc::kInvalid,
-                    who + "a timeout of " + to_text(*service.timeout) + "; above 0s, up to 24h");
+        (*service.timeout <= time::Duration::zero() || *service.timeout > kDurationMax)) {
+        return fail(Errc::kInvalid, who + "a timeout of " + time::to_text(*service.timeout) +
+                                        "; above 0s, up to 24h");
     }
     const Result<void> place = validate(service.at);
     if (!place) {
@@ -45,20 +45,20 @@ Result<void> validate_options(const ServiceTreeOptions& options) {
     if (options.child_percent_max < 1 || options.child_percent_max > 100) {
         return fail(Errc::kInvalid, "the children's share must be 1 to 100 percent");
     }
-    if (options.patience <= Duration::zero() || options.patience > kDurationMax) {
+    if (options.patience <= time::Duration::zero() || options.patience > kDurationMax) {
         return fail(Errc::kInvalid, "patience must be above 0s and up to 24h");
     }
     return options.client ? validate(*options.client) : Result<void>();
 }
 
-Duration combined(bool parallel, Duration a, Duration b) {
-    return parallel ? std::max(a, b) : saturating_add(a, b);
+time::Duration combined(bool parallel, time::Duration a, time::Duration b) {
+    return parallel ? std::max(a, b) : time::saturating_add(a, b);
 }
 
 std::string sum_text(const ServiceRow& row) {
-    return to_text(row.floor) + " light there and back + " + to_text(row.processing) +
-           " processing + " + to_text(row.children) +
-           " for what it calls = " + to_text(row.required);
+    return time::to_text(row.floor) + " light there and back + " + time::to_text(row.processing) +
+           " processing + " + time::to_text(row.children) +
+           " for what it calls = " + time::to_text(row.required);
 }
 
 class Checker {
@@ -72,7 +72,7 @@ public:
     ServiceTreeReport take() && { return std::move(report_); }
 
 private:
-    void judge(ServiceRow& row, Duration children_timeouts) const;
+    void judge(ServiceRow& row, time::Duration children_timeouts) const;
 
     const ServiceTreeOptions& options_;
     ServiceTreeReport report_;
@@ -90,21 +90,22 @@ Result<std::size_t> Checker::visit(const Service& service, std::optional<Coordin
     row.name = service.name;
     row.region = service.region;
     row.depth = depth;
-    row.floor = caller ? 2 * light_floor(*caller, service.at) : Duration::zero();
+    row.floor = caller ? 2 * light_floor(*caller, service.at) : time::Duration::zero();
     row.processing = service.processing;
-    Duration children_timeouts{0};
+    time::Duration children_timeouts{0};
     for (const Service& child : service.children) {
         const ServiceRow& below = report_.rows[TRY(visit(child, service.at, depth + 1))];
         row.children = combined(service.parallel, row.children, below.required);
         children_timeouts = combined(service.parallel, children_timeouts, below.timeout);
     }
-    row.required = saturating_add(row.floor + row.processing, row.children);
-    row.buffer = scaled(row.required, options_.safety - 1);
+    row.required = time::saturating_add(row.floor + row.processing, row.children);
+    row.buffer = time::scaled(row.required, options_.safety - 1);
     // Room for the children's timeouts too, or the suggestion would itself be called tight.
-    const Duration for_children =
-        saturating_add(children_timeouts / options_.child_percent_max, Duration(1)) * 100;
-    row.suggested = std::max(saturating_add(row.required, row.buffer),
-                             service.children.empty() ? Duration::zero() : for_children);
+    const time::Duration for_children =
+        time::saturating_add(children_timeouts / options_.child_percent_max, time::Duration(1)) *
+        100;
+    row.suggested = std::max(time::saturating_add(row.required, row.buffer),
+                             service.children.empty() ? time::Duration::zero() : for_children);
     row.timeout_given = service.timeout.has_value();
     row.timeout = service.timeout.value_or(depth == 0 ? options_.patience : row.suggested);
     judge(row, children_timeouts);
@@ -113,22 +114,23 @@ Result<std::size_t> Checker::visit(const Service& service, std::optional<Coordin
     return index;
 }
 
-void Checker::judge(ServiceRow& row, Duration children_timeouts) const {
-    const Duration share = row.timeout / 100 * options_.child_percent_max;
+void Checker::judge(ServiceRow& row, time::Duration children_timeouts) const {
+    const time::Duration share = row.timeout / 100 * options_.child_percent_max;
     if (row.timeout < row.required) {
         row.compliance = Compliance::kImpossible;
-        row.why = "a timeout of " + to_text(row.timeout) + " can never be kept: " + sum_text(row) +
-                  "; suggested is " + to_text(row.suggested);
-    } else if (row.timeout < saturating_add(row.required, row.buffer)) {
+        row.why = "a timeout of " + time::to_text(row.timeout) +
+                  " can never be kept: " + sum_text(row) + "; suggested is " +
+                  time::to_text(row.suggested);
+    } else if (row.timeout < time::saturating_add(row.required, row.buffer)) {
         row.compliance = Compliance::kTight;
-        row.why = "a timeout of " + to_text(row.timeout) + " leaves too little: " + sum_text(row) +
-                  ", + " + to_text(row.buffer) +
-                  " buffer = " + to_text(saturating_add(row.required, row.buffer));
+        row.why = "a timeout of " + time::to_text(row.timeout) +
+                  " leaves too little: " + sum_text(row) + ", + " + time::to_text(row.buffer) +
+                  " buffer = " + time::to_text(time::saturating_add(row.required, row.buffer));
     } else if (children_timeouts > share) {
         row.compliance = Compliance::kTight;
-        row.why = "what it calls may wait " + to_text(children_timeouts) + ", more than " +
+        row.why = "what it calls may wait " + time::to_text(children_timeouts) + ", more than " +
                   std::to_string(options_.child_percent_max) + " % of its own timeout of " +
-                  to_text(row.timeout) + " (" + to_text(share) + ")";
+                  time::to_text(row.timeout) + " (" + time::to_text(share) + ")";
     }
 }
 
@@ -166,4 +168,4 @@ Result<void> refuse_impossible(const ServiceTreeReport& report) {
     return {};
 }
 
-}  // namespace distkv::time
+}  // namespace distkv::geo

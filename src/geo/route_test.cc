@@ -1,11 +1,11 @@
-#include "time/route.h"
+#include "geo/route.h"
 
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
 #include "time/error_of.h"
 
-namespace distkv::time {
+namespace distkv::geo {
 namespace {
 
 // Four regions on the equator, 10 degrees (5.565975 ms of light) apart, in a line, and a detour.
@@ -30,9 +30,9 @@ TEST(Route, FollowsTheShortestCables) {
     const RouteGraph graph = line();
     const Path path = graph.shortest("a", "c").value();
     EXPECT_EQ(path.regions, names({"a", "b", "c"}));
-    const Duration hop = light_floor(Coordinates{0, 0}, Coordinates{0, 10});
-    EXPECT_NEAR(to_millis(path.one_way), to_millis(2 * hop) * 2.5, 0.001);
-    EXPECT_NEAR(to_millis(path.floor), to_millis(2 * hop), 0.001);
+    const time::Duration hop = light_floor(Coordinates{0, 0}, Coordinates{0, 10});
+    EXPECT_NEAR(time::to_millis(path.one_way), time::to_millis(2 * hop) * 2.5, 0.001);
+    EXPECT_NEAR(time::to_millis(path.floor), time::to_millis(2 * hop), 0.001);
     EXPECT_EQ(graph.shortest("c", "a").value().regions, names({"c", "b", "a"}));
     EXPECT_EQ(graph.shortest("a", "a").value().one_way, 0s);
     EXPECT_TRUE(graph.unreachable().empty());
@@ -57,7 +57,7 @@ TEST(Route, CutOffRegionsAreListed) {
     ASSERT_TRUE(graph.cut("b", "a").has_value());
     ASSERT_TRUE(graph.cut("b", "c").has_value());
     EXPECT_EQ(graph.unreachable(), (std::vector<RegionPair>{{"a", "b"}, {"b", "c"}, {"b", "d"}}));
-    EXPECT_EQ(error_of(graph.shortest("a", "b")).code, base::Errc::kNotFound);
+    EXPECT_EQ(time::error_of(graph.shortest("a", "b")).code, base::Errc::kNotFound);
     ASSERT_TRUE(graph.mend("a", "b").has_value());
     EXPECT_TRUE(graph.unreachable().empty());
     const CutReport report = what_if_cut(graph, "a", "b").value();
@@ -70,14 +70,15 @@ TEST(Route, MeasuredRoundTripsReplaceTheGuess) {
     for (const auto& [name, at] : graph.regions()) {
         ASSERT_TRUE(measured.add_region(name, at).has_value());
     }
-    ASSERT_TRUE(measured.add_link("a", "b", {.measured = MeasuredRtt{.p50 = 40ms, .p99 = 90ms}})
-                    .has_value());
+    ASSERT_TRUE(
+        measured.add_link("a", "b", {.measured = time::MeasuredRtt{.p50 = 40ms, .p99 = 90ms}})
+            .has_value());
     const Path path = measured.shortest("a", "b").value();
     EXPECT_EQ(path.one_way, 20ms);
     EXPECT_EQ(path.one_way_p99, 45ms);
     // A measurement faster than light is overruled.
-    ASSERT_TRUE(
-        measured.add_link("b", "c", {.measured = MeasuredRtt{.p50 = 1us, .p99 = 1us}}).has_value());
+    ASSERT_TRUE(measured.add_link("b", "c", {.measured = time::MeasuredRtt{.p50 = 1us, .p99 = 1us}})
+                    .has_value());
     EXPECT_EQ(measured.shortest("b", "c").value().one_way,
               light_floor(Coordinates{0, 10}, Coordinates{0, 20}));
 }
@@ -88,15 +89,15 @@ TEST(Route, EquallyLongPathsHaveOneWinner) {
     for (const char* name : {"a", "b", "c", "z"}) {
         ASSERT_TRUE(graph.add_region(name, {1, 1}).has_value());
     }
-    const LinkProfile same{.measured = MeasuredRtt{.p50 = 10ms, .p99 = 20ms}};
+    const LinkProfile same{.measured = time::MeasuredRtt{.p50 = 10ms, .p99 = 20ms}};
     for (const auto& [from, to] : {std::pair("c", "a"), {"c", "z"}, {"b", "z"}, {"a", "b"}}) {
         ASSERT_TRUE(graph.add_link(from, to, same).has_value());
     }
     EXPECT_EQ(graph.shortest("a", "z").value().regions, names({"a", "b", "z"}));
     EXPECT_EQ(graph.shortest("z", "a").value().regions, names({"z", "b", "a"}));
     // Fewer hops win among equals.
-    ASSERT_TRUE(
-        graph.add_link("a", "z", {.measured = MeasuredRtt{.p50 = 20ms, .p99 = 20ms}}).has_value());
+    ASSERT_TRUE(graph.add_link("a", "z", {.measured = time::MeasuredRtt{.p50 = 20ms, .p99 = 20ms}})
+                    .has_value());
     EXPECT_EQ(graph.shortest("a", "z").value().regions, names({"a", "z"}));
 }
 
@@ -109,8 +110,8 @@ TEST(Route, MistakesAreNamed) {
     EXPECT_FALSE(graph.add_link("a", "b").has_value());
     EXPECT_FALSE(graph.add_link("a", "nowhere").has_value());
     EXPECT_FALSE(graph.add_link("a", "c", {.route_factor = 0.9}).has_value());
-    EXPECT_FALSE(
-        graph.add_link("a", "c", {.measured = MeasuredRtt{.p50 = 2s, .p99 = 1s}}).has_value());
+    EXPECT_FALSE(graph.add_link("a", "c", {.measured = time::MeasuredRtt{.p50 = 2s, .p99 = 1s}})
+                     .has_value());
     EXPECT_FALSE(graph.cut("a", "c").has_value());
     EXPECT_FALSE(graph.shortest("a", "nowhere").has_value());
     EXPECT_FALSE(what_if_cut(graph, "a", "c").has_value());
@@ -124,7 +125,7 @@ TEST(Route, AgreesWithAnotherAlgorithm) {
     for (int round = 0; round < 100; ++round) {
         RouteGraph graph;
         const std::size_t n = 2 + rng.below(8);
-        std::vector<std::vector<Duration>> best(n, std::vector<Duration>(n, 1000h));
+        std::vector<std::vector<time::Duration>> best(n, std::vector<time::Duration>(n, 1000h));
         const auto name = [](std::size_t i) { return std::string(1, static_cast<char>('a' + i)); };
         for (std::size_t i = 0; i < n; ++i) {
             ASSERT_TRUE(graph.add_region(name(i), {0, 0}).has_value());
@@ -133,11 +134,12 @@ TEST(Route, AgreesWithAnotherAlgorithm) {
         for (std::size_t i = 0; i < n; ++i) {
             for (std::size_t j = i + 1; j < n; ++j) {
                 if (rng.chance(500'000)) {
-                    const Duration rtt = 2ms * rng.between(1, 5);
-                    ASSERT_TRUE(graph
-                                    .add_link(name(j), name(i),
-                                              {.measured = MeasuredRtt{.p50 = rtt, .p99 = rtt}})
-                                    .has_value());
+                    const time::Duration rtt = 2ms * rng.between(1, 5);
+                    ASSERT_TRUE(
+                        graph
+                            .add_link(name(j), name(i),
+                                      {.measured = time::MeasuredRtt{.p50 = rtt, .p99 = rtt}})
+                            .has_value());
                     best[i][j] = best[j][i] = rtt / 2;
                 }
             }
@@ -152,7 +154,7 @@ TEST(Route, AgreesWithAnotherAlgorithm) {
         for (std::size_t i = 0; i < n; ++i) {
             for (std::size_t j = 0; j < n; ++j) {
                 const base::Result<Path> path = graph.shortest(name(i), name(j));
-                ASSERT_EQ(path ? path->one_way : Duration(1000h), best[i][j]);
+                ASSERT_EQ(path ? path->one_way : time::Duration(1000h), best[i][j]);
             }
         }
     }
@@ -172,4 +174,4 @@ TEST(Route, AFullMeshOfTheTwelveCities) {
 }
 
 }  // namespace
-}  // namespace distkv::time
+}  // namespace distkv::geo

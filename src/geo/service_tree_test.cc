@@ -1,17 +1,17 @@
-#include "time/service_tree.h"
+#include "geo/service_tree.h"
 
 #include <gtest/gtest.h>
 
 #include "base/rng.h"
 #include "time/error_of.h"
 
-namespace distkv::time {
+namespace distkv::geo {
 namespace {
 
 const Coordinates kHere{0, 0};
 const Coordinates kTenDegrees{0, 10};  // 5.565ms of light away.
 
-Service leaf(std::string name, Coordinates at, Duration processing) {
+Service leaf(std::string name, Coordinates at, time::Duration processing) {
     Service service;
     service.name = std::move(name);
     service.at = at;
@@ -61,7 +61,7 @@ TEST(ServiceTree, ImpossibleIsRefusedWithTheArithmetic) {
     const ServiceTreeReport report = check_services(root, {}).value();
     EXPECT_EQ(report.rows[1].compliance, Compliance::kImpossible);
     EXPECT_EQ(report.compliance, Compliance::kImpossible);
-    const base::Error error = error_of(refuse_impossible(report));
+    const base::Error error = time::error_of(refuse_impossible(report));
     EXPECT_EQ(error.code, base::Errc::kInvalid);
     EXPECT_EQ(error.detail,
               "service 'stock': a timeout of 15ms can never be kept: 11.131ms light there and back "
@@ -90,7 +90,7 @@ TEST(ServiceTree, ChildrenMustFitIntoTheParent) {
 
 TEST(ServiceTree, NonsenseIsInvalid) {
     const auto refused = [](const Service& root, const ServiceTreeOptions& options = {}) {
-        return error_of(check_services(root, options)).code == base::Errc::kInvalid;
+        return time::error_of(check_services(root, options)).code == base::Errc::kInvalid;
     };
     EXPECT_TRUE(refused(leaf("x", {91, 0}, 1ms)));
     EXPECT_TRUE(refused(leaf("x", kHere, -1ms)));
@@ -113,7 +113,7 @@ TEST(ServiceTree, NonsenseIsInvalid) {
 
 Service random_tree(base::Rng& rng, int depth) {
     Service service = leaf("s", {rng.unit() * 100 - 50, rng.unit() * 300 - 150},
-                           Duration(rng.between(0, 50'000'000)));
+                           time::Duration(rng.between(0, 50'000'000)));
     service.parallel = rng.chance(500'000);
     for (std::uint64_t n = depth == 0 ? 0 : rng.below(4); n > 0; --n) {
         service.children.push_back(random_tree(rng, depth - 1));
@@ -137,4 +137,4 @@ TEST(ServiceTree, SuggestionsAreCompliant) {
 }
 
 }  // namespace
-}  // namespace distkv::time
+}  // namespace distkv::geo

@@ -1,9 +1,9 @@
-#include "placement/slot.h"
+#include "model/slot.h"
 
 #include <array>
 #include <cstddef>
 
-namespace distkv::placement {
+namespace distkv::model {
 namespace {
 
 constexpr std::uint16_t kPolynomial = 0x1021;
@@ -68,4 +68,4 @@ base::ByteView hashed_part(base::ByteView key) {
     return key.substr(open + 1, close - open - 1);
 }
 
-}  // namespace distkv::placement
+}  // namespace distkv::model

@@ -16,7 +16,7 @@
 #include "base/id.h"
 #include "model/key_name.h"
 
-namespace distkv::placement {
+namespace distkv::model {
 
 // A partition of a keyspace, counted from 0 in the order of its slots.
 using PartitionId = base::Id<struct PartitionTag>;
@@ -27,26 +27,26 @@ using PartitionId = base::Id<struct PartitionTag>;
 // The part of a key that decides its slot.
 [[nodiscard]] base::ByteView hashed_part(base::ByteView key);
 
-[[nodiscard]] inline model::SlotId slot_of(base::ByteView key) {
-    return {crc16(hashed_part(key)) % model::kSlots};
+[[nodiscard]] inline SlotId slot_of(base::ByteView key) {
+    return {crc16(hashed_part(key)) % kSlots};
 }
 
 // Whether a keyspace can have this number of partitions.
 [[nodiscard]] constexpr bool can_cut_into(std::uint64_t partitions) {
-    return std::has_single_bit(partitions) && partitions <= model::kSlots;
+    return std::has_single_bit(partitions) && partitions <= kSlots;
 }
 
-[[nodiscard]] inline PartitionId partition_of(model::SlotId slot, std::uint64_t partitions) {
+[[nodiscard]] inline PartitionId partition_of(SlotId slot, std::uint64_t partitions) {
     CHECK(can_cut_into(partitions));
-    CHECK(slot.value < model::kSlots);
-    return {slot.value * partitions / model::kSlots};
+    CHECK(slot.value < kSlots);
+    return {slot.value * partitions / kSlots};
 }
 
-[[nodiscard]] inline model::SlotRange slots_of(PartitionId partition, std::uint64_t partitions) {
+[[nodiscard]] inline SlotRange slots_of(PartitionId partition, std::uint64_t partitions) {
     CHECK(can_cut_into(partitions));
     CHECK(partition.value < partitions);
-    const std::uint64_t width = model::kSlots / partitions;
+    const std::uint64_t width = kSlots / partitions;
     return {.from = {partition.value * width}, .until = {(partition.value + 1) * width}};
 }
 
-}  // namespace distkv::placement
+}  // namespace distkv::model

@@ -1,6 +1,6 @@
 // Keys are what strangers send. The slot of any is in the ring, in the partition that says so, and
 // the eight-byte steps agree with the definition of CRC16, bit by bit.
-#include "placement/slot.h"
+#include "model/slot.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -23,15 +23,14 @@ std::uint16_t crc16_by_bits(ByteView bytes) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    namespace placement = distkv::placement;
+    namespace model = distkv::model;
     const ByteView key(reinterpret_cast<const char*>(data), size);
-    const ByteView part = placement::hashed_part(key);
+    const ByteView part = model::hashed_part(key);
     CHECK(part.size() <= key.size());
-    CHECK(placement::crc16(part) == crc16_by_bits(part));
-    const distkv::model::SlotId slot = placement::slot_of(key);
+    CHECK(model::crc16(part) == crc16_by_bits(part));
+    const model::SlotId slot = model::slot_of(key);
     for (const std::uint64_t partitions : {1U, 256U, 16384U}) {
-        const auto range =
-            placement::slots_of(placement::partition_of(slot, partitions), partitions);
+        const auto range = model::slots_of(model::partition_of(slot, partitions), partitions);
         CHECK(range.from <= slot && slot < range.until);
     }
     return 0;

@@ -5,9 +5,9 @@
 #include <GeographicLib/Geodesic.hpp>
 
 #include "base/check.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 
-namespace distkv::time {
+namespace distkv::geo {
 
 double geodesic_metres(Coordinates a, Coordinates b) {
     CHECK(validate(a).has_value() && validate(b).has_value());
@@ -22,4 +22,4 @@ double geodesic_metres(Coordinates a, Coordinates b) {
     return std::floor(metres);
 }
 
-}  // namespace distkv::time
+}  // namespace distkv::geo

@@ -1,11 +1,11 @@
-#include "time/route.h"
+#include "geo/route.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "time/saturate.h"
 
-namespace distkv::time {
+namespace distkv::geo {
 namespace {
 
 using base::Errc;
@@ -23,7 +23,7 @@ base::Result<void> validate_link(const LinkProfile& profile) {
         return fail(Errc::kInvalid, "a route factor of " + std::to_string(profile.route_factor) +
                                         "; a cable is 1 to 100 times the straight line");
     }
-    if (profile.measured && (profile.measured->p50 < Duration::zero() ||
+    if (profile.measured && (profile.measured->p50 < time::Duration::zero() ||
                              profile.measured->p99 < profile.measured->p50)) {
         return fail(Errc::kInvalid,
                     "measured round trips: p50 must be at least zero, and p99 at "
@@ -78,9 +78,9 @@ base::Result<void> RouteGraph::add_link(std::string_view a, std::string_view b,
         return fail(Errc::kInvalid, "the link " + pair.a + " - " + pair.b + " exists");
     }
     // No link is faster than light, whatever was measured.
-    const Duration floor = light_floor(regions_.at(pair.a), regions_.at(pair.b));
-    Link link{scaled(floor, profile.route_factor), {}, false};
-    link.one_way_p99 = scaled(link.one_way, kTailFactor);
+    const time::Duration floor = light_floor(regions_.at(pair.a), regions_.at(pair.b));
+    Link link{time::scaled(floor, profile.route_factor), {}, false};
+    link.one_way_p99 = time::scaled(link.one_way, time::kTailFactor);
     if (profile.measured) {
         link.one_way = std::max(floor, profile.measured->p50 / 2);
         link.one_way_p99 = std::max(link.one_way, profile.measured->p99 / 2);
@@ -199,13 +199,13 @@ std::vector<RegionPair> RouteGraph::unreachable() const {
     return pairs;
 }
 
-std::optional<Timeouts> RouteGraph::timeouts() const {
+std::optional<time::Timeouts> RouteGraph::timeouts() const {
     const std::optional<Path> longest = diameter();
     if (!longest) {
         return std::nullopt;
     }
-    Span span{Duration::zero(), longest->one_way,
-              MeasuredRtt{2 * longest->one_way, 2 * longest->one_way_p99}};
+    time::Span span{time::Duration::zero(), longest->one_way,
+                    time::MeasuredRtt{2 * longest->one_way, 2 * longest->one_way_p99}};
     for (const auto& [from, at] : regions_) {
         for (const auto& [to, path] : paths_from(from)) {
             span.floor_one_way = std::max(span.floor_one_way, path.floor);
@@ -239,4 +239,4 @@ base::Result<CutReport> what_if_cut(const RouteGraph& graph, std::string_view a,
     return report;
 }
 
-}  // namespace distkv::time
+}  // namespace distkv::geo

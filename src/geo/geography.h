@@ -9,7 +9,9 @@
 #include "base/result.h"
 #include "time/instant.h"
 
-namespace distkv::time {
+namespace distkv::geo {
+
+using namespace std::chrono_literals;
 
 struct Coordinates {
     double latitude = 0;   // Degrees north, -90 to 90.
@@ -31,8 +33,8 @@ double geodesic_metres(Coordinates a, Coordinates b);
 // today carries light up to 2 % faster, but no cable is within 2 % of the shortest line. Links that
 // are not glass (microwave, hollow fibre, satellites) can be faster by up to half; where they are
 // in use, take zero as the floor.
-Duration light_floor(double metres);
-Duration light_floor(Coordinates a, Coordinates b);
+time::Duration light_floor(double metres);
+time::Duration light_floor(Coordinates a, Coordinates b);
 
 // A region or city known by name.
 struct Place {
@@ -60,4 +62,4 @@ bool is_same_place(std::string_view a, std::string_view b);
 // A name of the gazetteer, or "lat,lon".
 base::Result<Coordinates> locate(std::string_view name_or_coordinates);
 
-}  // namespace distkv::time
+}  // namespace distkv::geo

@@ -15,29 +15,29 @@
 
 #include "base/id.h"
 #include "base/result.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 #include "time/interval.h"
 
-namespace distkv::time {
+namespace distkv::geo {
 
 enum class LightPolicy : std::uint8_t { kCount, kReject };
 
 struct LightCounts {
     std::uint64_t checked = 0;
-    std::uint64_t early = 0;     // Sooner than light, perhaps within the epsilons.
-    std::uint64_t proven = 0;    // Sooner than light beyond both epsilons: a clock is wrong.
-    std::uint64_t rejected = 0;  // Proven arrivals that the policy rejected.
-    Duration earliest_by{0};     // The largest amount by which one was too early.
+    std::uint64_t early = 0;        // Sooner than light, perhaps within the epsilons.
+    std::uint64_t proven = 0;       // Sooner than light beyond both epsilons: a clock is wrong.
+    std::uint64_t rejected = 0;     // Proven arrivals that the policy rejected.
+    time::Duration earliest_by{0};  // The largest amount by which one was too early.
 };
 
 struct Arrival {
     base::NodeId from;
-    WallTime sent;      // By the sender's wall.
-    WallTime received;  // By ours.
-    Duration floor;     // light_floor of the distance.
+    time::WallTime sent;      // By the sender's wall.
+    time::WallTime received;  // By ours.
+    time::Duration floor;     // light_floor of the distance.
     // The sum of both clocks' error bounds. Duration::max() if either has no bound, and then
     // nothing is ever proven.
-    Duration epsilons;
+    time::Duration epsilons;
 };
 
 class LightMonitor {
@@ -56,7 +56,7 @@ private:
 
 struct Event {
     Coordinates place;
-    Interval when;
+    time::Interval when;
 };
 
 enum class Cone : std::uint8_t {
@@ -72,12 +72,12 @@ struct ConeVerdict {
     // Which event came first, when timelike: -1 the first, 1 the second, 0 not known.
     int first = 0;
     double distance_metres = 0;
-    Duration light{0};      // Travel time of light in fibre.
-    Duration apart_min{0};  // The least and the most time that can lie between the events.
-    Duration apart_max{0};
+    time::Duration light{0};      // Travel time of light in fibre.
+    time::Duration apart_min{0};  // The least and the most time that can lie between the events.
+    time::Duration apart_max{0};
     std::string arithmetic;  // The calculation, as a sentence.
 };
 
 ConeVerdict light_cone(const Event& a, const Event& b);
 
-}  // namespace distkv::time
+}  // namespace distkv::geo

@@ -15,21 +15,23 @@
 #include <vector>
 
 #include "base/result.h"
-#include "time/geography.h"
+#include "geo/geography.h"
 #include "time/timeouts.h"
 
-namespace distkv::time {
+namespace distkv::geo {
 
 struct LinkProfile {
-    double route_factor = kRouteFactor;   // Cable length divided by the straight distance; >= 1.
-    std::optional<MeasuredRtt> measured;  // Overrides what the length suggests.
+    double route_factor =
+        time::kRouteFactor;  // Cable length divided by the straight distance; >= 1.
+    std::optional<time::MeasuredRtt> measured;  // Overrides what the length suggests.
 };
 
 struct Path {
     std::vector<std::string> regions;  // From one end to the other, both included.
-    Duration one_way{0};      // Expected: half of the median round trips measured, else the cables.
-    Duration one_way_p99{0};  // If every link on the path is slow at once.
-    Duration floor{0};        // Light straight between the ends; no cut and no cable changes it.
+    time::Duration one_way{
+        0};  // Expected: half of the median round trips measured, else the cables.
+    time::Duration one_way_p99{0};  // If every link on the path is slow at once.
+    time::Duration floor{0};  // Light straight between the ends; no cut and no cable changes it.
 
     bool operator==(const Path&) const = default;
 };
@@ -60,7 +62,7 @@ public:
     [[nodiscard]] std::vector<RegionPair> unreachable() const;
     // Timeouts for the whole cluster, from the diameter and the largest floor between any two
     // regions that can reach each other.
-    [[nodiscard]] std::optional<Timeouts> timeouts() const;
+    [[nodiscard]] std::optional<time::Timeouts> timeouts() const;
 
     [[nodiscard]] const std::map<std::string, Coordinates, std::less<>>& regions() const {
         return regions_;
@@ -68,8 +70,8 @@ public:
 
 private:
     struct Link {
-        Duration one_way;
-        Duration one_way_p99;
+        time::Duration one_way;
+        time::Duration one_way_p99;
         bool cut = false;
     };
     [[nodiscard]] base::Result<RegionPair> pair_of(std::string_view a, std::string_view b) const;
@@ -91,12 +93,12 @@ struct CutReport {
     std::vector<Rerouted> rerouted;  // Only the pairs whose path changes.
     std::optional<Path> diameter_before;
     std::optional<Path> diameter_after;
-    std::optional<Timeouts> timeouts_before;
-    std::optional<Timeouts> timeouts_after;
+    std::optional<time::Timeouts> timeouts_before;
+    std::optional<time::Timeouts> timeouts_after;
 };
 
 // What would change if this link were cut.
 base::Result<CutReport> what_if_cut(const RouteGraph& graph, std::string_view a,
                                     std::string_view b);
 
-}  // namespace distkv::time
+}  // namespace distkv::geo

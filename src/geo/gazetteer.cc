@@ -3,9 +3,9 @@
 #include <numeric>
 #include <vector>
 
-#include "time/geography.h"
+#include "geo/geography.h"
 
-namespace distkv::time {
+namespace distkv::geo {
 namespace {
 
 constexpr std::array kPlaces{
@@ -157,4 +157,4 @@ bool is_same_place(std::string_view a, std::string_view b) {
     return here && there ? here->name == there->name : spelled(a) == spelled(b);
 }
 
-}  // namespace distkv::time
+}  // namespace distkv::geo
