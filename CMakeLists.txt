@@ -31,7 +31,6 @@ endif()
 
 find_package(Threads REQUIRED)
 find_package(GTest REQUIRED)
-find_package(benchmark REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
 list(APPEND CMAKE_MODULE_PATH /usr/share/cmake/geographiclib)  # Debian ships a find module

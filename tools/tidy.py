@@ -61,7 +61,7 @@ LIBRARIES = [
     (r"fmt/(?!core\.h)", {"distkv", "scenario"}, NOWHERE),
     (r"lua5\.1/", {"lua"}, {"lua"}),
     (r"GeographicLib/", {"geo"}, NOWHERE),
-    (r"gtest/|benchmark/", {"test", "bench"}, {"test"}),
+    (r"gtest/", {"test"}, {"test"}),
 ]
 LIBRARIES = [(re.compile(header), may, may_in_header) for header, may, may_in_header in LIBRARIES]
 
@@ -119,10 +119,9 @@ class File:
         self.key = str(path.relative_to(src))
         self.module = path.relative_to(src).parts[0]
         self.is_header = path.suffix == ".h"
-        self.is_test = self.name.endswith(("_test.cc", "_fuzz.cc", "_test.h", "_bench.cc",
-                                          "_bench.h"))
+        self.is_test = self.name.endswith(("_test.cc", "_fuzz.cc", "_test.h", "_bench.cc"))
         self.roles = {self.module}
-        if self.name.endswith(("_bench.cc", "_bench.h")):
+        if self.name.endswith("_bench.cc"):
             self.roles.add("bench")
         if self.name.endswith(("_test.cc", "_test.h", "_fuzz.cc")):
             self.roles.add("test")

@@ -1,1 +1,1 @@
-distkv_module(load TEST_DEPS sim os)
+distkv_module(load TEST_DEPS sim)

@@ -302,7 +302,6 @@ int main(int argc, char** argv) {
         }
         leader.run();
     }
-    // `./dev bench` starts every benchmark without arguments, and that is no mistake.
     std::puts("This is a yardstick: ./dev bench cluster starts it and measures it.");
-    return argc == 1 ? 0 : 2;
+    return 2;
 }
