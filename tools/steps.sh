@@ -23,7 +23,7 @@ STEPS=(
     "release|build release|packages"
     "release_tests|tests as optimised, planted bugs are caught|release"
     "no_mutants|release holds no planted bug|release_tests"
-    "processes|real processes agree, and one is killed|release"
+    "leader|writes go on when their leader is killed|release"
     "regions|docs/regions.md, to the letter|release"
     "failover|docs/failover.md, to the letter|release"
     "torture|real nodes are killed, clients are judged|release"
@@ -138,18 +138,8 @@ disasters 2 cluster --regions 3 --disasters
 END
 }
 
-# No figures: those are for ./dev bench raft, on a machine that does nothing else.
-step_processes() {
-    local line
-    mkdir -p build/log && cd build/log
-    for words in "--for 2s --groups 8 --clients 32" "--kills 2" "--groups 50 --idle --for 1s"; do
-        line=$(timeout 120 ../distkv bench raft $words --json) || [[ $? -eq 1 ]] ||
-            die "bench raft $words: exit code $?"  # 1: a figure that a busy machine misses.
-        echo "$line"
-        grep -q '"nodes":3' <<<"$line" || die "bench raft $words said: $line"
-        ! grep -q '"failed":[1-9]' <<<"$line" || die "bench raft $words: some entries failed"
-    done
-}
+# The time is not judged here: that is for ./dev bench leader, on a machine that does nothing else.
+step_leader() { timeout 180 tools/bench_leader.py --kills 2 --no-target; }
 
 # What may be done to nodes anywhere; `./dev torture` has more.
 step_torture() {

@@ -10,8 +10,6 @@
 #include "base/version.h"
 #include "distkv/arguments.h"
 #include "distkv/bench_load.h"
-#include "distkv/bench_node.h"
-#include "distkv/bench_raft.h"
 #include "distkv/budget.h"
 #include "distkv/check_kv.h"
 #include "distkv/clock.h"
@@ -65,7 +63,6 @@ private:
     void add_store();
     void add_raft();
     void add_bench();
-    void add_bench_raft(CLI::App& bench);
     void add_check();
 
     Exit dispatch(const Output& output);
@@ -79,8 +76,6 @@ private:
     CLI::App app_;
     BenchLoad bench_kv_ = default_load(BenchLoad::Server::kRedis);
     BenchLoad bench_etcd_ = default_load(BenchLoad::Server::kEtcd);
-    BenchRaft bench_;
-    BenchNode bench_node_;
     CheckKv check_;
     Physics physics_;
     PhysicsBudget budget_;
@@ -194,7 +189,7 @@ void CommandLine::add_raft() {
 }
 
 void CommandLine::add_bench() {
-    CLI::App& bench = add_verb(app_, "bench", "Measure servers, and replication on this machine",
+    CLI::App& bench = add_verb(app_, "bench", "Measure servers under a load",
                                help::kBench, help::kBenchExamples);
     const auto add_load = [&](const std::string& name, std::string_view one_line, BenchLoad& load,
                               std::string_view text, std::string_view examples) {
@@ -206,45 +201,6 @@ void CommandLine::add_bench() {
              help::kBenchKvExamples);
     add_load("etcd", "The same load on etcd", bench_etcd_, help::kBenchEtcd,
              help::kBenchEtcdExamples);
-    add_bench_raft(bench);
-}
-
-void CommandLine::add_bench_raft(CLI::App& bench) {
-    CLI::App& app = add_verb(bench, "raft", "Replicated groups: throughput, latency, failover",
-                             help::kBenchRaft, help::kBenchRaftExamples);
-    actions_[&app] = [this](const Output& output) { return run_bench_raft(bench_, output); };
-    add_whole(app, "--nodes", bench_.nodes, {1, kBenchNodesMax})
-        ->description("Processes, each with a replica of every group (default 3)");
-    add_whole(app, "--groups", bench_.groups, {1, kBenchGroupsMax})
-        ->description("Groups (default 1)");
-    add_whole(app, "--clients", bench_.clients, {1, kBenchClientsMax})
-        ->description(
-            "Clients, each with one entry under way, spread over the groups (default "
-            "256)");
-    add_whole(app, "--size", bench_.size, {1, kBenchSizeMax})
-        ->description("Bytes of an entry (default 1024)");
-    add_span(app, "--for", bench_.length, {std::chrono::seconds(1), std::chrono::hours(1)})
-        ->description("How long to measure (default 10s)");
-    add_flag(app, "--idle", bench_.idle,
-             "No clients: what groups cost that sleep, and how fast they wake");
-    add_whole(app, "--kills", bench_.kills, {1, kBenchKillsMax})
-        ->description("Kill the leader so often, and say how long until a new one commits");
-    app.add_option("--data", bench_.data,
-                   "An empty directory for logs and states (default: a new one here, removed in "
-                   "the end)")
-        ->type_name("DIR");
-    add_flag(app, "--json", bench_.json, "One line of JSON");
-
-    // The verb with which the benchmark starts its processes.
-    CLI::App& node = *bench.add_subcommand("raft-node", "One node of bench raft")->group("");
-    actions_[&node] = [this](const Output& output) { return run_bench_node(bench_node_, output); };
-    node.add_option("--node", bench_node_.node)->required()->check(CLI::Range(1, 9));
-    node.add_option("--ports", bench_node_.ports)->required()->delimiter(',');
-    node.add_option("--groups", bench_node_.groups);
-    node.add_option("--clients", bench_node_.clients);
-    node.add_option("--size", bench_node_.size);
-    node.add_option("--poll-ms", bench_node_.poll_ms);
-    node.add_option("--data", bench_node_.data)->required();
 }
 
 void CommandLine::add_check() {

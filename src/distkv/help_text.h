@@ -174,13 +174,12 @@ inline constexpr std::string_view kCheckKvExamples =
   distkv check kv --endpoints 127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003 --for 1m)";
 
 inline constexpr std::string_view kBench =
-    "What servers manage under a load, and what replication costs on this machine. Absolute "
-    "figures mean little without the machine beside them.";
+    "What servers manage under a load. Absolute figures mean little without the machine beside "
+    "them.";
 inline constexpr std::string_view kBenchExamples =
     R"(Try:
   distkv bench kv --endpoints 127.0.0.1:6379 --load
-  distkv bench etcd --endpoints 127.0.0.1:2379 --workload put
-  distkv bench raft --groups 64 --clients 256 --size 1024)";
+  distkv bench etcd --endpoints 127.0.0.1:2379 --workload put)";
 
 inline constexpr std::string_view kBenchKv =
     "Clients on one thread of this process ask any server that speaks Redis' protocol, and each "
@@ -216,18 +215,6 @@ Try:
   distkv bench etcd --workload put --clients 100
   distkv bench etcd --workload get --clients 100 --load
   distkv bench etcd --endpoints 10.0.0.1:2379,10.0.0.2:2379,10.0.0.3:2379 --size 1000 --json)";
-
-inline constexpr std::string_view kBenchRaft =
-    "Starts nodes as processes on the loopback, each with a log on this disk and a replica of "
-    "every "
-    "group. Clients in the process that leads a group propose one entry at a time; an entry counts "
-    "when a majority has synced it and the leader has applied it.";
-inline constexpr std::string_view kBenchRaftExamples =
-    R"(Try:
-  distkv bench raft                                  one group, 256 clients, 1 KiB entries
-  distkv bench raft --groups 64                      as many clients, over 64 groups
-  distkv bench raft --groups 1000 --idle             groups that sleep, then all woken at once
-  distkv bench raft --kills 50                       the leader killed fifty times)";
 
 inline constexpr std::string_view kDemo =
     "A short run of gossip for the eye: where the nodes are, how wrong their clocks, what befell "

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 #include <cmath>
 
 namespace distkv::load {
@@ -11,13 +10,6 @@ namespace {
 
 constexpr unsigned kStepBits = 5;  // 32 buckets for each doubling.
 constexpr std::uint64_t kSteps = std::uint64_t{1} << kStepBits;
-
-template <class Number>
-bool parse_number(std::string_view text, Number& into) {
-    const char* end = text.data() + text.size();
-    const auto [stopped, error] = std::from_chars(text.data(), end, into);
-    return error == std::errc() && stopped == end;
-}
 
 }  // namespace
 
@@ -64,36 +56,6 @@ time::Duration Latencies::at_share(double share) const {
         }
     }
     return {};
-}
-
-std::string Latencies::text() const {
-    std::string out;
-    for (std::size_t i = 0; i < kBuckets; ++i) {
-        if (buckets_[i] > 0) {
-            out += (out.empty() ? "" : ",") + std::to_string(i) + ":" + std::to_string(buckets_[i]);
-        }
-    }
-    return out;
-}
-
-base::Result<Latencies> Latencies::parse(std::string_view text) {
-    Latencies latencies;
-    while (!text.empty()) {
-        const std::string_view pair = text.substr(0, text.find(','));
-        const std::size_t colon = std::min(pair.find(':'), pair.size());
-        std::uint64_t bucket = 0;
-        std::uint64_t count = 0;
-        // A comma stands between two, not behind the last.
-        if (!parse_number(pair.substr(0, colon), bucket) || bucket >= kBuckets ||
-            !parse_number(pair.substr(std::min(colon + 1, pair.size())), count) ||
-            pair.size() + 1 == text.size()) {
-            return base::fail(base::Errc::kInvalid, "latencies are written bucket:count,...");
-        }
-        latencies.buckets_[bucket] += count;
-        latencies.count_ += count;
-        text.remove_prefix(std::min(pair.size() + 1, text.size()));
-    }
-    return latencies;
 }
 
 }  // namespace distkv::load

@@ -8,11 +8,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
-#include <string_view>
 #include <vector>
 
-#include "base/result.h"
 #include "time/instant.h"
 
 namespace distkv::load {
@@ -30,9 +27,6 @@ public:
 
     // The upper end of the bucket in which this share of all, of 1, lies. Zero when there are none.
     [[nodiscard]] time::Duration at_share(double share) const;
-
-    [[nodiscard]] std::string text() const;  // "12:3,14:1": bucket and count.
-    static base::Result<Latencies> parse(std::string_view text);
 
 private:
     static constexpr std::size_t kBuckets = 1280;  // The last one ends after 4.9 hours.

@@ -18,7 +18,6 @@ Latencies of(const std::vector<time::Duration>& spans) {
 TEST(Latencies, OfNothingAreNothing) {
     EXPECT_EQ(Latencies().count(), 0U);
     EXPECT_EQ(Latencies().at_share(0.99), 0ns);
-    EXPECT_EQ(Latencies().text(), "");
 }
 
 TEST(Latencies, AreExactToAThirtySecond) {
@@ -48,8 +47,9 @@ TEST(Latencies, ASharesBucketHoldsThatManyOrMore) {
 
 TEST(Latencies, TheStrangestOnesHaveABucket) {
     const Latencies latencies = of({-5ns, 0ns, 1ns, 24h * 10'000});
-    EXPECT_EQ(latencies.text(), "0:2,1:1,1279:1");
     EXPECT_EQ(latencies.at_share(0.5), 0ns);
+    EXPECT_EQ(latencies.at_share(0.75), 1ns);
+    EXPECT_GT(latencies.at_share(1), 4h);
 }
 
 TEST(Latencies, AreAddedAndSubtracted) {
@@ -60,29 +60,10 @@ TEST(Latencies, AreAddedAndSubtracted) {
     EXPECT_EQ(all.count(), 2U);
     EXPECT_LT(all.at_share(1), 2ms);
     EXPECT_GE(all.at_share(0.1), 1ms);
-    // More than there are: a process has begun anew meanwhile.
+    // A count never goes below zero.
     all.subtract(of({1ms, 1ms, 1ms}));
     EXPECT_EQ(all.count(), 0U);
     EXPECT_EQ(all.at_share(0.5), 0ns);
-}
-
-TEST(Latencies, TextComesBack) {
-    const Latencies latencies = of({1ns, 1us, 1us, 3s});
-    const Latencies back = Latencies::parse(latencies.text()).value();
-    EXPECT_EQ(back.text(), latencies.text());
-    EXPECT_EQ(back.count(), 4U);
-    EXPECT_EQ(Latencies::parse("").value().count(), 0U);
-    EXPECT_EQ(Latencies::parse("12:3,14:1").value().text(), "12:3,14:1");
-}
-
-TEST(Latencies, MalformedTextIsRefused) {
-    for (const char* text :
-         {"12", "12:", ":3", "12;3", "12:3,", ",12:3", "12:3 14:1", "x:1", "12:x", "-1:3", "1280:1",
-          "12:-3", "12:3x", "12:99999999999999999999"}) {
-        const auto latencies = Latencies::parse(text);
-        ASSERT_FALSE(latencies.has_value()) << text;
-        EXPECT_EQ(latencies.error().code, base::Errc::kInvalid);
-    }
 }
 
 }  // namespace

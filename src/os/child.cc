@@ -44,15 +44,14 @@ bool is_readable(const Fd& fd, time::Duration patience) {
 
 }  // namespace
 
-// The child starts with no signal blocked, whatever this process has blocked. We ignore SIGPIPE, so
-// that a dead child cannot end us, but the child gets the default action.
+// The child starts with no signal blocked and with the default action for SIGPIPE, whatever this
+// process has set.
 Result<Child> Child::start(const std::vector<std::string>& words) {
-    std::array<Fd, 2> input = TRY(make_pipe());
     std::array<Fd, 2> output = TRY(make_pipe());
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
     CHECK(::posix_spawn_file_actions_init(&files) == 0 && ::posix_spawnattr_init(&attributes) == 0);
-    CHECK(::posix_spawn_file_actions_adddup2(&files, input[0].get(), STDIN_FILENO) == 0);
+    CHECK(::posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0) == 0);
     CHECK(::posix_spawn_file_actions_adddup2(&files, output[1].get(), STDOUT_FILENO) == 0);
     sigset_t none;
     ::sigemptyset(&none);
@@ -75,26 +74,16 @@ Result<Child> Child::start(const std::vector<std::string>& words) {
     if (error != 0) {
         return fail(Errc::kNotFound, errno_text("cannot run " + words[0], error));
     }
-    ::signal(SIGPIPE, SIG_IGN);
-    return Child(pid, std::move(input[1]), std::move(output[0]));
+    return Child(pid, std::move(output[0]));
 }
 
 Child::Child(Child&& other) noexcept
     : pid_(std::exchange(other.pid_, -1)),
-      input_(std::move(other.input_)),
       output_(std::move(other.output_)),
       heard_(std::move(other.heard_)) {}
 
 Child::~Child() {
     kill();
-}
-
-Result<void> Child::tell(std::string line) {
-    line += '\n';
-    if (::write(input_.get(), line.data(), line.size()) != static_cast<ssize_t>(line.size())) {
-        return fail(Errc::kNotFound, "a child process has gone");
-    }
-    return {};
 }
 
 Result<std::string> Child::hear(time::Duration patience) {
@@ -123,46 +112,15 @@ Result<std::string> Child::hear(time::Duration patience) {
     }
 }
 
-void Child::reap() {
-    int status = 0;
-    while (::waitpid(pid_, &status, 0) < 0) {
+void Child::kill() {
+    if (pid_ <= 0) {
+        return;
+    }
+    ::kill(pid_, SIGKILL);
+    while (::waitpid(pid_, nullptr, 0) < 0) {
         CHECK(errno == EINTR);
     }
     pid_ = -1;
-}
-
-void Child::kill() {
-    if (pid_ > 0) {
-        ::kill(pid_, SIGKILL);
-        reap();
-    }
-}
-
-void Child::end(time::Duration patience) {
-    input_.reset();
-    const time::MonoTime until = mono_now() + patience;
-    // Drain the child's output, so that it can exit. After the end of output, poll for its exit.
-    bool has_more = true;
-    while (pid_ > 0 && mono_now() < until) {
-        std::array<char, 4096> buffer{};
-        if (!has_more) {
-            if (::waitpid(pid_, nullptr, WNOHANG) == pid_) {
-                pid_ = -1;
-            } else {
-                ::poll(nullptr, 0, 1);
-            }
-        } else if (is_readable(output_, until - mono_now())) {
-            has_more = ::read(output_.get(), buffer.data(), buffer.size()) > 0;
-        }
-    }
-    kill();
-}
-
-std::string own_path() {
-    std::array<char, 4096> path{};
-    const ssize_t size = ::readlink("/proc/self/exe", path.data(), path.size());
-    CHECK(size > 0);
-    return {path.data(), static_cast<std::size_t>(size)};
 }
 
 time::MonoTime mono_now() {

@@ -1,10 +1,9 @@
-// A child process. We exchange lines with it over its standard input and output. It shares our
-// standard error.
+// A child process. We read lines from its standard output. It has no input, and shares our standard
+// error.
 #pragma once
 
 #include <sys/types.h>
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,34 +24,21 @@ public:
     // Kills the child if it still runs.
     ~Child();
 
-    // Sends a line. Fails with kNotFound if the child has exited.
-    base::Result<void> tell(std::string line);
-
     // Reads a line. Fails with kRetry on a timeout, and with kNotFound if the child has exited.
     base::Result<std::string> hear(time::Duration patience);
 
     // Kills the child at once, and waits until it has exited.
     void kill();
 
-    // Closes the child's input, which asks it to exit. Kills it after `patience`.
-    void end(time::Duration patience);
-
     [[nodiscard]] pid_t pid() const { return pid_; }
 
 private:
-    Child(pid_t pid, Fd input, Fd output)
-        : pid_(pid), input_(std::move(input)), output_(std::move(output)) {}
-
-    void reap();
+    Child(pid_t pid, Fd output) : pid_(pid), output_(std::move(output)) {}
 
     pid_t pid_ = -1;
-    Fd input_;   // We write to the child's standard input.
     Fd output_;  // We read the child's standard output.
     std::string heard_;
 };
-
-// The path of the program that is running.
-std::string own_path();
 
 // Reads CLOCK_MONOTONIC. A reactor's mono_now() differs: it also counts time in suspend.
 time::MonoTime mono_now();

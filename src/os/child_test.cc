@@ -1,10 +1,7 @@
 #include "os/child.h"
 
-#include <unistd.h>
-
 #include <cerrno>
 #include <csignal>
-#include <filesystem>
 
 #include <gtest/gtest.h>
 
@@ -25,21 +22,25 @@ Child shell(const std::string& script) {
     return started({"sh", "-c", script});
 }
 
+// Prints `first` at once, and `second` when it gets SIGUSR1. Then it stays.
+Child speaking_twice(const std::string& first, const std::string& second) {
+    const std::string script =
+        R"(trap 'printf "$1"' USR1; printf "ready\n$0"; while :; do sleep 0.01; done)";
+    Child child = started({"sh", "-c", script, first, second});
+    EXPECT_EQ(child.hear(kPatience).value(), "ready");
+    return child;
+}
+
 bool is_there(pid_t pid) {
     return ::kill(pid, 0) == 0 || errno != ESRCH;
 }
 
-TEST(Child, LinesGoThereAndBack) {
-    Child cat = started({"cat"});
-    EXPECT_TRUE(cat.tell("one").has_value());
-    EXPECT_EQ(cat.hear(kPatience).value(), "one");
-    EXPECT_TRUE(cat.tell("two words").has_value());
-    EXPECT_TRUE(cat.tell("").has_value());
-    EXPECT_EQ(cat.hear(kPatience).value(), "two words");
-    EXPECT_EQ(cat.hear(kPatience).value(), "");
-    const std::string longer(20'000, 'x');  // Than what is read at once.
-    EXPECT_TRUE(cat.tell(longer).has_value());
-    EXPECT_EQ(cat.hear(kPatience).value(), longer);
+TEST(Child, LinesAreHeardOneByOne) {
+    const std::string longer(20'000, 'x');  // More than one read takes.
+    Child child = started({"printf", "%s\n", "two words", "", longer});
+    EXPECT_EQ(child.hear(kPatience).value(), "two words");
+    EXPECT_EQ(child.hear(kPatience).value(), "");
+    EXPECT_EQ(child.hear(kPatience).value(), longer);
 }
 
 TEST(Child, ArgumentsAreWordsAsTheyAre) {
@@ -58,30 +59,29 @@ TEST(Child, AProgramThatDoesNotExistIsNamed) {
 }
 
 TEST(Child, PatienceEnds) {
-    Child cat = started({"cat"});
+    Child child = speaking_twice("", "later\n");
     const time::MonoTime begun = mono_now();
-    EXPECT_EQ(cat.hear(20ms).error().code, Errc::kRetry);
+    EXPECT_EQ(child.hear(20ms).error().code, Errc::kRetry);
     EXPECT_GE(mono_now() - begun, 20ms);
-    EXPECT_EQ(cat.hear(0ms).error().code, Errc::kRetry);
-    EXPECT_TRUE(cat.tell("later").has_value());
-    EXPECT_EQ(cat.hear(kPatience).value(), "later");
+    EXPECT_EQ(child.hear(0ms).error().code, Errc::kRetry);
+    ::kill(child.pid(), SIGUSR1);
+    EXPECT_EQ(child.hear(kPatience).value(), "later");
 }
 
 TEST(Child, HalfALineIsKept) {
-    Child child = shell("printf half; read line; echo \" $line\"");
+    Child child = speaking_twice("half", " whole\n");
     EXPECT_EQ(child.hear(20ms).error().code, Errc::kRetry);
-    EXPECT_TRUE(child.tell("whole").has_value());
+    ::kill(child.pid(), SIGUSR1);
     EXPECT_EQ(child.hear(kPatience).value(), "half whole");
 }
 
 TEST(Child, WhatItSaidAlreadyNeedsNoPatience) {
-    Child cat = started({"cat"});
-    EXPECT_TRUE(cat.tell("one").has_value());
+    Child echo = started({"echo", "one"});
     const time::MonoTime end = mono_now() + kPatience;
-    auto heard = cat.hear(0ms);
+    auto heard = echo.hear(0ms);
     while (!heard && mono_now() < end) {
         EXPECT_EQ(heard.error().code, Errc::kRetry);
-        heard = cat.hear(0ms);
+        heard = echo.hear(0ms);
     }
     EXPECT_EQ(heard.value_or("nothing"), "one");
 }
@@ -95,62 +95,35 @@ TEST(Child, OneThatGoesIsHeardToTheEnd) {
 }
 
 TEST(Child, KilledItIsGone) {
-    Child cat = started({"cat"});
-    const pid_t pid = cat.pid();
+    Child child = speaking_twice("", "");
+    const pid_t pid = child.pid();
     EXPECT_TRUE(is_there(pid));
-    cat.kill();
+    child.kill();
     EXPECT_FALSE(is_there(pid));
-    EXPECT_EQ(cat.pid(), -1);
-    EXPECT_EQ(cat.tell("one").error().code, Errc::kNotFound);
-    EXPECT_EQ(cat.hear(kPatience).error().code, Errc::kNotFound);
-    cat.kill();
-    cat.end(kPatience);
+    EXPECT_EQ(child.pid(), -1);
+    EXPECT_EQ(child.hear(kPatience).error().code, Errc::kNotFound);
+    child.kill();
 }
 
 TEST(Child, GoesWithItsObject) {
     pid_t pid = -1;
     {
-        Child cat = started({"cat"});
-        pid = cat.pid();
-        Child moved = std::move(cat);
+        Child child = speaking_twice("", "one\n");
+        pid = child.pid();
+        Child moved = std::move(child);
         EXPECT_EQ(moved.pid(), pid);
-        EXPECT_TRUE(moved.tell("one").has_value());
+        ::kill(pid, SIGUSR1);
         EXPECT_EQ(moved.hear(kPatience).value(), "one");
     }
     EXPECT_FALSE(is_there(pid));
 }
 
-TEST(Child, AskedToEndItMayFinish) {
-    const std::string path =
-        testing::TempDir() + "distkv_child_" + std::to_string(::getpid()) + "_finished";
-    // More output than a pipe holds must not keep it.
-    Child child = started({"sh", "-c", "cat; head -c 200000 /dev/zero; : > \"$0\"", path});
-    const pid_t pid = child.pid();
-    child.end(kPatience);
-    EXPECT_FALSE(is_there(pid));
-    EXPECT_EQ(child.pid(), -1);
-    EXPECT_TRUE(std::filesystem::remove(path));
-}
-
-TEST(Child, OneThatDoesNotEndIsKilled) {
-    // The second has no output that could come to its end later.
-    for (const char* script : {"exec tail -f /dev/null", "exec tail -f /dev/null >/dev/null"}) {
-        Child child = shell(script);
-        const pid_t pid = child.pid();
-        child.end(20ms);
-        EXPECT_FALSE(is_there(pid));
-    }
-}
-
-// That we ignore it is our affair: a child in a pipeline would never end.
+// A child that inherited an ignored SIGPIPE would never end in a pipeline.
 TEST(Child, ABrokenPipeEndsChildrenAsEver) {
-    started({"true"}).end(kPatience);
+    const auto before = std::signal(SIGPIPE, SIG_IGN);
     Child child = shell("kill -PIPE $$; echo alive");
+    std::signal(SIGPIPE, before);
     EXPECT_EQ(child.hear(kPatience).error().code, Errc::kNotFound);
-}
-
-TEST(OwnPath, IsThisProgram) {
-    EXPECT_EQ(std::filesystem::path(own_path()).filename(), "os_test");
 }
 
 }  // namespace

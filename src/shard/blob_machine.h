@@ -1,4 +1,4 @@
-// A machine with a small state, such as the directory or a benchmark's ledger. The state lives in
+// A machine with a small state, such as the directory. The state lives in
 // memory and in one file, which each flush replaces as a whole.
 #pragma once
 
