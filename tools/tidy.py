@@ -60,6 +60,7 @@ LIBRARIES = [
     (r"spdlog/", NOWHERE, NOWHERE),
     (r"fmt/(?!core\.h)", {"distkv", "scenario"}, NOWHERE),
     (r"lua5\.1/", {"lua"}, {"lua"}),
+    (r"nghttp2/", {"load"}, NOWHERE),
     (r"GeographicLib/", {"geo"}, NOWHERE),
     (r"gtest/", {"test"}, {"test"}),
 ]

@@ -1,1 +1,3 @@
-distkv_module(load TEST_DEPS sim)
+# Static, so that a server needs no library that only the load generator uses.
+find_library(NGHTTP2_STATIC libnghttp2.a REQUIRED)
+distkv_module(load LIBS ${NGHTTP2_STATIC} TEST_DEPS sim)

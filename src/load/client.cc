@@ -11,7 +11,7 @@ using world::Task;
 
 namespace {
 
-// MOVED by MOVED: two servers that send us to each other must not do it for ever.
+// Two servers that answer MOVED with each other must not keep a request for ever.
 constexpr int kRedirectsMax = 5;
 
 }  // namespace
@@ -59,7 +59,7 @@ Link& Client::link_to(std::size_t endpoint) {
     return *link;
 }
 
-// Whether another operation is due: at its moment, or, in a closed loop, whenever there is room.
+// In an open loop an operation is due at its time. In a closed loop one is always due.
 bool Client::is_due(time::MonoTime now) const {
     const time::MonoTime due = pace_ ? pace_->due() : now;
     return begun_ && !stage_.exhausted && due <= now && due < stage_.end;
@@ -96,7 +96,7 @@ void Client::ask(Ticket ticket) {
     Place& place = places_[ticket];
     const KeyName key(place.operation.key);
     Link& link = link_to(stage_.routes.find(key.view(), options_.number));
-    if (!link.stands()) {
+    if (!link.is_connected()) {
         place.link = nullptr;
         return;
     }

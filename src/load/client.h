@@ -1,6 +1,6 @@
-// One client: so many operations under way at a time, over one connection, or one to each leader of
-// a cluster. Closed loop: answers make room for the next operations. Open loop: operations are due
-// at their moments, and wait for room.
+// A client keeps a fixed number of operations in flight, over one connection, or over one to each
+// leader of a cluster. In a closed loop, each answer makes room for the next operation. In an open
+// loop, operations are due at fixed times, and wait if there is no room.
 #pragma once
 
 #include <cstddef>
@@ -18,33 +18,33 @@ class Client {
 public:
     struct Options {
         std::size_t number;  // Counted from 0.
-        std::size_t depth;   // Operations under way.
-        bool in_batches;     // All of them are asked at once, when none is under way.
+        std::size_t depth;   // Operations in flight.
+        bool in_batches;     // Sends them all at once, when none is in flight.
     };
     Client(Stage& stage, Options options);
 
-    // Makes the first connection; nothing is asked before begin().
+    // Makes the first connection. Nothing is sent before begin().
     void connect();
     void begin(std::optional<Pace> pace);
 
-    // Nothing is under way, and nothing is due before the end.
+    // True if nothing is in flight, and nothing is due before the end.
     [[nodiscard]] bool finished() const;
 
-    // Nobody waits any longer: what is under way, or was due before now, counts as it is.
+    // Stops waiting. Operations that are in flight or overdue count as unknown or as unsent.
     void give_up(time::MonoTime now);
 
     // For Link.
     void answered(const Answer& answer, time::MonoTime now);
-    void go_on(time::MonoTime now);  // As many operations as there is room for.
-    void ask_again();                // What waits for a connection.
+    void go_on(time::MonoTime now);  // Starts as many operations as there is room for.
+    void ask_again();                // Sends the operations that wait for a connection.
     void lost(const Link& link);
 
 private:
-    // An operation under way.
+    // An operation in flight.
     struct Place {
         Operation operation;
         time::MonoTime due;
-        const Link* link = nullptr;  // That it was asked over; none: it waits for one.
+        const Link* link = nullptr;  // Where it was sent. Null while it waits for a connection.
         bool taken = false;
         bool has_read = false;  // Of kReadModifyWrite: the write is next.
         int redirects = 0;
@@ -60,7 +60,7 @@ private:
     Options options_;
     std::vector<Place> places_;  // By ticket.
     std::vector<Ticket> free_;
-    std::vector<std::unique_ptr<Link>> links_;  // By endpoint; null: none was needed yet.
+    std::vector<std::unique_ptr<Link>> links_;  // By endpoint. Null until it is needed.
     bool begun_ = false;
     std::optional<Pace> pace_;
     world::Signal freed_;

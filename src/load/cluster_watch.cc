@@ -54,7 +54,7 @@ Task<Result<void>> learn_slots(world::World& world, Routes& routes) {
 Task<void> keep_learning_slots(world::World& world, Routes& routes) {
     for (;;) {
         co_await world.sleep_for(kLearnEvery);
-        static_cast<void>(co_await learn_slots(world, routes));  // What was known goes on to count.
+        static_cast<void>(co_await learn_slots(world, routes));  // On failure the old routes stay.
     }
 }
 

@@ -1,5 +1,5 @@
-// Learns who leads which slots, and again every second: a server that forwards what it does not
-// lead never says MOVED, and costs a hop more.
+// Learns which server leads which slots, and asks again every second. Waiting for MOVED is not
+// enough: a server that forwards requests never says it, and each request costs one more hop.
 #pragma once
 
 #include "base/result.h"
@@ -9,7 +9,7 @@
 
 namespace distkv::load {
 
-// Asks one endpoint after the other until somebody knows.
+// Asks one endpoint after the other until one answers.
 world::Task<base::Result<void>> learn_slots(world::World& world, Routes& routes);
 
 world::Task<void> keep_learning_slots(world::World& world, Routes& routes);

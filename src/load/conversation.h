@@ -1,6 +1,6 @@
-// What a client and a server say to each other over one connection, without the connection: bytes
-// to send are appended to a buffer, bytes that came are taken apart. One implementation for each
-// protocol that is measured, so that everything else, clocks above all, is the same for all.
+// The protocol of one connection, without the connection: bytes to send are appended to a buffer,
+// and bytes that came are parsed. Each measured protocol has one implementation. Everything else,
+// above all the timing, is the same for all protocols.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@
 
 namespace distkv::load {
 
-// Which of a client's requests an answer belongs to. A small number, used again afterwards.
+// A small number that matches an answer to its request. It is reused after the answer.
 using Ticket = std::uint32_t;
 
 struct Request {
@@ -30,7 +30,7 @@ struct Answer {
     };
     Ticket ticket;
     Kind kind;
-    base::ByteView error;  // What was said; until the next call.
+    base::ByteView error;  // The server's text. Valid until the next call.
 };
 
 class Conversation {
@@ -40,14 +40,14 @@ public:
     Conversation(const Conversation&) = delete;
     Conversation& operator=(const Conversation&) = delete;
 
-    // What a new connection begins with.
+    // Appends the first bytes of a new connection.
     virtual void begin(base::Bytes& out) = 0;
 
     virtual void ask(const Request& request, Ticket ticket, base::Bytes& out) = 0;
 
-    // Takes from the front of `in` until an answer is whole; none: `in` is empty, and more is
-    // needed. What the protocol itself wants said goes to `out`. An error: this connection is of no
-    // more use.
+    // Consumes bytes from the front of `in` and returns the next answer. Returns nullopt if `in` is
+    // empty and more bytes are needed. The protocol's own replies, such as to a ping, go to `out`.
+    // After an error the connection is useless.
     virtual base::Result<std::optional<Answer>> hear(base::ByteView& in, base::Bytes& out) = 0;
 };
 

@@ -21,16 +21,6 @@ Bytes from_hex(ByteView hex) {
     return out;
 }
 
-std::string to_hex(ByteView bytes) {
-    constexpr ByteView kDigits = "0123456789abcdef";
-    std::string out;
-    for (const char byte : bytes) {
-        out += kDigits[static_cast<unsigned char>(byte) >> 4U];
-        out += kDigits[static_cast<unsigned char>(byte) & 15U];
-    }
-    return out;
-}
-
 // What etcd 3.4.23 sends: its settings, an acknowledgement, a window, a ping; then the answers to a
 // put (stream 1), to reads of a key that is there (3) and of one that is not (5), and an error (7).
 constexpr ByteView kGreeting =
@@ -40,8 +30,7 @@ constexpr ByteView kGreeting =
     "0000040800000000000000000d"
     "0000080600000000000204101009"
     "0e0707";
-constexpr ByteView kFields = "0000100104000000"  // And the stream.
-    ;
+constexpr ByteView kFields = "0000100104000000";  // The last byte of the stream id follows.
 constexpr ByteView kFieldBytes = "20880f108b1d75d0620d263d4c4d6564";
 constexpr ByteView kDone =
     "000018010500000001"
@@ -60,6 +49,7 @@ constexpr ByteView kRefused =
     "00003e010500000007"
     "880f108b1d75d0620d263d4c4d656400889acac8b21234da8f013300899acac8b5254207317f97"
     "2a49220b6772d9714ea5f4a190a5474a95d87ee690b27f";
+constexpr ByteView kGoAway = "0000080700000000000000000000000000";
 
 Bytes fields_of(char stream) {
     return from_hex(kFields) + stream + from_hex(kFieldBytes);
@@ -103,44 +93,14 @@ struct Talk {
     }
 };
 
-TEST(EtcdConversation, AsksInTheseBytes) {
+TEST(EtcdConversation, AsksWithTheseMessages) {
     Talk talk;
     talk.conversation.begin(talk.out);
-    EXPECT_EQ(to_hex(talk.out), to_hex("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n") +
-                                    "000012040000000000"
-                                    "000100000000"
-                                    "000200000000"
-                                    "00047fffffff"
-                                    "000004080000000000"
-                                    "7fff0000");
-    talk.out.clear();
+    EXPECT_TRUE(talk.out.starts_with("PRI * HTTP/2.0\r\n"));
     talk.ask(Request::Verb::kSet, "a", "xyz", 7);
+    EXPECT_TRUE(talk.out.ends_with(from_hex("00000000080a01") + "a" + from_hex("1203") + "xyz"));
     talk.ask(Request::Verb::kGet, "a", "", 8);
-    const std::string end = to_hex(
-                                "\x01\x04"
-                                "etcd") +
-                            "0f10" +
-                            to_hex(
-                                "\x10"
-                                "application/grpc") +
-                            "00" + to_hex("\x02te\x08trailers");
-    EXPECT_EQ(to_hex(talk.out),
-              "00003e010400000001"
-              "8386"
-              "04" +
-                  to_hex("\x14/etcdserverpb.KV/Put") + end +
-                  "00000d000100000001"
-                  "0000000008"
-                  "0a01" +
-                  to_hex("a") + "1203" + to_hex("xyz") +
-                  "000040010400000003"
-                  "8386"
-                  "04" +
-                  to_hex("\x16/etcdserverpb.KV/Range") + end +
-                  "000008000100000003"
-                  "0000000003"
-                  "0a01" +
-                  to_hex("a"));
+    EXPECT_TRUE(talk.out.ends_with(from_hex("00000000030a01") + "a"));
 }
 
 TEST(EtcdConversation, UnderstandsWhatEtcdSends) {
@@ -157,75 +117,58 @@ TEST(EtcdConversation, UnderstandsWhatEtcdSends) {
         EXPECT_EQ(
             talk.hear(stream, piece),
             (std::vector<std::string>{"1 done", "0 done", "2 nothing", "0 INVALID_ARGUMENT"}));
-        EXPECT_EQ(to_hex(talk.out),
-                  "000000040100000000"
-                  "0000080601000000000204101009"
-                  "0e0707")
-            << "settings and the ping are acknowledged";
+        EXPECT_TRUE(talk.out.contains(from_hex("0000080601000000000204101009")))
+            << "the ping is answered";
     }
 }
 
-TEST(EtcdConversation, KeepsToTheServersWindow) {
+TEST(EtcdConversation, SendsTheRestWhenTheServerWidensItsWindow) {
     Talk talk;
-    const Bytes value(30'000, 'v');
+    EXPECT_TRUE(talk.hear(from_hex(kGreeting), 100).empty());
+    const Bytes value(kEtcdValueBytesMax, 'v');
     talk.ask(Request::Verb::kSet, "a", value, 0);
     talk.ask(Request::Verb::kSet, "a", value, 1);
-    const std::size_t two = talk.out.size();
-    EXPECT_GT(two, 60'000U);
-    talk.ask(Request::Verb::kSet, "a", value, 2);
-    talk.ask(Request::Verb::kGet, "a", "", 3);
-    EXPECT_EQ(talk.out.size(), two) << "the small one does not overtake";
-    EXPECT_TRUE(talk.hear(from_hex("00000408000000000000000010"), 100).empty());
-    EXPECT_EQ(talk.out.size(), two);
+    EXPECT_LT(talk.out.size(), 70'000U);
     EXPECT_TRUE(talk.hear(from_hex("00000408000000000000010000"), 100).empty());
-    EXPECT_GT(talk.out.size(), two + 30'000);
-    EXPECT_TRUE(talk.out.ends_with(from_hex("0a0161")));
+    EXPECT_GT(talk.out.size(), 2 * value.size());
 }
 
 TEST(EtcdConversation, WhatCannotBeAnAnswerEndsIt) {
+    Bytes too_long = fields_of(1);
+    for (int i = 0; i < 65; ++i) {
+        too_long += from_hex("004000000000000001") + Bytes(0x4000, 'x');
+    }
     const struct {
-        std::string_view hex;
+        Bytes bytes;
         std::string_view why;
     } cases[] = {
-        {"00000007000000000000", "the server ends the connection"},
-        {"004001000000000001", "a frame of 16385 bytes"},
-        {"000000010500000009", "an answer to nothing"},
-        {"000001000000000009"
-         "00",
-         "data that nobody asked for"},
-        {"000001010500000001"
-         "be",
-         "header fields that cannot be read"},
-        {"000001010500000001"
-         "00",
-         "header fields that cannot be read"},
-        {"000001010100000001"
-         "88",
-         "header fields in a form that etcd does not use"},
-        {"000006040000000000"
-         "000400000001",
-         "streams with less room"},
-        {"000001080000000000"
-         "00",
-         "a window of no size"},
-        // A read that is done without an answer.
-        {"000018010500000001"
-         "00889acac8b21234da8f013000899acac8b5254207317f00",
-         "an answer that is not one whole message"},
+        {from_hex(kGoAway), "the server ends the connection"},
+        {"HTTP/1.1 400 Bad Request\r\n", "the server breaks the rules of HTTP/2"},
+        {done_of(9), "the server breaks the rules of HTTP/2"},  // An answer to nothing.
+        {too_long + done_of(1), "an answer that is too long"},
+        {fields_of(1) + done_of(1), "an answer that is not one whole message"},
     };
-    for (const auto& [hex, why] : cases) {
+    for (const auto& [bytes, why] : cases) {
         Talk talk;
         talk.ask(Request::Verb::kGet, "a", "", 0);
-        const std::vector<std::string> told = talk.hear(from_hex(hex), 100);
-        ASSERT_EQ(told.size(), 1U) << hex;
-        EXPECT_TRUE(told[0].starts_with(why)) << told[0];
+        EXPECT_EQ(talk.hear(from_hex(kGreeting) + bytes, 100), std::vector{std::string(why)});
     }
+}
+
+TEST(EtcdConversation, AnswersBeforeTheEndOfTheConnectionCount) {
+    Talk talk;
+    talk.ask(Request::Verb::kSet, "a", "xyz", 0);
+    talk.ask(Request::Verb::kSet, "b", "xyz", 1);
+    const Bytes stream =
+        from_hex(kGreeting) + fields_of(1) + from_hex(kPutAnswer) + done_of(1) + from_hex(kGoAway);
+    EXPECT_EQ(talk.hear(stream, stream.size()),
+              (std::vector<std::string>{"0 done", "the server ends the connection"}));
 }
 
 TEST(EtcdConversation, AStreamThatIsResetIsAnError) {
     Talk talk;
     talk.ask(Request::Verb::kGet, "a", "", 5);
-    EXPECT_EQ(talk.hear(from_hex("00000403000000000100000008"), 100),
+    EXPECT_EQ(talk.hear(from_hex(kGreeting) + from_hex("00000403000000000100000008"), 100),
               std::vector<std::string>{"5 RESET"});
 }
 

@@ -1,7 +1,9 @@
 #include "load/etcd_leader.h"
 
+#include <utility>
+
 #include "load/etcd_message.h"
-#include "load/http2.h"
+#include "load/grpc_client.h"
 #include "world/deadline.h"
 
 namespace distkv::load {
@@ -11,7 +13,6 @@ using base::ByteView;
 using base::Errc;
 using base::fail;
 using base::Result;
-using http2::FrameType;
 using world::Task;
 using namespace std::chrono_literals;
 
@@ -19,43 +20,26 @@ namespace {
 
 constexpr time::Duration kPatience = 2s;
 constexpr std::size_t kReadBytesMax = std::size_t{64} << 10;
-constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 10;
-
-Bytes question() {
-    Bytes out;
-    http2::append_greeting(out);
-    http2::append_frame(out,
-                        {.type = FrameType::kHeaders,
-                         .flags = http2::kEndsHeaders,
-                         .stream = 1,
-                         .bytes = http2::call_headers("/etcdserverpb.Maintenance/Status", "etcd")});
-    http2::append_frame(out, {.type = FrameType::kData,
-                              .flags = http2::kEndsStream,
-                              .stream = 1,
-                              .bytes = encode_status()});
-    return out;
-}
 
 Task<Result<bool>> ask(world::World& world, std::string endpoint) {
     const auto stream = CO_TRY(co_await world.streams().connect(std::move(endpoint)));
-    CO_TRY(co_await stream->write(question()));
-    http2::FrameReader frames;
-    Bytes answer;
-    while (answer.size() <= kAnswerBytesMax) {
+    GrpcClient grpc;
+    Bytes out;
+    grpc.call("/etcdserverpb.Maintenance/Status", encode_status(), 0);
+    grpc.flush(out);
+    for (;;) {  // The caller's deadline ends it.
+        if (!out.empty()) {
+            CO_TRY(co_await stream->write(std::exchange(out, {})));
+        }
         const Bytes bytes = CO_TRY(co_await stream->read(kReadBytesMax));
         if (bytes.empty()) {
             co_return fail(Errc::kUnknown, "it hung up");
         }
         ByteView in = bytes;
-        while (const auto frame = CO_TRY(frames.next(in))) {
-            if (frame->type == FrameType::kData) {
-                answer += frame->bytes;
-            } else if (frame->stream == 1 && frame->has(http2::kEndsStream)) {
-                co_return is_leader(answer);
-            }
+        if (const auto reply = CO_TRY(grpc.hear(in, out))) {
+            co_return is_leader(reply->message);
         }
     }
-    co_return fail(Errc::kCorrupt, "it talks and talks");
 }
 
 }  // namespace

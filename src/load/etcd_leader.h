@@ -1,6 +1,5 @@
-// Who of several etcds leads. Others pass on what they are asked, which costs them and the leader a
-// fifth more processor time (docs/decisions/0016-load.md): a load that is fair to etcd asks the
-// leader.
+// Finds the leader among several etcds. A follower forwards its requests, which costs the cluster a
+// fifth more CPU (docs/decisions/0016-load.md). So a load that is fair to etcd goes to the leader.
 #pragma once
 
 #include <string>
@@ -12,7 +11,7 @@
 
 namespace distkv::load {
 
-// kRetry: nobody of them leads, or says so.
+// Fails with kRetry if no endpoint says that it leads.
 world::Task<base::Result<std::string>> find_etcd_leader(world::World& world,
                                                         std::vector<std::string> endpoints);
 

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "load/http2.h"
 
 namespace distkv::load {
 
@@ -15,7 +14,7 @@ using base::Result;
 
 namespace {
 
-// How a field begins: its number, and what follows.
+// A field begins with its number and, in the lowest bits, its wire type.
 enum class Wire : std::uint8_t { kVarint = 0, kFixed64 = 1, kBytes = 2, kFixed32 = 5 };
 constexpr std::uint64_t kWireBits = 3;
 constexpr std::size_t kBytesMax = std::size_t{16} << 20;
@@ -25,10 +24,16 @@ void add_field(base::Encoder& out, std::uint64_t number, ByteView bytes) {
     out.bytes(bytes);
 }
 
+Bytes prefix_for(std::size_t message_bytes) {
+    Bytes prefix(1, '\0');
+    for (const unsigned shift : {24U, 16U, 8U, 0U}) {
+        prefix += static_cast<char>(message_bytes >> shift);
+    }
+    return prefix;
+}
+
 Bytes with_prefix(const Bytes& message) {
-    Bytes out(1, '\0');
-    http2::append_u32(out, static_cast<std::uint32_t>(message.size()));
-    return out + message;
+    return prefix_for(message.size()) + message;
 }
 
 struct Field {
@@ -57,7 +62,7 @@ Result<Field> take_field(base::Decoder& in) {
     return fail(Errc::kCorrupt, "a field of no known kind");
 }
 
-// The last field of this number; one of zeros when there is none, as protocol buffers mean it.
+// Returns the last field with this number. A missing field is all zeros, as protocol buffers say.
 Result<Field> find_field(ByteView message, std::uint64_t number) {
     base::Decoder in(message);
     Field found{};
@@ -71,8 +76,8 @@ Result<Field> find_field(ByteView message, std::uint64_t number) {
 }
 
 Result<ByteView> without_prefix(ByteView message) {
-    if (message.size() < kGrpcPrefixBytes || message[0] != '\0' ||
-        http2::read_u32(message.substr(1)) != message.size() - kGrpcPrefixBytes) {
+    if (message.size() < kGrpcPrefixBytes ||
+        !message.starts_with(prefix_for(message.size() - kGrpcPrefixBytes))) {
         return fail(Errc::kCorrupt, "an answer that is not one whole message");
     }
     return message.substr(kGrpcPrefixBytes);

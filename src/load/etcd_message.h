@@ -1,5 +1,5 @@
-// The calls of etcd's API that a load needs, as protocol buffers, with the five bytes that gRPC
-// puts before a message (0: not compressed, then the length).
+// The protocol buffers of etcd's API that a load needs. Each message has gRPC's prefix of five
+// bytes: 0 for "not compressed", then the length.
 //
 //     PutRequest      1: key, 2: value
 //     RangeRequest    1: key                     one key; linearizable unless told otherwise
@@ -20,10 +20,10 @@ base::Bytes encode_put(base::ByteView key, base::ByteView value);
 base::Bytes encode_range(base::ByteView key);
 base::Bytes encode_status();
 
-// Whether the RangeResponse, with its prefix, has found something. kCorrupt: it is none.
+// Whether a RangeResponse holds a key. Fails with kCorrupt if the message is malformed.
 base::Result<bool> has_found(base::ByteView message);
 
-// Whether the one who sent the StatusResponse leads. kCorrupt: it is none.
+// Whether the sender of a StatusResponse leads. Fails with kCorrupt if the message is malformed.
 base::Result<bool> is_leader(base::ByteView message);
 
 }  // namespace distkv::load

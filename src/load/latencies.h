@@ -1,5 +1,5 @@
-// How long many operations took: counts in buckets that are a thirty-second wider each, which is as
-// exact as a person needs, small enough to send, and cheap enough for a million a second.
+// A histogram of latencies. A bucket is at most a thirty-second as wide as its values. That is
+// exact enough for people, and cheap enough for a million operations a second.
 //
 //     bucket   0 .. 31      one nanosecond each
 //             32 .. 63      32 ns to 63 ns
@@ -25,7 +25,7 @@ public:
 
     [[nodiscard]] std::uint64_t count() const { return count_; }
 
-    // The upper end of the bucket in which this share of all, of 1, lies. Zero when there are none.
+    // The quantile (0.99 for p99), rounded up to the end of its bucket. Zero if there is no value.
     [[nodiscard]] time::Duration at_share(double share) const;
 
 private:

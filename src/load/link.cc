@@ -31,22 +31,23 @@ Task<void> Link::run() {
             world.streams().connect(stage_.routes.endpoint(endpoint_)));
         stage_.tried += first ? 1 : 0;
         if (stream) {
-            ++stage_.standing;
+            ++stage_.connected;
             if (co_await converse(**stream)) {
                 pause = kPauseMin;
             }
-            --stage_.standing;
+            --stage_.connected;
         } else {
             stage_.trouble = stage_.routes.endpoint(endpoint_) + ": " + stream.error().detail;
             stage_.changed.wake_all();
         }
         co_await world.sleep_for(pause);
         pause = std::min(2 * pause, kPauseMax);
-        client_.ask_again();  // Somebody else may have taken over.
+        client_.ask_again();  // Another server may lead those keys now.
     }
 }
 
-// Until it breaks. Whether anything was heard: who accepts and hangs up is no server yet.
+// Runs until the connection breaks. Returns whether the server sent anything: one that only accepts
+// and hangs up is not ready yet.
 Task<bool> Link::converse(world::Stream& stream) {
     bool heard_something = false;
     conversation_ = stage_.make_conversation();
@@ -80,7 +81,7 @@ base::Result<void> Link::hear(ByteView in) {
     }
     client_.go_on(now);
     if (!out_.empty()) {
-        written_.wake_one();  // What the protocol itself wants said.
+        written_.wake_one();  // The protocol has replies of its own.
     }
     return {};
 }
@@ -93,7 +94,8 @@ void Link::ask(const Request& request, Ticket ticket) {
     conversation_->ask(request, ticket, out_);
 }
 
-// A task of its own: a server that waits until its answers are read must not wait for ever.
+// Writing has a task of its own, so that we keep reading while a write blocks. Otherwise a server
+// that waits until its answers are read would wait for ever.
 Task<void> Link::write(world::Stream& stream) {
     for (;;) {
         while (out_.empty()) {
@@ -101,7 +103,7 @@ Task<void> Link::write(world::Stream& stream) {
         }
         batch_bytes_ = out_.size();
         if (!co_await stream.write(std::exchange(out_, {}))) {
-            co_return;  // Whoever reads is told too.
+            co_return;  // The reader gets the error too.
         }
     }
 }

@@ -1,4 +1,4 @@
-// One connection of a client. When it breaks it is made again, with pauses that grow.
+// One connection of a client. When it breaks, it connects again, with growing pauses.
 #pragma once
 
 #include <memory>
@@ -15,16 +15,16 @@ class Client;
 
 class Link {
 public:
-    // `endpoint`: see Routes.
+    // `endpoint` is an index for Routes::endpoint().
     Link(Stage& stage, Client& client, std::size_t endpoint)
         : stage_(stage), client_(client), endpoint_(endpoint), written_(stage.world.scheduler()) {}
 
     world::Task<void> run();
 
-    [[nodiscard]] bool stands() const { return conversation_ != nullptr; }
+    [[nodiscard]] bool is_connected() const { return conversation_ != nullptr; }
     [[nodiscard]] std::size_t endpoint() const { return endpoint_; }
 
-    // While it stands. What is asked before the task waits again leaves in one piece.
+    // Requires is_connected(). All requests made before the caller next waits go out in one write.
     void ask(const Request& request, Ticket ticket);
 
 private:
@@ -37,8 +37,8 @@ private:
     std::size_t endpoint_;
     std::unique_ptr<Conversation> conversation_;
     base::Bytes out_;
-    std::size_t batch_bytes_ = 0;  // What left last; the next one will be about as large.
-    world::Signal written_;        // To out_.
+    std::size_t batch_bytes_ = 0;  // Of the last write. The next will be about as large.
+    world::Signal written_;        // Wakes the writer when out_ gets bytes.
 };
 
 }  // namespace distkv::load

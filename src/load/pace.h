@@ -1,6 +1,6 @@
-// When the operations of one client are due in an open loop: at an even rate, all clients in turn,
-// whatever becomes of the operations before. Latency counts from these moments, so that a server
-// that stands still for a second is charged for everybody who came in that second.
+// The times at which a client's operations are due in an open loop. The rate is even and the
+// clients take turns, whatever happened to earlier operations. Latency counts from these times, so
+// a server that stalls for a second is charged for every operation that was due in that second.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,7 @@ public:
 
 private:
     time::MonoTime begin_;
-    double number_;  // Of the next operation among those of all clients; whole up to 2^53.
+    double number_;  // Of the next operation, counted over all clients. Exact up to 2^53.
     double clients_;
     double interval_ns_;
 };

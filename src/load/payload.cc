@@ -9,8 +9,8 @@ namespace {
 
 constexpr base::ByteView kPrefix = "key:";
 
-// Where values may begin. A compressor that looks back 64 KiB finds little, and the processor's
-// cache holds it.
+// A value begins at a random offset below this. A compressor that looks back 64 KiB then finds few
+// repeats, and the pool still fits into the processor's cache.
 constexpr std::uint64_t kBeginnings = std::uint64_t{1} << 18;
 
 }  // namespace

@@ -11,7 +11,7 @@
 
 namespace distkv::load {
 
-// More would need longer names.
+// More keys would need longer names.
 inline constexpr std::uint64_t kKeysMax = 1'000'000'000'000;
 
 class KeyName {

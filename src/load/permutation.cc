@@ -12,9 +12,9 @@ Permutation::Permutation(std::uint64_t size)
     CHECK(size > 0);
 }
 
-// Multiplying by an odd number and folding the upper half into the lower can both be undone, so
-// that no two numbers meet. What lands beyond the size is mixed again until it does not: fewer than
-// two rounds on average, since more than half of the power of two is ours.
+// Multiplying by an odd number and folding the upper half into the lower are both reversible, so no
+// two numbers collide. A result beyond the size is mixed again. That takes fewer than two rounds on
+// average, because the size is more than half of the power of two.
 std::uint64_t Permutation::operator()(std::uint64_t number) const {
     CHECK(number < size_);
     const std::uint64_t mask = bits_ == 64 ? UINT64_MAX : (std::uint64_t{1} << bits_) - 1;

@@ -1,5 +1,5 @@
-// The numbers below a bound in another order, without a table: each goes to exactly one other. So
-// the keys that are asked for most lie scattered among all.
+// A permutation of the numbers below a bound, computed without a table. It scatters the most
+// popular keys among all keys.
 //
 // YCSB takes a hash modulo the number of keys instead, which gives some keys the shares of several
 // ranks and others none.

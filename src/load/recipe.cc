@@ -33,7 +33,7 @@ std::unexpected<base::Error> no_recipe() {
                 "modify that are 100 together, like read=80,update=20, would be right");
 }
 
-// "read=80" adds to the recipe.
+// Adds a share such as "read=80" to the recipe.
 bool add_share(std::string_view text, Recipe& recipe) {
     const std::size_t equals = std::min(text.find('='), text.size());
     const auto* const action = std::ranges::find(kActionNames, text.substr(0, equals));

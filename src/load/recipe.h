@@ -1,5 +1,6 @@
-// What a load consists of: which actions, in which shares, on which keys. YCSB's workloads are here
-// by name. E is not: it reads ranges of keys in order, for which Redis' protocol has no command.
+// A recipe says which actions a load consists of, in which shares, and on which keys. YCSB's
+// workloads are known by name, except E: it reads ranges of keys in order, and Redis' protocol has
+// no command for that.
 #pragma once
 
 #include <array>
@@ -19,9 +20,9 @@ inline constexpr std::array<std::string_view, kActions> kActionNames = {"read", 
 
 enum class Distribution : std::uint8_t {
     kUniform,
-    kZipfian,     // Few keys get most of it, and lie scattered among all.
-    kLatest,      // Zipfian too: the newest key is the one that is asked for most.
-    kSequential,  // One after the other, and again.
+    kZipfian,     // A few scattered keys get most operations.
+    kLatest,      // Zipfian too: the newest key is the most popular.
+    kSequential,  // All keys in order, again and again.
 };
 inline constexpr std::array<std::string_view, 4> kDistributionNames = {"uniform", "zipfian",
                                                                        "latest", "sequential"};

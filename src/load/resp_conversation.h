@@ -11,7 +11,7 @@ namespace distkv::load {
 
 class RespConversation final : public Conversation {
 public:
-    // With `any_replica`, also one that lags may answer reads.
+    // With `any_replica`, a replica that lags may answer reads.
     explicit RespConversation(bool any_replica = false) : any_replica_(any_replica) {}
 
     void begin(base::Bytes& out) override;
@@ -20,9 +20,9 @@ public:
 
 private:
     wire::RespSkimmer replies_;
-    std::deque<Ticket> asked_;  // And not answered, oldest first.
+    std::deque<Ticket> asked_;  // Requests without an answer, oldest first.
     bool any_replica_;
-    bool is_greeted_ = true;  // What the connection began with is answered.
+    bool is_greeted_ = true;  // False while the answer to READONLY is still to come.
 };
 
 }  // namespace distkv::load

@@ -14,7 +14,7 @@ using wire::RespValue;
 
 namespace {
 
-// Servers name each other: they must not make us connect to anybody without end.
+// Servers name each other. They must not make us open connections without limit.
 constexpr std::size_t kEndpointsMax = 1024;
 constexpr std::uint64_t kPortMax = 65'535;
 
@@ -41,7 +41,7 @@ bool is_range(const RespValue& range) {
            range.items[2].items[1].kind == Kind::kInteger;
 }
 
-// As an endpoint names it. No host, or "?": that of the one who was asked.
+// An empty host, or "?", means the host of the endpoint that was asked.
 std::string host_text(ByteView host, ByteView asked) {
     if (host.empty() || host == "?") {
         return std::string(asked.substr(0, asked.rfind(':')));

@@ -49,7 +49,7 @@ private:
     [[nodiscard]] bool must_end() const;
     bool all_have_finished();
 
-    // Looks whenever something has changed. False: it did not come true in time.
+    // Tests the condition after each change. Returns false if it is still false at `due`.
     Task<bool> wait_for(time::MonoTime due, std::function<bool()> condition);
     Task<Result<void>> change();
     Task<void> pass_on_stop();
@@ -58,9 +58,9 @@ private:
     RunOptions options_;
     Stage stage_;
     std::vector<std::unique_ptr<Client>> clients_;
-    std::size_t finished_ = 0;  // Of the clients, the first so many.
+    std::size_t finished_ = 0;  // The first so many clients have finished.
     time::MonoTime begun_;
-    world::Scope scope_;  // Of the clients' connections, which end first.
+    world::Scope scope_;  // Runs the connections. It is last, so that they end before the clients.
 };
 
 Task<Result<Outcome>> Run::go() {
@@ -91,13 +91,13 @@ Task<Result<void>> Run::gather() {
     make_clients();
     co_await wait_for(world_.mono_now() + kConnectPatience,
                       [this] { return stage_.tried >= clients_.size() || world_.stopping(); });
-    if (stage_.standing == 0) {
+    if (stage_.connected == 0) {
         co_return fail(Errc::kRetry, stage_.trouble);
     }
     co_return Result<void>();
 }
 
-// Those that share a connection are one to us, with more under way.
+// Clients that share a connection become one Client with more operations in flight.
 void Run::make_clients() {
     const std::size_t each = options_.clients_a_connection;
     const std::size_t connections = (options_.clients + each - 1) / each;
@@ -150,7 +150,7 @@ bool Run::must_end() const {
     return world_.stopping() || (options_.strict && tally.errors() + tally.unknown() > 0);
 }
 
-// Who has finished stays so.
+// A client that has finished stays finished, so it is not asked again.
 bool Run::all_have_finished() {
     while (finished_ < clients_.size() && clients_[finished_]->finished()) {
         ++finished_;

@@ -1,5 +1,5 @@
-// One run of a load: clients are connected, then the clock starts; at the end nothing new is asked,
-// and what is under way gets some time to be answered.
+// One run of a load. The clients connect, then the clock starts. At the end no new operation
+// starts, and those in flight get some time to finish.
 //
 //     const auto outcome = co_await load::run(world, {
 //         .endpoints = {"127.0.0.1:6379"},
@@ -27,33 +27,33 @@ struct RunOptions {
     MakeConversation make_conversation;
     WorkloadOptions workload;
     std::size_t clients = 50;
-    // Operations that a client has under way. In a closed loop it waits until all of them are
-    // answered, and asks as many anew. That is what a pipeline means to most clients,
-    // redis-benchmark among them; otherwise answers that come one by one make requests of one by
-    // one, which cost far more.
+    // Operations that a client has in flight. In a closed loop it waits for all answers before it
+    // sends the next batch, as redis-benchmark and most clients do. Otherwise answers that arrive
+    // one by one would cause requests one by one, which cost far more.
     std::size_t depth = 1;
-    // More than one: each goes on by itself, for protocols that answer in any order.
+    // Clients that share a connection do not wait for each other. For protocols that answer in any
+    // order.
     std::size_t clients_a_connection = 1;
     double rate = 0;  // Operations a second of all clients; 0: as fast as it goes.
     std::optional<time::Duration> length;  // None: until the workload has no more operations.
-    bool cluster = false;                  // Asks leaders, as CLUSTER SLOTS names them.
-    bool strict = false;                   // The first error ends it.
+    bool cluster = false;                  // Sends each key to the leader of its slot.
+    bool strict = false;                   // The first error ends the run.
 
-    // What processor time this process has taken so far: a world does not know.
+    // Returns the CPU time of this process so far. A World does not know it.
     std::function<time::Duration()> processor_time = [] { return time::Duration{}; };
-    // Once a second.
+    // Is called once a second.
     std::function<void(const Tally&, time::Duration since_begin)> watch = [](auto&, auto) {};
 };
 
 struct Outcome {
     Tally tally;
-    std::uint64_t done = 0;  // Before the end: answers that came later count in the tally only.
+    std::uint64_t done = 0;  // Answered before the end. Later answers count only in the tally.
     time::Duration took{};
     time::Duration processor_time{};
     std::string trouble;  // Why a connection failed, if one did.
 };
 
-// Errors of operations are figures, not errors of a run. kRetry: nobody can be reached.
+// Failed operations are only counted. The run fails, with kRetry, if no server can be reached.
 world::Task<base::Result<Outcome>> run(world::World& world, RunOptions options);
 
 }  // namespace distkv::load

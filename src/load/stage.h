@@ -18,23 +18,22 @@ using MakeConversation = std::function<std::unique_ptr<Conversation>()>;
 
 struct Stage {
     world::World& world;
-    world::Scope& scope;  // Of connections; ends before the clients do.
+    world::Scope& scope;  // Runs the connections. It ends before the clients do.
     MakeConversation make_conversation;
     Routes routes;
     Workload workload;
     Values values;
     Tally tally{};
 
-    // Operations that are due later are none. In a closed loop an operation is due when there is
-    // room for it.
+    // No operation starts that is due at this time or later.
     time::MonoTime end = time::MonoTime::max();
     bool exhausted = false;  // The workload has no more operations.
 
     std::size_t tried = 0;  // Connections whose first attempt has succeeded or failed.
-    std::size_t standing = 0;
+    std::size_t connected = 0;
     std::string trouble{};  // Why the last connection failed, or was given up.
 
-    // Somebody may wait for what has just happened: see run.cc.
+    // Wakes the run when a condition that it waits for may have come true.
     world::Signal changed;
 };
 

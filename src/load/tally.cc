@@ -5,7 +5,7 @@
 namespace distkv::load {
 namespace {
 
-// A server may say anything: what it says must not fill memory or a screen.
+// A server's errors must not fill the memory or the screen.
 constexpr std::size_t kWordsMax = 32;
 constexpr std::size_t kWordBytesMax = 32;
 constexpr std::size_t kErrorBytesMax = 200;

@@ -1,7 +1,7 @@
-// What came of the operations of a run.
+// Counts the results of a run's operations.
 //
-// An operation that got no answer counts in the latencies with the time until it was given up: to
-// leave it out would hide the very moments that matter.
+// An operation without an answer counts in the latencies, with the time until it was given up.
+// Leaving it out would hide the stalls that matter most.
 #pragma once
 
 #include <array>
@@ -21,7 +21,7 @@ class Tally {
 public:
     struct Kind {
         std::uint64_t done = 0;
-        Latencies latencies;  // Not of errors, which may be quick.
+        Latencies latencies;  // Errors are left out, because they may be quick.
         time::Duration worst{};
 
         void waited(time::Duration latency);
@@ -30,19 +30,19 @@ public:
     void done(Action action, time::Duration latency);
     void found_nothing() { ++nothing_; }
     void error(base::ByteView said);
-    void unknown(Action action, time::Duration waited);  // The connection broke first.
-    void unsent(Action action, time::Duration waited);   // Its turn never came.
+    void unknown(Action action, time::Duration waited);  // It was sent, and got no answer.
+    void unsent(Action action, time::Duration waited);   // It was never sent.
 
     [[nodiscard]] const Kind& of(Action action) const {
         return kinds_[static_cast<std::size_t>(action)];
     }
     [[nodiscard]] std::uint64_t done() const;
-    [[nodiscard]] std::uint64_t nothing() const { return nothing_; }  // Reads of keys not there.
+    [[nodiscard]] std::uint64_t nothing() const { return nothing_; }  // Reads of missing keys.
     [[nodiscard]] std::uint64_t unknown() const { return unknown_; }
     [[nodiscard]] std::uint64_t unsent() const { return unsent_; }
     [[nodiscard]] std::uint64_t errors() const;
 
-    // By the first word of what was said: "LOADING", "ERR".
+    // Errors by their first word: "LOADING", "ERR".
     using Words = std::map<std::string, std::uint64_t, std::less<>>;
     [[nodiscard]] const Words& errors_by_word() const { return errors_; }
     [[nodiscard]] const std::string& first_error() const { return first_error_; }

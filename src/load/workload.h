@@ -1,8 +1,7 @@
-// Which operation comes next: a pure function of the options and of what has been asked before.
+// Chooses the next operation, as a pure function of the options and of the calls so far.
 //
-// Keys are numbered from 0. `keys` of them are there when it begins; each insert adds the next one.
-// Reads and updates choose among the first `keys`, but for kLatest, which also sees what has been
-// inserted since.
+// Keys are numbered from 0. At the start `keys` of them exist, and each insert adds the next one.
+// Reads and updates choose among the first `keys`. Only kLatest also chooses inserted keys.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +22,7 @@ struct ValueSize {
 
 struct WorkloadOptions {
     Recipe recipe;
-    std::uint64_t keys = 0;  // More than none, unless all operations are inserts.
+    std::uint64_t keys = 0;  // At least 1, unless all operations are inserts.
     ValueSize size;
     std::uint64_t seed = 1;
     std::optional<std::uint64_t> operations_max;
@@ -39,11 +38,11 @@ class Workload {
 public:
     explicit Workload(const WorkloadOptions& options);
 
-    // None: that was all.
+    // Returns nullopt after `operations_max` operations.
     std::optional<Operation> next();
 
-    // An insert is over, well or not. Keys are read when all that were inserted before them are
-    // over, too: else one might be read that is still on its way.
+    // Reports that an insert has ended, well or not. A key is chosen only after its insert and all
+    // earlier ones have ended, so that no read overtakes an insert.
     void inserted(std::uint64_t key) { on_the_way_.erase(key); }
 
 private:
@@ -60,7 +59,7 @@ private:
     std::uint64_t asked_ = 0;
     std::uint64_t in_turn_ = 0;           // The next key of kSequential.
     std::uint64_t inserts_ = 0;           // The key of the next insert.
-    std::set<std::uint64_t> on_the_way_;  // Keys.
+    std::set<std::uint64_t> on_the_way_;  // Keys whose inserts are in flight.
 };
 
 }  // namespace distkv::load

@@ -28,8 +28,8 @@ double Zipf::inverse(double area) const {
     return std::pow(1 + (area * (1 - theta_)), 1 / (1 - theta_));
 }
 
-// A point under the curve, and the rank whose bar, of width one, it may be in. The curve is higher
-// than the bar on one side of it: what falls between them is drawn again.
+// Draws a point under the curve, and takes the rank whose bar of width one is nearest. The curve
+// covers more area than the bar, so a point outside the bar is drawn again.
 std::uint64_t Zipf::draw(base::Rng& rng) const {
     for (;;) {
         const double area = area_last_ + (rng.unit() * (area_first_ - area_last_));

@@ -1,5 +1,5 @@
 // Ranks drawn from a zipfian distribution: rank r, of 1 to n, comes with a probability that is
-// proportional to r^-theta. The first few ranks are most of what is drawn, as with people's data.
+// proportional to r^-theta. The first few ranks make up most draws, as in real workloads.
 //
 // By rejection-inversion (Hoermann and Derflinger, 1996): exact, and nothing is summed up over all
 // ranks, so that their number may change with every draw. YCSB's own generator is an approximation
@@ -29,7 +29,7 @@ private:
 
     double theta_;
     double area_first_;  // Where the bar of rank 1 begins.
-    double sure_;        // A draw that is so near to its rank needs no further look.
+    double sure_;        // A draw this close to its rank is accepted without a further test.
     std::uint64_t ranks_ = 0;
     double area_last_ = 0;
 };
