@@ -19,9 +19,14 @@ constexpr std::uint64_t kDevNodesMax = 9;
 constexpr std::uint64_t kCertDaysMax = 36'500;
 constexpr std::uint64_t kDevPortMax = 55'000;  // Ports for peers stand 10,000 above.
 
-void add_at(CLI::App& app, std::string& at) {
-    app.add_option("--at", at, "The HTTP endpoint of any node (default localhost:8009)")
+// Completes a verb that asks a running node: --at, --json, and `run` as its action.
+template <class Question, class Run>
+CLI::App& asks_a_node(CLI::App& app, Question& question, Actions& actions, Run run) {
+    app.add_option("--at", question.at, "The HTTP endpoint of any node (default localhost:8009)")
         ->type_name("HOST:PORT");
+    add_flag(app, "--json", question.json, "One line of JSON");
+    actions[&app] = [&question, run](const Output& output) { return run(question, output); };
+    return app;
 }
 
 // "NETWORK REGION,NETWORK REGION".
@@ -113,13 +118,10 @@ void ServerVerbs::add_planet(CLI::App& program, Actions& actions) {
                  help::kPlanet, help::kPlanetExamples);
     const auto add = [&](const std::string& name, std::string_view one_line) -> CLI::App& {
         CLI::App& app = add_verb(planet, name, one_line, help::kPlanet, help::kPlanetExamples);
-        add_at(app, planet_.at);
-        add_flag(app, "--json", planet_.json, "One line of JSON");
-        actions[&app] = [this, fault = name == "status" ? "" : name](const Output& output) {
-            planet_.fault = fault;
-            return run_planet(planet_, output);
-        };
-        return app;
+        return asks_a_node(app, planet_, actions, [name](PlanetFault& asked, const Output& output) {
+            asked.fault = name == "status" ? "" : name;
+            return run_planet(asked, output);
+        });
     };
     const auto region = [](CLI::App& app, const char* name, std::string& into, const char* what) {
         return app.add_option(name, into, what)->type_name("REGION");
@@ -152,10 +154,7 @@ void ServerVerbs::add_cluster(CLI::App& program, Actions& actions) {
     const auto add = [&](const std::string& name, std::string_view one_line,
                          auto run) -> CLI::App& {
         CLI::App& app = add_verb(cluster, name, one_line, help::kCluster, help::kClusterExamples);
-        add_at(app, cluster_.at);
-        add_flag(app, "--json", cluster_.json, "One line of JSON");
-        actions[&app] = [this, run](const Output& output) { return run(cluster_, output); };
-        return app;
+        return asks_a_node(app, cluster_, actions, run);
     };
     const auto names_a_node = [this](CLI::App& app) {
         app.add_option("node", cluster_.node, "Its number, as `cluster status` shows it")
@@ -193,10 +192,7 @@ void ServerVerbs::add_keyspace(CLI::App& program, Actions& actions) {
                          auto run) -> CLI::App& {
         CLI::App& app =
             add_verb(keyspace, name, one_line, help::kKeyspace, help::kKeyspaceExamples);
-        add_at(app, keyspace_.at);
-        add_flag(app, "--json", keyspace_.json, "One line of JSON");
-        actions[&app] = [this, run](const Output& output) { return run(keyspace_, output); };
-        return app;
+        return asks_a_node(app, keyspace_, actions, run);
     };
     const auto named = [this](CLI::App& app) -> CLI::App& {
         app.add_option("name", keyspace_.name, "Which keyspace")->type_name("NAME")->required();
@@ -219,10 +215,7 @@ void ServerVerbs::add_orphans(CLI::App& program, Actions& actions) {
                                  help::kOrphans, help::kOrphansExamples);
     const auto add = [&](const char* name, const char* one_line, auto run) -> CLI::App& {
         CLI::App& app = add_verb(orphans, name, one_line, help::kOrphans, help::kOrphansExamples);
-        add_at(app, orphans_.at);
-        add_flag(app, "--json", orphans_.json, "One line of JSON");
-        actions[&app] = [this, run](const Output& output) { return run(orphans_, output); };
-        return app;
+        return asks_a_node(app, orphans_, actions, run);
     };
     CLI::App& list = add("list", "Key, value, time and client of each", run_orphans_list);
     list.add_option("--keyspace", orphans_.keyspace, "Only of this keyspace")->type_name("NAME");
@@ -248,10 +241,7 @@ void ServerVerbs::add_region(CLI::App& program, Actions& actions) {
     const auto add = [&](const std::string& name, std::string_view one_line,
                          auto run) -> CLI::App& {
         CLI::App& app = add_verb(region, name, one_line, help::kRegion, help::kRegionExamples);
-        add_at(app, region_.at);
-        add_flag(app, "--json", region_.json, "One line of JSON");
-        actions[&app] = [this, run](const Output& output) { return run(region_, output); };
-        return app;
+        return asks_a_node(app, region_, actions, run);
     };
     const auto named = [this](CLI::App& app) -> CLI::App& {
         app.add_option("region", region_.region, "Which region: us-east, US-EAST, us-east-1, ...")
@@ -285,9 +275,7 @@ void ServerVerbs::add_failover(CLI::App& program, Actions& actions) {
             app.add_option("--keyspace", region_.keyspace, "Only this one (default: all)")
                 ->type_name("NAME");
         }
-        add_at(app, region_.at);
-        add_flag(app, "--json", region_.json, "One line of JSON");
-        actions[&app] = [this, run](const Output& output) { return run(region_, output); };
+        asks_a_node(app, region_, actions, run);
     };
     add("plan", "What it would lose, and how long it would take", run_failover_plan);
     add("run", "Do it, and wait for the end", run_failover_run);
