@@ -7,17 +7,7 @@ import contextlib
 import itertools
 import subprocess
 
-from real_nodes import ROOT, Redis, expect, settle, start_nodes
-
-
-def leader_of(nodes, database, key):
-    client = Redis(nodes[0].resp)
-    client.ask(["SELECT", str(database)])
-    slot = int(client.ask(["CLUSTER", "KEYSLOT", key])[1:])
-    while True:  # A partition is left out while it elects.
-        for _, first, last, (_, _, port, *_), *_ in client.ask(["CLUSTER", "SLOTS"])[1:]:
-            if int(first[1:]) <= slot <= int(last[1:]):
-                return next(node for node in nodes if int(port[1:]) in (node.resp, node.cluster))
+from real_nodes import ROOT, expect, leader_of, settle, start_nodes
 
 
 def kill_one(nodes, victim_leads, victim_is_asked):

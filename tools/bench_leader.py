@@ -15,25 +15,16 @@ import sys
 import time
 
 from pipelines import Pipeline, judge_pipelines
-from real_nodes import PATIENCE, Redis, distkv, start_nodes
+from real_nodes import PATIENCE, Redis, distkv, leader_of, start_nodes
 
 PAUSE_SECONDS_MAX = 1.5  # docs/mission.md promises it.
-
-
-def leader_of(key, nodes):
-    client = Redis(nodes[0].cluster)
-    slot = int(client.ask(["CLUSTER", "KEYSLOT", key])[1:])
-    for _, first, last, (_, _, port, *_), *_ in client.ask(["CLUSTER", "SLOTS"])[1:]:
-        if int(first[1:]) <= slot <= int(last[1:]):
-            return next(node for node in nodes if node.cluster == int(port[1:]))
-    sys.exit(f"nobody leads slot {slot}")
 
 
 def kill_leader(key, nodes):
     """Returns the seconds for which the key could not be written."""
     distkv(f"127.0.0.1:{nodes[0].http}", "cluster rebalance")
     time.sleep(1)  # The pipelines write to the leaders as they are now.
-    leader = leader_of(key, nodes)
+    leader = leader_of(nodes, 0, key)
     client = Redis(next(node for node in nodes if node is not leader).resp)
     began = time.monotonic()
     leader.kill()

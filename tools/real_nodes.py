@@ -25,6 +25,11 @@ def wait(what, is_so):
         time.sleep(0.1)
 
 
+def must(holds, otherwise):
+    if not holds:
+        sys.exit(otherwise)
+
+
 def expect(what, is_so):
     if not is_so:
         sys.exit(f"wrong: {what}")
@@ -130,6 +135,16 @@ def settle(nodes):
     client.ask(["SELECT", "1"])
     wait("database 1 is made", lambda: client.ask(["SET", "made", "", "PX", "1"]) == "+OK")
     distkv(f"127.0.0.1:{nodes[0].http}", "cluster rebalance")
+
+
+def leader_of(nodes, database, key):
+    client = Redis(nodes[0].resp)
+    client.ask(["SELECT", str(database)])
+    slot = int(client.ask(["CLUSTER", "KEYSLOT", key])[1:])
+    while True:  # A partition is left out while it elects.
+        for _, first, last, (_, _, port, *_), *_ in client.ask(["CLUSTER", "SLOTS"])[1:]:
+            if int(first[1:]) <= slot <= int(last[1:]):
+                return next(node for node in nodes if int(port[1:]) in (node.resp, node.cluster))
 
 
 def is_free(port):

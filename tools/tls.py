@@ -9,18 +9,12 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 
-from real_nodes import PROGRAM, Node, Redis, free_ports
+from real_nodes import PROGRAM, Node, Redis, free_ports, must
 
 PATIENCE = 60  # Seconds.
-
-
-def must(holds, otherwise):
-    if not holds:
-        sys.exit(otherwise)
 
 
 def run(*words, fails=False):

@@ -9,12 +9,11 @@ import json
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 
-from real_nodes import PROGRAM, Node, Redis, free_ports
+from real_nodes import PROGRAM, Node, Redis, free_ports, must
 
 FORMER = ["env", "DISTKV_CLUSTER_FEATURE_LEVEL_MAX=1"]
 LEVEL = 2  # What this program knows.
@@ -59,11 +58,6 @@ class Writer(threading.Thread):
         must(not lost, f"lost: {lost[:3]}")
         must(not self.surprises, f"errors: {self.surprises[:3]}")
         must(len(self.acknowledged) > 100, "there were too few writes to say anything")
-
-
-def must(holds, otherwise):
-    if not holds:
-        sys.exit(otherwise)
 
 
 def wait_until(holds, otherwise):

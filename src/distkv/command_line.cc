@@ -189,8 +189,8 @@ void CommandLine::add_raft() {
 }
 
 void CommandLine::add_bench() {
-    CLI::App& bench = add_verb(app_, "bench", "Measure servers under a load",
-                               help::kBench, help::kBenchExamples);
+    CLI::App& bench =
+        add_verb(app_, "bench", "Measure servers under a load", help::kBench, help::kBenchExamples);
     const auto add_load = [&](const std::string& name, std::string_view one_line, BenchLoad& load,
                               std::string_view text, std::string_view examples) {
         CLI::App& app = add_verb(bench, name, one_line, text, examples);
