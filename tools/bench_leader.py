@@ -6,6 +6,7 @@
 Three real nodes take pipelined writes. The node that leads a partition is killed, and the clock runs
 until a client of another node has written to that partition. Only then does the node start again.
 Exit code 1 when writes do not go on, an acknowledged write is lost, or a pause misses the target.
+Also when the clients have gone and the replicas do not all fall asleep, or still write to the log.
 """
 import argparse
 import contextlib
@@ -13,9 +14,10 @@ import json
 import statistics
 import sys
 import time
+import urllib.request
 
 from pipelines import Pipeline, judge_pipelines
-from real_nodes import PATIENCE, Redis, distkv, leader_of, start_nodes
+from real_nodes import PATIENCE, Redis, distkv, leader_of, start_nodes, wait
 
 PAUSE_SECONDS_MAX = 1.5  # docs/mission.md promises it.
 
@@ -37,6 +39,20 @@ def kill_leader(key, nodes):
     return pause
 
 
+def metrics_of(node):
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.http}/metrics") as page:
+        return dict(line.rsplit(" ", 1) for line in page.read().decode().splitlines())
+
+
+def is_idle(node):
+    """Whether all its replicas sleep, and it writes nothing to its log for a second."""
+    before = metrics_of(node)
+    time.sleep(1)
+    after = metrics_of(node)
+    return (after["distkv_replicas_asleep"] == after["distkv_replicas"]
+            and after["distkv_log_bytes_total"] == before["distkv_log_bytes_total"])
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -50,6 +66,7 @@ def main():
         pauses = [kill_leader(f"probe{number}", nodes) for number in range(options.kills)]
         if wrong := judge_pipelines(pipelines):
             sys.exit(wrong)
+        wait("idle nodes sleep and write nothing", lambda: all(map(is_idle, nodes)))
     row = {"kills": options.kills, "median_s": round(statistics.median(pauses), 2),
            "worst_s": round(max(pauses), 2), "target_s": PAUSE_SECONDS_MAX}
     print(json.dumps(row) if options.json else "  ".join(f"{name} {row[name]}" for name in row))

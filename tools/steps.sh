@@ -23,7 +23,7 @@ STEPS=(
     "release|build release|packages"
     "release_tests|tests as optimised, planted bugs are caught|release"
     "no_mutants|release holds no planted bug|release_tests"
-    "leader|writes go on when their leader is killed|release"
+    "leader|a leader is killed, idle groups sleep|release"
     "regions|docs/regions.md, to the letter|release"
     "failover|docs/failover.md, to the letter|release"
     "torture|real nodes are killed, clients are judged|release"
