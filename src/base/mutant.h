@@ -16,7 +16,7 @@
     X(cancel_leaks_timer, "a cancelled sleep leaves its timer behind")                            \
     X(offset_ignores_drift, "old clock-offset bounds are not widened by drift")                   \
     X(offset_keeps_first_lead, "where a peer's wall stands is learned once and for all")          \
-    X(judge_minority_rules, "the clock judge accepts a quorum below the majority")                \
+    X(judge_minority_rules, "a minority of the clocks may settle the time")                       \
     X(leap_is_believed, "a leap of the own wall clock is stamped with at once")                   \
     X(clock_start_is_believed, "a node that starts stamps before it has compared its clock")      \
     X(clock_never_corrected, "a node goes by its own wall, whatever all others show")             \

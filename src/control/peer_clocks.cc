@@ -43,6 +43,7 @@ bool settles_the_time(base::GroupId group, const raft::Membership& members, raft
 void PeerClocks::take(NodeId node, time::MonoTime sent, const ClockFacts& facts) {
     Known& known = known_[node];
     if (facts.incarnation < known.incarnation) {
+        world_.mark(world::Mark::kStaleIncarnation);
         return;  // From before a restart.
     }
     // A node that died before it had saved its ceiling comes back with the same incarnation. Its
@@ -73,8 +74,10 @@ std::optional<time::Duration> PeerClocks::own_error() const {
 }
 
 time::Hlc PeerClocks::latest_from(NodeId node) const {
-    return off_.contains(node) ? time::Hlc::at(clock_.stamping_wall()).ahead_by(kRefusal)
-                               : time::kHlcMax;
+    if (!off_.contains(node) || MUTANT(skew_guard_off)) {
+        return time::kHlcMax;
+    }
+    return time::Hlc::at(clock_.stamping_wall()).ahead_by(kRefusal);
 }
 
 void PeerClocks::judge(const ClockRound& round) {
@@ -116,6 +119,7 @@ void PeerClocks::name(const time::AgreedTime& agreed, const std::vector<time::To
         }
         off.insert(clock.node);
         if (!off_.contains(clock.node)) {
+            world_.mark(world::Mark::kClockNamed);
             const auto ahead =
                 std::chrono::round<std::chrono::milliseconds>(clock.wall.low - agreed.middle());
             world_.log().warn(clock.node == world_.node() ? "own_clock_is_off" : "clock_is_off",

@@ -49,7 +49,7 @@ std::string options_of(const SimCluster& options) {
 }  // namespace
 
 Scenario cluster_scenario(const SimCluster& options) {
-    std::vector areas{world::MarkArea::kNetwork, world::MarkArea::kGroups,
+    std::vector areas{world::MarkArea::kNetwork, world::MarkArea::kClocks, world::MarkArea::kGroups,
                       world::MarkArea::kPartitions};
     if (options.disasters) {
         areas.push_back(world::MarkArea::kRegions);

@@ -76,11 +76,7 @@ Task<void> ClusterPlanet::audit(node::Running& running) {
 }
 
 void ClusterPlanet::finish() {
-    for (const auto& [node, running] : up_) {
-        for (const auto& [other, counts] : running->hails.light().counts()) {
-            counts_.sooner_than_light += counts.proven;
-        }
-    }
+    judge_clocks();
     for (const auto& [state, by_node] : sums_) {
         for (const auto& [node, sum] : by_node) {
             ++counts_.states_compared;

@@ -50,12 +50,12 @@ void cut(Planet& planet, NodeId node, time::Duration from, time::Duration until)
     }
 }
 
-std::string violations_of(std::function<void(Planet&)> plan) {
+std::string violations_of(std::function<void(Planet&)> plan, std::uint64_t answers_min = 500) {
     std::string found;
     for (std::uint64_t seed = 1; seed <= base::seeds_here(3); ++seed) {
         const ClusterReport report = run_cluster(
             {.seed = seed, .nodes = 3, .calm = true, .length = 60s, .story = {}, .plan = plan});
-        EXPECT_GT(report.counts.acknowledged, 500U) << "seed " << seed;
+        EXPECT_GE(report.counts.acknowledged, answers_min) << "seed " << seed;
         for (const std::string& one : report.violations) {
             found += "seed " + std::to_string(seed) + ": " + one + "\n";
         }
@@ -150,15 +150,52 @@ TEST(ClusterClocks, NodesThatStartAgainAndAgainDoNotRunAhead) {
               "");
 }
 
-#if DISTKV_MUTANTS
-TEST(PlantedBugs, AClockThatIsBelievedAtTheStartIsNoticed) {
-    const base::PlantedBug bug("clock_start_is_believed");
-    EXPECT_NE(violations_of([](Planet& planet) { come_back_one_by_one(planet, 1h); }), "");
+void jump_ahead_and_back(Planet& planet) {
+    for (const NodeId node : {kOne, kTwo, kThree}) {
+        const time::Duration when = 4s + 6s * static_cast<int>(node.value);
+        at(planet, when, [&planet, node] { jump(planet, node, 1h); });
+        at(planet, when + 3s, [&planet, node] { jump(planet, node, -1h); });
+    }
 }
 
-TEST(PlantedBugs, AClockThatIsNeverCorrectedIsNoticed) {
-    const base::PlantedBug bug("clock_never_corrected");
-    EXPECT_NE(violations_of([](Planet& planet) { come_back_one_by_one(planet, 1h); }), "");
+TEST(ClusterClocks, EachClockIsAnHourAheadForAMoment) {
+    EXPECT_EQ(violations_of(jump_ahead_and_back), "");
+}
+
+// Oscillators run fast or slow, and nothing else is wrong.
+void drift(Planet& planet) {
+    for (const NodeId node : {kOne, kTwo, kThree}) {
+        const std::int64_t direction = node == kTwo ? -1 : 1;
+        planet.node(node).clock() = sim::Clock({.drift_ppb = direction * sim::kDeclaredDrift.ppb});
+    }
+}
+
+TEST(ClusterClocks, OffsetsStayTrueWhileClocksDrift) {
+    EXPECT_EQ(violations_of(drift), "");
+}
+
+#if DISTKV_MUTANTS
+// The tests above show that these plans cause no violation without the bug.
+TEST(PlantedBugs, BugsOfClocksAreNoticed) {
+    const auto come_back_ahead = [](Planet& planet) { come_back_one_by_one(planet, 1h); };
+    const struct {
+        const char* bug;
+        void (*plan)(Planet&);
+        const char* violation;
+    } cases[] = {
+        {"clock_start_is_believed", come_back_ahead, "ahead of the true time"},
+        {"clock_never_corrected", come_back_ahead, "ahead of the true time"},
+        {"judge_minority_rules", come_back_ahead, "ahead of the true time"},
+        {"hlc_forgets_persist", come_back_ahead, "went back"},
+        {"leap_is_believed", jump_ahead_and_back, "ahead of the true time"},
+        {"offset_keeps_first_lead", drift, "the true offset is"},
+        {"offset_ignores_drift", drift, "the true offset is"},
+    };
+    for (const auto& [name, plan, violation] : cases) {
+        const base::PlantedBug bug(name);
+        const std::string found = violations_of(plan, 0);
+        EXPECT_TRUE(found.contains(violation)) << name << ": " << found;
+    }
 }
 #endif
 

@@ -52,7 +52,7 @@ void ClusterPlanet::plan_disasters() {
     if (run_.seed / 8 % 2 == 1) {
         protection_.orphans = directory::OrphanRule::kSum;
     }
-    for (time::Duration at = run_.length / 8; at < run_.length * 2 / 3;
+    for (time::Duration at = run_.length / 8; run_.random_disasters && at < run_.length * 2 / 3;
          at += up_to(rng_, kDisasterMax)) {
         planet_->stage().events.schedule_in(at, [this] { strike(); });
     }
@@ -156,7 +156,7 @@ Task<void> ClusterPlanet::protect(node::Running& running) {
         if (keyspace->protection != protection_) {
             static_cast<void>(co_await running.directory.submit(
                 directory::SetProtection{kStruck, keyspace->policy_version, protection_}, budget));
-        } else if (now() < (run_.length * 3 / 5).count() && running.world.rng().below(60) == 0) {
+        } else if (run_.random_disasters && now() < (run_.length * 3 / 5).count() && running.world.rng().below(60) == 0) {
             directory::FailOver hasty{.at = time::Hlc::at(running.clock.stamping_wall())};
             for (const GroupId home : state.partitions_in(kStruck)) {
                 hasty.homes[home] = state.find(home)->epoch;

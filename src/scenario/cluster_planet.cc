@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "scenario/engine.h"
-#include "time/duration_text.h"
 
 namespace distkv::scenario {
 
@@ -21,10 +20,6 @@ constexpr std::uint64_t kClients = 4;     // Of one machine.
 constexpr std::uint64_t kTravellers = 3;  // Besides, where there are regions to go to.
 constexpr time::Duration kPoll = 100ms;
 constexpr time::Duration kQuietBefore = 15s;  // The end: nobody writes, replicas become equal.
-
-// What may be stamped ahead of the truth: by a clock that passes for right, or by a leader that
-// begins above the ceiling of one with such a clock. However often nodes start and leaders change.
-constexpr time::Duration kAheadMax = 2s;
 
 }  // namespace
 
@@ -72,17 +67,6 @@ std::vector<sim::Site> ClusterPlanet::sites() const {
         sites[servers() - 1].place = sites[leaver_.value - 1].place;
     }
     return sites;
-}
-
-// One node alone has nobody to ask, so there a wrong clock counts.
-std::set<NodeId> ClusterPlanet::good_clocks() const {
-    std::set<NodeId> good;
-    for (std::uint64_t node = 1; keeps_time() && node <= servers(); ++node) {
-        if (node % 2 == 0 || node == 1 || node > run_.nodes) {
-            good.insert(NodeId{node});
-        }
-    }
-    return good;
 }
 
 std::int64_t ClusterPlanet::now() const {
@@ -150,6 +134,10 @@ void ClusterPlanet::look() {
     node::Running& node = *ran->second;
     look_at_failovers(node.directory.state());
     look_at_clock(node);
+    look_at_last_stamp(node);
+    if (run_.watch) {
+        run_.watch(node);
+    }
     for (const auto& [group, machine] : node.store.machines()) {
         look_at_age(node, *machine, group);
         const shard::Group* here = machine->now().state.is_home() ? node.host.find(group) : nullptr;
@@ -158,27 +146,6 @@ void ClusterPlanet::look() {
             look_at_stamps(ran->first, group, machine->now().seen.newest());
             look_at_home(node, group, machine->now().state);
         }
-    }
-}
-
-// Two nodes of a region are a majority of its groups. If they start and hear only each other, and
-// both clocks are wrong, they cannot know the time (docs/limits.md).
-void ClusterPlanet::look_at_clock(node::Running& running) {
-    const NodeId node = running.world.node();
-    if (run_.branches && running.clock.asks()) {
-        asking_.insert(node);
-    } else if (asking_.erase(node) > 0 && !running.hails.clocks().off().empty()) {
-        misled_ = misled_ || std::ranges::none_of(good_clocks(), [&](NodeId good) {
-                      return good == node || running.hails.clocks().offset_of(good).has_value();
-                  });
-    }
-}
-
-void ClusterPlanet::look_at_stamps(NodeId node, GroupId group, time::Hlc last) {
-    const time::Duration ahead = last.physical() - sim::true_wall(planet_->stage().now());
-    if (keeps_time() && !misled_ && ahead > kAheadMax) {
-        violate("group " + to_string(group) + ": node " + to_string(node) + " stamped " +
-                time::to_text(ahead) + " ahead of the true time");
     }
 }
 

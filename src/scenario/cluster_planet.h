@@ -41,9 +41,6 @@ private:
     [[nodiscard]] bool replaces_a_node() const { return run_.nodes >= 3 && !run_.disasters; }
     [[nodiscard]] bool is_server(base::NodeId node) const { return node.value <= servers(); }
     [[nodiscard]] std::int64_t now() const;
-    [[nodiscard]] bool keeps_time() const { return run_.nodes > 1; }
-    void look_at_clock(node::Running& running);
-    void look_at_stamps(base::NodeId node, base::GroupId group, time::Hlc last);
     [[nodiscard]] bool is_quiet() const;
 
     // cluster_planet.cc: a server
@@ -51,6 +48,16 @@ private:
     world::Task<void> accompany(node::Running& running);
     [[nodiscard]] node::AssemblyOptions options_of(const world::World& world);
     [[nodiscard]] bool may_join(base::NodeId node) const;
+
+    // cluster_clocks.cc
+    [[nodiscard]] bool keeps_time() const { return run_.nodes > 1; }
+    [[nodiscard]] time::Duration clock_error(base::NodeId node) const;
+    void look_at_clock(node::Running& running);
+    void look_at_stamps(base::NodeId node, base::GroupId group, time::Hlc last);
+    void look_at_last_stamp(const node::Running& running);
+    void judge_clocks();
+    void judge_offset(const node::Running& running, base::NodeId peer);
+    void judge_accusations(const node::Running& running, base::NodeId peer);
 
     // cluster_upgrade.cc
     [[nodiscard]] std::uint64_t feature_level_known(base::NodeId node) const;
@@ -125,6 +132,7 @@ private:
     std::set<base::NodeId> upgraded_;  // Have this program, if there is a former one.
     std::set<base::NodeId> asking_;    // They have not compared their clocks yet.
     bool misled_ = false;              // One has compared it only with wrong ones.
+    std::map<base::NodeId, time::Hlc> highest_stamps_;  // Of each node, across restarts.
     std::set<base::NodeId> dead_;
     std::set<std::pair<base::GroupId, raft::ReplicaId>> gone_;  // Was destroyed, must not come.
     struct State {

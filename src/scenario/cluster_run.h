@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "node/assembly.h"
 #include "scenario/places.h"
 #include "sim/planet.h"
 #include "sim/report.h"
@@ -28,6 +29,7 @@ struct ClusterRun {
     bool branches = false;
     // Whole regions die and are cut off, instead of one node that is replaced. Needs branches.
     bool disasters = false;
+    bool random_disasters = true;  // false: only `plan` causes disasters and failovers.
     std::uint64_t database = 0;  // That clients use; their first write makes it, unless it is 0.
     // All begin with a former program, and are restarted with this one, each in its turn. One is
     // put back to the former program for a while.
@@ -38,6 +40,7 @@ struct ClusterRun {
     time::Duration length = std::chrono::seconds(120);
     std::function<void(std::string_view line)> story = {};  // What nodes log.
     std::function<void(sim::Planet& planet)> plan = {};     // Adds troubles of its own.
+    std::function<void(const node::Running&)> watch = {};  // Called after each event of a node.
 };
 
 // Small ones and large ones in turn, for swarms.

@@ -226,6 +226,13 @@ TEST(PlantedBugs, AReplicaCreatedByAnOutdatedCopyIsNoticed) {
     EXPECT_NE(found, "") << "up to seed " << seed;
 }
 
+TEST(PlantedBugs, AWallClockLeakChangesTheHash) {
+    const base::PlantedBug bug("wall_clock_leak");
+    ClusterRun run = run_of(3, false);
+    run.length = 30s;
+    EXPECT_NE(run_cluster(run).trace_hash, run_cluster(run).trace_hash);
+}
+
 TEST(PlantedBugs, WritingWhatFormerProgramsCannotReadIsNoticed) {
     const base::PlantedBug bug("control_ignores_feature_level");
     ClusterRun run = run_of(3, true);

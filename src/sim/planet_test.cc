@@ -1,6 +1,7 @@
 // The planet as its programs see it: nodes, reactors, restarts, and that a seed decides everything.
 #include "sim/planet.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <vector>
@@ -70,6 +71,24 @@ TEST(Planet, ReactorsOfANodeCallEachOther) {
     });
     planet.run();
     EXPECT_EQ(answers, (std::vector<std::string>{"reactor 1", "reactor 1"}));
+}
+
+TEST(Planet, MessagesBetweenReactorsKeepTheirOrderWhenSomeAreLate) {
+    PlanetOptions options = two_sites(1s);
+    options.weather->reactor_delay_ppm = 300'000;
+    std::vector<int> arrived;
+    Planet planet(options, [&](World& world) -> Task<void> {
+        if (world.node() == base::NodeId{1} && world.reactors().self() == base::ReactorId{0}) {
+            for (int n = 0; n < 50; ++n) {
+                EXPECT_TRUE(world.reactors().post({1}, [&, n](World&) { arrived.push_back(n); }));
+            }
+        }
+        co_await until_asked_to_stop(world);
+    });
+    planet.run();
+    EXPECT_GT(planet.stage().count(Fault::kReactorDelay), 0U);
+    EXPECT_EQ(arrived.size(), 50U);
+    EXPECT_TRUE(std::ranges::is_sorted(arrived));
 }
 
 TEST(Planet, ACancelledCallLeavesNothingBehind) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "time/hlc_clock.h"
 #include "time/skew_guard.h"
 
@@ -78,7 +79,7 @@ std::optional<AgreedTime> agree_on_time(const std::vector<ToldClock>& told,
         shown.push_back(clock.wall.widened(hearing.good));
     }
     const Overlap walls = most_agree(shown);
-    if (walls.clocks >= hearing.clocks - (hearing.clocks - 1) / 3) {
+    if (walls.clocks >= hearing.clocks - (hearing.clocks - 1) / 3 || MUTANT(judge_minority_rules)) {
         return AgreedTime{walls.where, if_majority};
     }
     const Overlap agreed = most_go_by(told, Standing::kAgreed, hearing.good);
