@@ -2,8 +2,7 @@
 # A step whose subject is missing fails: green means that everything ran.
 
 FUZZ_SECONDS=50   # all fuzzing
-SIM_SEEDS=${DISTKV_SIM_SEEDS:-200}  # seeds of the swarm
-SIM_FOR=60s       # simulated time per seed
+SIM_FOR=60s       # simulated time per seed of the swarm of groups
 RAFT_SEEDS=${DISTKV_SIM_RAFT_SEEDS:-200}  # seeds of the swarm of groups; half with five voters, a quarter with seven
 CLUSTER_SEEDS=${DISTKV_SIM_CLUSTER_SEEDS:-80}  # seeds of the swarm of whole nodes
 PLANET_SEEDS=${DISTKV_SIM_PLANET_SEEDS:-6}  # and of those in three regions: half a minute
@@ -41,21 +40,20 @@ STEPS=(
     "applications|BullMQ and others work, a node is killed|release"
     "redis|docs/redis.md, to the letter|release"
     "lint|clang-tidy|packages"
-    "swarm|simulator swarm|release"
     "raft_swarm|simulator swarm of replicated groups|release"
     "cluster_swarm|simulator swarm of whole nodes with clients|release"
     "dev|build dev (ASan, UBSan), fuzzers|packages"
     "dev_tests|tests that only compute (ASan, UBSan)|dev"
     "dev_os_tests|tests with real sockets and disks (ASan, UBSan)|dev"
-    "hashes|the swarms' first seeds again, same hashes (ASan)|swarm raft_swarm cluster_swarm dev"
+    "hashes|the swarms' first seeds again, same hashes (ASan)|raft_swarm cluster_swarm dev"
     "fuzz|fuzzers|dev"
     "tsan|build tsan|packages"
-    "tsan_tests|os, world and gossip tests (TSan)|tsan"
+    "tsan_tests|os and world tests (TSan)|tsan"
 )
 
 # Tests of real processes wait much of their time. These steps only compute, so the full test starts
 # them after the release build, one after the other and at the lowest priority.
-EARLY=(lint swarm raft_swarm cluster_swarm dev dev_tests hashes tsan)
+EARLY=(lint raft_swarm cluster_swarm dev dev_tests hashes tsan)
 
 step_packages() { install_packages; }
 step_rules() { tools/tidy.py; }
@@ -74,12 +72,12 @@ step_release_tests() {
     run_ctest release
 }
 step_dev() { build dev; }
-OS_TESTS='^(distkv|gateway|gossip|os|storage_log|storage_rocksdb)_test$'
+OS_TESTS='^(distkv|gateway|os|storage_log|storage_rocksdb)_test$'
 step_dev_tests() { run_ctest dev -E "$OS_TESTS"; }
 step_dev_os_tests() { run_ctest dev -R "$OS_TESTS"; }
 # Only these own threads or are handed between them; the rest is single-threaded by construction.
-step_tsan() { build tsan os_test world_test gossip_test; }
-step_tsan_tests() { run_ctest tsan -R '^(os|world|gossip)_test$'; }
+step_tsan() { build tsan os_test world_test; }
+step_tsan_tests() { run_ctest tsan -R '^(os|world)_test$'; }
 
 # `MUTANT(name)` leaves the text "mutant:name" in the program. The second search shows that the
 # first one could have found something.
@@ -102,10 +100,6 @@ swarm() {
     tail -n 1 "$out.json" | tools/swarm_note.py >>"$NOTE"
 }
 
-step_swarm() {
-    swarm gossip "$SIM_SEEDS" gossip --for "$SIM_FOR"
-    echo "$SIM_SEEDS 0 0" >"$COUNTS"  # a violation leaves above
-}
 step_raft_swarm() {
     swarm raft-3 "$RAFT_SEEDS" raft --voters 3 --for "$SIM_FOR"
     swarm raft-5 $((RAFT_SEEDS / 2)) raft --voters 5 --for "$SIM_FOR"
@@ -131,7 +125,6 @@ step_hashes() {
             </dev/null >/dev/null || die "sim $words: exit code $?"
         diff <(head -n "$seeds" "build/sim/$name.txt") build/sim/again.txt
     done <<END
-gossip 24 gossip --for $SIM_FOR
 raft-5 8 raft --voters 5 --for $SIM_FOR
 cluster 2 cluster
 disasters 2 cluster --regions 3 --disasters

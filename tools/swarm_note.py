@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What a swarm has shown, in two lines, from the last line of `distkv sim gossip --json`."""
+"""What a swarm has shown, in two lines, from the last line of `distkv sim cluster --json`."""
 import json
 import sys
 

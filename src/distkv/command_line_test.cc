@@ -18,31 +18,30 @@ TEST(CommandLine, RefusesWithAReason) {
              {"smi", "distkv has no verb 'smi'; did you mean 'sim'?"},
              {"--bogus", "distkv has no option '--bogus'; distkv --help lists what there is"},
              {"help phsyics", "distkv has no verb 'phsyics'; did you mean 'physics'?"},
-             {"help sim gosip", "distkv sim has no verb 'gosip'; did you mean 'gossip'?"},
-             {"sim gosip", "distkv sim has no verb 'gosip'; did you mean 'gossip'?"},
-             {"sim gossip --nodse 3", "has no option '--nodse'; did you mean '--nodes'?"},
-             {"sim gossip --sed=3", "has no option '--sed=3'; did you mean '--seed'?"},
-             {"sim gossip foo", "distkv sim gossip takes no 'foo'"},
-             {"sim gossip --nodes 1", "--nodes: '1' is out of range; 2 to 100 would be right"},
-             {"sim gossip --nodes 101", "2 to 100"},
-             {"sim gossip --nodes x", "'x' is not a whole number"},
-             {"sim gossip --nodes", "--nodes needs a value; distkv sim gossip --help"},
-             {"sim gossip --seed -1", "--seed"},
-             {"sim gossip --seed 18446744073709551616", "too large"},
-             {"sim gossip --seed 1 --seed 2", "--seed stands there more than once; once"},
-             {"sim gossip --seeds 0", "1 to 1,000,000"},
-             {"sim gossip --seeds 1000001", "1 to 1,000,000"},
-             {"sim gossip --seed 18446744073709551615 --seeds 2", "pass 2^64-1"},
-             {"sim gossip --for 59s", "too short"},
-             {"sim gossip --for 25h", "too long"},
-             {"sim gossip --for 10", "not a duration"},
-             {"sim gossip --nodes 100 --for 60s", "too short for 100 nodes"},
-             {"sim gossip --jobs 0", "1 to 256"},
-             {"sim gossip --reactors 9", "1 to 8"},
-             {"sim gossip --json=3", "--json takes no value"},
-             {"sim gossip --seeds 2 --trace /dev/null", "--trace writes the events of one run"},
-             {"sim gossip --hash-list /nonexistent/x", "cannot write /nonexistent/x"},
-             {"sim gossip --trace /nonexistent/x", "cannot write /nonexistent/x"},
+             {"help sim clustr", "distkv sim has no verb 'clustr'; did you mean 'cluster'?"},
+             {"sim clustr", "distkv sim has no verb 'clustr'; did you mean 'cluster'?"},
+             {"sim cluster --nodse 3", "has no option '--nodse'; did you mean '--nodes'?"},
+             {"sim cluster --sed=3", "has no option '--sed=3'; did you mean '--seed'?"},
+             {"sim cluster foo", "distkv sim cluster takes no 'foo'"},
+             {"sim cluster --nodes 0", "--nodes: '0' is out of range; 1 to 9 would be right"},
+             {"sim cluster --nodes 10", "1 to 9"},
+             {"sim cluster --nodes x", "'x' is not a whole number"},
+             {"sim cluster --nodes", "--nodes needs a value; distkv sim cluster --help"},
+             {"sim cluster --seed -1", "--seed"},
+             {"sim cluster --seed 18446744073709551616", "too large"},
+             {"sim cluster --seed 1 --seed 2", "--seed stands there more than once; once"},
+             {"sim cluster --seeds 0", "1 to 1,000,000"},
+             {"sim cluster --seeds 1000001", "1 to 1,000,000"},
+             {"sim cluster --seed 18446744073709551615 --seeds 2", "pass 2^64-1"},
+             {"sim cluster --for 59s", "too short"},
+             {"sim cluster --for 25h", "too long"},
+             {"sim cluster --for 10", "not a duration"},
+             {"sim cluster --regions 3 --for 60s", "too short for a cluster to grow"},
+             {"sim cluster --jobs 0", "1 to 256"},
+             {"sim cluster --json=3", "--json takes no value"},
+             {"sim cluster --seeds 2 --trace /dev/null", "--trace writes the events of one run"},
+             {"sim cluster --hash-list /nonexistent/x", "cannot write /nonexistent/x"},
+             {"sim cluster --trace /nonexistent/x", "cannot write /nonexistent/x"},
              {"sim demo --seed x", "'x' is not a whole number"},
              {"physics us-east", "1 place; 2 to 64 would be right"},
              {"physics us-est eu-west", "did you mean 'us-east'?"},
@@ -99,11 +98,11 @@ TEST(CommandLine, BareVerbsAndHelpTeach) {
             EXPECT_NE(ran.out.find(verb), std::string::npos) << line;
         }
     }
-    EXPECT_NE(run_line("sim").out.find("gossip"), std::string::npos);
+    EXPECT_NE(run_line("sim").out.find("cluster"), std::string::npos);
     EXPECT_EQ(run_line("physics").out, run_line("physics --help").out);
-    EXPECT_EQ(run_line("help sim gossip").out, run_line("sim gossip --help").out);
+    EXPECT_EQ(run_line("help sim cluster").out, run_line("sim cluster --help").out);
     EXPECT_NE(run_line("physics budget --help").out.find("[services.web]"), std::string::npos);
-    EXPECT_NE(run_line("sim gossip --help").out.find("distkv sim gossip --"), std::string::npos);
+    EXPECT_NE(run_line("sim cluster --help").out.find("distkv sim cluster --"), std::string::npos);
     EXPECT_NE(run_line("physics cone --help").out.find("Timelike"), std::string::npos)
         << "every level has a help of its own";
 }
@@ -142,7 +141,7 @@ TEST(CommandLine, LimitsWhatAStrangerSends) {
              {"physics", red, "tokyo"},
              {"physics", "budget", red},
              {"physics", "cone", red + "@x", "tokyo@x"},
-             {"sim", "gossip", "--hash-list", "/nonexistent/" + red},
+             {"sim", "cluster", "--hash-list", "/nonexistent/" + red},
              {"log", "verify", red},
              {"store", "stats", red},
          }) {

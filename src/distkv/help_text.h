@@ -10,10 +10,10 @@ inline constexpr std::string_view kProgram =
 inline constexpr std::string_view kProgramExamples =
     R"(Try:
   distkv dev                                   three regions here, to play with
-  distkv sim demo                              twelve cities in trouble, told in a few seconds
+  distkv sim demo                              three regions in trouble, told in a second
   distkv physics us-east eu-west asia-pac      what distance costs, and the timeouts it asks for
   distkv clock                                 what time it is, and how surely
-  distkv help sim gossip                       more about one verb)";
+  distkv help sim cluster                      more about one verb)";
 
 inline constexpr std::string_view kServer =
     "One node, until it is asked to stop (SIGTERM): then it hands over what it leads, and ends "
@@ -114,28 +114,15 @@ inline constexpr std::string_view kSim =
     "clocks, failing disks, lost power. The same seed gives the same run, to the last byte.";
 inline constexpr std::string_view kSimExamples =
     R"(Scenarios:
-  gossip    nodes in up to twelve cities learn the time from each other, and who is wrong
-  raft      replicated groups with logs, disks, clients, and members that come and go
   cluster   whole nodes that serve Redis clients, while nodes join, are drained, and burn down
-  demo      a short run of gossip, told as it goes
+  raft      replicated groups with logs, disks, clients, and members that come and go
+  demo      a short run of whole nodes in three regions, told as it happens
 
 Try:
   distkv sim demo
-  distkv sim raft --voters 5 --seed 7 --for 10m
-  distkv sim gossip --nodes 12 --seed 7 --for 10m
-  distkv sim gossip --seeds 100 --for 60s)";
-
-inline constexpr std::string_view kGossip =
-    "Nodes exchange stamped messages under faults, and a checker that knows the truth holds them "
-    "to their promises: stamps respect cause and effect, clocks that are wrong are named, and "
-    "those that are right never are. Exit code 1 on any violation.";
-inline constexpr std::string_view kGossipExamples =
-    R"(Try:
-  distkv sim gossip --nodes 12 --seed 7 --for 10m      one run, and its trace hash
-  distkv sim gossip --seeds 2000 --for 60s             a swarm: seeds 1 to 2000
-  distkv sim gossip --seeds 200 --strict --json        for a test: also fails when a kind of fault
-                                                       never fired; the last line is the summary
-  distkv sim gossip --seed 7 --for 10s --trace t.txt   every event of one run, to compare two)";
+  distkv sim cluster --regions 3 --seed 7
+  distkv sim cluster --seeds 100
+  distkv sim raft --voters 5 --seed 7 --for 10m)";
 
 inline constexpr std::string_view kRaftSim =
     "One to three groups on as many nodes as they have voters, and two that stand by. Clients read "
@@ -230,13 +217,13 @@ inline constexpr std::string_view kBenchRaftExamples =
   distkv bench raft --kills 50                       the leader killed fifty times)";
 
 inline constexpr std::string_view kDemo =
-    "A short run of gossip for the eye: where the nodes are, how wrong their clocks, what befell "
-    "them, and what came of it.";
+    "Whole nodes in three regions serve clients for two simulated minutes. One clock jumps, and "
+    "the home region loses power. Prints what the nodes do about it, and what the checkers saw.";
 
 inline constexpr std::string_view kDemoExamples =
     R"(Try:
   distkv sim demo
-  distkv sim demo --seed 8)";
+  distkv sim demo --seed 7    here the keyspace is async, so the failover may lose writes)";
 
 inline constexpr std::string_view kPhysics =
     "What distance costs: how long light needs between places, the round trips to expect, and "

@@ -1,180 +1,156 @@
 #include "distkv/sim_demo.h"
 
+#include <iomanip>
 #include <map>
-#include <memory>
 #include <ostream>
-#include <set>
+#include <string>
+#include <utility>
 
-#include "base/check.h"
-#include "distkv/demo_story.h"
 #include "distkv/number_text.h"
 #include "distkv/stopwatch.h"
 #include "distkv/table.h"
-#include "geo/geography.h"
-#include "gossip/gossip.h"
-#include "scenario/gossip_checker.h"
+#include "scenario/cluster_run.h"
+#include "sim/trace.h"
 
 namespace distkv::distkv {
 namespace {
 
+using base::NodeId;
 using namespace std::chrono_literals;
 
-constexpr time::Duration kLength = 3min;
-constexpr time::Duration kHealthyClockError = 50ms;
+constexpr NodeId kVirginia{1};
+constexpr NodeId kTokyo{3};
 
-// The checker, which knows the truth, and a memory of what each node last said of the others.
-class DemoChecker final : public scenario::GossipChecker {
+// Each region has one node, and they join in this order. So a region has the number of its node.
+std::string place_of(std::uint64_t number) {
+    constexpr const char* kPlaces[] = {"Virginia", "Ireland", "Tokyo"};
+    return kPlaces[number - 1];
+}
+
+// Causes the faults, and prints them and what the nodes do about them.
+class Narrator {
 public:
-    using GossipChecker::GossipChecker;
+    explicit Narrator(const Output& output) : output_(output) {}
 
-    void judged(world::Address at, const std::vector<time::PeerClock>& peers,
-                const time::ClockVerdict& verdict) override {
-        GossipChecker::judged(at, peers, verdict);
-        last_[at.node] = verdict;
-        for (const base::NodeId node : verdict.off) {
-            ever_named_.insert(node);
-        }
+    void plan(sim::Planet& planet) {
+        planet_ = &planet;
+        sim::EventQueue& events = planet.stage().events;
+        events.schedule_in(20s, [this] {
+            tell("Tokyo's clock jumps an hour ahead.", Tone::kBad);
+            planet_->stage().fired(sim::Fault::kClockJumpForward);
+            planet_->node(kTokyo).clock().jump(planet_->stage().now(), 1h);
+        });
+        events.schedule_in(40s, [this] {
+            tell("Virginia loses power, and every write that it has not synced.", Tone::kBad);
+            planet_->node(kVirginia).crash();
+        });
+        events.schedule(planet.heals_at(), [this] {
+            tell("Virginia's power is back, and Tokyo's clock is set right.", Tone::kGood);
+        });
     }
 
-    [[nodiscard]] std::size_t named_by(base::NodeId node) const {
-        std::size_t count = 0;
-        for (const auto& [judge, verdict] : last_) {
-            count += verdict.names(node) ? 1 : 0;
+    void watch(const node::Running& node) {
+        if (node.directory.state().revision() > revision_) {
+            revision_ = node.directory.state().revision();
+            watch_directory(node.directory.state());
         }
-        return count;
+        watch_clocks(node.world.node(), node.hails.clocks().off().contains(kTokyo));
     }
-    [[nodiscard]] bool ever_named(base::NodeId node) const { return ever_named_.contains(node); }
 
 private:
-    std::map<base::NodeId, time::ClockVerdict> last_;
-    std::set<base::NodeId> ever_named_;
-};
-
-struct City {
-    sim::Site site;
-    std::string title;
-};
-
-std::vector<City> cities() {
-    std::vector<City> cities;
-    for (const std::string_view name : geo::twelve_cities()) {
-        const auto place = geo::find_place(name);
-        CHECK(place.has_value(), name);
-        std::string title(place->city.substr(0, place->city.find(',')));
-        cities.push_back({{title, place->at}, std::string(place->city)});
+    void watch_directory(const directory::State& state) {
+        for (const auto& [node, member] : state.contents().members) {
+            const std::string place = place_of(node.value);
+            tell_change(place, place + (node == kVirginia ? " founds" : " joins") + " the cluster.");
+        }
+        const auto& [id, keyspace] = *state.contents().keyspaces.begin();
+        if (keyspace.regions.empty()) {
+            return;
+        }
+        const directory::Partition& home = *state.find(state.partitions_in(id).front());
+        const std::string place = place_of(home.region.value);
+        tell_change("home", home.deposed == directory::Deposed::kNo
+                                ? "The keys have their home in " + place + "; the others follow."
+                                : "The others stop waiting for " + place + ", and fail over.");
     }
-    return cities;
-}
 
-gossip::GossipOptions options_for(world::Address self, const std::vector<City>& cities) {
-    gossip::GossipOptions options;
-    options.self = self;
-    for (std::size_t i = 0; i < cities.size(); ++i) {
-        if (const base::NodeId node{i + 1}; node != self.node) {
-            const auto floor =
-                geo::light_floor(cities[self.node.value - 1].site.place, cities[i].site.place);
-            options.peers.push_back({{node, self.reactor}, floor});
+    void watch_clocks(NodeId node, bool names_tokyo) {
+        if (std::exchange(names_tokyo_[node], names_tokyo) == names_tokyo) {
+            return;
+        }
+        if (node == kTokyo) {
+            tell(names_tokyo ? "Tokyo sees that its clock is wrong, and uses the others' time."
+                             : "Tokyo uses its own clock again.");
+        } else if (names_tokyo) {
+            tell(place_of(node.value) + " sees that Tokyo's clock is wrong.");
         }
     }
-    return options;
-}
 
-std::string signed_text(time::Duration error) {
-    return (error > time::Duration::zero() ? "+" : "") + short_text(error);
-}
-
-void print_cities(const std::vector<City>& cities, sim::Planet& planet, const Output& output) {
-    Table table({{"city"},
-                 {"from " + cities[0].site.name, Align::kRight},
-                 {"light there and back", Align::kRight},
-                 {"clock is wrong by", Align::kRight}});
-    for (std::size_t i = 0; i < cities.size(); ++i) {
-        const double metres = geo::geodesic_metres(cities[0].site.place, cities[i].site.place);
-        const time::Duration error = planet.node({i + 1}).clock().error(sim::TrueTime());
-        const bool good = error >= -kHealthyClockError && error <= kHealthyClockError;
-        table.row({cities[i].title,
-                   kilometres(metres),
-                   short_text(2 * geo::light_floor(metres)),
-                   {signed_text(error), good ? Tone::kPlain : Tone::kBad}});
-    }
-    table.print(output.out, output.out_colours);
-    output.out << '\n';
-}
-
-void print_faults(const sim::FaultCounts& faults, const Output& output) {
-    output.out << "\nWhat struck them:\n";
-    Table table({{"fault"}, {"times", Align::kRight}, {"what happened"}});
-    for (std::size_t i = 0; i < sim::kFaultCount; ++i) {
-        if (faults[i] > 0) {
-            table.row({std::string(sim::kFaultLabels[i]), grouped(faults[i]),
-                       std::string(sim::kFaultMeanings[i])});
+    void tell_change(const std::string& topic, const std::string& sentence) {
+        if (std::exchange(last_told_[topic], sentence) != sentence) {
+            tell(sentence);
         }
     }
-    table.print(output.out, output.out_colours);
-}
 
-void print_conclusions(const std::vector<City>& cities, sim::Planet& planet,
-                       const DemoChecker& checker, const Output& output) {
-    output.out << "\nWhat they concluded, by talking alone (nobody showed them the true time):\n";
-    Table table({{"city"}, {"clock is wrong by", Align::kRight}, {"named as off by"}, {"before"}});
-    for (std::size_t i = 0; i < cities.size(); ++i) {
-        const base::NodeId node{i + 1};
-        const std::size_t named = checker.named_by(node);
-        const bool broken = planet.nemesis().broken_for_ever().contains(node);
-        table.row({cities[i].site.name + (broken ? " (left broken)" : ""),
-                   signed_text(planet.node(node).clock().error(planet.ends_at())),
-                   {named == 0 ? "nobody" : counted(named, "node"),
-                    named == 0 ? Tone::kGood : Tone::kWarn},
-                   checker.ever_named(node) ? "was named" : ""});
+    void tell(const std::string& sentence, Tone tone = Tone::kPlain) const {
+        const double seconds = time::to_millis(planet_->stage().now().time_since_epoch()) / 1000;
+        output_.out << std::setw(7) << fixed_decimals(seconds, 1) << "s  "
+                    << painted(sentence, tone, output_.out_colours) << '\n';
     }
+
+    const Output& output_;
+    sim::Planet* planet_ = nullptr;
+    std::uint64_t revision_ = 0;  // The newest one of the directory that any node has seen.
+    std::map<NodeId, bool> names_tokyo_;
+    std::map<std::string, std::string> last_told_;  // By topic.
+};
+
+void print_checks(const scenario::ClusterCounts& counts, const Output& output) {
+    Table table({{"the checkers saw", Align::kRight}, {"what"}});
+    table.row({grouped(counts.operations_judged), "operations, checked for linearizability"});
+    table.row({grouped(counts.levels_judged), "answers to clients who travel between regions"});
+    table.row({grouped(counts.writes_read_back), "writes that were read back at the end"});
+    table.row({grouped(counts.writes_lost), "of those were acknowledged, and lost"});
+    table.row({grouped(counts.orphans), "writes that the old home listed as orphans"});
+    table.row({grouped(counts.sooner_than_light), "answers that seemed faster than light"});
     table.print(output.out, output.out_colours);
 }
 
 }  // namespace
 
 Exit run_sim_demo(const SimDemo& options, const Output& output) {
-    const Stopwatch watch;
-    const std::vector<City> places = cities();
-    std::vector<sim::Site> sites;
-    for (const City& city : places) {
-        sites.push_back(city.site);
-    }
-    std::unique_ptr<DemoChecker> checker;
-    sim::Planet planet({.seed = options.seed,
-                        .sites = sites,
-                        .length = kLength,
-                        .reactors_per_node = 1,
-                        .clock_error_max = kHealthyClockError},
-                       [&](world::World& world) {
-                           return gossip::run_gossip(
-                               world, options_for({world.node(), world.reactors().self()}, places),
-                               *checker);
-                       });
-    checker = std::make_unique<DemoChecker>(planet, gossip::GossipOptions{});
-    output.out << "Twelve cities keep time by talking to each other, for three simulated minutes.\n"
-                  "None of them can see the true time; some have clocks that are wrong.\n\n";
-    print_cities(places, planet, output);
-    DemoStory story(planet, output);
-    planet.run([&] {
-        story.look();
-        return false;
-    });
-    checker->finish();
-    print_faults(planet.stage().faults, output);
-    print_conclusions(places, planet, *checker, output);
+    output.out << "Three DistKV nodes run on a simulated planet, in Virginia, Ireland and Tokyo.\n"
+                  "Redis clients write and read through all of them for two simulated minutes.\n\n";
+    const Stopwatch stopwatch;
+    Narrator narrator(output);
+    const scenario::ClusterReport report = scenario::run_cluster(
+        {.seed = options.seed,
+         .nodes = 3,
+         .calm = true,
+         .regions = scenario::three_continents(),
+         .branches = true,
+         .disasters = true,
+         .random_disasters = false,
+         .length = 2min,
+         .plan = [&](sim::Planet& planet) { narrator.plan(planet); },
+         .watch = [&](const node::Running& node) { narrator.watch(node); }});
+    output.out << '\n';
+    print_checks(report.counts, output);
+    const bool kept = report.violations.empty();
     output.out << '\n'
-               << grouped(planet.stage().events.events_run()) << " events in "
-               << short_text(watch.elapsed()) << "; a checker that knows the truth watched each, ";
-    const std::size_t violations = checker->violations().size();
-    output.out << (violations == 0
-                       ? painted("and no promise was broken", Tone::kGood, output.out_colours)
-                       : painted("and found " + counted(violations, "violation"), Tone::kBad,
-                                 output.out_colours))
-               << ".\n\nNext: distkv sim gossip --seeds 100 runs a hundred planets.\n";
-    for (const std::string& violation : checker->violations()) {
+               << grouped(report.events) << " events in " << short_text(stopwatch.elapsed()) << ": "
+               << painted(kept ? "no promise was broken"
+                               : counted(report.violations.size(), "violation"),
+                          kept ? Tone::kGood : Tone::kBad, output.out_colours)
+               << ".\n";
+    for (const std::string& violation : report.violations) {
         output.out << "  " << violation << '\n';
     }
-    return violations == 0 ? Exit::kFine : Exit::kRefused;
+    output.out << "The same seed always gives this run; its trace hash is "
+               << sim::hash_text(report.trace_hash)
+               << ".\n\nNext: distkv sim cluster --regions 3 --disasters draws its faults from "
+                  "the seed.\n";
+    return kept ? Exit::kFine : Exit::kRefused;
 }
 
 }  // namespace distkv::distkv

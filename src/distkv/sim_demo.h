@@ -1,4 +1,4 @@
-// `distkv sim demo`: one run of gossip, told for people.
+// `distkv sim demo`: one run of whole nodes with a fixed plan of faults, told for people.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 namespace distkv::distkv {
 
 struct SimDemo {
-    std::uint64_t seed = 7;
+    std::uint64_t seed = 1;
 };
 
 Exit run_sim_demo(const SimDemo& options, const Output& output);

@@ -3,20 +3,17 @@
 #include <unistd.h>
 
 #include <fstream>
-#include <sstream>
 
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <gtest/gtest.h>
 
-#include "distkv/sim_report.h"
 #include "distkv/verb_test.h"
 
 namespace distkv::distkv {
 namespace {
 
 namespace json = boost::json;
-using namespace std::chrono_literals;
 
 TEST(SimRaft, TheLastLineOfJsonIsTheSummary) {
     const Ran ran = run_line("sim raft --voters 3 --seed 7 --for 60s --json");
@@ -63,25 +60,6 @@ TEST(SimRaft, TheTraceTellsMessagesAndStates) {
     EXPECT_GT(messages, 100);
     EXPECT_GT(states, 100);
     ::unlink(path.c_str());
-}
-
-TEST(SimRaft, AViolationNamesTheCommandThatRepeatsIt) {
-    SimRaft options{};
-    options.voters = 5;
-    options.members_stay = true;
-    options.length = 90min;
-    const Scenario scenario = raft_scenario(options);
-    SwarmSummary summary{.options = options, .scenario = scenario, .swarm = {}, .wall = 1s};
-    sim::RunReport run;
-    run.seed = 42;
-    run.violations = {"two leaders in term 7"};
-    summary.swarm.add(run);
-    std::ostringstream out;
-    std::ostringstream err;
-    EXPECT_EQ(print_summary(summary, {.out = out, .err = err}), Exit::kRefused);
-    EXPECT_TRUE(out.str().contains("two leaders in term 7")) << out.str();
-    EXPECT_TRUE(out.str().contains("distkv sim raft --voters 5 --members-stay --seed 42 --for 90m"))
-        << out.str();
 }
 
 TEST(SimRaft, MistakesAreExplained) {

@@ -5,7 +5,6 @@
 #include "distkv/arguments.h"
 #include "distkv/help_text.h"
 #include "scenario/cluster_run.h"
-#include "scenario/gossip_run.h"
 #include "scenario/raft_run.h"
 
 namespace distkv::distkv {
@@ -36,30 +35,16 @@ void add_swarm(CLI::App& app, SwarmOptions& into) {
 void SimVerbs::add_to(CLI::App& program, Actions& actions) {
     CLI::App& sim = add_verb(program, "sim", "Run the simulated planet; bare: list its scenarios",
                              help::kSim, help::kSimExamples);
-    add_gossip(sim, actions);
     add_raft(sim, actions);
     add_cluster(sim, actions);
     add_demo(sim, actions);
 }
 
 void SimVerbs::add_demo(CLI::App& sim, Actions& actions) {
-    CLI::App& app = add_verb(sim, "demo", "A short run of gossip, told as it goes", help::kDemo,
+    CLI::App& app = add_verb(sim, "demo", "Three regions in trouble, told as it happens", help::kDemo,
                              help::kDemoExamples);
-    add_whole(app, "--seed", demo_.seed, {})->description("Another story (default 7)");
+    add_whole(app, "--seed", demo_.seed, {})->description("Another run of the same story (default 1)");
     actions[&app] = [this](const Output& output) { return run_sim_demo(demo_, output); };
-}
-
-void SimVerbs::add_gossip(CLI::App& sim, Actions& actions) {
-    CLI::App& app = add_verb(sim, "gossip", "Nodes keep time by talking, under faults",
-                             help::kGossip, help::kGossipExamples);
-    actions[&app] = [this](const Output& output) { return run_sim_gossip(gossip_, output); };
-    add_whole(app, "--nodes", gossip_.nodes, {2, scenario::kGossipNodesMax})
-        ->description("How many nodes, 2 to 100 (default 12, one in each city)");
-    add_swarm(app, gossip_);
-    add_whole(app, "--reactors", gossip_.reactors, {1, kSimReactorsMax})
-        ->description("Reactors of each node (default: drawn from the seed)");
-    app.add_option("--trace", gossip_.trace, "Write every event of the run to a file (one seed)")
-        ->type_name("FILE");
 }
 
 void SimVerbs::add_raft(CLI::App& sim, Actions& actions) {

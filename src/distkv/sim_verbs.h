@@ -4,7 +4,6 @@
 #include "distkv/options.h"
 #include "distkv/sim_cluster.h"
 #include "distkv/sim_demo.h"
-#include "distkv/sim_gossip.h"
 #include "distkv/sim_raft.h"
 
 namespace distkv::distkv {
@@ -14,12 +13,10 @@ public:
     void add_to(CLI::App& program, Actions& actions);
 
 private:
-    void add_gossip(CLI::App& sim, Actions& actions);
     void add_raft(CLI::App& sim, Actions& actions);
     void add_cluster(CLI::App& sim, Actions& actions);
     void add_demo(CLI::App& sim, Actions& actions);
 
-    SimGossip gossip_;
     SimRaft raft_;
     SimCluster cluster_;
     SimDemo demo_;

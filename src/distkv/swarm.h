@@ -34,7 +34,7 @@ inline constexpr std::size_t kJobsMax = 256;  // At most one job per core is use
 
 struct Scenario {
     std::string name;
-    std::string size;  // "12 nodes"
+    std::string size;  // "5 nodes"
     time::Duration length_min{};
     std::string length_why;  // Less is too short for ...
 

@@ -1,1 +1,0 @@
-distkv_module(gossip TEST_DEPS sim os wire)
