@@ -21,10 +21,6 @@ constexpr time::Duration kDiskRetryAfter = 50ms;
 constexpr int kReadAttempts = 4;
 constexpr time::Duration kReadApartMax = time::ClockWatchOptions{}.tolerance;
 
-Result<time::Hlc> not_yet() {
-    return base::fail(Errc::kRetry, "the clock has not been compared with those of other nodes");
-}
-
 }  // namespace
 
 DurableClock::DurableClock(world::World& world, CeilingFile file, time::Hlc floor,
@@ -142,14 +138,11 @@ Task<Result<void>> DurableClock::wait_until_wanted() {
 }
 
 Result<time::Hlc> DurableClock::stamp_now() {
-    return !may_stamp_ ? not_yet() : pass_on(clock_.now(stamping_wall()));
-}
-
-Result<time::Hlc> DurableClock::receive_now(time::Hlc remote) {
-    return !may_stamp_ ? not_yet() : pass_on(clock_.receive(stamping_wall(), remote));
-}
-
-Result<time::Hlc> DurableClock::pass_on(Result<time::Hlc> stamp) {
+    if (!may_stamp_) {
+        return base::fail(Errc::kRetry,
+                          "the clock has not been compared with those of other nodes");
+    }
+    Result<time::Hlc> stamp = clock_.now(stamping_wall());
     if (!stamp && stamp.error().code == Errc::kRetry) {
         world_.mark(Mark::kHlcWaitedForCeiling);
         wanted_.wake_all();

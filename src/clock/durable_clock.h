@@ -48,15 +48,14 @@ public:
     // for stamps that were never made. keep() must be running.
     world::Task<base::Result<void>> rest();
 
-    // A stamp of our own, or one above `remote`; kRetry while the ceiling is in the way.
+    // Returns a new stamp, or kRetry while the ceiling is in the way.
     base::Result<time::Hlc> stamp_now();
-    base::Result<time::Hlc> receive_now(time::Hlc remote);
 
     // Waits until the ceiling has been raised, however long the disk takes. The wall may show
     // anything by then, so repeat any check that depended on it.
     [[nodiscard]] world::Signal::Wait ceiling_raised() { return raised_.wait(); }
 
-    // Waits for a stamp of our own. Fails with kInvalid if there will never be one.
+    // Waits for a new stamp. Fails with kInvalid if there will never be one.
     world::Task<base::Result<time::Hlc>> stamp();
 
     // Reads our two clocks at one moment. The wall is not corrected.
@@ -66,9 +65,6 @@ public:
     time::WallTime stamping_wall() { return time_at(read_clocks()); }
     [[nodiscard]] time::WallTime time_at(const time::ClockReading& reading) const;
 
-    // Call when a majority of clocks agrees with our wall, or there is no other clock.
-    void confirm_wall() { doubt_.confirmed(); }
-
     [[nodiscard]] time::Hlc last() const { return clock_.last(); }
     [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
 
@@ -77,7 +73,6 @@ private:
     void settle(time::Standing standing, time::Duration ahead);
     world::Task<void> begin();
     world::Task<bool> raise(time::Hlc ceiling);
-    base::Result<time::Hlc> pass_on(base::Result<time::Hlc> stamp);
     world::Task<base::Result<void>> wait_until_wanted();
 
     world::World& world_;

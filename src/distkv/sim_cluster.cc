@@ -59,7 +59,7 @@ Scenario cluster_scenario(const SimCluster& options) {
         .size = size_of(options),
         .length_min = options.regions > 1 ? std::chrono::minutes(2) : kSimulatedMin,
         .length_why = "a cluster to grow, and to recover after the faults",
-        .run = [options](std::uint64_t seed, sim::Trace::Lines lines) -> sim::RunReport {
+        .run = [options](std::uint64_t seed, sim::Lines lines) -> sim::RunReport {
             scenario::ClusterRun run = run_of(options, seed);
             run.story = std::move(lines);
             scenario::ClusterReport report = scenario::run_cluster(run);

@@ -38,7 +38,7 @@ public:
         events.schedule_in(20s, [this] {
             tell("Tokyo's clock jumps an hour ahead.", Tone::kBad);
             planet_->stage().fired(sim::Fault::kClockJumpForward);
-            planet_->node(kTokyo).clock().jump(planet_->stage().now(), 1h);
+            planet_->node(kTokyo).clock().jump(1h);
         });
         events.schedule_in(40s, [this] {
             tell("Virginia loses power, and every write that it has not synced.", Tone::kBad);
@@ -61,7 +61,8 @@ private:
     void watch_directory(const directory::State& state) {
         for (const auto& [node, member] : state.contents().members) {
             const std::string place = place_of(node.value);
-            tell_change(place, place + (node == kVirginia ? " founds" : " joins") + " the cluster.");
+            tell_change(place,
+                        place + (node == kVirginia ? " founds" : " joins") + " the cluster.");
         }
         const auto& [id, keyspace] = *state.contents().keyspaces.begin();
         if (keyspace.regions.empty()) {
@@ -123,17 +124,17 @@ Exit run_sim_demo(const SimDemo& options, const Output& output) {
                   "Redis clients write and read through all of them for two simulated minutes.\n\n";
     const Stopwatch stopwatch;
     Narrator narrator(output);
-    const scenario::ClusterReport report = scenario::run_cluster(
-        {.seed = options.seed,
-         .nodes = 3,
-         .calm = true,
-         .regions = scenario::three_continents(),
-         .branches = true,
-         .disasters = true,
-         .random_disasters = false,
-         .length = 2min,
-         .plan = [&](sim::Planet& planet) { narrator.plan(planet); },
-         .watch = [&](const node::Running& node) { narrator.watch(node); }});
+    const scenario::ClusterReport report =
+        scenario::run_cluster({.seed = options.seed,
+                               .nodes = 3,
+                               .calm = true,
+                               .regions = scenario::three_continents(),
+                               .branches = true,
+                               .disasters = true,
+                               .random_disasters = false,
+                               .length = 2min,
+                               .plan = [&](sim::Planet& planet) { narrator.plan(planet); },
+                               .watch = [&](const node::Running& node) { narrator.watch(node); }});
     output.out << '\n';
     print_checks(report.counts, output);
     const bool kept = report.violations.empty();

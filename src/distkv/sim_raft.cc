@@ -13,7 +13,7 @@ Scenario raft_scenario(const SimRaft& options) {
             .size = voters + (options.voters == 1 ? " voter" : " voters"),
             .length_min = kSimulatedMin,
             .length_why = "groups to recover after the faults",
-            .run = [options](std::uint64_t seed, sim::Trace::Lines lines) -> sim::RunReport {
+            .run = [options](std::uint64_t seed, sim::Lines lines) -> sim::RunReport {
                 scenario::RaftRun run{.seed = seed,
                                       .voters = options.voters,
                                       .length = options.length,

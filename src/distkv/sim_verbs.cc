@@ -41,9 +41,10 @@ void SimVerbs::add_to(CLI::App& program, Actions& actions) {
 }
 
 void SimVerbs::add_demo(CLI::App& sim, Actions& actions) {
-    CLI::App& app = add_verb(sim, "demo", "Three regions in trouble, told as it happens", help::kDemo,
-                             help::kDemoExamples);
-    add_whole(app, "--seed", demo_.seed, {})->description("Another run of the same story (default 1)");
+    CLI::App& app = add_verb(sim, "demo", "Three regions in trouble, told as it happens",
+                             help::kDemo, help::kDemoExamples);
+    add_whole(app, "--seed", demo_.seed, {})
+        ->description("Another run of the same story (default 1)");
     actions[&app] = [this](const Output& output) { return run_sim_demo(demo_, output); };
 }
 

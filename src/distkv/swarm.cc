@@ -59,7 +59,7 @@ sim::SwarmReport run_seeds(const SwarmOptions& options, const Scenario& scenario
         .jobs = std::min(options.jobs, cores()),
         .run =
             [&](std::size_t index) {
-                sim::Trace::Lines lines;
+                sim::Lines lines;
                 if (trace != nullptr) {
                     lines = [trace](std::string_view line) { *trace << line << '\n'; };
                 }

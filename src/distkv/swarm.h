@@ -39,7 +39,7 @@ struct Scenario {
     std::string length_why;  // Less is too short for ...
 
     // Runs on any thread. `lines` takes the trace, if one is written.
-    std::function<sim::RunReport(std::uint64_t seed, sim::Trace::Lines lines)> run;
+    std::function<sim::RunReport(std::uint64_t seed, sim::Lines lines)> run;
 
     std::string options;  // For the command that runs one seed again.
     std::vector<world::MarkArea> areas;

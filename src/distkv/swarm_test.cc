@@ -117,8 +117,9 @@ TEST(SimReport, AViolationNamesTheCommandThatRepeatsIt) {
     std::ostringstream err;
     EXPECT_EQ(print_summary(summary_of(options, scenario, many), {.out = out, .err = err}),
               Exit::kRefused);
-    EXPECT_NE(out.str().find("distkv sim raft --voters 5 --members-stay --seed 42 --for 90m --calm"),
-              std::string::npos)
+    EXPECT_NE(
+        out.str().find("distkv sim raft --voters 5 --members-stay --seed 42 --for 90m --calm"),
+        std::string::npos)
         << out.str();
     EXPECT_NE(out.str().find("two leaders in term 7"), std::string::npos);
     EXPECT_NE(out.str().find("and 2 more"), std::string::npos);

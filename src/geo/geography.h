@@ -47,7 +47,7 @@ struct Place {
 // All places known, in a fixed order: regions of the clouds first, then cities.
 std::span<const Place> gazetteer();
 
-// Twelve cities on all continents, as the simulated planet uses them.
+// Twelve cities on all continents, for simulated planets.
 std::span<const std::string_view> twelve_cities();
 
 // Normalises a name: "us-east" for "US_EAST".

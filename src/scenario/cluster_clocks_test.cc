@@ -23,7 +23,7 @@ void at(Planet& planet, time::Duration when, std::function<void()> what) {
 
 void jump(Planet& planet, NodeId node, time::Duration by) {
     planet.stage().fired(sim::Fault::kClockOffset);
-    planet.node(node).clock().jump(planet.stage().now(), by);
+    planet.node(node).clock().jump(by);
 }
 
 // It dies, and comes back a second later with that on its clock.

@@ -156,7 +156,8 @@ Task<void> ClusterPlanet::protect(node::Running& running) {
         if (keyspace->protection != protection_) {
             static_cast<void>(co_await running.directory.submit(
                 directory::SetProtection{kStruck, keyspace->policy_version, protection_}, budget));
-        } else if (run_.random_disasters && now() < (run_.length * 3 / 5).count() && running.world.rng().below(60) == 0) {
+        } else if (run_.random_disasters && now() < (run_.length * 3 / 5).count() &&
+                   running.world.rng().below(60) == 0) {
             directory::FailOver hasty{.at = time::Hlc::at(running.clock.stamping_wall())};
             for (const GroupId home : state.partitions_in(kStruck)) {
                 hasty.homes[home] = state.find(home)->epoch;

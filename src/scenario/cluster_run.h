@@ -30,7 +30,7 @@ struct ClusterRun {
     // Whole regions die and are cut off, instead of one node that is replaced. Needs branches.
     bool disasters = false;
     bool random_disasters = true;  // false: only `plan` causes disasters and failovers.
-    std::uint64_t database = 0;  // That clients use; their first write makes it, unless it is 0.
+    std::uint64_t database = 0;    // That clients use; their first write makes it, unless it is 0.
     // All begin with a former program, and are restarted with this one, each in its turn. One is
     // put back to the former program for a while.
     bool upgrades = false;
@@ -40,7 +40,7 @@ struct ClusterRun {
     time::Duration length = std::chrono::seconds(120);
     std::function<void(std::string_view line)> story = {};  // What nodes log.
     std::function<void(sim::Planet& planet)> plan = {};     // Adds troubles of its own.
-    std::function<void(const node::Running&)> watch = {};  // Called after each event of a node.
+    std::function<void(const node::Running&)> watch = {};   // Called after each event of a node.
 };
 
 // Small ones and large ones in turn, for swarms.

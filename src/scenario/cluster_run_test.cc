@@ -146,8 +146,7 @@ TEST(ClusterRun, AClockThatIsAheadOutrunsTheLight) {
     run.length = 120s;
     EXPECT_EQ(run_cluster(run).counts.sooner_than_light, 0U);
     run.plan = [](sim::Planet& planet) {
-        planet.stage().events.schedule_in(
-            90s, [&planet] { planet.node({3}).clock().jump(planet.stage().now(), 2s); });
+        planet.stage().events.schedule_in(90s, [&planet] { planet.node({3}).clock().jump(2s); });
     };
     const ClusterReport report = run_cluster(run);
     EXPECT_EQ(lines(report.violations), "");

@@ -137,9 +137,8 @@ TEST(FailoverLong, ASuccessorWithAWrongClockStampsByTheRightTime) {
         Ledger ledger({1}, [] { return 0; });
         Protected planet(1, Acknowledge::kSemiSync, 12s);
         const auto write = [&](ThreeNodes&) { planet.spawn(3, ledger.write(*planet.running(3))); };
-        planet.at(kStruckAt - 2s, [off](ThreeNodes& its) {
-            its.planet().node({2}).clock().jump(its.planet().stage().now(), off);
-        });
+        planet.at(kStruckAt - 2s,
+                  [off](ThreeNodes& its) { its.planet().node({2}).clock().jump(off); });
         planet.at(kStruckAt - 1s, write);
         planet.at(kStruckAt, [](ThreeNodes& its) { its.planet().node({1}).crash(); });
         planet.at(kStruckAt + 9s, write);

@@ -41,7 +41,6 @@ RaftReport run_raft(const RaftRun& run) {
                         .clock_error_max = 50ms},
                        [&cluster](world::World& world) { return cluster.run_node(world); });
     cluster.settle_on(planet);
-    planet.stage().trace.print_to(run.trace_lines);
     cut_a_link_for_ever(planet, base::Rng(run.seed).fork("link"));
     if (run.arrange) {
         run.arrange(planet);

@@ -20,7 +20,6 @@ struct RaftRun {
     time::Duration length = std::chrono::seconds(60);
     std::optional<sim::Weather> weather = std::nullopt;  // Drawn from the seed when not given.
     bool members_change = true;
-    sim::Trace::Lines trace_lines = {};
     // Every message and every change of a replica's state, a JSON object a line.
     std::function<void(std::string_view line)> story = {};
     // Schedules what this run is about, beside what the weather brings.

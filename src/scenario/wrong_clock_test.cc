@@ -19,7 +19,7 @@ sim::Clock& wrong_clock(ThreeNodes& cluster) {
 }
 
 void jump_an_hour(ThreeNodes& cluster) {
-    wrong_clock(cluster).jump(cluster.planet().stage().now(), 1h);
+    wrong_clock(cluster).jump(1h);
 }
 
 void freeze(ThreeNodes& cluster) {

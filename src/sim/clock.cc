@@ -1,7 +1,5 @@
 #include "sim/clock.h"
 
-#include <algorithm>
-
 #include "base/check.h"
 
 namespace distkv::sim {
@@ -40,17 +38,7 @@ TrueTime Clock::when_mono(time::MonoTime reading) const {
     return TrueTime(time::Duration(guess));
 }
 
-time::WallTime Clock::latest_shown(TrueTime at) const {
-    return std::max(latest_before_step_, wall(at));
-}
-
-void Clock::stepping(TrueTime at) {
-    latest_before_step_ = latest_shown(at);
-    last_step_ = at;
-}
-
-void Clock::jump(TrueTime at, time::Duration by) {
-    stepping(at);
+void Clock::jump(time::Duration by) {
     if (frozen_at_) {
         *frozen_at_ += by;
     } else {
@@ -60,14 +48,12 @@ void Clock::jump(TrueTime at, time::Duration by) {
 
 void Clock::freeze(TrueTime at) {
     if (!frozen_at_) {
-        stepping(at);
         frozen_at_ = wall(at);
     }
 }
 
 void Clock::thaw(TrueTime at) {
     if (frozen_at_) {
-        stepping(at);
         offset_ = *frozen_at_ - true_wall(TrueTime{}) - oscillator(at);
         frozen_at_.reset();
     }
@@ -75,15 +61,11 @@ void Clock::thaw(TrueTime at) {
 
 void Clock::correct(TrueTime at) {
     thaw(at);
-    jump(at, -error(at));
+    jump(-error(at));
 }
 
 void Clock::reboot(TrueTime at) {
     options_.mono_at_start = -oscillator(at);
-}
-
-std::optional<TrueTime> Clock::last_step(TrueTime now) const {
-    return frozen_at_ ? now : last_step_;
 }
 
 }  // namespace distkv::sim

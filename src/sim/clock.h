@@ -29,30 +29,19 @@ public:
     // How far the wall clock is ahead of the truth.
     [[nodiscard]] time::Duration error(TrueTime at) const { return wall(at) - true_wall(at); }
 
-    // The latest time that the wall clock has ever shown.
-    [[nodiscard]] time::WallTime latest_shown(TrueTime at) const;
-
-    void jump(TrueTime at, time::Duration by);
+    void jump(time::Duration by);
     void freeze(TrueTime at);
     void thaw(TrueTime at);  // Goes on from where it stood.
     void correct(TrueTime at);
     void reboot(TrueTime at);  // The monotonic clock starts again; the wall clock has a battery.
-    [[nodiscard]] bool ever_stepped() const { return last_step_.has_value(); }
     [[nodiscard]] bool frozen() const { return frozen_at_.has_value(); }
-
-    // The last time at which the wall clock moved against the oscillator; while it is frozen it
-    // does so all the time.
-    [[nodiscard]] std::optional<TrueTime> last_step(TrueTime now) const;
 
 private:
     [[nodiscard]] time::Duration oscillator(TrueTime at) const;  // Elapsed time by this clock.
-    void stepping(TrueTime at);
 
     Options options_;
     time::Duration offset_;
     std::optional<time::WallTime> frozen_at_;
-    std::optional<TrueTime> last_step_;
-    time::WallTime latest_before_step_ = time::WallTime::min();
 };
 
 }  // namespace distkv::sim

@@ -31,12 +31,8 @@ TEST(Clock, DriftOffsetAndJumps) {
     Clock clock({.drift_ppb = 50'000, .offset = 3s});
     EXPECT_EQ(clock.error(after(0s)), 3s);
     EXPECT_EQ(clock.error(after(1000s)), 3s + 50ms);
-    EXPECT_FALSE(clock.last_step(after(1000s)).has_value());
-    clock.jump(after(1000s), -5s);
+    clock.jump(-5s);
     EXPECT_EQ(clock.error(after(1000s)), -2s + 50ms);
-    EXPECT_EQ(clock.last_step(after(2000s)), after(1000s));
-    EXPECT_EQ(clock.latest_shown(after(1001s)), true_wall(after(1000s)) + 3s + 50ms)
-        << "what it showed before the jump counts";
     clock.correct(after(2000s));
     EXPECT_EQ(clock.error(after(2000s)), 0s);
 }
@@ -54,7 +50,6 @@ TEST(Clock, ARebootStartsTheMonotonicClockAgain) {
     clock.reboot(after(10s));
     EXPECT_EQ(clock.mono(after(10s)), time::MonoTime{});
     EXPECT_EQ(clock.wall(after(10s)), wall);
-    EXPECT_FALSE(clock.ever_stepped());
     EXPECT_EQ(clock.when_mono(clock.mono(after(20s))), after(20s));
 }
 
@@ -64,7 +59,6 @@ TEST(Clock, FrozenItStandsAndThawedItGoesOnFromThere) {
     EXPECT_TRUE(clock.frozen());
     EXPECT_EQ(clock.wall(after(25s)), clock.wall(after(10s)));
     EXPECT_EQ(clock.mono(after(25s)) - clock.mono(after(10s)), 15s) << "the oscillator runs on";
-    EXPECT_EQ(clock.last_step(after(25s)), after(25s)) << "it steps all the time";
     clock.thaw(after(30s));
     EXPECT_EQ(clock.error(after(30s)), -20s);
     EXPECT_EQ(clock.error(after(40s)), -20s);

@@ -192,7 +192,6 @@ bool DiskImage::flip_bit(const std::string& directory) {
         }
     }
     stage_.fired(Fault::kDiskBitFlip);
-    ++bits_flipped_;
     return true;
 }
 

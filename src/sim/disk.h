@@ -35,7 +35,6 @@ public:
     bool flip_bit(const std::string& directory = {});  // An empty `directory` means any.
 
     [[nodiscard]] base::NodeId node() const { return node_; }
-    [[nodiscard]] std::uint64_t bits_flipped() const { return bits_flipped_; }
 
 private:
     friend class Disk;
@@ -77,7 +76,6 @@ private:
     std::vector<NameChange> unsynced_names_;  // In order, like the journal of a file system.
     std::uint64_t name_changes_ = 0;          // The total so far.
     bool full_ = false;
-    std::uint64_t bits_flipped_ = 0;
     std::function<void()> on_next_write_;
 };
 

@@ -224,7 +224,7 @@ void Nemesis::set_wrong(Node& victim) {
         return;
     }
     note(Fault::kClockOffset, victim);
-    victim.clock().jump(stage_.now(), stage_.rng.chance(500'000) ? a_jump() : -a_jump());
+    victim.clock().jump(stage_.rng.chance(500'000) ? a_jump() : -a_jump());
 }
 
 void Nemesis::jump_forward(Node& victim) {
@@ -232,7 +232,7 @@ void Nemesis::jump_forward(Node& victim) {
         return;
     }
     note(Fault::kClockJumpForward, victim);
-    victim.clock().jump(stage_.now(), a_jump());
+    victim.clock().jump(a_jump());
 }
 
 void Nemesis::jump_back(Node& victim) {
@@ -240,7 +240,7 @@ void Nemesis::jump_back(Node& victim) {
         return;
     }
     note(Fault::kClockJumpBack, victim);
-    victim.clock().jump(stage_.now(), -a_jump());
+    victim.clock().jump(-a_jump());
 }
 
 void Nemesis::freeze(Node& victim) {

@@ -25,7 +25,7 @@ struct Stage {
     bool peers_are_strangers = false;    // Peers must be introduced first, as with sockets.
     std::set<base::NodeId> good_clocks;  // Their walls never err.
     base::NodeId ran_last;               // The node whose program ran last; a checker may reset it.
-    Trace::Lines diary;  // Receives the nodes' log lines with their time; may be empty.
+    Lines diary;  // Receives the nodes' log lines with their time; may be empty.
 
     [[nodiscard]] TrueTime now() const { return events.now(); }
 

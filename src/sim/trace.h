@@ -13,6 +13,7 @@
 
 namespace distkv::sim {
 
+// The numbers enter the hash: changing one changes the hash of every seed.
 enum class TraceKind : std::uint8_t {
     kSend = 1,
     kDeliver,
@@ -22,18 +23,16 @@ enum class TraceKind : std::uint8_t {
     kStart,
     kCrash,
     kFault,
-    kObserved,
-    kStreamArrives,
+    kStreamArrives = 10,
     kStreamAnswers,
     kStreamBreaks,
 };
 
+// Receives what a run tells, one line at a time.
+using Lines = std::function<void(std::string_view line)>;
+
 class Trace {
 public:
-    // Receives one line per event, for finding out why two runs differ.
-    using Lines = std::function<void(std::string_view line)>;
-    void print_to(Lines lines) { lines_ = std::move(lines); }
-
     void add(TrueTime at, TraceKind kind, base::NodeId node, std::uint64_t detail,
              base::ByteView payload = {});
 
@@ -41,7 +40,6 @@ public:
 
 private:
     std::uint64_t hash_ = 0;
-    Lines lines_;
 };
 
 std::string hash_text(std::uint64_t hash);  // Sixteen hexadecimal digits.

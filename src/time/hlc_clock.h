@@ -17,9 +17,9 @@
 // A wall beyond the ceiling (the disk is slow, or the wall jumped) does not stop stamping: stamps
 // are taken from just under the ceiling and count up. Only when none is left is the answer kRetry.
 // A wall that was ahead once leaves the clock ahead for good: stamps then count up until true time
-// has caught up. So an owner that doubts its own wall (ClockWatch, the clock judge) must not hand
+// has caught up. So an owner that doubts its own wall (ClockWatch, WallDoubt) must not hand
 // it in, and must not make a ceiling from it durable.
-// The skew guard, not this clock, judges whether a remote stamp is believable, before receive().
+// receive() believes any stamp; its caller must apply the limits of skew_guard.h first.
 #pragma once
 
 #include <algorithm>

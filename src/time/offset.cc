@@ -45,13 +45,6 @@ void OffsetBounds::take_lead(const ClockReading& reading) {
         ++counts_.overtaken;
         return;
     }
-    if (newest_) {
-        const Duration moved = saturating_sub(lead_of(reading), lead_of(*newest_));
-        const Duration drifted = over(options_.wall_drift, distance(newest_->mono, reading.mono));
-        if (std::chrono::abs(moved) > drifted + newest_->apart + reading.apart) {
-            ++counts_.steps;
-        }
-    }
     if (newest_ && MUTANT(offset_keeps_first_lead)) {
         return;
     }

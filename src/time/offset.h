@@ -82,7 +82,6 @@ struct OffsetCounts {
     std::uint64_t overtaken = 0;       // Older than one already seen; its lead was not taken.
     std::uint64_t impossible = 0;      // Implausible readings, or an echo of what was not sent.
     std::uint64_t contradictions = 0;  // Sides that exclude each other.
-    std::uint64_t steps = 0;           // Times that the peer's wall was seen to have stepped.
 };
 
 // The bounds for one incarnation of one peer. Lives no longer than our monotonic clock.

@@ -55,7 +55,6 @@ TEST(OffsetBounds, OneMessageTellsThatThePeersWallJumped) {
     const auto offset = bounds.at(reading(11s + 30ms, 1001s + 30ms)).value();
     EXPECT_EQ(offset.low, 1010s - 10ms);
     EXPECT_EQ(offset.width(), 20ms);
-    EXPECT_EQ(bounds.counts().steps, 1U);
 }
 
 TEST(OffsetBounds, AFrozenWallIsFollowedToItsNewestReading) {

@@ -1,54 +1,24 @@
-// The two limits on how far ahead of our own wall clock a remote stamp may be.
+// The two limits on how far another node's clock may be from ours.
 //
-//   own wall        + lease limit             + refusal limit
+//   own time        + lease limit             + refusal limit
 //   ----|------------------|--------------------------|---------------->
-//       accepted           accepted, but the pair     refused: an error that names the offender
-//                          has lost its promises
-//                          about wall time
+//       the clock          it is named as off, but    its stamps are refused, with an
+//       is right           its stamps are accepted    error that names the node
 //
-// The guard keeps no state, so a refused stamp cannot contaminate anything. Ask it before
-// HlcClock::receive(). It applies where stamps enter a node and where they are made, never to log
-// entries: those were judged once, and every replica must apply the same ones.
+// The guard (control/peer_clocks.h) applies them where a stamp would bind others: to the id of a
+// request and to the ceiling that a leader asks for. It never applies to log entries, because every
+// replica must apply the same ones.
 //
-// Stamps in the past are never refused. They cannot push our clock (receive() takes the maximum),
-// an honest message may be old by any queue or partition, and a slow clock hurts only its owner:
-// it is named by the clock judge, and its writes are lifted above what they answer by receive().
+// Stamps in the past are never refused. An honest message may be old by any queue or partition.
 #pragma once
 
-#include <cstdint>
-
-#include "base/id.h"
-#include "base/result.h"
-#include "time/hlc.h"
+#include "time/instant.h"
 
 namespace distkv::time {
 
 struct SkewLimits {
     Duration refusal = 60s;
     Duration lease = 500ms;
-};
-
-enum class SkewVerdict : std::uint8_t {
-    kAccept,
-    // Data keeps flowing; leases and timestamp-ordered promises between the two are off.
-    kLeaseLost,
-};
-
-class SkewGuard {
-public:
-    // Requires 0 <= lease <= refusal. Call validate() first on limits from a configuration.
-    explicit SkewGuard(SkewLimits limits = {});
-
-    static base::Result<void> validate(SkewLimits limits);
-
-    // Judges a stamp of `from` that arrived when our wall showed `own`. kInvalid means refused.
-    [[nodiscard]] base::Result<SkewVerdict> judge(WallTime own, Hlc remote,
-                                                  base::NodeId from) const;
-
-    [[nodiscard]] const SkewLimits& limits() const { return limits_; }
-
-private:
-    SkewLimits limits_;
 };
 
 }  // namespace distkv::time

@@ -17,15 +17,9 @@ namespace distkv::world {
     X(kHlcWaitedForCeiling, kClocks, "a stamp had to wait until its ceiling was durable")        \
     X(kHlcCeilingWriteFailed, kClocks, "the disk refused a new ceiling")                         \
     X(kHlcRestartAboveWall, kClocks, "a restarted clock began above its own wall clock")         \
-    X(kStampRefused, kClocks, "a stamp beyond the refusal limit was turned away")                \
-    X(kLeaseLimitPassed, kClocks, "a stamp beyond the lease limit was taken, promises dropped")  \
     X(kWallJumpSeen, kClocks, "a node noticed that its own wall clock had jumped")               \
     X(kWallDoubted, kClocks, "a leap of the own wall clock was not stamped with at once")        \
-    X(kPeerWallStepped, kClocks,                                                                 \
-      "a peer's wall was seen to have stepped against its own oscillator")                       \
     X(kClockNamed, kClocks, "a clock was named as off")                                          \
-    X(kVerdictUndetermined, kClocks, "no majority of clocks agreed")                             \
-    X(kFasterThanLight, kClocks, "a message arrived sooner than light allows")                   \
     X(kOutboxFull, kNetwork, "a frame was not sent because the peer's outbox was full")          \
     X(kFrameMalformed, kNetwork, "a frame could not be decoded")                                 \
     X(kStaleIncarnation, kClocks, "a frame from before a peer's restart arrived after it")       \

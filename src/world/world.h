@@ -10,7 +10,6 @@
 #include "base/rng.h"
 #include "time/instant.h"
 #include "world/disk.h"
-#include "world/locals.h"
 #include "world/marks.h"
 #include "world/network.h"
 #include "world/reactors.h"
@@ -55,7 +54,6 @@ public:
     [[nodiscard]] const base::Log& log() const { return log_; }
     [[nodiscard]] Scheduler& scheduler() { return scheduler_; }
     [[nodiscard]] PendingCalls& pending_calls() { return pending_calls_; }
-    [[nodiscard]] Locals& locals() { return locals_; }
 
     struct Sleep {
         Scheduler& scheduler;
@@ -92,7 +90,6 @@ private:
     base::Log log_;
     Scheduler scheduler_;
     PendingCalls pending_calls_;
-    Locals locals_;
     Signal stop_signal_;
     bool stopping_ = false;
     MarkCounts marks_{};
