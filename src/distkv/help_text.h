@@ -10,7 +10,7 @@ inline constexpr std::string_view kProgram =
 inline constexpr std::string_view kProgramExamples =
     R"(Try:
   distkv dev                                   three regions here, to play with
-  distkv sim demo                              three regions in trouble, told in a second
+  distkv sim demo                              three regions in trouble, told in a few seconds
   distkv physics us-east eu-west asia-pac      what distance costs, and the timeouts it asks for
   distkv clock                                 what time it is, and how surely
   distkv help sim cluster                      more about one verb)";

@@ -41,7 +41,7 @@ public:
             planet_->node(kTokyo).clock().jump(1h);
         });
         events.schedule_in(40s, [this] {
-            tell("Virginia loses power, and every write that it has not synced.", Tone::kBad);
+            tell("Virginia loses power.", Tone::kBad);
             planet_->node(kVirginia).crash();
         });
         events.schedule(planet.heals_at(), [this] {
@@ -108,12 +108,15 @@ private:
 
 void print_checks(const scenario::ClusterCounts& counts, const Output& output) {
     Table table({{"the checkers saw", Align::kRight}, {"what"}});
-    table.row({grouped(counts.operations_judged), "operations, checked for linearizability"});
-    table.row({grouped(counts.levels_judged), "answers to clients who travel between regions"});
+    if (counts.lossy_failovers == 0) {  // Else writes may vanish, as the keyspace allows.
+        table.row({grouped(counts.operations_judged), "operations, checked for linearizability"});
+        table.row({grouped(counts.levels_judged), "answers to clients who travel between regions"});
+    }
     table.row({grouped(counts.writes_read_back), "writes that were read back at the end"});
     table.row({grouped(counts.writes_lost), "of those were acknowledged, and lost"});
     table.row({grouped(counts.orphans), "writes that the old home listed as orphans"});
-    table.row({grouped(counts.sooner_than_light), "answers that seemed faster than light"});
+    table.row(
+        {grouped(counts.sooner_than_light), "answers that Tokyo's clock made faster than light"});
     table.print(output.out, output.out_colours);
 }
 

@@ -122,7 +122,8 @@ Task<void> ClusterPlanet::open_regions(node::Running& running) {
         }
         if (keyspace->regions.size() >= wanted) {
             // Later its home goes round the Earth, as far as it comes.
-            const bool may_move = !run_.disasters || running.world.node() == NodeId{2};
+            const bool may_move =
+                !run_.disasters || (run_.random_disasters && running.world.node() == NodeId{2});
             if (may_move && now() > moves && now() < (run_.length * 3 / 5).count()) {
                 moves = now() + rng.between(time::Duration(1s).count(), (run_.length / 5).count());
                 std::vector<directory::RegionId> regions = keyspace->regions;

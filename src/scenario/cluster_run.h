@@ -29,7 +29,7 @@ struct ClusterRun {
     bool branches = false;
     // Whole regions die and are cut off, instead of one node that is replaced. Needs branches.
     bool disasters = false;
-    bool random_disasters = true;  // false: only `plan` causes disasters and failovers.
+    bool random_disasters = true;  // false: only `plan` makes a home fail or move.
     std::uint64_t database = 0;    // That clients use; their first write makes it, unless it is 0.
     // All begin with a former program, and are restarted with this one, each in its turn. One is
     // put back to the former program for a while.
