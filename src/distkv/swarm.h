@@ -34,12 +34,12 @@ inline constexpr std::size_t kJobsMax = 256;  // At most one job per core is use
 
 struct Scenario {
     std::string name;
-    std::string size;  // "12 nodes"
+    std::string size;  // "5 nodes"
     time::Duration length_min{};
     std::string length_why;  // Less is too short for ...
 
     // Runs on any thread. `lines` takes the trace, if one is written.
-    std::function<sim::RunReport(std::uint64_t seed, sim::Trace::Lines lines)> run;
+    std::function<sim::RunReport(std::uint64_t seed, sim::Lines lines)> run;
 
     std::string options;  // For the command that runs one seed again.
     std::vector<world::MarkArea> areas;
