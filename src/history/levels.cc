@@ -20,7 +20,7 @@ void learn(Counts& known, const Counts& more) {
     }
 }
 
-// The four guarantees of a session; each asks for a least count of each counter.
+// The four guarantees of a session. Each sets a minimum for each counter.
 enum class Guarantee : std::uint8_t {
     kReadYourWrites,
     kMonotonicReads,
@@ -31,7 +31,7 @@ constexpr std::string_view kNames[] = {"read your writes", "monotonic reads", "m
                                        "writes follow reads"};
 struct Known {
     Counts by[std::size(kNames)];
-    Counts writes_of;  // Up to this count, the writers' knowledge has been learnt.
+    Counts writes_of;  // The session has learnt what the writers up to this count knew.
     Counts& operator[](Guarantee guarantee) { return by[static_cast<std::size_t>(guarantee)]; }
 };
 

@@ -31,7 +31,7 @@ Visit add(std::int64_t at, std::uint64_t session, std::uint64_t key, std::uint64
 struct Case {
     std::string_view name;
     std::vector<Visit> visits;
-    std::string_view expected;  // What is broken: the first words of the only line.
+    std::string_view expected;  // The broken promise, which starts the only line.
 };
 std::vector<Case> of_sessions() {
     return {

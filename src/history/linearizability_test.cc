@@ -83,7 +83,7 @@ TEST(Linearizability, KeysAreJudgedAlone) {
     EXPECT_EQ(check_linearizable(history).answer, Answer::kLinearizable);
 }
 
-// A history that a real register gave, with calls and returns around the moments at which it did.
+// Returns a history of a real register. Each call and return lies around the operation's moment.
 std::vector<Op> random_history(base::Rng& rng, std::size_t count, std::uint64_t values) {
     std::vector<Op> history;
     Value state;
@@ -130,7 +130,7 @@ TEST(Linearizability, WhatARegisterGaveIsAccepted) {
     }
 }
 
-// Every order, every choice of which unknown operations took place: for a few operations only.
+// Tries every order, and every subset of the unknown operations. Use it for a few operations only.
 bool some_order_explains(const std::vector<Op>& ops) {
     std::vector<std::size_t> order(ops.size());
     std::iota(order.begin(), order.end(), 0);
@@ -180,7 +180,7 @@ int disagreements(int histories) {
     int violated = 0;
     for (int i = 0; i < histories; ++i) {
         std::vector<Op> ops = random_history(rng, 1 + rng.below(6), 2);
-        for (Op& op : ops) {  // Perhaps no longer what a register gives.
+        for (Op& op : ops) {  // This may make the history invalid.
             if (rng.chance(300'000)) {
                 op.kind == OpKind::kRead ? op.read = Value(rng.below(2))
                                          : op.to = Value(rng.below(2));

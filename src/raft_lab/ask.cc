@@ -1,4 +1,4 @@
-// What time, clients and owners ask of a core.
+// The verbs for the passing of time, and for what clients and a core's owner ask of it.
 #include <algorithm>
 
 #include "raft_lab/lab.h"
@@ -7,7 +7,7 @@ namespace distkv::raft_lab {
 
 using raft::ReplicaId;
 
-// Time passes for everybody; those that are named look at the clock.
+// Time advances for all cores, but only the named ones get a tick.
 Lab::Done Lab::tick(Words& words) {
     std::vector<ReplicaId> who;
     if (words.take("all")) {
@@ -32,7 +32,7 @@ Lab::Done Lab::tick(Words& words) {
     return {};
 }
 
-// Time passes, and nobody looks at the clock.
+// Time advances, and no core gets a tick.
 Lab::Done Lab::wait(Words& words) {
     const std::uint64_t times = TRY(words.number("how many ticks", {1, kTicksMax}));
     TRY(words.end());
@@ -40,7 +40,7 @@ Lab::Done Lab::wait(Words& words) {
     return {};
 }
 
-// Time passes for everybody, and no message takes longer than a tick.
+// Ticks all cores, and delivers all messages after each tick.
 Lab::Done Lab::run_for(Words& words) {
     const std::uint64_t times = TRY(words.number("how many ticks", {1, kTicksMax}));
     TRY(words.end());
@@ -64,8 +64,8 @@ Lab::Done Lab::campaign(Words& words) {
     return {};
 }
 
-// Makes it the leader if nothing stands against it: campaigns, and delivers what elections say.
-// What it says as a leader waits.
+// The core campaigns, and the lab delivers the election messages. The messages that the core then
+// sends as leader stay queued.
 Lab::Done Lab::elect(Words& words) {
     ReplicaId id;
     const Replica& replica = *TRY(next_up(words, id));
@@ -104,7 +104,7 @@ Lab::Done Lab::transfer(Words& words) {
     return {};
 }
 
-// Of stamps as plain numbers: the lab has no calendar.
+// Stamps are plain numbers here, because the lab has no wall clock.
 Lab::Done Lab::ceiling(Words& words) {
     ReplicaId id;
     static_cast<void>(TRY(next_up(words, id)));
@@ -141,7 +141,7 @@ Lab::Done Lab::wake(Words& words) {
     return {};
 }
 
-// Their nodes have just talked, and the second has promised the first a lease.
+// Acts as if the two nodes had just talked, and the second had promised the first a lease.
 Lab::Done Lab::contact(Words& words) {
     ReplicaId leader;
     static_cast<void>(TRY(next_up(words, leader)));

@@ -1,4 +1,4 @@
-// Storage that holds its answers, crashes, and damage.
+// The verbs for delayed storage, crashes and disk damage.
 #include <algorithm>
 
 #include "raft_lab/lab.h"
@@ -15,7 +15,7 @@ Lab::Done Lab::hold(Words& words) {
     return {};
 }
 
-// The oldest of what is held becomes durable; without a count, all that is held now.
+// Makes the oldest COUNT held writes durable. The default is all that are held now.
 Lab::Done Lab::persist(Words& words) {
     ReplicaId id;
     Replica& replica = *TRY(next_up(words, id));
@@ -34,7 +34,7 @@ Lab::Done Lab::persist(Words& words) {
     return {};
 }
 
-// All that is held never happened.
+// Storage refuses all held writes. None of them happens.
 Lab::Done Lab::refuse(Words& words) {
     ReplicaId id;
     Replica& replica = *TRY(next_up(words, id));
@@ -61,7 +61,7 @@ Lab::Done Lab::release(Words& words) {
     return {};
 }
 
-// An answer that the storage gave before, once more.
+// Repeats an earlier answer of the storage.
 Lab::Done Lab::again(Words& words) {
     ReplicaId id;
     Replica& replica = *TRY(next_up(words, id));
@@ -88,7 +88,7 @@ Lab::Done Lab::hold_apply(Words& words) {
     return {};
 }
 
-// What has been handed out by now.
+// Applies the entries that the core has handed out so far.
 Lab::Done Lab::apply(Words& words) {
     ReplicaId id;
     static_cast<void>(TRY(next_up(words, id)));
@@ -98,7 +98,7 @@ Lab::Done Lab::apply(Words& words) {
     return {};
 }
 
-// Of what the storage holds, the first so many writes are there afterwards all the same.
+// The first WRITES held writes survive the crash. The others are lost.
 Lab::Done Lab::crash(Words& words) {
     ReplicaId id;
     Replica& replica = *TRY(next_up(words, id));
@@ -164,7 +164,7 @@ Lab::Done Lab::compact(Words& words) {
     return {};
 }
 
-// While it is down, the disk loses entries FIRST to LAST, and knows it.
+// The disk of a stopped core loses the entries FIRST to LAST. The core is told when it restarts.
 Lab::Done Lab::damage(Words& words) {
     const ReplicaId id = TRY(words.id());
     Replica& replica = *TRY(known(id));

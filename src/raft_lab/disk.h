@@ -1,5 +1,5 @@
-// What one replica's storage holds, and the writes that it has not answered. It is honest: what it
-// has answered survives every crash, what it has not is gone (or there, when a crash kept it).
+// One replica's storage: its durable state, and the writes that it has not acknowledged yet. An
+// acknowledged write survives every crash. A crash may keep or lose the others.
 #pragma once
 
 #include <cstdint>
@@ -14,25 +14,25 @@ namespace distkv::raft_lab {
 
 struct Disk {
     raft::HardState hard_state;
-    raft::SnapshotMeta base;           // The state machine as of its last flush; the log's cut.
-    std::vector<raft::Entry> entries;  // Behind base.at.
+    raft::SnapshotMeta base;           // The state as of the last flush. The log is cut there.
+    std::vector<raft::Entry> entries;  // The entries after base.at.
     std::deque<raft::Persist> under_way;
     std::vector<raft::Persisted> answered;      // Since the replica started.
-    std::optional<raft::Start::Damage> damage;  // Told at every start, until it is written over.
+    std::optional<raft::Start::Damage> damage;  // Reported at each start until it is overwritten.
 
     [[nodiscard]] std::uint64_t last() const { return base.at.index + entries.size(); }
     [[nodiscard]] const raft::Entry& at(std::uint64_t index) const {
         return entries[static_cast<std::size_t>(index - base.at.index - 1)];
     }
 
-    // Makes the oldest write durable. The answer to it.
+    // Makes the oldest write durable, and returns its acknowledgement.
     raft::Persisted write_oldest();
 
-    // What a replica finds when it starts. What stands behind the damage is given up: the core
-    // takes it in again with what was lost.
+    // Returns what a replica finds when it starts. Entries after the damage are dropped. The core
+    // receives them again, together with the lost ones.
     raft::Start start();
 
-    // Entries for a core that no longer has them in memory; kNotFound when they are cut away.
+    // Reads entries that a core no longer has in memory. Returns kNotFound if they were cut away.
     [[nodiscard]] base::Result<std::vector<raft::Entry>> fetch(const raft::Fetch& what) const;
 };
 

@@ -1,4 +1,4 @@
-// Who is there: how a group begins, and how its membership changes.
+// The verbs that configure a group, start it and change its membership.
 #include <algorithm>
 #include <array>
 
@@ -19,7 +19,7 @@ bool named(std::span<const std::string_view> keywords, std::string_view word) {
     return std::ranges::find(keywords, word) != keywords.end();
 }
 
-// The members that stand before the next keyword.
+// Parses members up to the next keyword.
 Result<std::vector<Member>> members(Words& words, std::span<const std::string_view> keywords) {
     std::vector<Member> members;
     while (!words.done() && !named(keywords, words.peek())) {
@@ -140,7 +140,7 @@ Lab::Done Lab::voters(Words& words) {
     return begin(membership);
 }
 
-// NAME VALUE, before there are cores.
+// `set NAME VALUE` is allowed only before the cores start.
 Lab::Done Lab::set(Words& words) {
     if (!replicas_.empty()) {
         return wrong("the cores have started already", "'set' above the line that starts them");
@@ -183,7 +183,7 @@ Lab::Done Lab::set(Words& words) {
     return wrong(in_quotes(name) + " is nothing that can be set", "one of " + known);
 }
 
-// Cores that the change adds start at once, empty, when the leader has accepted it.
+// New cores start with an empty log as soon as the leader accepts the change.
 Lab::Done Lab::change(Words& words) {
     constexpr std::array<std::string_view, 7> kKeywords = {
         "add", "add-learner", "remove", "regions-min", "joint", "stay", "leave"};

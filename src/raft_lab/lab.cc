@@ -35,7 +35,7 @@ bool Lab::says_nothing(std::string_view line) {
     return words.done() || words.peek().starts_with('#');
 }
 
-// ---- Who is meant -----------------------------------------------------------------------------
+// ---- Finding a replica ------------------------------------------------------------------------
 
 std::string Lab::names() const {
     std::string names;
@@ -108,7 +108,7 @@ void Lab::drain(ReplicaId id) {
     }
 }
 
-// ---- What it wants ----------------------------------------------------------------------------
+// ---- Effects ----------------------------------------------------------------------------------
 
 void Lab::obey(ReplicaId id, raft::Effects effects) {
     Replica& replica = replicas_.at(id);
@@ -177,7 +177,7 @@ void Lab::apply_waiting(ReplicaId id) {
     finish_reads(id);
 }
 
-// What has been applied is sent as a whole.
+// Sends the applied state in one message.
 void Lab::send_snapshot(ReplicaId from, ReplicaId to) {
     Replica& replica = replicas_.at(from);
     const raft::Core& core = *replica.core;

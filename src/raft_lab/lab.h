@@ -1,9 +1,10 @@
-// A group of raft::Core's on a bench: nothing happens but what a line of text asks for, and the
-// same lines always give the same run. The lab is each core's owner (its storage, its state
-// machine, its network); docs/raft-replay.md explains the language.
+// A test bench for a group of raft::Core objects, driven by lines of text. Nothing happens unless a
+// line asks for it, so the same lines always give the same run. The lab provides each core's
+// storage, state machine and network. docs/raft-replay.md explains the language.
 //
-// Time is one for all cores and moves by `tick` alone. Storage answers and applying happen at once,
-// unless they are held. Messages wait until they are delivered, or dropped.
+// All cores share one clock, which only `tick`, `wait` and `run` advance. Storage answers at once
+// and entries are applied at once, unless a line holds them. Messages wait until a line delivers or
+// drops them.
 #pragma once
 
 #include <cstdint>
@@ -27,14 +28,14 @@
 namespace distkv::raft_lab {
 
 inline constexpr std::size_t kLineBytesMax = 4096;
-// What one line may cost. More letters under way than this, and the lab asks to have some of them
-// delivered; more deliveries in one line, and it gives up.
+// These bound the work of one line. The line fails if it leaves more messages queued, or needs more
+// deliveries.
 inline constexpr std::size_t kLettersMax = 5000;
 inline constexpr std::size_t kDeliveriesMax = 10'000;
 inline constexpr std::uint64_t kTicksMax = 1000;
 inline constexpr time::Duration kTick = std::chrono::milliseconds(10);
 
-// What was last told about a core, so that only what has changed is told again.
+// The state of a core as the trace last showed it. The trace shows only changes.
 struct Told {
     raft::Role role = raft::Role::kFollower;
     std::uint64_t term = 0;
@@ -50,13 +51,13 @@ struct Told {
 };
 
 struct Reading {
-    std::optional<std::uint64_t> index;      // To be applied first, when that is known.
-    std::optional<raft::QuorumRead> quorum;  // Of a read that asks no leader.
+    std::optional<std::uint64_t> index;      // The index to apply before answering, once known.
+    std::optional<raft::QuorumRead> quorum;  // Only for a read that asks no leader.
 };
 
 struct Replica {
     Disk disk;
-    std::optional<raft::Core> core;  // None: it is down.
+    std::optional<raft::Core> core;  // nullopt while the replica is down.
     bool lost_disk = false;
     bool holds_storage = false;
     bool holds_apply = false;
@@ -70,16 +71,16 @@ class Lab {
 public:
     Lab();
 
-    // Does what one line says. The error says what was wrong and what would be right.
+    // Runs one line. An error says what was wrong and what would be right.
     base::Result<void> run(std::string_view line);
 
-    // What happened since it was last asked, a line each.
+    // Returns what has happened since the last call, one event per line.
     std::vector<std::string> take_trace();
 
-    // One JSON object per core: raft::to_json(), or {"id":2,"role":"down"}.
+    // Returns one JSON object per core: raft::to_json(), or {"id":2,"role":"down"}.
     [[nodiscard]] std::vector<std::string> describe() const;
 
-    // Blank, or nothing but a comment.
+    // Returns whether the line is blank or only a comment.
     static bool says_nothing(std::string_view line);
 
     static std::vector<std::string_view> verb_names();
@@ -89,7 +90,7 @@ private:
     struct Verb;
     static std::span<const Verb> verbs();
 
-    // lab.cc: what a core wants, and gets
+    // lab.cc: runs the cores and carries out their effects
     void start(raft::ReplicaId id, const raft::Membership& membership);
     void boot(raft::ReplicaId id);
     void step(raft::ReplicaId id, raft::Input input);
@@ -104,7 +105,7 @@ private:
     base::Result<Replica*> next_up(Words& words, raft::ReplicaId& id);
     [[nodiscard]] std::string names() const;
 
-    // told.cc: what is told about it
+    // told.cc: writes the trace
     void tell(std::string line);
     void tell(raft::ReplicaId id, const std::string& line);
     void tell_changes(raft::ReplicaId id);
@@ -112,7 +113,7 @@ private:
     void tell_log(raft::ReplicaId id, const Told& now);
     void tell_rest(raft::ReplicaId id, const Told& now);
 
-    // group.cc: who is there
+    // group.cc: settings and membership
     Done cores(Words& words);
     Done voters(Words& words);
     Done set(Words& words);
@@ -136,7 +137,7 @@ private:
     [[nodiscard]] std::optional<std::uint64_t> next_of_election() const;
     [[nodiscard]] bool is_cut(raft::ReplicaId from, raft::ReplicaId to) const;
 
-    // crash.cc: storage and its troubles
+    // crash.cc: storage and its faults
     Done hold(Words& words);
     Done persist(Words& words);
     Done refuse(Words& words);
@@ -180,7 +181,7 @@ private:
     std::uint64_t next_letter_ = 1;
     std::uint64_t next_ticket_ = 1;
     std::vector<std::string> trace_;
-    bool nested_ = false;  // What is told now follows from a letter that has just come.
+    bool nested_ = false;  // A message is being delivered, so trace lines are indented.
 };
 
 }  // namespace distkv::raft_lab

@@ -11,7 +11,7 @@
 namespace distkv::raft_lab {
 namespace {
 
-// What is said about the last of these lines.
+// Returns the error of the last line.
 std::string complaint(const std::vector<std::string>& lines) {
     Script script;
     std::string said;
@@ -125,7 +125,7 @@ TEST(Lab, ALineIsNotToldWhenItIsQuiet) {
     EXPECT_TRUE(lab.take_trace().empty());
 }
 
-// Lines that anybody might write, drawn at random.
+// Draws random lines of the language.
 class Scribbler {
 public:
     explicit Scribbler(std::uint64_t seed) : rng_(seed) {}
@@ -186,7 +186,7 @@ private:
     base::Rng rng_;
 };
 
-// What a group must not contradict itself about: who led a term, and what was applied where.
+// Checks that the replicas agree on the leader of each term and on the entry at each index.
 class Judge {
 public:
     void take(const std::string& told) {
@@ -211,7 +211,7 @@ private:
     std::map<std::string, std::string> said_;
 };
 
-// The cores check themselves; the judge sees what no single one can.
+// Each core checks its own invariants. The judge checks those of the whole group.
 TEST(Lab, NothingThatIsWrittenBreaksAGroup) {
     std::size_t done = 0;
     std::size_t applied = 0;

@@ -56,7 +56,7 @@ std::string append_answer(const Message& m) {
     return " no, not " + text_of(m.at) + ", perhaps " + text_of(m.hint) + forgot;
 }
 
-// One that wants no answer only tells the commit index.
+// A heartbeat that asks for no answer only carries the commit index.
 std::string heartbeat(const Message& m) {
     const bool asks = m.sent_at != time::MonoTime{};
     return number("commit", m.commit) + number("round", m.read_id) +

@@ -1,5 +1,5 @@
-// What can be under way from one core to another: the messages of the protocol, and what their
-// owners carry for them (whole snapshots, and the questions of a read that asks no leader).
+// A letter is anything that travels from one core to another: a Raft message, a whole snapshot, or
+// a question or answer of a quorum read.
 #pragma once
 
 #include <cstdint>
@@ -37,10 +37,10 @@ std::string kind_of(const Letter& letter);
 bool is_kind(std::string_view word);
 std::string all_kinds();  // "pre-vote, pre-vote-answer, ..."
 
-// "append 7/3 +1, commit 6". A place is INDEX/TERM.
+// Returns a text like "append 7/3 +1, commit 6". A position is written INDEX/TERM.
 std::string text_of(const Letter& letter);
 std::string text_of(raft::Position at);
-// Without its place: "x=1", "(no-op)", "voters 1 2 3"
+// Omits the entry's position: "x=1", "(no-op)", "voters 1 2 3"
 std::string text_of(const raft::Entry& entry);
 std::string text_of(const raft::Persist& persist);
 

@@ -1,5 +1,5 @@
-// Letters: they wait until they are delivered, copied or dropped. What is sent across a cut is
-// lost; what was under way before the cut waits until it is healed.
+// The lab's network. Letters wait until they are delivered, copied or dropped. A letter that is
+// sent across a cut is lost. A letter that was queued before the cut waits until the cut is healed.
 #include <algorithm>
 
 #include "raft_lab/lab.h"
@@ -79,7 +79,7 @@ void Lab::arrive_at(ReplicaId to, const Letter& letter) {
     }
 }
 
-// PATH [KIND] [COUNT|last]: the numbers of those that are meant, oldest first.
+// Parses PATH [KIND] [COUNT|last], and returns the numbers of the matching letters, oldest first.
 Result<std::vector<std::uint64_t>> Lab::choose(Words& words, bool only_open) {
     const Path path = TRY(words.path());
     std::string_view kind;
@@ -134,7 +134,7 @@ Lab::Done Lab::copy(Words& words) {
     return {};
 }
 
-// Until nothing is under way that could arrive.
+// Delivers letters until none is left that can arrive.
 Lab::Done Lab::deliver_all() {
     for (std::size_t n = 0; n < kDeliveriesMax; ++n) {
         const auto next = std::ranges::find_if(
@@ -186,7 +186,7 @@ Lab::Done Lab::drop(Words& words) {
     return {};
 }
 
-// Whoever is not named is on one more side, together.
+// The cores that are not named form one more side.
 Lab::Done Lab::partition(Words& words) {
     std::map<ReplicaId, std::size_t> side;
     std::size_t sides = 1;
@@ -215,7 +215,7 @@ Lab::Done Lab::partition(Words& words) {
     return {};
 }
 
-// One way only, and beside what is cut already.
+// Cuts one direction only. Earlier cuts stay.
 Lab::Done Lab::cut(Words& words) {
     const Path path = TRY(words.path());
     TRY(words.end());

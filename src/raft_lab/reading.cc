@@ -1,4 +1,4 @@
-// Reads: by the leader's lease, by asking whether it still leads, or without a leader.
+// The three kinds of read: by the leader's lease, by read index, and by a quorum without a leader.
 #include "raft_lab/lab.h"
 
 namespace distkv::raft_lab {

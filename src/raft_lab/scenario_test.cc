@@ -1,6 +1,6 @@
-// Stories about the core, word for word (testdata/*.txt): comments, lines for the lab, and below
-// `----` what happened. DISTKV_REWRITE=1 writes what happens now; read the difference, and ask of
-// each story whether it shows what its title claims.
+// Checks the stories in testdata/*.txt word for word. A story has comments, lines for the lab, and
+// the expected trace below `----`. DISTKV_REWRITE=1 rewrites the traces. Review the difference, and
+// check that each story still shows what its title claims.
 #include <array>
 #include <cstdlib>
 #include <filesystem>
@@ -21,14 +21,14 @@ bool acts(const std::string& line) {
     return !Lab::says_nothing(line);
 }
 
-// What only prepares the ground is not told.
+// Lines that only set things up are not echoed in the trace.
 bool is_told(const std::string& line) {
     const auto begins = [&line](std::string_view word) { return line.starts_with(word); };
     return acts(line) &&
            std::ranges::none_of(std::array{"quiet ", "set ", "cores ", "voters ", "wait "}, begins);
 }
 
-// What happens when these lines are done; a line that is not the only one is told as well.
+// Runs the lines and returns their trace. If there are several, the trace echoes each line.
 std::string happens(Script& script, const std::vector<std::string>& lines) {
     std::string told;
     const bool many = std::ranges::count_if(lines, is_told) > 1;
@@ -43,7 +43,7 @@ std::string happens(Script& script, const std::vector<std::string>& lines) {
     return told;
 }
 
-// The lines of a story, with what happens below each `----`. One lab serves the whole story.
+// Returns the story with a fresh trace below each `----`. One lab runs the whole story.
 std::string told_again(const std::string& story) {
     std::istringstream in(story);
     std::string told;
@@ -93,7 +93,7 @@ TEST(Scenario, WhatHappensIsWhatIsTold) {
 }
 
 #if DISTKV_MUTANTS
-// A story that shows a rule is another one when the rule is broken.
+// Each planted bug must change the trace of the story about its rule.
 TEST(Scenario, PlantedBugsChangeTheStoryOfTheirRule) {
     constexpr std::array<std::pair<std::string_view, std::string_view>, 9> kStories = {{
         {"raft_commits_prior_term_by_counting", "prior_term_commit"},

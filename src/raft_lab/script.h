@@ -1,4 +1,4 @@
-// A file of lines for the lab: one at a time, with their numbers and their limits.
+// Feeds the lines of a file to a lab. It numbers the lines and limits their count.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ inline constexpr std::size_t kLinesMax = 5000;
 
 class Script {
 public:
-    // Whether the line did something; blanks and comments do nothing. The error names the line.
+    // Runs the line. Returns false for a blank line or a comment. An error names the line.
     base::Result<bool> take(std::string_view line);
 
     [[nodiscard]] Lab& lab() { return lab_; }

@@ -1,4 +1,4 @@
-// What is told about a core: what has changed, in words.
+// Writes the trace: describes in words what has changed in a core.
 #include "raft_lab/lab.h"
 
 namespace distkv::raft_lab {

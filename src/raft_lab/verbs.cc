@@ -1,4 +1,4 @@
-// The verbs of the language, and how a line finds its own.
+// The table of the language's verbs, and the dispatch of a line to its verb.
 #include <algorithm>
 
 #include "raft_lab/lab.h"

@@ -39,7 +39,7 @@ std::string_view nearest(std::string_view word, std::span<const std::string_view
     std::string_view best;
     std::size_t best_distance = kSlipsMax + 1;
     for (const std::string_view candidate : candidates) {
-        // Far longer words are never near, and would take long to compare.
+        // A much longer word cannot be close, and would be slow to compare.
         const bool may = word.size() <= candidate.size() + kSlipsMax;
         const std::size_t slips = may ? base::edit_distance(word, candidate) : best_distance;
         if (slips < best_distance && slips < candidate.size()) {

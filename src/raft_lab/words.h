@@ -1,4 +1,4 @@
-// One line of the language, word by word. What does not fit is an error that says what would.
+// Parses one line of the lab's language, word by word. Each error says what was expected.
 #pragma once
 
 #include <cstdint>
@@ -12,19 +12,19 @@
 
 namespace distkv::raft_lab {
 
-// Ids are one digit, so that a trace stays readable. As many can take part as a group ever had
-// voters that were worth waiting for.
+// Ids have one digit, so that a trace stays readable. Real groups gain nothing from more than seven
+// voters.
 inline constexpr std::uint64_t kIdMax = 9;
 inline constexpr std::size_t kCoresMax = 7;
 
-// "WHAT; RIGHT would be right"
+// Returns the error "WHAT; RIGHT would be right".
 std::unexpected<base::Error> wrong(const std::string& what, const std::string& right);
 
-// "'x'", cut short, without control bytes.
+// Quotes the text, shortens it and replaces control bytes.
 std::string in_quotes(std::string_view text);
 std::string printable(std::string_view text);
 
-// The candidate that differs least from a misspelt word, if that is little.
+// Returns the candidate closest to a misspelt word, or an empty text if none is close.
 std::string_view nearest(std::string_view word, std::span<const std::string_view> candidates);
 
 struct Range {
@@ -39,7 +39,7 @@ base::Result<raft::ReplicaId> parse_id(std::string_view word);
 // ID[w][@REGION][^PRIORITY]: "3", "3w" a witness, "3@2" in region 2, "3^5" with priority 5.
 base::Result<raft::Member> parse_member(std::string_view word);
 
-// From whom to whom; kNobody is everybody: "n1->n2", "n1->*".
+// A sender and a receiver, such as "n1->n2" or "n1->*". kNobody matches every core.
 struct Path {
     raft::ReplicaId from;
     raft::ReplicaId to;
@@ -59,14 +59,14 @@ public:
     [[nodiscard]] bool done() const { return rest_.empty(); }
     [[nodiscard]] std::string_view peek() const { return rest_.substr(0, end_of_word()); }
     std::string_view next();
-    bool take(std::string_view word);  // If it is the next one.
-    std::string_view rest();           // All that is left, without the blanks around it.
+    bool take(std::string_view word);  // Consumes the next word if it is `word`.
+    std::string_view rest();           // Consumes the rest of the line, and trims it.
 
-    // The next word as this; without one, an error that asks for `what`.
+    // These parse the next word. If the line has ended, the error asks for `what`.
     base::Result<std::uint64_t> number(std::string_view what, Range range);
     base::Result<raft::ReplicaId> id();
     base::Result<Path> path();
-    // A number that may be left out.
+    // Returns `otherwise` if the line has ended.
     base::Result<std::uint64_t> number_or(std::uint64_t otherwise, Range range);
     base::Result<void> end() const;
 

@@ -1,6 +1,6 @@
-// What the clients of owners.h, queues.h and listeners.h share: the servers, the time, and what
-// they have found. A client's machine may crash at any moment, so clients note what they are about
-// to ask before they ask it.
+// What the clients of owners.h, queues.h and listeners.h share: the servers, the time and the
+// violations found. A client's machine may crash at any moment, so a client records each request
+// before it sends it.
 #pragma once
 
 #include <cstdint>
@@ -41,8 +41,8 @@ public:
     [[nodiscard]] bool is_settled() const { return now() > options_.quiet_from + kPatience; }
     world::Task<void> until_settled(world::World& world) const;
 
-    // Connects to the server of that number, modulo their count. Returns whether it has accepted
-    // the whole greeting; otherwise the client is not connected.
+    // Connects to server number `server`, modulo their count. Returns whether the server accepted
+    // the whole greeting. If it did not, the client is left disconnected.
     world::Task<bool> connect(RespClient& client, std::uint64_t server,
                               std::vector<Words> greeting = {});
     world::Task<Replies> ask(RespClient& client, std::vector<Words> requests,
@@ -52,7 +52,8 @@ public:
     void count(const std::string& what, std::uint64_t more = 1) { judged_.at(what) += more; }
 
     [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
-    // Replies that say that a value cannot be read. No loss of writes excuses them.
+    // Returns the replies that reported an unreadable value. Not even a lossy failover excuses
+    // them.
     [[nodiscard]] const std::vector<std::string>& damage() const { return damage_; }
     [[nodiscard]] const std::map<std::string, std::uint64_t>& judged() const { return judged_; }
 

@@ -16,7 +16,7 @@ ClusterRun run_of(std::uint64_t seed) {
     return {.seed = seed, .nodes = cluster_nodes(seed), .applications = true};
 }
 
-// Runs seeds until every judge has seen something.
+// Runs seeds until every checker has checked something.
 void expect_all_to_be_judged(const std::function<ClusterRun(std::uint64_t seed)>& run_of_seed) {
     std::map<std::string, std::uint64_t> judged;
     const auto is_blind = [](const auto& judge) { return judge.second == 0; };
@@ -93,7 +93,7 @@ TEST(PlantedBugs, AStaleCacheIsNoticed) {
     EXPECT_TRUE(is_found("is cached as"));
 }
 
-// Two nodes in turn stand still for longer than the others keep messages.
+// Two nodes pause in turn, each for longer than the others keep messages.
 TEST(PlantedBugs, ASubscriberThatMissesMessagesIsNoticed) {
     const auto plan = [](sim::Planet& planet) {
         for (const std::uint64_t node : {1, 2}) {

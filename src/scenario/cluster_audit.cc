@@ -1,4 +1,5 @@
-// What must be so at the end: replicas hold the same, and everything is as the directory wants it.
+// The checks at the end of a run: replicas hold the same data, and the cluster is as the directory
+// wants it.
 #include <algorithm>
 
 #include "directory/partition.h"
@@ -14,9 +15,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kAuditBefore = 5s;  // The end.
+constexpr time::Duration kAuditBefore = 5s;  // Before the end of the run.
 
-// As the directory has them.
+// Describes the replicas as the directory lists them.
 std::string replicas_of(const directory::Partition& partition) {
     std::string text;
     for (const auto& [id, replica] : partition.replicas) {
@@ -35,12 +36,12 @@ std::string text_of(const storage::Checksum& sum) {
 
 }  // namespace
 
-// Near the end, when nobody writes any more: what each replica's state comes to.
+// Computes the checksum of each replica near the end of the run, when the writes have stopped.
 Task<void> ClusterPlanet::audit(node::Running& running) {
     const std::int64_t begins = (run_.length - kAuditBefore).count();
     co_await running.world.sleep_for(time::Duration(std::max<std::int64_t>(0, begins - now())));
     if (running.world.node() == spoiled_ && !planet_->nemesis().broken_for_ever().empty()) {
-        co_return;  // A disk lied, and there may be nobody left who could prove it.
+        co_return;  // The replica was corrupted, and too few may be left to detect that.
     }
     std::vector<GroupId> groups;
     for (const auto& [group, machine] : running.store.machines()) {
@@ -48,8 +49,8 @@ Task<void> ClusterPlanet::audit(node::Running& running) {
     }
     for (const GroupId group : groups) {
         const partition::StoreMachine* machine = running.store.find(group);
-        // Being loaded; or after a crash, and nobody leads: then rows of later states are there,
-        // too.
+        // Skip a replica that is being loaded. Also skip one that has crashed and has no leader
+        // yet: its store may hold rows of later states.
         if (machine == nullptr || !machine->now().state.is_decided() ||
             machine->now().mark.at.index == 0 || !machine->is_exact()) {
             continue;
@@ -62,7 +63,7 @@ Task<void> ClusterPlanet::audit(node::Running& running) {
             violate("a state cannot be summed: " + to_string(sum.error()));
             co_return;
         }
-        // Keys whose time has come may have been reaped here and not there, but not at one index.
+        // Replicas at the same index have removed the same expired keys.
         sums_[{group, record.mark.at.index}][running.world.node()] =
             text_of(*sum) + ", " + std::to_string(record.counts.keys) + " counted";
         if (static_cast<std::int64_t>(sum->keys) != record.counts.keys) {
@@ -101,8 +102,8 @@ void ClusterPlanet::finish() {
         judge_cut();
         return;  // Clients have seen writes vanish, as the policy allowed.
     }
-    // What two clocks that pass for right may stand apart, and how far a new leader may begin ahead
-    // of its own. Alone with a wrong clock, nobody knows better.
+    // `skew` covers the distance between two clocks that count as correct, plus how far a new
+    // leader may start ahead of its own clock. A single node cannot detect that its clock is wrong.
     const bool erred = planet_->stage().walls_erred();
     const std::int64_t skew = time::Duration(erred ? 1500ms : 800ms).count();
     const bool knew_the_time = !erred || (keeps_time() && !misled_);
@@ -167,7 +168,8 @@ void ClusterPlanet::judge_partition(const directory::State& state, GroupId group
                                     const directory::Partition& partition) {
     const std::string name = "group " + to_string(group);
     const std::size_t wanted = replicas_wanted();
-    // Who was to go stays, when whoever was to come in its place died and every other node has one.
+    // An outgoing replica stays if its successor has died and every other node already has a
+    // replica.
     const bool nobody_can_come = std::ranges::all_of(state.contents().members, [&](const auto& at) {
         return at.second.is_removed() || directory::holds_any(partition, at.first) ||
                (partition.region != directory::RegionId{} && partition.region != at.second.region);

@@ -1,5 +1,5 @@
-// Whole nodes whose clocks are wrong at the worst moment. Nothing may be stamped far from the true
-// time, and no key with a lifetime may notice.
+// Whole nodes whose clocks go wrong at the worst moment. No stamp may be far from the true time,
+// and no key may expire early or late.
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
@@ -26,7 +26,7 @@ void jump(Planet& planet, NodeId node, time::Duration by) {
     planet.node(node).clock().jump(planet.stage().now(), by);
 }
 
-// It dies, and comes back a second later with that on its clock.
+// Kills the node. It restarts a second later, with its clock shifted by `by`.
 void restart(Planet& planet, NodeId node, time::Duration when, time::Duration by) {
     at(planet, when, [&planet, node] { planet.node(node).kill(); });
     at(planet, when + 1s, [&planet, node, by] {
@@ -63,7 +63,7 @@ std::string violations_of(std::function<void(Planet&)> plan) {
     return found;
 }
 
-// The last to come back is the only one that is right.
+// Only the node that restarts last has a correct clock.
 void come_back_one_by_one(Planet& planet, time::Duration by) {
     restart(planet, kTwo, 8s, by);
     restart(planet, kThree, 12s, by);
@@ -84,7 +84,7 @@ TEST(ClusterClocks, AllComeBackTogetherAndOneIsWrong) {
               "");
 }
 
-// It has heard nobody, or only just, and is elected as soon as it can be.
+// The node has heard no peer, or only briefly, and is elected as soon as possible.
 TEST(ClusterClocksLong, OneThatIsWrongLosesItsPeersRightAfterTheStart) {
     for (const time::Duration heard_for : {0ms, 2ms, 60ms}) {
         EXPECT_EQ(violations_of([heard_for](Planet& planet) {
@@ -107,7 +107,7 @@ TEST(ClusterClocksLong, LeadersJumpAfterTheyWereFoundRight) {
               "");
 }
 
-// Two are left, and only the one that is wrong has all that was committed.
+// Two nodes are left, and only the one with the wrong clock has all committed entries.
 TEST(ClusterClocksLong, OneThatIsWrongMustLead) {
     EXPECT_EQ(violations_of([](Planet& planet) {
                   restart(planet, kThree, 8s, 1h);
@@ -118,8 +118,8 @@ TEST(ClusterClocksLong, OneThatIsWrongMustLead) {
               "");
 }
 
-// All go when the healing is over, and two of six come back. They are no majority of the clocks,
-// nor of the directory, but of some partitions: those must go on.
+// All nodes stop after the healing, and two of six return. They are no majority of the clocks or of
+// the directory. But they are a majority of some partitions, and those must go on.
 TEST(ClusterClocksLong, AMajorityOfAPartitionNeedsNobodyElseToKnowTheTime) {
     std::uint64_t answered = 0;
     for (std::uint64_t seed = 1; seed <= 3; ++seed) {
@@ -138,7 +138,7 @@ TEST(ClusterClocksLong, AMajorityOfAPartitionNeedsNobodyElseToKnowTheTime) {
     EXPECT_GT(answered, 10U);
 }
 
-// Each start and each change of the leader begins above what was stamped, so that must not add up.
+// Each restart and each new leader starts above all earlier stamps. These leads must not add up.
 TEST(ClusterClocks, NodesThatStartAgainAndAgainDoNotRunAhead) {
     EXPECT_EQ(violations_of([](Planet& planet) {
                   for (time::Duration when = 8s; when < 26s; when += 3s) {

@@ -1,10 +1,11 @@
-// Whole regions die, are cut off and return, while an operator changes who must acknowledge.
+// Whole regions die, are cut off and return, while an operator changes who must acknowledge writes.
+// This file checks:
 //
-//   - A home has no permission any more when its successor begins.
-//   - Until a failover admits a loss, clients see nothing of all this: every other checker holds.
-//   - After that, only writes within the admitted span and the published lag may be missing.
-//   - If it says that it has cut the keyspace, all of them are missing.
-//   - In the end every partition has a home and standbys again, if living regions allow it.
+//  - A home has lost its permission before its successor begins.
+//  - All other checkers hold until a failover admits a loss.
+//  - After that, only writes within the admitted span and the published lag may be missing.
+//  - If the failover says that it has cut the keyspace, all writes above the cut are missing.
+//  - In the end every partition has a home and standbys again, if the living regions allow it.
 #include <algorithm>
 
 #include "directory/partition.h"
@@ -23,9 +24,9 @@ namespace {
 
 constexpr model::KeyspaceId kStruck{1};
 constexpr time::Duration kDisasterMax = 16s;    // Longer than the slowest failover.
-constexpr time::Duration kReadBackBefore = 5s;  // The end.
-constexpr time::Duration kJoinedWithin = 10s;   // Or a branch is no standby any more.
-constexpr std::size_t kWritesAtOnce = 8;        // Through one node.
+constexpr time::Duration kReadBackBefore = 5s;  // Before the end of the run.
+constexpr time::Duration kJoinedWithin = 10s;  // A branch that takes longer is no longer a standby.
+constexpr std::size_t kWritesAtOnce = 8;       // Per node.
 
 time::Duration up_to(base::Rng& rng, time::Duration longest) {
     return time::Duration(rng.between(0, longest.count()));
@@ -40,7 +41,7 @@ const directory::State* ClusterPlanet::newest_directory() const {
     return newest == up_.end() ? nullptr : &newest->second->directory.state();
 }
 
-// ---- What happens
+// ---- Disasters
 
 void ClusterPlanet::plan_disasters() {
     constexpr Acknowledge kInTurn[] = {Acknowledge::kSemiSync, Acknowledge::kSync,
@@ -144,7 +145,8 @@ void ClusterPlanet::cut_off(const std::set<NodeId>& victims, time::Duration leng
     }
 }
 
-// Keeps the policy as it shall be. Now and then the operator mistakes a living home for a dead one.
+// Keeps the keyspace's policy equal to `protection_`. Now and then it orders a failover although
+// the home is alive, as a mistaken operator would.
 Task<void> ClusterPlanet::protect(node::Running& running) {
     for (;; co_await running.world.sleep_for(500ms)) {
         const directory::State& state = running.directory.state();
@@ -182,7 +184,7 @@ Task<void> ClusterPlanet::keep_ledger(node::Running& running) {
     co_await writes.join();
 }
 
-// ---- What must hold
+// ---- Checks
 
 void ClusterPlanet::look_at_home(node::Running& running, GroupId group,
                                  const partition::GroupState& state) {
@@ -232,8 +234,8 @@ void ClusterPlanet::judge_ledger() {
     }
 }
 
-// A later failover may bring back what was cut off, if it has loss, or if the successor fell silent
-// before other branches had joined it.
+// Judges only the last cut. A later failover may bring back what a cut removed, if it is lossy too,
+// or if the new home fell silent before the other branches had joined it.
 void ClusterPlanet::judge_cut() {
     directory::Failover last;
     for (const auto& [name, failover] : failovers_) {

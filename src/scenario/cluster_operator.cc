@@ -1,4 +1,4 @@
-// What people do to a cluster: take a node out that is there, or bury one that has died.
+// The simulated operator drains a living node or removes a dead one. This file also damages disks.
 #include <algorithm>
 #include <utility>
 
@@ -24,7 +24,7 @@ bool is_at_rest(const directory::State& state) {
     });
 }
 
-// The directory bears the loss of one, too.
+// Returns whether the directory's group can survive the loss of a node.
 bool is_directory_at_rest(const node::Running& running) {
     const shard::Group* const group = running.host.find(control::kDirectoryGroup);
     return group != nullptr && !group->core.membership().is_joint() &&
@@ -39,7 +39,7 @@ Task<void> ClusterPlanet::operate(node::Running& running) {
     }
     for (;;) {
         co_await running.world.sleep_for(kPoll);
-        // Never a majority of a group: only when everybody is there and nothing is under way.
+        // Wait until all nodes have joined, so that no group loses its majority.
         if (enrolled_.size() == servers()) {
             co_await shrink(running);
         }
@@ -51,7 +51,7 @@ Task<void> ClusterPlanet::shrink(node::Running& running) {
     const directory::Member* member = state.find(leaver_);
     if (member == nullptr || member->is_removed()) {
         if (member != nullptr && run_.applications) {
-            bury(leaver_);  // It is switched off. Else its blocked clients wait for half a minute.
+            bury(leaver_);  // Switch it off, or its blocked clients wait for half a minute.
         }
         co_return;
     }
@@ -72,7 +72,7 @@ Task<void> ClusterPlanet::shrink(node::Running& running) {
     } else if (everybody_is_there && is_at_rest(state) && is_directory_at_rest(running) &&
                !state.partitions_on(NodeId{servers()}).empty()) {
         if (std::exchange(rots_, false)) {
-            damage_log(spoiled_);  // From now on others have what this one forgets.
+            damage_log(spoiled_);  // By now other replicas have whatever this one loses.
         } else if (leaver_dies_) {
             bury(leaver_);
         } else {
@@ -81,14 +81,14 @@ Task<void> ClusterPlanet::shrink(node::Running& running) {
     }
 }
 
-// Its machine burns down: whoever starts it again finds nothing to run.
+// Kills the node for good. If its machine restarts, it runs nothing.
 void ClusterPlanet::bury(NodeId node) {
     if (dead_.insert(node).second) {
         planet_->stage().events.schedule_in({}, [this, node] { planet_->node(node).crash(); });
     }
 }
 
-// Bits change at rest. Nobody reads what is in the log before the next start, so there is one.
+// Flips bits in the node's log. Then it restarts the node, because only a start reads the log.
 void ClusterPlanet::damage_log(NodeId node) {
     constexpr std::uint64_t kBitsMax = 8;
     planet_->stage().events.schedule_in({}, [this, node] {
@@ -107,14 +107,14 @@ void ClusterPlanet::damage_log(NodeId node) {
     });
 }
 
-// A key appears in one replica that nobody has written: a disk that lies, or a bug. The others must
-// notice, and replace it.
+// Plants a key in one replica, as a faulty disk or a bug would. The other replicas must notice it
+// and replace that replica.
 Task<void> ClusterPlanet::spoil(node::Running& running) {
     if (running.world.node() != spoiled_ || counts_.spoiled > 0) {
         co_return;
     }
     const std::int64_t begins = (run_.length * 2 / 5).count();
-    const std::int64_t ends = (run_.length * 3 / 5).count();  // Later there is no time to notice.
+    const std::int64_t ends = (run_.length * 3 / 5).count();  // Leaves time to notice it.
     co_await running.world.sleep_for(time::Duration(std::max<std::int64_t>(0, begins - now())));
     while (counts_.spoiled == 0 && now() < ends) {
         co_await running.world.sleep_for(kPoll);

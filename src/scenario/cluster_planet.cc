@@ -17,13 +17,14 @@ namespace {
 constexpr std::uint64_t kPartitions = 8;
 constexpr std::size_t kClientMachines = 2;
 constexpr time::Duration kStartAgainAfter = 200ms;
-constexpr std::uint64_t kClients = 4;     // Of one machine.
-constexpr std::uint64_t kTravellers = 3;  // Besides, where there are regions to go to.
+constexpr std::uint64_t kClients = 4;     // Per machine.
+constexpr std::uint64_t kTravellers = 3;  // Per machine, if the keyspace has branches.
 constexpr time::Duration kPoll = 100ms;
-constexpr time::Duration kQuietBefore = 15s;  // The end: nobody writes, replicas become equal.
+constexpr time::Duration kQuietBefore = 15s;  // No writes for this long before the end.
 
-// What may be stamped ahead of the truth: by a clock that passes for right, or by a leader that
-// begins above the ceiling of one with such a clock. However often nodes start and leaders change.
+// No stamp may be further ahead of the true time, however often nodes restart and leaders change.
+// This allows for a clock that counts as correct, and for a leader that starts above the ceiling of
+// a node with such a clock.
 constexpr time::Duration kAheadMax = 2s;
 
 }  // namespace
@@ -49,7 +50,8 @@ ClusterPlanet::ClusterPlanet(const ClusterRun& run)
         leaver_ = {1 + rng_.below(run.nodes)};
         leaver_dies_ = rng_.below(2) == 0 && replicas_wanted() > 1;
         spoiled_ = {1 + (leaver_.value + rng_.below(run.nodes - 1)) % run.nodes};  // Another one.
-        // Of three replicas one may be lost then, and nobody has noticed.
+        // The log rots only if no node dies. Rot may cost one of three replicas before anybody
+        // notices.
         rots_ =
             !run.calm && !leaver_dies_ && replicas_wanted() > 1 && rng_.fork("rot").below(2) == 0;
     }
@@ -68,13 +70,13 @@ void ClusterPlanet::settle_on(sim::Planet& planet) {
 std::vector<sim::Site> ClusterPlanet::sites() const {
     std::vector<sim::Site> sites = sites_in(run_.regions, servers() + kClientMachines);
     if (run_.branches && replaces_a_node()) {
-        // The one that joins stands where it can take the place of the one that goes.
+        // The joining node stands in the same place as the leaving one, so that it can replace it.
         sites[servers() - 1].place = sites[leaver_.value - 1].place;
     }
     return sites;
 }
 
-// One node alone has nobody to ask, so there a wrong clock counts.
+// A single node has no peer to compare with, so its clock may be wrong.
 std::set<NodeId> ClusterPlanet::good_clocks() const {
     std::set<NodeId> good;
     for (std::uint64_t node = 1; keeps_time() && node <= servers(); ++node) {
@@ -141,7 +143,7 @@ Task<void> ClusterPlanet::use(World& world) {
     co_await clients.join();
 }
 
-// Only a node whose program has run can have changed.
+// Checks only the node that ran last, because no other can have changed.
 void ClusterPlanet::look() {
     const auto ran = up_.find(std::exchange(planet_->stage().ran_last, {}));
     if (ran == up_.end()) {
@@ -200,8 +202,8 @@ Task<void> ClusterPlanet::serve(World& world) {
     }
 }
 
-// Nodes join in the order of their ids, so that each gets the one that it has; the last one when
-// the others have settled.
+// Nodes join in the order of their ids, so that the directory gives each its simulated id. The
+// extra node joins after the others have settled.
 bool ClusterPlanet::may_join(NodeId node) const {
     for (std::uint64_t before = 1; before < node.value; ++before) {
         if (!enrolled_.contains(NodeId{before})) {

@@ -1,4 +1,5 @@
-// The machines of a run of whole nodes: servers, those who use them, and the operator.
+// Runs the machines of a simulation of whole nodes (servers, clients and an operator), and checks
+// them.
 #pragma once
 
 #include <cstdint>
@@ -25,11 +26,12 @@ public:
 
     void settle_on(sim::Planet& planet);
     world::Task<void> run_machine(world::World& world);
-    void look();  // After every event.
+    void look();  // Runs after every event.
     void finish();
 
     [[nodiscard]] std::vector<sim::Site> sites() const;
-    // Of most nodes at any time, while the cluster grows and when it has shrunk.
+    // Returns the nodes whose clocks stay correct. They are a majority at all times, even while the
+    // cluster grows and after it has shrunk.
     [[nodiscard]] std::set<base::NodeId> good_clocks() const;
     [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
     [[nodiscard]] const std::vector<std::string>& unfinished() const { return unfinished_; }
@@ -115,18 +117,18 @@ private:
     sim::Planet* planet_ = nullptr;
     std::uint32_t would_block_ppm_;
     std::uint32_t stall_ppm_;
-    base::NodeId leaver_;  // Drained or buried; 0: nobody.
+    base::NodeId leaver_;  // The node to drain or kill; 0: none.
     bool leaver_dies_ = false;
-    base::NodeId spoiled_;  // What it has on its disk changes by itself, once;
-    bool rots_ = false;     // and so do bits of its log.
+    base::NodeId spoiled_;  // The node on which one replica is corrupted.
+    bool rots_ = false;     // Bits flip in that node's log, too.
 
     std::map<base::NodeId, node::Running*> up_;
     std::set<base::NodeId> enrolled_;
-    std::set<base::NodeId> upgraded_;  // Have this program, if there is a former one.
-    std::set<base::NodeId> asking_;    // They have not compared their clocks yet.
-    bool misled_ = false;              // One has compared it only with wrong ones.
+    std::set<base::NodeId> upgraded_;  // Nodes that run the new program, in a run with upgrades.
+    std::set<base::NodeId> asking_;    // Nodes that have not compared their clocks yet.
+    bool misled_ = false;              // A node has compared its clock only with wrong ones.
     std::set<base::NodeId> dead_;
-    std::set<std::pair<base::GroupId, raft::ReplicaId>> gone_;  // Was destroyed, must not come.
+    std::set<std::pair<base::GroupId, raft::ReplicaId>> gone_;  // Destroyed; must never return.
     struct State {
         base::GroupId group;
         std::uint64_t index = 0;
@@ -134,22 +136,22 @@ private:
     };
     std::map<State, std::map<base::NodeId, std::string>> sums_;
 
-    // Of each home: when its log was committed so far, by the first who knew.
+    // For each home: the commit indices, with the time at which a replica first applied each.
     std::map<base::GroupId, std::vector<std::pair<sim::TrueTime, std::uint64_t>>> committed_;
     struct Age {
         time::MonoTime current_at{};
         std::uint64_t taken = 0;
         bool operator==(const Age&) const = default;
     };
-    std::map<std::pair<base::NodeId, base::GroupId>, Age> ages_;  // That were judged last.
+    std::map<std::pair<base::NodeId, base::GroupId>, Age> ages_;  // The last ones checked.
     struct Replica {
         base::NodeId node;
         base::GroupId group;
-        std::map<std::string, std::string> cells;  // Of each key.
+        std::map<std::string, std::string> cells;  // By key.
     };
-    std::map<State, std::vector<Replica>> contents_;  // By the place in the log of the home.
+    std::map<State, std::vector<Replica>> contents_;  // By position in the home's log.
 
-    directory::Protection protection_;  // As the operator wants it.
+    directory::Protection protection_;  // The policy that the operator wants.
     // The latest epoch of each partition, and its home.
     std::map<std::pair<model::KeyspaceId, model::SlotId>, std::pair<std::uint64_t, base::GroupId>>
         homes_;

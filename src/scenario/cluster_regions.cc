@@ -1,9 +1,8 @@
-// A keyspace with a home and branches in other regions: how it comes to them, and what must hold.
+// Spreads a keyspace over a home and branches in other regions, and checks:
 //
-//   - A branch that says how old it may be is no older: all that its home had committed at that
-//     moment is there.
-//   - At the same place in the home's log, home and branches hold the same.
-//   - When it has been quiet for a while, the branches have come as far as their homes.
+//  - A branch is no older than it claims. It has all that its home had committed at that moment.
+//  - Home and branches hold the same data at the same position in the home's log.
+//  - After a quiet period, the branches have caught up with their homes.
 #include <algorithm>
 #include <iterator>
 
@@ -31,7 +30,7 @@ constexpr std::size_t kBringBytes = std::size_t{256} << 10;
 
 using Contents = std::map<std::string, std::string>;
 
-// Of each key that lives: its name without the space, which each group has of its own.
+// Returns a digest of each live key. The names omit the space, which differs from group to group.
 Task<base::Result<Contents>> contents_of(partition::Store& store, partition::Record record,
                                          const storage::Snapshot& at) {
     Contents contents;
@@ -80,8 +79,8 @@ std::string ClusterPlanet::region_of(NodeId node) const {
                          : "here";
 }
 
-// In the first region each node has one of its own: so whoever looks at racks alone, takes all from
-// there.
+// Only in the first region does each node have a rack of its own. So a planner that looked at racks
+// alone would put all replicas there.
 std::string ClusterPlanet::rack_of(NodeId node) const {
     const bool is_first = run_.branches && region_of(node) == run_.regions.front();
     return is_first ? "rack-" + to_string(node) : "";
@@ -91,8 +90,8 @@ std::size_t ClusterPlanet::replicas_wanted() const {
     return std::min<std::size_t>(run_.nodes / (run_.branches ? run_.regions.size() : 1), 3);
 }
 
-// Some time after somebody from each region has come, the keyspace is to be in some of them, and
-// later in all.
+// Spreads the keyspace over some regions, and later over all. It waits until those regions have a
+// node.
 Task<void> ClusterPlanet::open_regions(node::Running& running) {
     base::Rng rng = rng_.fork("regions");
     const std::int64_t begins = run_.disasters ? 0 : rng.between(0, (run_.length / 10).count());
@@ -121,7 +120,7 @@ Task<void> ClusterPlanet::open_regions(node::Running& running) {
             }
         }
         if (keyspace->regions.size() >= wanted) {
-            // Later its home goes round the Earth, as far as it comes.
+            // Later the home moves from region to region, as often as time allows.
             const bool may_move = !run_.disasters || running.world.node() == NodeId{2};
             if (may_move && now() > moves && now() < (run_.length * 3 / 5).count()) {
                 moves = now() + rng.between(time::Duration(1s).count(), (run_.length / 5).count());
@@ -151,7 +150,7 @@ Task<void> ClusterPlanet::open_regions(node::Running& running) {
     }
 }
 
-// After every event. What a home has committed is noted when the first replica has applied it.
+// Runs after every event. A home's entry counts as committed once a replica has applied it.
 void ClusterPlanet::look_at_age(node::Running& running, const partition::StoreMachine& machine,
                                 GroupId group) {
     const partition::Record& record = machine.now();

@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 ClusterReport run_cluster(const ClusterRun& run) {
     ClusterPlanet machines(run);
-    // In bad weather few failovers come to an end, so every third run has disasters alone.
+    // Few failovers finish in bad weather, so every third run has disasters and no other faults.
     const bool calm = run.calm || (run.disasters && run.seed % 3 == 0);
     sim::Planet planet(
         {.seed = run.seed,

@@ -1,6 +1,6 @@
-// One simulated run of whole nodes, as `distkv server` runs them, and of clients who speak to them
-// as Redis clients do. The cluster grows from one node; another joins later, and one that is there
-// is drained and removed, or dies with its disk and is buried. Meanwhile everything fails.
+// One simulated run of whole nodes, as `distkv server` runs them, with clients that speak RESP. The
+// cluster grows from one node. Later an extra node joins, and an old one leaves: it is drained, or
+// dies with its disk, and is then removed. All kinds of faults happen meanwhile.
 #pragma once
 
 #include <cstdint>
@@ -16,37 +16,38 @@
 
 namespace distkv::scenario {
 
-inline constexpr std::size_t kClusterNodesMax = 9;  // Of a region.
+inline constexpr std::size_t kClusterNodesMax = 9;  // Per region.
 
 struct ClusterRun {
     std::uint64_t seed = 1;
-    std::size_t nodes = 3;  // That hold the cluster; one more joins when there are at least three.
+    std::size_t nodes = 3;  // If there are at least three, one more joins later.
     bool calm = false;
     Regions regions = {};  // Where machines stand, clients too; see places.h.
-    // Each of these is a region of the cluster, too, and has as many nodes. The default keyspace
-    // has its home in the first, and branches in all others, of which some come later.
+    // Each of `regions` is a region of the cluster too, and all have equally many nodes. The
+    // default keyspace has its home in the first and branches in the others. Some branches are
+    // added later.
     bool branches = false;
-    // Whole regions die and are cut off, instead of one node that is replaced. Needs branches.
+    // Whole regions die and are cut off, and no node is replaced. Needs `branches`.
     bool disasters = false;
-    std::uint64_t database = 0;  // That clients use; their first write makes it, unless it is 0.
-    // All begin with a former program, and are restarted with this one, each in its turn. One is
-    // put back to the former program for a while.
+    std::uint64_t database = 0;  // The clients' database. A first write creates it, unless it is 0.
+    // All nodes start with an older program and are upgraded one by one. One node is upgraded early
+    // and then rolled back for a while.
     bool upgrades = false;
     // More clients use all types, scripts, blocking commands, channels and tracking. They change
     // the whole course of a seed.
     bool applications = false;
     time::Duration length = std::chrono::seconds(120);
-    std::function<void(std::string_view line)> story = {};  // What nodes log.
-    std::function<void(sim::Planet& planet)> plan = {};     // Adds troubles of its own.
+    std::function<void(std::string_view line)> story = {};  // Receives the nodes' log lines.
+    std::function<void(sim::Planet& planet)> plan = {};     // Schedules additional faults.
 };
 
-// Small ones and large ones in turn, for swarms.
+// Returns a cluster size for a swarm. Sizes vary from seed to seed.
 constexpr std::size_t cluster_nodes(std::uint64_t seed) {
     constexpr std::size_t kNodes[] = {3, 1, 5, 3, 9};
     return kNodes[seed % 5];
 }
 
-// Regions of one node and of three in turn.
+// Alternates between regions of one node and regions of three.
 constexpr std::size_t cluster_nodes(std::uint64_t seed, std::size_t regions) {
     return regions == 1 ? cluster_nodes(seed) : regions * (seed % 2 == 0 ? 3 : 1);
 }
@@ -59,28 +60,28 @@ struct ClusterCounts {
     std::uint64_t states_compared = 0;
     std::uint64_t replicas_created = 0;
     std::uint64_t replicas_destroyed = 0;
-    std::uint64_t drained = 0;       // Nodes, and removed afterwards.
+    std::uint64_t drained = 0;       // Nodes that were drained and removed.
     std::uint64_t buried = 0;        // Nodes that died with their disk.
     std::uint64_t bits_flipped = 0;  // In the log of one node.
-    std::uint64_t spoiled = 0;       // Replicas that had something else than the others.
+    std::uint64_t spoiled = 0;       // Replicas that were corrupted on purpose.
     std::uint64_t replaced = 0;
-    std::uint64_t branches_compared = 0;  // Replicas, with what their home had.
+    std::uint64_t branches_compared = 0;  // Replicas compared with their home.
     std::uint64_t ages_judged = 0;
-    std::uint64_t levels_judged = 0;      // Answers to those who travel.
-    std::uint64_t sooner_than_light = 0;  // Answers between nodes, if both clocks were right.
+    std::uint64_t levels_judged = 0;      // Answers to travellers.
+    std::uint64_t sooner_than_light = 0;  // Answers that their clocks show as faster than light.
     std::uint64_t disasters = 0;
     std::uint64_t failovers = 0;
     std::uint64_t lossy_failovers = 0;
     std::uint64_t cuts = 0;
-    std::uint64_t writes_read_back = 0;  // Of the ledger.
-    std::uint64_t writes_lost = 0;       // Acknowledged ones among those.
+    std::uint64_t writes_read_back = 0;  // Writes of the ledger.
+    std::uint64_t writes_lost = 0;       // Those that were acknowledged and are missing.
     std::uint64_t orphans = 0;
-    std::map<std::string, std::uint64_t> applications;  // What was judged of them, by name.
+    std::map<std::string, std::uint64_t> applications;  // What their checkers judged, by name.
 };
 
 struct ClusterReport : sim::RunReport {
     ClusterCounts counts;
-    std::vector<std::string> unfinished;  // What is not as the directory wants it at the end.
+    std::vector<std::string> unfinished;  // What differs from the directory's plan at the end.
     bool all_healed = false;              // No machine was left broken for good.
 };
 

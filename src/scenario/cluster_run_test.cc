@@ -41,8 +41,8 @@ TEST(ClusterRunLong, ACalmClusterGrowsAndShrinks) {
     }
 }
 
-// The healing may leave a minority of the machines broken for good; with those, a cluster that is
-// not fully grown may never come to rest. Where all are healed, every run must.
+// The healing may leave a minority of the machines broken for good. Then a cluster that is still
+// growing may never settle. If all machines are healed, every run must settle.
 TEST(ClusterRunLong, ASwarmKeepsItsPromises) {
     const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
     const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", 6);
@@ -78,14 +78,14 @@ TEST(ClusterRunLong, ThreeContinentsKeepTheirPromises) {
         };
         const ClusterReport report = run_cluster(run);
         EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
-        if (report.all_healed) {  // Else the founder may be the one that stays broken.
+        if (report.all_healed) {  // Otherwise the founder may stay broken.
             EXPECT_EQ(lines(report.unfinished), "") << "seed " << seed;
             EXPECT_GT(report.counts.acknowledged, 100U) << "seed " << seed;
         }
     }
 }
 
-// Regions of one node in turn with regions of three; each has all that the first one has.
+// Seeds alternate between regions of one node and of three. Every region has a branch.
 ClusterRun planet_of(std::uint64_t seed, bool calm) {
     ClusterRun run = run_of(seed, calm);
     run.nodes = cluster_nodes(seed, 3);
@@ -122,7 +122,7 @@ TEST(ClusterRunLong, FiveRegionsKeepTheirPromises) {
     }
 }
 
-// Whichever of the three it is, the two others go on with the directory.
+// Whichever of the three regions dies, the other two keep the directory working.
 TEST(ClusterRunLong, ARegionThatDiesDoesNotTakeTheDirectoryAlong) {
     for (std::uint64_t dead = 1; dead <= 3; ++dead) {
         ClusterRun run = planet_of(2 * dead, true);
@@ -154,7 +154,7 @@ TEST(ClusterRun, AClockThatIsAheadOutrunsTheLight) {
     EXPECT_GT(report.counts.sooner_than_light, 10U);
 }
 
-// The keyspace is made by whichever first writes come, on several nodes, while everything fails.
+// The first writes create the keyspace. They arrive on several nodes, amid faults.
 TEST(ClusterRunLong, ADatabaseIsMadeInAnyWeather) {
     const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
     const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(8));
@@ -168,8 +168,7 @@ TEST(ClusterRunLong, ADatabaseIsMadeInAnyWeather) {
     }
 }
 
-// No node is ever given what its program cannot read, and in the end all write what the last one
-// knows.
+// No node ever receives what its program cannot read. In the end, all use the new feature level.
 TEST(ClusterRunLong, ACalmClusterIsUpgraded) {
     for (std::uint64_t seed = 1; seed <= base::seeds_here(5); ++seed) {
         ClusterRun run = run_of(seed, true);
@@ -251,8 +250,8 @@ bool is_noticed(const char* name, void (*plan)(sim::Planet&), std::string_view w
     return false;
 }
 
-// Again and again the home, wherever it stands in its region, loses what it sends to the next one,
-// for less time than it waits for an answer: what it sends next arrives.
+// The home repeatedly loses what it sends to the next region, whichever node leads it. Each cut is
+// shorter than its timeout, so the next parcel arrives after a gap.
 void lose_parcels(sim::Planet& planet) {
     for (time::Duration at = 10s; at < 40s; at += 1s) {
         for (const base::NodeId home : {base::NodeId{1}, base::NodeId{4}}) {
@@ -263,7 +262,7 @@ void lose_parcels(sim::Planet& planet) {
     }
 }
 
-// What is written stays on its way for long, at home and in the branches.
+// Keeps writes in flight for long, at home and in the branches.
 void slow_disks_down(sim::Planet& planet) {
     planet.stage().events.schedule_in(15s, [&planet] {
         planet.stage().weather.disk_slow_ppm = 500'000;

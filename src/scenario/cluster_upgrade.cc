@@ -1,7 +1,7 @@
-// Nodes that begin with a former program, one that knows a lower feature level, and get this one.
+// Upgrades the nodes from an old program, which knows a lower feature level, to the new one.
 //
-//     node 1       former ── this ── former ─────────────────── this
-//     node 2, ...  former ──────────────────── this, in turn
+//   node 1       old ── new ── old ─────────────────── new
+//   node 2, ...  old ──────────────── new, one by one
 #include <algorithm>
 
 #include "scenario/cluster_planet.h"
@@ -16,7 +16,7 @@ namespace {
 
 constexpr time::Duration kPoll = 200ms;
 constexpr time::Duration kAskAgain = 1s;
-constexpr time::Duration kReplacing = 1s;  // A program.
+constexpr time::Duration kReplacing = 1s;  // Downtime while a program is replaced.
 constexpr time::Duration kPatience = 5s;
 constexpr std::uint64_t kHistoryMs = 7000;
 constexpr model::KeyspaceId kKeyspace{1};
@@ -33,7 +33,7 @@ void ClusterPlanet::plan_upgrades() {
     const time::Duration turn = run_.length / 30;
     const time::Duration founded = 6 * turn;
     events.schedule_in(founded, [this, &events, turn] {
-        if (enrolled_.size() >= 3) {  // Others hold the level back, so that it can go back.
+        if (enrolled_.size() >= 3) {  // The others keep the level low, so node 1 can roll back.
             change_program(NodeId{1}, true);
             events.schedule_in(turn, [this] { change_program(NodeId{1}, false); });
         }
@@ -45,8 +45,8 @@ void ClusterPlanet::plan_upgrades() {
                        [this] { change_program(NodeId{1}, true); });
 }
 
-// Not while somebody believes that the first node still has this program: the level would be
-// raised.
+// Waits while any node believes that node 1 still runs the new program. Otherwise the feature level
+// would be raised.
 void ClusterPlanet::upgrade(NodeId node) {
     const bool misunderstood =
         !upgraded_.contains(NodeId{1}) && std::ranges::any_of(up_, [](const auto& at) {
@@ -76,7 +76,7 @@ void ClusterPlanet::change_program(NodeId node, bool to_this) {
     });
 }
 
-// Asks for what former programs cannot read, from the beginning on.
+// Keeps asking, from the start, for a setting that the old program cannot read.
 Task<void> ClusterPlanet::keep_history(node::Running& running) {
     for (;;) {
         co_await running.world.sleep_for(kPoll);

@@ -1,5 +1,5 @@
-// Three nodes in Virginia, Ireland and Tokyo, and what clients beside them notice when a continent
-// dies, a cable is cut, a node is restarted.
+// Three nodes stand in Virginia, Ireland and Tokyo. These tests check what their clients notice
+// when a continent dies, a cable is cut or a node restarts.
 #include <map>
 #include <set>
 
@@ -18,9 +18,9 @@ using base::NodeId;
 constexpr NodeId kVirginia{1};
 constexpr NodeId kIreland{2};
 constexpr NodeId kTokyo{3};
-constexpr time::Duration kTrouble = 25s;  // Begins.
+constexpr time::Duration kTrouble = 25s;  // When it begins.
 
-// One way, as measured between regions of a cloud.
+// One-way delays, as measured between the regions of a cloud.
 struct Ways {
     time::Duration virginia_ireland = 40ms;
     time::Duration virginia_tokyo = 72ms;
@@ -36,7 +36,7 @@ public:
         set_way(kIreland, kTokyo, ways.ireland_tokyo);
     }
 
-    // Of partitions; the directory's group goes its own way.
+    // Returns the partitions that this node leads, without the directory's group.
     [[nodiscard]] std::set<GroupId> led_in(NodeId place) {
         std::set<GroupId> led;
         if (const node::Running* its = running(place.value)) {
@@ -50,7 +50,7 @@ public:
         return led;
     }
 
-    // That groups have gone through, together.
+    // Returns the sum of the terms of all groups on this node.
     [[nodiscard]] std::uint64_t terms_in(NodeId place) {
         std::uint64_t terms = 0;
         for (const GroupId group : running(place.value)->host.groups()) {
@@ -165,7 +165,7 @@ TEST(Continents, ARestartIsHardlyNoticedFarAway) {
     }
 }
 
-// A third of a second to everybody and back: a write after a pause takes a second and more.
+// Every round trip takes a third of a second, so a write after a pause takes over a second.
 TEST(Continents, NobodyGivesUpWhatOnlyTakesItsTime) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         Continents cluster(seed, kTrouble + 30s, {170ms, 170ms, 170ms});

@@ -26,7 +26,7 @@ public:
         });
     }
 
-    // Returns what is wrong with the keys in that node's region.
+    // Returns what is wrong with the keys in the clerk's region.
     Task<std::string> audit(Shopper clerk) const {
         const directory::Failover failover = last_failover(clerk);
         const auto kept =
@@ -90,7 +90,7 @@ private:
         }
     }
 
-    // It shares an entry of the log with a sale.
+    // This write shares a log entry with a sale.
     static Task<void> sell_nothing(Shopper one) {
         const std::vector<model::Op> ops{{"{a}sold", model::Increment{0}}};
         static_cast<void>(co_await one.node.coordinator.execute(one.context(), ops, {}));
@@ -127,7 +127,7 @@ TEST(CutLong, ARetryOfAWriteThatWasTakenBackHappensOnce) {
         request.context = one.context();
         EXPECT_TRUE((co_await one.node.coordinator.execute_once(request)).has_value());
     });
-    // The old home has not listed yet. It may name the write again, as an unsure one.
+    // The old home has not listed its orphans yet. It may list the write again, as unsure.
     shop.act(BusyShop::kReturns + 2s, BusyShop::kNewHome, [](Shopper clerk) -> Task<void> {
         EXPECT_EQ(co_await clerk.get("{a}retried"), "1");
         const std::string listed = co_await clerk.orphans({"key"});

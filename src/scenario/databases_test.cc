@@ -1,4 +1,4 @@
-// Databases of Redis clients on a cluster of three nodes: what comes into being when, and for whom.
+// Tests when Redis databases are created on a cluster of three nodes, and who sees them.
 #include <array>
 #include <functional>
 
@@ -18,7 +18,7 @@ using world::World;
 using namespace std::chrono_literals;
 
 constexpr std::size_t kServers = 3;
-constexpr time::Duration kPatience = 40s;  // More than a node has for a request.
+constexpr time::Duration kPatience = 40s;  // Longer than a node's budget for a request.
 
 node::AssemblyOptions options_of(const World& world) {
     const std::string host = "node-" + to_string(world.node());
@@ -44,7 +44,7 @@ node::AssemblyOptions options_of(const World& world) {
     return options;
 }
 
-// What the client has to do with: three servers that know each other.
+// Three servers that know each other, as the client's test sees them.
 struct Stage {
     World& world;
     std::array<node::Running*, kServers>& servers;
@@ -52,7 +52,7 @@ struct Stage {
     [[nodiscard]] const directory::State& directory(std::size_t server) const {
         return servers.at(server)->directory.state();
     }
-    // Connected to server `at`, 0 to 2, in that database.
+    // Returns a client of server `at` (0 to 2), in that database.
     [[nodiscard]] Task<RespClient> client(std::size_t at, std::string database) const {
         RespClient client(world);
         EXPECT_TRUE(co_await client.connect("node-" + std::to_string(at + 1) + ":6379", 1s));
@@ -78,7 +78,7 @@ bool is_complete(const std::array<node::Running*, kServers>& servers) {
     });
 }
 
-// The servers are nodes 1 to 3; on the fourth somebody plays the story.
+// Nodes 1 to 3 are the servers. Node 4 runs the story.
 void play(const std::function<Task<void>(Stage)>& story) {
     std::array<node::Running*, kServers> servers{};
     bool played = false;
@@ -96,7 +96,7 @@ void play(const std::function<Task<void>(Stage)>& story) {
          .reactors_per_node = 1},
         [&](World& world) -> Task<void> {
             if (world.node().value <= kServers) {
-                // One after the other, so that each gets the id that it has.
+                // Start one by one, so that the directory gives each node its simulated id.
                 co_await world.sleep_for(3s * world.node().value);
                 static_cast<void>(co_await node::run(
                     world, options_of(world), [&](node::Running& running) -> Task<void> {
@@ -226,8 +226,8 @@ TEST(Databases, WhatChangesNothingMakesNone) {
     });
 }
 
-// Also where nothing had ever been written: in a new cluster, and in a database that is made
-// meanwhile.
+// This holds even if nothing was written before: in a new cluster, and in a database that is
+// created meanwhile.
 TEST(Databases, AWatchedKeyThatCameAndWentStopsATransaction) {
     play([](Stage stage) -> Task<void> {
         for (const std::string database : {"0", "1"}) {

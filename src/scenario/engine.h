@@ -1,4 +1,4 @@
-// The engine of a simulated node: as on a real one, but in memory.
+// The engine of a simulated node. It works like that of a real node, but in memory.
 #pragma once
 
 #include <memory>
@@ -7,7 +7,7 @@
 
 namespace distkv::scenario {
 
-// It writes late. The size of its buffers is drawn anew at each start.
+// Opens a memory engine behind a write buffer. The buffer's size is drawn anew at each start.
 world::Task<base::Result<std::unique_ptr<storage::Engine>>> open_engine(
     world::World& world, storage_memory::MemoryEngineOptions options);
 

@@ -1,4 +1,5 @@
-// What clients notice when a region is lost, and that the swarm finds each bug planted in failover.
+// Tests what clients notice when a region is lost, and that the swarm finds each bug planted in
+// failover.
 #include <fstream>
 #include <sstream>
 
@@ -43,7 +44,7 @@ public:
         }
     }
 
-    // The longest write from Tokyo around the trouble; none may fail.
+    // Returns the longest write from Tokyo around the fault. No write may fail.
     [[nodiscard]] std::int64_t pause_ms() const {
         const Noticed seen = noticed(3, kStruckAt, 1h);
         EXPECT_EQ(seen.failed, 0) << seen.problem;
@@ -151,7 +152,7 @@ TEST(FailoverLong, ASuccessorWithAWrongClockStampsByTheRightTime) {
     }
 }
 
-// Asks one thing of the key "k"; `shown` says afterwards whether the answer had a value.
+// Runs one action on the key "k". Sets `shown` if the answer had a value.
 Task<void> ask_for_k(node::Running& running, model::Action action, model::Level level,
                      bool& shown) {
     const auto reply = co_await running.coordinator.execute(
@@ -162,7 +163,7 @@ Task<void> ask_for_k(node::Running& running, model::Action action, model::Level 
     shown = reply && reply->answers.front().version != model::Version();
 }
 
-// The home takes a write just after it was cut off, and is asked for it.
+// The home takes a write just after it was cut off. Then a client reads that key there.
 bool shows_what_vanishes(model::Level level) {
     bool written = false;
     bool before = false;
@@ -231,7 +232,7 @@ TEST(Failover, AStandbyCountsOnlyOnceItHasEverything) {
 #endif
 }
 
-// Deposes a home that lives. Then a parcel of its former epoch arrives late.
+// Deposes a living home. Then a parcel of its former epoch arrives late.
 Task<void> send_late(node::Running& running, bool& taken) {
     const directory::State& state = running.directory.state();
     const base::GroupId home = state.partitions_in({1}).front();

@@ -1,5 +1,5 @@
-// In a region far from the home, three nodes share the branches. Where another one comes to lead
-// them, the home hears of it, and goes on there.
+// Three nodes share the branches in a region far from the home. When a branch gets a new leader,
+// the home must learn of it and send its stream there.
 #include <map>
 #include <utility>
 
@@ -27,11 +27,11 @@ public:
         }
     }
 
-    // From when somebody else led a branch until it heard from the home, at most.
+    // Returns the longest time from a change of a branch's leader until it heard from the home.
     [[nodiscard]] time::Duration longest() const { return waiting_.empty() ? longest_ : 7s; }
     [[nodiscard]] std::size_t changes() const { return changes_; }
 
-    // Of the branches there.
+    // Returns the leader of each branch in the far region.
     std::map<GroupId, std::uint64_t> leaders() {
         std::map<GroupId, std::uint64_t> leaders;
         for (const std::uint64_t node : {2, 3, 4}) {
@@ -68,7 +68,7 @@ private:
     time::Duration longest_{0};
 };
 
-// All together, over a few planets, where a node that leads branches is asked to stop.
+// Stops a node that leads branches. Returns the sum of the longest waits over a few seeds.
 time::Duration waited() {
     time::Duration sum{0};
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {

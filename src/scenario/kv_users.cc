@@ -21,15 +21,16 @@ constexpr time::Duration kPause = 120ms;
 constexpr time::Duration kPatience = 6s;
 constexpr time::Duration kConnects = 1s;
 
-// A register is in use for so long: the search for an order of its operations must stay short.
+// Clients move to new registers this often, to keep the search for a linearization short.
 constexpr std::int64_t kEpoch = 4'000'000'000;
 constexpr std::uint64_t kKeysAtATime = 3;
 constexpr std::uint64_t kCounters = 4;
 constexpr std::uint64_t kIncrementsMax = 4;  // Of one pipeline.
 constexpr std::uint64_t kPairs = 2;
-constexpr std::uint64_t kLooksBack = 4;  // Half epochs.
+constexpr std::uint64_t kLooksBack = 4;  // In epochs for registers, half epochs for lifetimes.
 
-// While it lives, one more is counted: also when a client ends in the middle.
+// Counts a client as busy for its own lifetime, so the count stays right if the client is
+// cancelled.
 class Busy {
 public:
     explicit Busy(std::size_t& count) : count_(count) { ++count_; }
@@ -98,10 +99,10 @@ Task<void> KvUsers::connect(Client& client) {
     const bool connected = (co_await client.connection.connect(endpoint, kConnects)).has_value();
     if (connected && options_.database != 0 &&
         !co_await client.connection.ask({"SELECT", text(options_.database)}, kPatience)) {
-        client.connection.hang_up();  // It would be in another one.
+        client.connection.hang_up();  // It would use the wrong database.
     }
-    // What they see is judged together: the default of a keyspace with branches, a session, is not
-    // enough for that.
+    // All clients' reads are judged together, so they must be strong. A keyspace with branches has
+    // session reads by default.
     if (connected && options_.looks_nearby &&
         !co_await client.connection.ask({"READWRITE"}, kPatience)) {
         client.connection.hang_up();
@@ -155,7 +156,7 @@ Task<void> KvUsers::use_register(Client& client) {
     history_.finish(place, op);
 }
 
-// As Redis clients do it: look, and write if nobody has written since.
+// Does a compare-and-set as Redis clients do, with WATCH, GET, MULTI and EXEC.
 Task<void> KvUsers::swap_register(Client& client, Op op, std::string key) {
     if (!co_await ask(client, {"WATCH", key})) {
         co_return;
@@ -178,7 +179,7 @@ Task<void> KvUsers::swap_register(Client& client, Op op, std::string key) {
         co_return;
     }
     if (!reply || reply->kind != RespValue::Kind::kArray) {
-        // Somebody has written since it was watched, perhaps before it was read here.
+        // Somebody wrote after the WATCH, perhaps even before the GET.
         history_.never_happened(place);
         if (reply && options_.homes_fail) {
             history_.may_have_shown(place);  // The next home has evaluated it again.
@@ -211,7 +212,7 @@ Task<void> KvUsers::use_counter(Client& client) {
     }
 }
 
-// Two keys of one slot, set together and read together.
+// Sets or reads two keys of one slot in one command.
 Task<void> KvUsers::use_pair(Client& client) {
     const std::string tag = options_.prefix + "{p" + text(client.world.rng().below(kPairs)) + "}";
     if (client.world.rng().below(2) == 0) {
@@ -225,7 +226,7 @@ Task<void> KvUsers::use_pair(Client& client) {
     }
 }
 
-// Keys that nobody else knows, in one pipeline: each command sees what those before it did.
+// Sends a pipeline on private keys. Each command must see the effects of those before it.
 Task<void> KvUsers::use_own_keys(Client& client) {
     const std::string value = text(next_value_++);
     const std::string one = options_.prefix + "o" + value;
@@ -250,7 +251,7 @@ Task<void> KvUsers::use_own_keys(Client& client) {
     history_.pipelines_torn += in_order ? 0 : 1;
 }
 
-// A register of now or of some time ago, and a pair: as any replica has them.
+// Reads a current or older register, and a pair, from any replica.
 Task<void> KvUsers::look_nearby(Client& client) {
     base::Rng& rng = client.world.rng();
     const auto epoch = static_cast<std::uint64_t>(options_.now() / kEpoch);
@@ -278,7 +279,7 @@ Task<void> KvUsers::look_nearby(Client& client) {
 Task<void> KvUsers::use_lifetime(Client& client) {
     base::Rng& rng = client.world.rng();
     auto key = static_cast<std::uint64_t>(options_.now() / (kEpoch / 2)) * 2 + rng.below(2);
-    const bool is_old = rng.below(4) == 0;  // Whether it has gone, too, somebody must look.
+    const bool is_old = rng.below(4) == 0;  // Also check that old keys have expired.
     key -= is_old ? std::min(key, 2 * (1 + rng.below(kLooksBack))) : 0;
     const std::string name = options_.prefix + "t" + text(key);
     if (!history_.lifetimes.contains(key)) {
@@ -301,7 +302,7 @@ Task<void> KvUsers::use_lifetime(Client& client) {
     }
 }
 
-// What lives for a while goes by itself, and own keys were removed at once.
+// Keys with a lifetime expire by themselves, and use_own_keys() deletes its keys at once.
 Task<void> KvUsers::clean_up(World& world) {
     Words words{"DEL"};
     const auto epochs = static_cast<std::uint64_t>(options_.now() / kEpoch) + 1;

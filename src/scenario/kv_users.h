@@ -1,5 +1,5 @@
-// Clients of a key-value service that speaks RESP, who write down what they do and what they see,
-// so that it can be judged. In a simulation they use simulated nodes, and elsewhere real ones.
+// RESP clients that record what they do and see, so that it can be judged. They work against
+// simulated nodes and against real ones.
 #pragma once
 
 #include <cstdint>
@@ -16,23 +16,22 @@ namespace distkv::scenario {
 class KvUsers {
 public:
     struct Options {
-        // Each client speaks to one of them at a time, and goes to another when that does not
-        // answer.
+        // A client uses one endpoint at a time. It moves on if that one does not answer.
         std::vector<std::string> endpoints;
-        std::string prefix;                 // Of all keys: nobody else must use them.
-        std::uint64_t database = 0;         // That all of them are in.
+        std::string prefix;                 // Starts every key. Nobody else may use these keys.
+        std::uint64_t database = 0;         // Holds all the keys.
         std::function<std::int64_t()> now;  // True time in nanoseconds, the same for all.
-        std::function<bool()> is_quiet;     // While it is, nobody asks for anything.
+        std::function<bool()> is_quiet;     // Clients send nothing while this returns true.
         std::function<void()> answered = [] {};
-        bool looks_nearby = false;  // Some read what whoever is near has, however old.
+        bool looks_nearby = false;  // Some reads go to a near replica, however stale.
         bool homes_fail = false;
         bool pipelines_increments = false;
     };
     explicit KvUsers(Options options) : options_(std::move(options)) {}
 
-    // Until it is ended, or quiet once and for all.
+    // Runs one client until the task is cancelled.
     world::Task<void> be_client(world::World& world, std::uint64_t number);
-    // Removes what the clients have written, as far as somebody answers.
+    // Deletes the clients' keys, if any node answers.
     world::Task<void> clean_up(world::World& world);
 
     [[nodiscard]] std::size_t busy() const { return busy_; }  // Clients that wait for an answer.

@@ -16,7 +16,7 @@ namespace {
 constexpr time::Duration kOutlastsAFailover = 9s;
 constexpr time::Duration kReadBackWithin = 4s;
 
-// Returns the worst progress of the branches; nullopt if the node does not know that of all.
+// Returns the worst progress among the branches, or nullopt if that of any branch is unknown.
 std::optional<partition::Progress> worst_of(const node::Running& running, base::GroupId home,
                                             time::Hlc cut) {
     std::optional<partition::Progress> worst;

@@ -1,5 +1,5 @@
-// Writes that each increment a key of their own, once. What is left of them at the end of a run
-// shows exactly which were lost, invented or done twice.
+// The ledger makes writes that each increment a fresh key once. At the end of a run, the keys show
+// exactly which writes were lost, invented or applied twice.
 #pragma once
 
 #include <functional>
@@ -20,7 +20,7 @@ public:
         bool refused = false;
         std::optional<std::int64_t> acknowledged = {};  // In nanoseconds of true time.
         time::Hlc stamp;
-        bool is_outside_rpo = false;  // Its home has said since that all regions have it.
+        bool is_outside_rpo = false;  // Its home has since reported that all regions have it.
         std::optional<std::string> at_the_end = {};  // Empty: no such key. nullopt: not read.
     };
 
@@ -29,7 +29,7 @@ public:
 
     world::Task<void> write(node::Running& running);
 
-    // Takes the homes that the node leads at their word about how far the other regions lag.
+    // Records the lag of the other regions, as the homes that this node leads report it.
     void note_lags(node::Running& running);
 
     // Reads the keys that have not been read yet. No write may be under way.
@@ -38,10 +38,11 @@ public:
     // `kept_until`: failovers have admitted that writes above this stamp may be lost.
     [[nodiscard]] std::vector<std::string> judge(time::Hlc kept_until) const;
 
-    // A failover has cut the keyspace: nothing is left that its former home wrote above the cut.
+    // Checks a failover that cut the keyspace: no write of the former home above the cut is left.
     [[nodiscard]] std::vector<std::string> judge_cut(const directory::Failover& failover) const;
 
-    // No listed write is there. If all regions are back, every missing acknowledged one is listed.
+    // A write that is listed as an orphan must be missing. If all regions are back, every
+    // acknowledged write that is missing must be listed.
     world::Task<void> read_orphans(node::Running& running);
     [[nodiscard]] std::vector<std::string> judge_orphans(bool all_are_back) const;
     [[nodiscard]] std::size_t orphans() const { return orphans_.size(); }

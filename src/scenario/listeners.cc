@@ -85,7 +85,7 @@ Task<void> Listeners::subscribe(World& world) {
     }
 }
 
-// It reads from the nearest replica, and again as soon as a page is invalidated.
+// Reads from the nearest replica, and reads a page again as soon as it is invalidated.
 Task<void> Listeners::keep_cache(World& world) {
     RespClient client(world);
     Cache cache;

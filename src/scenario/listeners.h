@@ -1,10 +1,11 @@
-// Clients who get pushes, and those who cause them.
+// Clients that receive pushes, and the writers that cause them. The checks are:
 //
-//   - A subscriber hears a message at most once, and never a refused one. Before it, the subscriber
-//     has heard all that were published after its subscription and acknowledged before this one was
-//     sent. If all has healed, a subscriber that is connected in the end has heard them all.
-//   - If all has healed, every page that a tracking client caches in the end is the stored one.
-//     A page is written only for a few seconds, so that no later write outdates a forgotten copy.
+// - A subscriber hears a message at most once, and never hears a refused one.
+// - A subscriber misses no message that was sent after it subscribed and was acknowledged before a
+//   message that it has heard was sent. The earlier message comes first.
+// - If all has healed, a subscriber that is still connected at the end has heard all messages.
+// - If all has healed, every page in a tracking client's cache equals the stored one at the end. A
+//   page is written only for a few seconds, so that no later write hides a missed invalidation.
 #pragma once
 
 #include <deque>
@@ -18,7 +19,7 @@ class Listeners {
 public:
     explicit Listeners(Applications& all) : all_(all) {}
 
-    // One writer and one subscriber for each machine, and a cache for every second one.
+    // Runs a writer and a subscriber on this machine. Every second machine also runs a cache.
     world::Task<void> use(world::World& world);
     void judge(bool all_healed);
 
@@ -31,7 +32,7 @@ private:
     struct Subscription {
         time::Duration confirmed{};
         std::vector<std::size_t> heard;
-        bool has_lasted = false;  // To the end.
+        bool has_lasted = false;  // It was still connected at the end.
     };
     using Cache = std::map<std::string, std::string>;
 

@@ -1,4 +1,4 @@
-// Each lost write is listed once and counts once, whatever comes between.
+// Each lost write is listed once and takes effect once, whatever happens in between.
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
@@ -58,7 +58,7 @@ std::string retried_after_the_listing() {
     return ending_of(shop);
 }
 
-// Attempts overlap, and each is destroyed at another step, as by a crash.
+// Attempts overlap, and each is cancelled at a different step, as by a crash.
 std::string resolved_with_interruptions() {
     SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
     lose_five(shop);
@@ -140,7 +140,8 @@ TEST(OrphansLong, AListThatHasNoStandbyYetFailsOver) {
     EXPECT_EQ(ending_of(shop, Split::kSettled + 25s), "5 | 5 applied");
 }
 
-// The new home takes no writes until the old one is its standby, and that must list first.
+// The new home takes no writes until the old one is its standby. The old one must first list its
+// orphans.
 TEST(OrphansLong, SyncInTwoRegionsGoesOn) {
     SplitBrain shop(Acknowledge::kSync, OrphanRule::kSum, 2);
     shop.act(Split::kSplit, Split::kOldHome, [](Shopper one) -> Task<void> {

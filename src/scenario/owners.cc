@@ -94,8 +94,8 @@ Task<void> Owners::own(World& world) {
     co_await inspections.join();
 }
 
-// All clients send the same write at once. So one is evaluated while the other is on its way to the
-// disks, and their order does not matter.
+// All clients send the same write at once, so their order does not matter. The leader then
+// evaluates one write while the other is not yet durable.
 Task<void> Owners::write(World& world, std::span<RespClient> clients, Property& property) {
     std::deque<TypeModel>& possible = property.possible;
     const std::vector<Words> commands = draw_write(possible[0], property.tag, world.rng());

@@ -1,10 +1,10 @@
-// Clients who each own the keys of a hash tag, and use every type, scripts and transactions on
-// them. Only the owner writes there, so each reply must be the model's (type_model.h). An owner
-// has connections to two nodes, in any regions, and carries its session from one to the other.
+// Clients that each own the keys of one hash tag. They use all types, scripts and transactions.
+// Only the owner writes these keys, so each reply must equal the model's (type_model.h). An owner
+// is connected to two nodes, in any regions, and carries its session from one to the other.
 //
-// A write with an unknown outcome may still happen at any later time. So the owner leaves those
-// keys and takes another tag. In the end it reads all its tags in several regions: each must show
-// the state before that write or after it, and never the former once the latter was seen.
+// A write with an unknown outcome may still happen at any later time. So the owner abandons those
+// keys and takes another tag. In the end it reads all its tags in several regions. Each read must
+// show the state before or after that write. Once one has shown the later state, all must.
 #pragma once
 
 #include <deque>
@@ -18,7 +18,7 @@ class Owners {
 public:
     explicit Owners(Applications& all) : all_(all) {}
 
-    // One owner for each machine.
+    // Runs this machine's owner.
     world::Task<void> own(world::World& world);
 
 private:

@@ -1,4 +1,4 @@
-// Clients of partitions: each asks the coordinator of its node.
+// The clients of a run of partitions. Each calls the coordinator of its own node.
 #include <algorithm>
 #include <utility>
 
@@ -18,12 +18,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPause = 80ms;  // At most, between two operations of a client.
-constexpr time::Duration kBeat = 80ms;   // Clients that ask on it share entries of the log.
+constexpr time::Duration kPause = 80ms;  // The longest pause between two operations of a client.
+constexpr time::Duration kBeat = 80ms;   // Clients that send on this beat share log entries.
 constexpr time::Duration kPatience = 4s;
 constexpr time::Duration kStarts = 500ms;
 
-// A register is in use for so long: the search for an order of its operations must stay short.
+// Clients move to new registers this often, to keep the search for a linearization short.
 constexpr std::int64_t kEpoch = 4'000'000'000;
 constexpr std::uint64_t kKeysAtATime = 3;
 
@@ -48,7 +48,7 @@ std::optional<Reply> get_now(coordinator::Coordinator& coordinator, model::Keysp
     return Reply{.answers = {{.answer = base::Bytes(value->bytes), .version = value->version}}};
 }
 
-// As the gateway sends the commands of a pipeline.
+// Executes the operations as the gateway executes a pipeline.
 Task<Result<Reply>> execute_in_pipeline(coordinator::Coordinator& coordinator,
                                         model::Context context, std::vector<model::Op> ops) {
     Reply reply;
@@ -73,7 +73,7 @@ Task<void> PartitionCluster::client(Node& node, std::uint64_t number) {
         if (is_quiet()) {
             continue;
         }
-        // A replica that has just started is the one that may show what never was.
+        // A replica that has just started is the most likely to show a state that never existed.
         if (node.world.mono_now() < began + kStarts && !run_.only_lifetimes) {
             co_await glance(client);
             continue;
@@ -168,7 +168,7 @@ Task<void> PartitionCluster::use_counter(Client& client) {
     }
 }
 
-// What some replica has, whoever leads: as of a time that it names.
+// Makes an eventual read, and records the value with the stamp that the replica reports.
 Task<void> PartitionCluster::glance(Client& client) {
     World& world = client.node.world;
     const auto epoch = static_cast<std::uint64_t>(now() / kEpoch);
@@ -185,8 +185,8 @@ Task<void> PartitionCluster::glance(Client& client) {
     }
 }
 
-// What there was at a moment, which may be longer ago than the past is kept. Some moments are
-// looked at again: they must show the same.
+// Reads a past moment, which may be older than the history that is kept. Some moments are read
+// again, and must show the same value.
 Task<void> PartitionCluster::look_back(Client& client) {
     World& world = client.node.world;
     base::Rng& rng = world.rng();
@@ -198,7 +198,7 @@ Task<void> PartitionCluster::look_back(Client& client) {
         key = history_.glances.back().key;
         at = history_.glances.back().at;
     }
-    at = at.end_of_micro();  // As of which the past is read.
+    at = at.end_of_micro();  // Reads of the past round the stamp like this.
     const auto reply = co_await client.node.coordinator->execute(
         {.keyspace = keyspace_,
          .as_of = at,
@@ -215,7 +215,7 @@ Task<void> PartitionCluster::look_back(Client& client) {
         history_.pasts.try_emplace({key, at}, read).first->second == read ? 0 : 1;
 }
 
-// Two keys of one slot, set together and read together.
+// Sets or reads two keys of one slot in one request.
 Task<void> PartitionCluster::use_pair(Client& client) {
     const std::string tag = "{p" + text(client.node.world.rng().below(2)) + "}";
     if (client.node.world.rng().below(2) == 0) {
@@ -264,8 +264,8 @@ base::GroupId PartitionCluster::group_of(base::ByteView key) const {
     });
 }
 
-// Whoever leads, and whatever its clock says: stamps of a partition never go back, and those of
-// writes never repeat. `before` was the newest when the request began.
+// Checks that a partition's stamps never go back and that no two writes share one, whatever the
+// leaders' clocks say. `before` was the newest stamp when the request began.
 void PartitionCluster::judge_stamp(base::GroupId group, time::Hlc before, bool writes,
                                    const Reply& reply) {
     const bool changed = writes && !reply.answers.at(0).did_nothing;

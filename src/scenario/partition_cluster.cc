@@ -27,8 +27,8 @@ constexpr std::uint64_t kClientsPerNode = 4;
 constexpr std::size_t kTierBytes = 64 << 10;
 constexpr time::Duration kStartAgainAfter = 200ms;
 constexpr time::Duration kStewardEvery = 50ms;
-constexpr time::Duration kQuietBefore = 6s;  // The end: clients rest,
-constexpr time::Duration kAuditBefore = 2s;  // then states are compared.
+constexpr time::Duration kQuietBefore = 6s;  // Clients stop so long before the end.
+constexpr time::Duration kAuditBefore = 2s;  // States are compared so long before the end.
 constexpr time::Duration kLeapsBelow = 500ms;
 
 template <class T, std::size_t N>
@@ -182,7 +182,7 @@ Task<Result<void>> PartitionCluster::run_once(World& world) {
          },
          .close_time = [&clock] { return clock.stamp_now().value_or(time::Hlc{}); }}));
     CO_TRY(co_await create_groups(world, *host));
-    // Nobody compares clocks here: some are an hour ahead all the time.
+    // Nodes do not compare clocks in this run, and some stay an hour ahead.
     partition::Partitions partitions(world, *host, store, clock,
                                      {.looks_ahead_max = 24h, .past_names_bytes_max = 1024});
     node.host = host.get();
@@ -224,7 +224,7 @@ Task<Result<void>> PartitionCluster::create_groups(World& world, Host& host) {
     co_return Result<void>();
 }
 
-// Whoever leads a group that does not know what it holds, tells it.
+// Configures each group that this node leads and that does not know its slots yet.
 Task<void> PartitionCluster::steward(Node& node) {
     for (;;) {
         for (const GroupId group : groups_) {
@@ -239,7 +239,7 @@ Task<void> PartitionCluster::steward(Node& node) {
     }
 }
 
-// Near the end, when nobody writes any more: what each replica's state comes to.
+// Computes the checksum of each replica near the end of the run, when the writes have stopped.
 Task<void> PartitionCluster::auditor(Node& node) {
     const std::int64_t begins = (run_.length - kAuditBefore).count();
     co_await node.world.sleep_for(time::Duration(std::max<std::int64_t>(0, begins - now())));
@@ -292,7 +292,8 @@ void PartitionCluster::finish() {
     if (counts_.after_healing == 0 && !run_.only_lifetimes) {
         violations_.emplace_back("nothing was answered after the healing");
     }
-    // What two healthy clocks may stand apart, and how far a new leader may begin ahead of its own.
+    // `skew` covers the distance between two healthy clocks, plus how far a new leader may start
+    // ahead of its own clock.
     const time::Duration skew =
         planet_->stage().walls_erred() ? time::Duration(24h) : time::Duration(800ms);
     const auto verdict = history_.judge(skew.count());

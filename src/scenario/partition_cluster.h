@@ -31,7 +31,7 @@ public:
     [[nodiscard]] const PartitionCounts& counts() const { return counts_; }
 
 private:
-    // Everything of a node while it is up.
+    // The parts of a running node.
     struct Node {
         Node(PartitionCluster& its_cluster, world::World& its_world, partition::Store& its_store);
         ~Node();
@@ -73,7 +73,7 @@ private:
     world::Task<void> use_lifetime(Client& client);
     world::Task<void> glance(Client& client);
     world::Task<void> look_back(Client& client);
-    // kUnknown, or an error that says that nothing happened.
+    // Any error other than kUnknown means that nothing happened.
     world::Task<base::Result<model::Reply>> ask(Client& client, std::vector<model::Op> ops);
     [[nodiscard]] base::GroupId group_of(base::ByteView key) const;
     void judge_stamp(base::GroupId group, time::Hlc before, bool writes, const model::Reply& reply);
@@ -87,21 +87,21 @@ private:
     std::uint32_t would_block_ppm_;
     std::uint32_t stall_ppm_;
 
-    directory::State directory_;  // Of all nodes; it does not change here.
+    directory::State directory_;  // Shared by all nodes. It never changes during the run.
     model::KeyspaceId keyspace_;
     std::vector<base::GroupId> groups_;
 
     std::map<base::NodeId, Node*> up_;
     PartitionHistory history_;
     std::uint64_t next_value_ = 1;
-    std::map<std::uint64_t, std::uint64_t> last_seen_;  // Of each register, for compare-and-set.
+    std::map<std::uint64_t, std::uint64_t> last_seen_;  // By register, for compare-and-set.
     struct State {
         base::GroupId group;
         std::uint64_t index = 0;
         auto operator<=>(const State&) const = default;
     };
     std::map<State, std::map<base::NodeId, std::string>> sums_;
-    std::map<base::GroupId, time::Hlc> newest_;  // That somebody was told.
+    std::map<base::GroupId, time::Hlc> newest_;  // The newest stamp in any reply.
     sim::Operations operations_;
     PartitionCounts counts_;
     std::vector<std::string> violations_;

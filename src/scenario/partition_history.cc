@@ -68,7 +68,7 @@ void PartitionHistory::judge_glances(Verdict& verdict) const {
         if (glance.read) {
             const auto set = known->second.find(*glance.read);
             if (set == known->second.end()) {
-                continue;  // Whoever set it never heard when.
+                continue;  // The writer got no answer, so the stamp is unknown.
             }
             seen = set->second;
         }
@@ -85,10 +85,10 @@ void PartitionHistory::judge_glances(Verdict& verdict) const {
     }
 }
 
-// Each value is written once, so it says whose it is.
+// Each value is written only once, so it identifies its write.
 void PartitionHistory::judge_looks(Verdict& verdict) const {
     std::map<std::pair<std::uint64_t, std::uint64_t>, std::int64_t>
-        asked;  // Register, value: when.
+        asked;  // When each (register, value) was sent.
     for (const auto& [op, counts, may_have_shown] : ops_) {
         if ((counts || may_have_shown) && op.to) {
             asked[{op.key, *op.to}] = op.called;
@@ -112,7 +112,7 @@ void PartitionHistory::judge_increments(Verdict& verdict) const {
                              [](const Increment& one) { return one.returned.has_value(); });
         std::ranges::sort(known, {}, &Increment::sum);
         verdict.judged += known.size();
-        std::int64_t latest_call = 0;  // Of those with a lower sum.
+        std::int64_t latest_call = 0;  // Among the increments with a lower sum.
         for (std::size_t i = 0; i < known.size(); ++i) {
             const std::string name = "counter " + std::to_string(key);
             if (i > 0 && known[i].sum == known[i - 1].sum) {
@@ -139,7 +139,7 @@ void PartitionHistory::judge_lifetimes(std::int64_t skew, Verdict& verdict) cons
             continue;
         }
         const std::string name = "key " + std::to_string(key);
-        std::int64_t seen_gone = INT64_MAX;  // The first answer that said so.
+        std::int64_t seen_gone = INT64_MAX;  // When a reply first showed the key missing.
         for (const Sight& sight : seen->second) {
             if (!sight.there && sight.called > *life.returned) {
                 seen_gone = std::min(seen_gone, sight.returned);

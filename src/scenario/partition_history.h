@@ -1,14 +1,14 @@
-// What clients of partitions did and saw, and what must hold of it:
+// Records what the clients of partitions did and saw, and checks it:
 //
-//   registers    linearizable: set, compare-and-set, read
-//   counters     an increment counts once: what was answered is different each time, grows as time
-//                goes, and comes to what was asked
-//   pairs        two keys set in one request are never seen apart
-//   glances      what a replica shows, whoever leads, is what was there at the time that it names;
-//                so is what is read of the past, and that never changes
-//   looks        whatever any replica shows, anywhere, somebody had set that register to
-//   lifetimes    a key does not go before its time, nor stay much longer; and what was seen gone
-//                does not come back
+//   registers   Sets, compare-and-sets and reads are linearizable.
+//   counters    An increment counts once. The answers differ, grow over time, and never exceed
+//               the number of increments that were sent.
+//   pairs       Two keys that are set in one request are always read as equal.
+//   glances     An eventual read or a read of the past shows the value at the stamp that it
+//               names. The past never changes.
+//   looks       A read from any replica shows a value that some client has written.
+//   lifetimes   A key does not expire early, or much too late. Once it was seen gone, it does
+//               not come back.
 //
 // An operation whose outcome is unknown may have happened.
 #pragma once
@@ -37,7 +37,7 @@ public:
         std::optional<std::int64_t> returned;
         std::int64_t ms = 0;
     };
-    struct Sight {  // Of a key with a lifetime.
+    struct Sight {  // A read of a key with a lifetime.
         std::int64_t called = 0;
         std::int64_t returned = 0;
         bool there = false;
@@ -67,11 +67,11 @@ public:
     std::map<std::uint64_t, std::vector<Sight>> sights;
     std::vector<Glance> glances;
     std::vector<Look> looks;
-    // Of the values that a register was set to, as far as it was answered.
+    // The stamps of the acknowledged writes, by register and value.
     std::map<std::uint64_t, std::map<std::uint64_t, time::Hlc>> stamps;
-    // What a register was at a moment that had passed.
+    // The first result of each read of the past, by register and stamp.
     std::map<std::pair<std::uint64_t, time::Hlc>, std::optional<std::uint64_t>> pasts;
-    std::uint64_t pasts_changed = 0;  // When they were looked at again.
+    std::uint64_t pasts_changed = 0;  // Repeated reads of the past with another result.
     std::uint64_t pairs_torn = 0;
     std::uint64_t pipelines_torn = 0;
 
@@ -80,8 +80,8 @@ public:
         std::uint64_t judged = 0;
         std::uint64_t undecided = 0;
     };
-    // `skew`: how far two clocks may stand apart; nullopt: nobody knew the time, so lifetimes mean
-    // nothing.
+    // `skew` is the largest distance between two clocks. If it is nullopt, no node knew the time,
+    // and lifetimes are not checked.
     [[nodiscard]] Verdict judge(std::optional<std::int64_t> skew) const;
 
 private:

@@ -1,7 +1,6 @@
-// One simulated run of partitions with the versioned store: real hosts, engines and calls between
-// nodes; clients on every node who retry what they were not answered; all faults but those that
-// destroy a disk (who is a member does not change here, so nobody could take a lost replica's
-// place).
+// One simulated run of partitions on the versioned store, with the real hosts, engines and calls
+// between nodes. Clients on every node retry unanswered requests. All faults happen except those
+// that destroy a disk: the membership is fixed, so nothing could replace a lost replica.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +14,8 @@ struct PartitionRun {
     std::uint64_t seed = 1;
     std::size_t nodes = 3;
     time::Duration length = std::chrono::seconds(60);
-    // Nobody writes but keys with a lifetime, now and then: else there is so often a newer entry,
-    // behind which no leader falls, that nothing depends on what a read was promised.
+    // Clients use only keys with a lifetime, so writes are rare. With frequent writes, the newest
+    // entry keeps a new leader's stamps high enough, and a broken promise to a read would not show.
     bool only_lifetimes = false;
 };
 
@@ -24,7 +23,7 @@ struct PartitionCounts {
     std::uint64_t acknowledged = 0;
     std::uint64_t after_healing = 0;
     std::uint64_t pasts_read = 0;
-    std::uint64_t retried = 0;  // Requests that were sent again under the same name.
+    std::uint64_t retried = 0;  // Requests that were sent again with the same id.
     std::uint64_t operations_judged = 0;
     std::uint64_t undecided = 0;
     std::uint64_t states_compared = 0;

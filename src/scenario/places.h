@@ -8,10 +8,10 @@
 
 namespace distkv::scenario {
 
-// By the names of time/geography.h.
+// Names of places, as in geo/geography.h.
 using Regions = std::vector<std::string_view>;
 
-// The first so many of Virginia, Ireland, Tokyo, Sao Paulo and Singapore.
+// first_regions() returns the first `count` of Virginia, Ireland, Tokyo, Sao Paulo and Singapore.
 inline constexpr std::size_t kRegionsMax = 5;
 Regions first_regions(std::size_t count);
 
@@ -19,8 +19,8 @@ inline Regions three_continents() {
     return first_regions(3);
 }
 
-// Machine 1 stands in the first region, 2 in the second, and so on, by turns. No regions: all stand
-// in one city.
+// Places the machines round-robin: machine 1 in the first region, 2 in the second, and so on.
+// Without regions, all stand in one city.
 std::vector<sim::Site> sites_in(const Regions& regions, std::size_t machines);
 
 }  // namespace distkv::scenario

@@ -1,10 +1,11 @@
-// Clients who put unique jobs into shared queues, and others who block until they can take one.
+// Producers put unique jobs into shared queues, and consumers block until they can take one. The
+// checks are:
 //
-//   - No job is invented or taken twice, and none that was refused appears.
-//   - Where a queue keeps its taken jobs (BLMOVE, XREADGROUP), no acknowledged job is lost.
-//     Elsewhere each take with an unknown outcome may lose one.
-//   - If all has healed, no consumer stays blocked on a queue with jobs. Producers fill only
-//     empty queues, so that no later job wakes a client that was forgotten.
+// - No job is invented or taken twice, and no refused job appears.
+// - A queue that keeps its taken jobs (BLMOVE, XREADGROUP) loses no acknowledged job. In the other
+//   queues, each take with an unknown outcome may lose one.
+// - If all has healed, no consumer stays blocked on a queue with jobs. Producers fill only empty
+//   queues, so that no later job hides a missed wake-up.
 #pragma once
 
 #include <optional>
@@ -18,7 +19,7 @@ class Queues {
 public:
     explicit Queues(Applications& all);
 
-    // One producer, and one consumer of each queue, for each machine.
+    // Runs one producer on this machine, and one consumer for each queue.
     world::Task<void> use(world::World& world);
     void judge(bool all_healed);
 

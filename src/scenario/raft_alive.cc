@@ -1,4 +1,5 @@
-// After the healing, every group that can work does, also when a link or a minority stays cut.
+// Checks liveness: after the healing, every group that can make progress does so, even if a link or
+// a minority stays cut off.
 #include <algorithm>
 
 #include "scenario/raft_cluster.h"
@@ -12,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// A write of some client must have succeeded so recently; nobody may have asked for half of it.
+// A write must have succeeded within this time. The clients may have been quiet for half of it.
 constexpr time::Duration kFresh = 10s;
 
 }  // namespace
@@ -21,8 +22,8 @@ bool RaftCluster::hears(NodeId a, NodeId b) const {
     return !planet_->fabric().is_cut(a, b) && !planet_->fabric().is_cut(b, a);
 }
 
-// Somebody who may lead can talk to a quorum that owes nothing, itself included, and to as many
-// regions as a commit needs.
+// Returns whether a possible leader reaches enough replicas, in enough regions, to commit. Replicas
+// under repair do not count.
 bool RaftCluster::can_work(GroupId id) const {
     const shard::Group* newest = nullptr;
     std::map<ReplicaId, NodeId> well;
@@ -42,7 +43,8 @@ bool RaftCluster::can_work(GroupId id) const {
         return false;
     }
     const raft::Membership& members = newest->core.membership();
-    // Nobody may need to hear first from one who cannot lead: a log must be the newest as it is.
+    // The leader's log must already be the newest. It cannot catch up from a replica that cannot
+    // lead.
     std::pair<std::uint64_t, std::uint64_t> newest_log;
     const auto log_of = [this, id](NodeId node) {
         const raft::Position last = running_.at(node)->host.find(id)->core.log().last();

@@ -1,4 +1,4 @@
-// Clients: each works through the host of its own node, and remembers what it was answered.
+// The clients of a Raft run. Each uses the host of its own node, and records the answers.
 #include <utility>
 
 #include "scenario/raft_cluster.h"
@@ -19,17 +19,17 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPause = 60ms;  // At most, between two operations of a client.
+constexpr time::Duration kPause = 60ms;  // The longest pause between two operations of a client.
 constexpr time::Duration kPatience = 3s;
 
-// A key is in use for so long: the search for an order of its operations must stay short.
+// Clients move to new keys this often, to keep the search for a linearization short.
 constexpr time::Duration kKeyLives = 4s;
 constexpr std::uint64_t kKeysAtATime = 2;
 
 constexpr time::Duration kCeilingAhead = 500ms;
 
-// A third of the time nobody asks a group for anything, so that it may sleep while others, and the
-// weather, go on.
+// Each group gets no requests for a third of the time. So it can fall asleep while other groups and
+// the faults go on.
 constexpr time::Duration kQuietFor = 5s;
 constexpr time::Duration kQuietLook = 300ms;
 
@@ -70,7 +70,7 @@ Task<void> RaftCluster::operate(World& world, Host& host, GroupId group, bool le
         (epoch * kKeysAtATime + world.rng().below(kKeysAtATime)) * 16 + group.value;
     Op op{.client = world.node().value, .key = key};
     const std::uint64_t what = world.rng().below(10);
-    // Only a leader takes writes; some try elsewhere all the same.
+    // Only a leader takes writes, but clients sometimes try a follower.
     if (what < 4 && (leads || world.rng().below(20) == 0)) {
         op.kind = OpKind::kWrite;
         op.to = next_value_++;

@@ -23,10 +23,10 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::size_t kSpareNodes = 2;
-constexpr std::uint64_t kClientsPerGroup = 2;  // And node.
+constexpr std::uint64_t kClientsPerGroup = 2;  // On each node.
 constexpr std::size_t kViolationsKept = 10;
 
-// Then the disk is taken for lost, and the node begins with an empty one.
+// After so many failed starts, the disk counts as lost and the node gets an empty one.
 constexpr int kStartsMax = 20;
 constexpr time::Duration kStartAgainAfter = 200ms;
 constexpr time::Duration kStewardEvery = 100ms;
@@ -38,7 +38,7 @@ T any_of(base::Rng& rng, const std::array<T, N>& values) {
 
 }  // namespace
 
-// Each seed draws its own sizes and patience: small logs make cuts and snapshots frequent.
+// Each seed draws its own sizes and timeouts. Small logs make cuts and snapshots frequent.
 RaftCluster::RaftCluster(const RaftRun& run)
     : run_(run),
       rng_(base::Rng(run.seed).fork("raft")),
@@ -173,7 +173,7 @@ Task<void> RaftCluster::run_node(World& world) {
     }
 }
 
-// A host that fails ends as a process would, and starts again.
+// Returns when the host fails, as a process would exit. The caller starts it again.
 Task<void> RaftCluster::run_host(World& world, Host& host) {
     world::Switchboard switchboard(world);
     switchboard.connect(world::FrameFormat::kGroups,
@@ -195,7 +195,7 @@ Task<void> RaftCluster::give_up(World& world, base::Error why) {
     if (!hopeless || ++failed_starts_[node] < kStartsMax) {
         co_return;
     }
-    // Somebody puts a new disk in.
+    // Replace the disk with an empty one.
     damaged_disks_.insert(node);
     failed_starts_[node] = 0;
     for (auto& [replica, known] : directory_) {
@@ -214,7 +214,7 @@ Task<void> RaftCluster::give_up(World& world, base::Error why) {
     }
 }
 
-// Does what the director has ordered, and buries what the host found lost.
+// Carries out the director's orders, and destroys the replicas that the host reports as lost.
 Task<void> RaftCluster::steward(World& world, Host& host) {
     const NodeId node = world.node();
     for (;;) {
@@ -272,7 +272,7 @@ Task<void> RaftCluster::bury_lost(NodeId node, Host& host) {
     }
 }
 
-// ---- what is seen
+// ---- checks and reports
 
 void RaftCluster::look() {
     for (const auto& [node, running] : running_) {
@@ -363,7 +363,7 @@ void RaftCluster::finish() {
             }
         }
     }
-    if (violations_.empty()) {  // Else the run was stopped in its middle.
+    if (violations_.empty()) {  // A violation stops the run early.
         judge_history();
         check_alive();
     }

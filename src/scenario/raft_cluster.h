@@ -1,5 +1,5 @@
-// The people around simulated groups: a directory that knows who is where, clients that read and
-// write, and a director that moves members about and replaces what is lost.
+// The surroundings of simulated Raft groups. A directory knows where each replica is, clients read
+// and write, and a director moves members and replaces lost ones.
 #pragma once
 
 #include <cstdint>
@@ -24,13 +24,13 @@ class RaftCluster {
 public:
     explicit RaftCluster(const RaftRun& run);
 
-    // Before the planet runs.
+    // Call this before the planet runs.
     void settle_on(sim::Planet& planet);
 
     // What each node runs.
     world::Task<void> run_node(world::World& world);
 
-    // After every event, and after the last one.
+    // look() runs after every event, and finish() after the last one.
     void look();
     void finish();
 
@@ -42,12 +42,12 @@ public:
 private:
     using Replica = std::pair<shard::GroupId, raft::ReplicaId>;
 
-    // What a node shall do, told by the director.
+    // An order of the director to a node.
     struct Order {
-        shard::GroupSpec create;  // Of a replica;
-        bool destroys = false;    // or the end of one.
+        shard::GroupSpec create;  // The replica to create or destroy.
+        bool destroys = false;
     };
-    struct Running {  // A host, for as long as it is up.
+    struct Running {  // Registers a host while it is up.
         Running(RaftCluster& cluster, world::World& its_world, shard::Host& its_host);
         ~Running();
         Running(const Running&) = delete;
@@ -58,7 +58,7 @@ private:
         shard::Host& host;
         std::uint64_t boot;
     };
-    struct Known {  // In the directory.
+    struct Known {  // A replica's entry in the directory.
         base::NodeId node;
         bool witness = false;
         bool dead = false;  // It will never answer again.
@@ -116,12 +116,12 @@ private:
     std::map<base::NodeId, std::deque<Order>> orders_;
     std::map<base::NodeId, int> failed_starts_;
     std::set<base::NodeId> damaged_disks_;
-    bool disks_rot_ = false;  // In the weather of this run, before the healing.
+    bool disks_rot_ = false;  // This run's weather damages disks until the healing.
     std::uint64_t next_replica_ = 1;
     std::uint64_t boots_ = 0;
 
     std::vector<history::Op> history_;
-    std::vector<bool> in_history_;  // False: it never happened, or tells nothing.
+    std::vector<bool> in_history_;  // False if it never happened, or is an unanswered read.
     std::uint64_t next_value_ = 1;
     std::map<shard::GroupId, sim::TrueTime> last_write_;
     sim::Operations operations_;

@@ -1,5 +1,5 @@
-// The director: adds, promotes, demotes, replaces and removes members, through whoever leads; and
-// has replicas destroyed that are members no more, once that is certain.
+// The director adds, promotes, demotes, replaces and removes members through each group's leader.
+// It orders a replica destroyed once it is certain that the replica is no longer a member.
 #include <algorithm>
 #include <utility>
 
@@ -25,7 +25,7 @@ namespace {
 constexpr time::Duration kEvery = 2s;
 constexpr time::Duration kPatience = 5s;
 
-// A replica that was made for a group may not have been added yet.
+// A new replica is spared for so long, because it may not have been added to its group yet.
 constexpr time::Duration kLonely = 15s;
 
 }  // namespace
@@ -94,7 +94,7 @@ std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::Gr
     switch (rng.below(5)) {
         case 0:
             return add_somebody(rng, group);
-        case 1:  // One for another.
+        case 1:  // Swap a voter for a learner.
             if (now_in.learners.empty()) {
                 return std::nullopt;
             }
@@ -123,7 +123,8 @@ std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::Gr
     }
 }
 
-// A learner on a node that has no replica of this group, or, where voters are missing, a voter.
+// Adds a replica on a node that has none of this group. It is a learner, or may be a voter if
+// voters are missing.
 std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::Group& group) {
     std::set<NodeId> taken;
     for (const auto& [replica, known] : directory_) {
@@ -156,8 +157,8 @@ std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::Gro
     return change;
 }
 
-// A leader that was deposed would take the newest members for strangers: so it asks first whether
-// it still leads, and then decides at once.
+// A deposed leader would not know the newest members, and would destroy them. So the leader first
+// confirms that it still leads, and then decides without waiting.
 Task<void> RaftCluster::clear_away(Host& host, GroupId id) {
     const shard::Group* group = host.find(id);
     if (group == nullptr || group->witness ||

@@ -16,7 +16,7 @@ void RaftJudge::look(const Group& group, const storage_log::Log& log, std::uint6
     Durable& disk = all.disks[group.replica];
     const raft::Core& core = group.core;
     if (life.life != group.life || life.boot != boot) {
-        // What was never durable may be forgotten: nothing was promised in it.
+        // A term that was never durable may be forgotten: nothing was promised in it.
         if (core.term() < disk.term && !disks_rot_) {
             violated(group.id, "replica " + to_string(group.replica) + " starts in term " +
                                    std::to_string(core.term()) + ", and " +
@@ -60,7 +60,7 @@ void RaftJudge::look(const Group& group, const storage_log::Log& log, std::uint6
     }
 }
 
-// What a snapshot would say, and whoever takes it then believes.
+// Checks the applied membership, because a snapshot would pass it on to other replicas.
 void RaftJudge::look_at_applied(const Group& group) {
     const raft::Log& log = group.core.log();
     const std::uint64_t index = group.applied.at.index;
@@ -81,7 +81,7 @@ void RaftJudge::look_at_durable(const Group& group, const storage_log::Log& log)
         return;
     }
     if (group.reopening) {
-        return;  // It has found the damage, and says nothing more until it has begun anew.
+        return;  // The replica has found damage, and stays silent until it is reopened.
     }
     const storage_log::GroupLog* disk = log.find(group.id);
     const storage_log::EntryPlace* entry = disk == nullptr ? nullptr : disk->entry(index);
@@ -101,7 +101,7 @@ void RaftJudge::look_at_leader(const Group& group, OneGroup& all) {
                                std::to_string(core.term()));
     }
     for (auto it = all.agreed.lower_bound(core.log().first_index()); it != all.agreed.end(); ++it) {
-        // A leader of an earlier term may come late, and will never commit anything.
+        // The leader of an earlier term may be elected late. It will never commit anything.
         const auto& [index, agreed] = *it;
         if (agreed.committed_in < core.term() && !core.log().holds({index, agreed.term})) {
             violated(group.id, "leader completeness: replica " + to_string(group.replica) +
@@ -112,7 +112,7 @@ void RaftJudge::look_at_leader(const Group& group, OneGroup& all) {
     }
 }
 
-// A leader may have read as high as its ceiling; nobody after it may stamp there.
+// A leader may have read up to its ceiling, so later leaders must stamp above it.
 void RaftJudge::look_at_ceilings(const Group& group, OneGroup& all) {
     const std::uint64_t term = group.core.term();
     time::Hlc& used = all.ceilings[term];
@@ -154,7 +154,7 @@ void RaftJudge::look_at_commit(const Group& group, OneGroup& all, std::uint64_t 
             return;
         }
     }
-    // (A follower may hear of a commit under a membership that it does not have yet.)
+    // Only leaders are checked: a follower may hear of a commit under a membership that it lacks.
     if (core.role() != Role::kLeader || core.commit() <= all.durable_checked) {
         return;
     }
@@ -164,8 +164,7 @@ void RaftJudge::look_at_commit(const Group& group, OneGroup& all, std::uint64_t 
         return;  // It is cut away already.
     }
     const Position at{newest->first, newest->second.term};
-    // In one event a leader may commit more under one membership and then have the next take
-    // effect.
+    // In one event a leader may commit under one membership and then switch to the next.
     const auto has_it = [&](ReplicaId member) { return has(all, group.id, member, at); };
     if (!core.membership().is_quorum(has_it) && !membership_before.is_quorum(has_it)) {
         violated(group.id, "replica " + to_string(group.replica) + " commits entry " +
@@ -173,7 +172,7 @@ void RaftJudge::look_at_commit(const Group& group, OneGroup& all, std::uint64_t 
     }
 }
 
-// A damaged entry counts as held: who has lost one owes it, and votes for nobody.
+// A damaged entry counts as held, because a replica that has lost an entry votes for nobody.
 bool RaftJudge::has(const OneGroup& all, GroupId group, ReplicaId replica, Position at) const {
     const auto found = all.disks.find(replica);
     if (found == all.disks.end()) {

@@ -1,16 +1,15 @@
-// Holds simulated groups to what Raft promises, after every event and with every replica in sight:
+// Checks Raft's guarantees on all replicas of the simulated groups, after every event:
 //
-//   * Election safety: one leader a term.
-//   * Leader completeness: a new leader has everything that was committed.
-//   * State-machine safety, log matching: what is committed at an index is the same everywhere, and
-//     so is what is applied there and the state that results, also through snapshots and restarts.
-//   * Committed is durable: in the logs of a quorum, as their disks have them.
-//   * What a core believes to be durable, its disk has.
-//   * Commit indices and terms never go back while a replica runs; nor, over its whole life, do
-//     terms that were durable (unless a bit flipped in the last block of a log, before one behind
-//     it proved that it had been whole: then it is an unfinished one).
-//   * Nothing can be stamped where an earlier leader may have read: ceilings; nor where a follower
-//     of a sleeping group was told that nothing will be.
+//   * Election safety: a term has at most one leader.
+//   * Leader completeness: a new leader has every committed entry.
+//   * State-machine safety and log matching: all replicas commit and apply the same entry at an
+//     index, and reach the same state. This also holds across snapshots and restarts.
+//   * A committed entry is on the disks of a quorum.
+//   * An entry that a core believes to be durable is on its disk.
+//   * Commit index and term never go back while a replica runs. A durable term also survives
+//     restarts, unless bits flip: a damaged last block of the log looks like an unfinished one.
+//   * A leader never stamps at or below the ceiling of an earlier leader, or a stamp that was
+//     closed for the followers of a sleeping group.
 //   * No replica is lost unless its disk was damaged.
 #pragma once
 
@@ -34,13 +33,14 @@ public:
     // Bits may flip in this run.
     void let_disks_rot() { disks_rot_ = true; }
 
-    // Of a replica that runs. `log`: of its host; `boot`: which start of a host this is.
+    // Checks a running replica. `log` is its host's log, and `boot` identifies that host's start.
     void look(const shard::Group& group, const storage_log::Log& log, std::uint64_t boot);
 
-    // A follower answers reads up to here.
+    // Records that a follower answers reads up to this stamp.
     void closed(shard::GroupId group, time::Hlc up_to);
 
-    // The host goes down, or the replica goes for good: what its disk has now, counts from now on.
+    // Saves what the replica has on disk. Call it before the host stops or the replica is
+    // destroyed.
     void remember(const shard::Group& group, const storage_log::Log& log);
 
     void applied(shard::GroupId group, const raft::Entry& entry, std::uint32_t sum);
@@ -61,7 +61,7 @@ private:
         bool running = false;
         const storage_log::Log* log = nullptr;
     };
-    struct Life {  // Of one replica, since it started.
+    struct Life {  // One replica's state since it last started.
         std::uint64_t life = 0;
         std::uint64_t boot = 0;
         std::uint64_t term = 0;
@@ -72,7 +72,7 @@ private:
     };
     struct Agreed {
         std::uint64_t term = 0;
-        std::uint64_t committed_in = 0;  // The term of whoever was first.
+        std::uint64_t committed_in = 0;  // The term of the first replica that committed it.
     };
     struct OneGroup {
         // By index. One may be missing until somebody else commits it: a witness commits, and cuts
@@ -80,10 +80,10 @@ private:
         std::map<std::uint64_t, Agreed> agreed;
         std::uint64_t durable_checked = 0;
         std::map<std::uint64_t, raft::ReplicaId> leaders;  // By term.
-        std::map<std::uint64_t, time::Hlc> ceilings;       // Used, by term.
+        std::map<std::uint64_t, time::Hlc> ceilings;       // The highest of each term.
         std::map<std::uint64_t, time::Hlc> floors;
         time::Hlc closed;
-        std::map<std::uint64_t, std::uint32_t> sums;  // Of the state after each index.
+        std::map<std::uint64_t, std::uint32_t> sums;  // The state's checksum after each index.
         std::map<raft::ReplicaId, Life> lives;
         std::map<raft::ReplicaId, Durable> disks;
     };

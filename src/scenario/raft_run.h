@@ -1,5 +1,5 @@
-// One simulated run of replicated groups, from a seed to a report: hosts with real logs on
-// simulated disks, clients of every kind, members that come and go, all faults.
+// One simulated run of Raft groups, from a seed to a report. Hosts keep real logs on simulated
+// disks, clients read and write, members come and go, and all kinds of faults happen.
 #pragma once
 
 #include <cstdint>
@@ -21,9 +21,9 @@ struct RaftRun {
     std::optional<sim::Weather> weather = std::nullopt;  // Drawn from the seed when not given.
     bool members_change = true;
     sim::Trace::Lines trace_lines = {};
-    // Every message and every change of a replica's state, a JSON object a line.
+    // Receives every message and every change of a replica's state, as one JSON object per line.
     std::function<void(std::string_view line)> story = {};
-    // Schedules what this run is about, beside what the weather brings.
+    // Schedules events in addition to the weather's faults.
     std::function<void(sim::Planet& planet)> arrange = {};
 };
 
@@ -32,9 +32,9 @@ struct RaftCounts {
     std::uint64_t leaders = 0;
     std::uint64_t reads = 0;
     std::uint64_t changes = 0;
-    std::uint64_t closed = 0;  // Followers that could answer reads of the past, each event.
+    std::uint64_t closed = 0;  // Followers that could answer reads of the past, summed over events.
     std::uint64_t operations_judged = 0;
-    std::uint64_t undecided = 0;  // Keys whose history was too tangled to judge.
+    std::uint64_t undecided = 0;  // Keys whose history exhausted the search's budget.
 };
 
 struct RaftReport : sim::RunReport {

@@ -27,10 +27,10 @@ Result<Value> get_value(base::Decoder& in) {
     return word == 0 ? Value{} : Value{word - 1};
 }
 
-// Makes a snapshot more than one piece.
+// Makes a snapshot span several chunks.
 constexpr std::size_t kPaddingBytes = 700;
 
-// Real states are large: a crash must find some of them half installed.
+// Real states load slowly. Some crashes must hit a state that is half installed.
 constexpr std::uint32_t kSlowLoadPpm = 500'000;
 constexpr std::uint64_t kLoadMillisMax = 500;
 

@@ -1,6 +1,5 @@
-// A map of registers, as the machine of a group: what simulated clients read and write, small
-// enough to be judged. It keeps a running sum of everything it has applied, so that two states that
-// claim the same mark can be held against each other.
+// The state machine of simulated groups: a map of registers, simple enough to check. It keeps a
+// running checksum of all applied entries, so that two states at the same mark can be compared.
 #pragma once
 
 #include <functional>
@@ -27,7 +26,7 @@ public:
     struct Watch {
         // An entry was applied, and gave this sum.
         std::function<void(const raft::Entry& entry, std::uint32_t sum)> applied;
-        // Whether it takes anything just now; if not, the host must offer the same again.
+        // Returns whether the machine accepts entries now. If not, the host must offer them again.
         std::function<bool()> has_room;
         // A whole state was read from a file, or from a snapshot.
         std::function<void(const shard::Mark& mark, std::uint32_t sum)> loaded;
@@ -42,8 +41,8 @@ public:
 
     [[nodiscard]] history::Value get(std::uint64_t key) const;
 
-    // Whether the compare-and-set at this index found what it expected; nothing when that is long
-    // ago, or happened elsewhere.
+    // Returns whether the compare-and-set at this index succeeded. Returns nullopt if the index is
+    // too old, or this replica did not apply it itself.
     [[nodiscard]] std::optional<bool> swapped(std::uint64_t index) const;
 
 protected:

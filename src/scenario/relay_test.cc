@@ -1,4 +1,5 @@
-// A region that its home cannot reach hears through another one; and nobody takes old news for new.
+// A region that the home cannot reach gets its writes through another region. Relayed writes must
+// not seem more recent than they are.
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
@@ -26,7 +27,7 @@ public:
         planet().fabric().cut(other, one);
     }
 
-    // How far they have followed which group.
+    // Returns for each home how far this region has followed its log.
     std::map<base::GroupId, std::uint64_t> taken_in(NodeId region) {
         std::map<base::GroupId, std::uint64_t> taken;
         const node::Running& there = *running(region.value);
@@ -39,7 +40,7 @@ public:
         return taken;
     }
 
-    // Of the branches there: the greatest age, and the least; none without one.
+    // The greatest and least age among a region's branches, and how many know their age.
     struct Ages {
         std::size_t known = 0;
         time::Duration greatest{0};
@@ -86,8 +87,8 @@ Task<void> put_large(World& world) {
     EXPECT_TRUE(said.has_value());
 }
 
-// An entry that is larger than an answer must not be the end of it. And once both are cut off, the
-// one that lacked something gets it from the other.
+// An entry that is larger than an answer must not stop the relay. Once both regions are cut off
+// from the home, the one that lags catches up from the other.
 TEST(Relay, BothEndUpWithWhatTheForemostHad) {
     Branches planet(1);
     std::optional<world::Scope> scope;
@@ -126,7 +127,7 @@ TEST(Relay, ARegionThatLeavesKeepsNothingAndComesBackWithEverything) {
     planet.run();
 }
 
-// The home goes on alone. What both others have is as old as the cut, whoever tells whom.
+// The home goes on alone. The other two stay as old as the cut, whatever they relay to each other.
 time::Duration youngest_when_home_is_cut_off() {
     Branches planet(1);
     time::Duration youngest{0};

@@ -1,4 +1,4 @@
-// A simulated client: one connection with a node, one request after the other.
+// A simulated RESP client with one connection to a node.
 #pragma once
 
 #include <functional>
@@ -18,24 +18,24 @@ public:
     explicit RespClient(world::World& world) : world_(world) {}
 
     [[nodiscard]] bool is_connected() const { return stream_ != nullptr; }
-    // An error: nobody answers there.
+    // Returns an error if nobody answers at the endpoint.
     world::Task<base::Result<void>> connect(std::string endpoint, time::Duration patience);
     void hang_up() { stream_.reset(); }
 
-    // kUnknown: no answer came; then the connection is given up. An error that the server says is
-    // kUnknown, too, where it does not know the outcome; kRetry: nothing has happened.
+    // Returns kUnknown and closes the connection if no answer comes. An error reply also becomes
+    // kUnknown if the server does not know the outcome, and kRetry if nothing has happened.
     world::Task<base::Result<wire::RespValue>> ask(std::vector<std::string> words,
                                                    time::Duration patience);
 
-    // Several requests at once, one behind the other. As many outcomes, in their order.
+    // Sends the requests as a pipeline. Returns one outcome for each, in order.
     world::Task<std::vector<base::Result<wire::RespValue>>> ask_all(
         std::vector<std::vector<std::string>> requests, time::Duration patience);
 
-    // Pushes of RESP3 go there while the client waits, in their order among the replies. The push
-    // that confirms a subscription counts as a reply.
+    // Receives RESP3 pushes while the client waits, in their order among the replies. The push that
+    // confirms a subscription counts as a reply.
     std::function<void(const wire::RespValue& push)> on_push = [](const wire::RespValue&) {};
 
-    // Waits for one push, at most so long. A connection that breaks meanwhile is given up.
+    // Waits up to `longest` for one push. Closes the connection if it breaks.
     world::Task<void> listen(time::Duration longest);
 
 private:

@@ -1,4 +1,4 @@
-// Whatever a client was shown in one region, it finds in another one, though that lags.
+// A client finds in any region what it was shown in another, even if that region lags.
 #include <gtest/gtest.h>
 
 #include "node/http_call.h"
@@ -18,7 +18,7 @@ Task<std::string> say(RespClient& client, std::vector<std::string> words) {
     co_return reply ? reply->text : reply.error().detail;
 }
 
-// The token of an answer over HTTP.
+// Returns the session token of an answer over HTTP.
 Task<std::string> token_of(World& world, std::string endpoint, std::string target) {
     const auto said = co_await node::http_call(
         world, {.endpoint = std::move(endpoint), .target = std::move(target)},
@@ -36,7 +36,7 @@ struct Journeys {
     std::size_t lagged = 0;  // Tokyo had not heard of it yet.
 };
 
-// Somebody writes in Virginia; somebody else sees that there, and goes to Tokyo.
+// One client writes in Virginia. Another reads the write there, and then moves to Tokyo.
 Task<void> travel(World& world, Journeys& journeys) {
     RespClient writer(world);
     RespClient tokyo(world);

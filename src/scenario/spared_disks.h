@@ -1,5 +1,5 @@
-// The weather of runs in which nobody can take a lost replica's place: everything may fail but what
-// a disk has made durable.
+// Weather for runs that cannot replace a lost replica. Everything may fail, except that disks keep
+// their durable data.
 #pragma once
 
 #include "sim/weather.h"

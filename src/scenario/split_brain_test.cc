@@ -144,7 +144,7 @@ protected:
         return GetParam() == Acknowledge::kAsync ? then : otherwise;
     }
 
-    // At the end each region has that value in its own branch.
+    // Expects that each region has this value in its own branch at the end.
     static void expect_everywhere(SplitBrain& shop, const char* key, const std::string& value) {
         for (std::uint64_t node = 1; node <= kServers; ++node) {
             shop.act(Split::kSettled + 4s, node, [=](Shopper here) -> Task<void> {

@@ -9,7 +9,7 @@
 
 namespace distkv::scenario {
 
-// More seeds, or others, when somebody looks for trouble: DISTKV_RAFT_SEEDS=5000.
+// Reads a number from the environment, such as DISTKV_RAFT_SEEDS=5000 for a longer search.
 inline std::uint64_t asked_for(const char* name, std::uint64_t otherwise) {
     const char* wanted = std::getenv(name);
     return wanted == nullptr ? otherwise : std::strtoull(wanted, nullptr, 10);

@@ -1,5 +1,5 @@
-// What clients notice when a node is asked to stop, a link is cut, a disk is full. They speak to
-// one node each, whatever happens.
+// Tests what clients notice when a node is asked to stop, a link is cut or a disk is full. Each
+// client stays with one node, whatever happens.
 #include "scenario/three_nodes_test.h"
 
 #include <algorithm>
@@ -18,9 +18,9 @@ using world::World;
 
 namespace {
 
-constexpr std::uint64_t kWritersEach = 2;  // Of each node.
+constexpr std::uint64_t kWritersEach = 2;  // Per node.
 constexpr time::Duration kPause = 15ms;
-constexpr time::Duration kBegins = 8s;  // Until then the cluster comes together.
+constexpr time::Duration kBegins = 8s;  // The cluster has formed by then.
 constexpr time::Duration kPatience = 35s;
 constexpr std::size_t kFlushEntries = 100;
 
@@ -82,7 +82,7 @@ ThreeNodes::ThreeNodes(std::uint64_t seed, time::Duration length, Regions region
           return world.node().value <= servers_ ? serve(world) : use(world);
       }) {}
 
-// Whoever was asked to stop does not come back.
+// A node that was asked to stop does not restart.
 Task<void> ThreeNodes::serve(World& world) {
     for (std::uint64_t before = 1; before < world.node().value; ++before) {
         while (running(before) == nullptr ||
@@ -218,7 +218,7 @@ ThreeNodes::Noticed ThreeNodes::noticed(std::uint64_t node, time::Duration from,
 
 namespace {
 
-constexpr time::Duration kTrouble = 10s;  // Begins.
+constexpr time::Duration kTrouble = 10s;  // When it begins.
 
 TEST(ThreeNodes, ClientsOfOthersHardlyNoticeThatANodeIsAskedToStop) {
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
@@ -267,7 +267,7 @@ TEST(ThreeNodes, WhereALinkIsCutQuestionsGoRoundByTheThird) {
     }
 }
 
-// The simulated disk always has as much left, so it is the reserve that changes.
+// The free space of the simulated disk is constant, so the test changes the reserve instead.
 TEST(ThreeNodes, AFullDiskKeepsNobodyFromWriting) {
     constexpr std::uint64_t kFree = std::uint64_t{1} << 40U;
     constexpr time::Duration kFullFrom = kTrouble + 2s;
@@ -305,8 +305,7 @@ TEST(ThreeNodes, AFullDiskKeepsNobodyFromWriting) {
     }
 }
 
-// Farther than any place on Earth from another: what a quorum promises has long lapsed when it
-// arrives.
+// The nodes are farther apart than any places on Earth, so a lease has expired when it arrives.
 TEST(ThreeNodes, WritesGoOnHoweverFarNodesAreApart) {
     for (std::uint64_t seed = 1; seed <= 2; ++seed) {
         ThreeNodes cluster(seed, kTrouble + 40s);
@@ -325,12 +324,12 @@ TEST(ThreeNodes, WritesGoOnHoweverFarNodesAreApart) {
     }
 }
 
-// All partitions of a node together, or a node with many of them would have as much of each.
+// The bound holds for all partitions of a node together. Otherwise it would grow with their number.
 TEST(ThreeNodes, AStartAppliesAgainWhatIsNewAndNoMore) {
     constexpr time::Duration kLook = 50ms;
     for (std::uint64_t seed = 1; seed <= 4; ++seed) {
         ThreeNodes cluster(seed, kTrouble + 5s);
-        std::vector<std::uint64_t> applied;  // At each look since the node is back.
+        std::vector<std::uint64_t> applied;  // Sampled since the restart.
         cluster.at(kTrouble, [](ThreeNodes& its) {
             EXPECT_GT(its.running(1)->host.counts().entries_applied, 6 * kFlushEntries);
             its.planet().node({1}).crash();

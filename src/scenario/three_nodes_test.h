@@ -1,5 +1,5 @@
-// Three whole nodes in calm weather, or one for each region that is named, and clients who write
-// through each of them all the time: what they notice of a trouble that a test makes.
+// Runs whole nodes in calm weather: three, or one for each named region. Clients write through each
+// node all the time, and record what they notice of the faults that a test causes.
 #pragma once
 
 #include <functional>
@@ -25,44 +25,44 @@ public:
         base::NodeId through;
         sim::TrueTime begun{};
         sim::TrueTime ended{};
-        std::string problem;  // Empty: it was done.
+        std::string problem;  // Empty if the write succeeded.
     };
 
-    // With branches, each node is in its region to the cluster, too, and every key is in all of
-    // them; else one group has its replicas there. A region may be named for several nodes.
+    // With `branches`, the cluster knows each node's region, and every region has a branch.
+    // Without, each partition is one group across all regions. A region may be named several times.
     ThreeNodes(std::uint64_t seed, time::Duration length, Regions regions = {},
                bool branches = false);
 
     // Gives the nodes of that region weight 0. Call it before run().
     void keep_data_out_of(std::string_view region) { without_data_ = region; }
 
-    // Has something happen after so long.
+    // Schedules `what` to run after the time `when`.
     void at(time::Duration when, std::function<void(ThreeNodes&)> what) {
         planet_.stage().events.schedule_in(when, [this, what = std::move(what)] { what(*this); });
     }
     void run() { planet_.run(); }
 
-    // The keyspace is in these from now on, its home first.
+    // Moves the keyspace to these regions. The first is its home.
     static world::Task<void> set_regions(node::Running& running, Regions regions);
 
     [[nodiscard]] sim::Planet& planet() { return planet_; }
-    // Null while it does not run.
+    // Returns null while the node is down.
     [[nodiscard]] node::Running* running(std::uint64_t node) { return running_[{node}]; }
-    // Who leads most partitions.
+    // Returns the node that leads most partitions.
     [[nodiscard]] std::uint64_t busiest();
     [[nodiscard]] std::size_t led_by(std::uint64_t node);
 
-    // Of the writes through that node that were under way at some time between the two.
+    // Sums up the writes through one node that were under way at any time in an interval.
     struct Noticed {
         std::size_t writes = 0;
         std::size_t failed = 0;
         time::Duration longest{};
-        std::string problem;  // Of the last that failed.
+        std::string problem;  // That of the last failed write.
     };
     [[nodiscard]] Noticed noticed(std::uint64_t node, time::Duration from,
                                   time::Duration until) const;
 
-    // What /health of that node said, each half second.
+    // A node's answer to /health, sampled every half second.
     struct Health {
         base::NodeId node;
         sim::TrueTime at{};
@@ -86,7 +86,7 @@ private:
     std::map<base::NodeId, node::Running*> running_;
     std::vector<Write> writes_;
     std::vector<Health> healths_;
-    sim::Planet planet_;  // Ends first.
+    sim::Planet planet_;  // Destroyed first.
 };
 
 }  // namespace distkv::scenario::test

@@ -19,15 +19,15 @@ namespace {
 constexpr time::Duration kPause = 150ms;
 constexpr time::Duration kPatience = 6s;
 constexpr time::Duration kConnects = 1s;
-constexpr std::uint64_t kCounters = 6;      // Of several partitions, so that one may lag.
-constexpr std::uint64_t kVisitsAtOnce = 8;  // About so many in one region.
+constexpr std::uint64_t kCounters = 6;      // Spread over partitions, so that one may lag.
+constexpr std::uint64_t kVisitsAtOnce = 8;  // The mean number of requests before moving on.
 constexpr std::int64_t kMilli = 1'000'000;
 
 std::string name_of(std::uint64_t counter) {
     return "level" + std::to_string(counter);
 }
 
-// A counter that nobody has increased is not there.
+// A missing key counts as 0.
 std::optional<std::uint64_t> count_in(const RespValue& value) {
     if (value.kind == RespValue::Kind::kNull) {
         return 0;
@@ -73,7 +73,7 @@ Task<void> Travellers::go_on_elsewhere(Traveller& traveller) {
     }
 }
 
-// The certificate brings the token, so that there is none without what it stands for.
+// The token comes in the answer's certificate, so a traveller gets both or neither.
 Task<std::optional<Travellers::Answer>> Travellers::ask(Traveller& traveller,
                                                         std::vector<std::string> words) {
     auto reply = co_await traveller.connection.ask(std::move(words), kPatience);
@@ -122,7 +122,7 @@ Task<void> Travellers::read(Traveller& traveller) {
                 .called = options_.now(),
                 .returned = {}};
     visit.may_vanish = options_.homes_fail && promise == Promise::kEventual;
-    // Often several at once, which may be of several partitions.
+    // Often read several counters at once. They may be in different partitions.
     const std::uint64_t count = rng.below(2) == 0 ? 1 : 1 + rng.below(kCounters);
     std::vector<std::string> words{"WITH", std::string(level)};
     if (promise == Promise::kBounded) {
@@ -148,8 +148,8 @@ Task<void> Travellers::read(Traveller& traveller) {
     }
 }
 
-// Which counters there are, or what one came to a moment ago: whatever that showed, the session has
-// seen.
+// Lists the counters, or reads one as of a moment ago. The session counts as having seen the
+// result.
 Task<void> Travellers::look_around(Traveller& traveller) {
     const bool lists = traveller.world.rng().below(2) == 0;
     Visit visit{.session = traveller.session,

@@ -1,6 +1,6 @@
-// Clients who go from region to region and take their session along. They count, and read what was
-// counted at every level, or a moment ago; what they saw is judged by what each level promises
-// (history/levels.h).
+// Clients that move from region to region and take their session along. They increment counters,
+// and read them at every level and in the recent past. history/levels.h checks what they saw
+// against the promise of each level.
 #pragma once
 
 #include <cstdint>
@@ -19,12 +19,12 @@ public:
     struct Options {
         std::vector<std::string> endpoints;  // In all regions.
         std::function<std::int64_t()> now;   // True time in nanoseconds, the same for all.
-        std::function<bool()> is_quiet;      // While it is, nobody asks for anything.
+        std::function<bool()> is_quiet;      // Clients send nothing while this returns true.
         bool homes_fail = false;  // Then a failover may take back what eventual reads have shown.
     };
     explicit Travellers(Options options) : options_(std::move(options)) {}
 
-    // Until it is ended.
+    // Runs one traveller until the task is cancelled.
     world::Task<void> travel(world::World& world);
 
     [[nodiscard]] std::size_t answers() const { return answers_; }
@@ -35,7 +35,7 @@ private:
         world::World& world;
         RespClient connection;
         std::uint64_t session = 0;
-        std::string token = {};  // As it was told with the last answer.
+        std::string token = {};  // From the last answer.
     };
 
     world::Task<void> go_on_elsewhere(Traveller& traveller);
@@ -44,9 +44,9 @@ private:
     world::Task<void> look_around(Traveller& traveller);
     struct Answer {
         wire::RespValue value;
-        std::optional<std::int64_t> age;  // At most, as it says.
+        std::optional<std::int64_t> age;  // The maximal age that the answer claims.
     };
-    // Returns nullopt if no answer came, or an error.
+    // Returns nullopt for an error or a missing answer.
     world::Task<std::optional<Answer>> ask(Traveller& traveller, std::vector<std::string> words);
 
     Options options_;

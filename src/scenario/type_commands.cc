@@ -49,7 +49,7 @@ constexpr std::string_view kWrites[] = {
     "LINSERT $list BEFORE $e $E", "LMOVE $list $list2 RIGHT LEFT",
     "SORT $list ALPHA STORE $list2",
     "ZADD $zset 3* $N $e", "ZINCRBY $zset $N $e", "ZREM $zset $e", "ZPOPMIN $zset",
-    // Sums of the scores of places would soon be too large for a double to hold exactly.
+    // MAX, because sums of geo scores would soon be too large for a double to hold exactly.
     "ZUNIONSTORE $zset 2 $zset $zset2 AGGREGATE MAX",
     "GEOADD $zset 13.361389 38.115556 $e -122.4194 37.7749 $e 151.2093 -33.8688 $e",
     "SETBIT $bits $N 1", "SETBIT $bits $n 1", "SETBIT $bits $n 0", "PFADD $hll $n",
@@ -68,14 +68,14 @@ constexpr std::string_view kWrites[] = {
     "DEL $hash; HSET $hash 12* $E $N", "DEL $set; SADD $set 12* $E",
     "DEL $zset; ZADD $zset 12* $N $E"};
 
-// They split nodes of the index.
+// These writes split nodes of the index.
 constexpr std::string_view kLargeWrites[] = {
     "DEL $long; HSET $long 100* $E $N", "DEL $long; SADD $long 100* $E",
     "DEL $long; RPUSH $long 100* $E", "DEL $long; ZADD $long 100* $N $E"};
 // clang-format on
 
-// A sweep counts the name for each element. So under a long name a hundred elements leave debris
-// for the reaper, at a fraction of the cost of a thousand.
+// A sweep counts the key's name for each element. So a key with a long name leaves debris for the
+// reaper with only a hundred elements, which is much cheaper than a thousand.
 std::string key_of(const std::string& tag, std::uint64_t number) {
     return tag + std::to_string(number) + std::string(number == 0 ? 1000 : 0, '_');
 }

@@ -53,7 +53,7 @@ RespValue pairs(const auto& all) {
     return reply;
 }
 
-// From the rank `first` to the end.
+// Returns the elements from rank `first` to the end.
 auto from_rank(const auto& all, const std::string& first) {
     return all | std::views::drop(std::stoll(first));
 }

@@ -1,5 +1,5 @@
-// What commands do to values of each type, in containers of the standard library. It knows nothing
-// of cells or indexes, and only the forms of commands that type_commands.cc draws.
+// A model of the commands on all types, built on standard containers. It knows nothing of cells or
+// indexes, and supports only the forms of commands that type_commands.cc draws.
 #pragma once
 
 #include <cstdint>
@@ -19,14 +19,14 @@ struct TypeModel {
     using List = std::vector<std::string>;
     struct SortedSet : std::map<std::string, std::int64_t> {};
     struct Bits : std::string {};
-    struct HyperLogLog : std::set<std::string> {};  // So few elements are counted exactly.
+    struct HyperLogLog : std::set<std::string> {};  // With so few elements, the count is exact.
     // Its ids are 1-0, 1-1 and so on. It has at most one group.
     struct Stream {
         std::map<std::int64_t, std::string> entries;
         std::int64_t added = 0;
         bool has_group = false;
-        std::int64_t undelivered = 0;                 // From this id on.
-        std::map<std::int64_t, std::string> pending;  // With their consumers.
+        std::int64_t undelivered = 0;                 // The first id not yet delivered.
+        std::map<std::int64_t, std::string> pending;  // The consumer of each id.
 
         [[nodiscard]] bool empty() const { return added == 0 && !has_group; }
     };
