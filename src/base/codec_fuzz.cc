@@ -1,5 +1,5 @@
-// Reads a stranger's bytes in an order that the bytes themselves choose. Nothing crashes, and
-// whatever was read encodes to the very bytes it was read from: there is one encoding per value.
+// Decodes arbitrary bytes, in an order that the bytes themselves choose. Nothing may crash. Each
+// value has one encoding, so a decoded value must encode to the same bytes.
 #include "base/codec.h"
 
 #include <cstddef>
@@ -14,7 +14,7 @@ using distkv::base::Decoder;
 using distkv::base::Encoder;
 using distkv::base::Result;
 
-// One value of the kind that `kind` selects; false when the input does not hold one.
+// Reads one value of the kind that `kind` selects. Returns false if the input holds none.
 bool read_one(std::uint8_t kind, Decoder& in, Encoder& again) {
     switch (kind % 6) {
         case 0: {

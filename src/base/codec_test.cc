@@ -106,7 +106,7 @@ TEST(Codec, RandomSequencesComeBack) {
         ASSERT_EQ(in.bytes(300).value(), text);
         ASSERT_EQ(in.fixed<std::uint64_t>().value(), word);
         ASSERT_TRUE(in.finish().has_value());
-        // Every prefix ends early, and says so.
+        // Decoding any shorter prefix must fail.
         const Bytes whole = out.view();
         Decoder cut(ByteView(whole).substr(0, rng.below(whole.size())));
         const bool all_there =

@@ -62,7 +62,7 @@ TEST(Result, MoveOnlyValues) {
 }
 
 Result<int> twice(const Result<std::string>& text) {
-    const std::string& value = TRY(text);  // A Result somebody else owns: copied, not emptied.
+    const std::string& value = TRY(text);  // TRY copies from a const Result. It does not move.
     return static_cast<int>(value.size()) * 2;
 }
 

@@ -8,8 +8,8 @@
 namespace distkv::base {
 namespace {
 
-// Independent of this code: xoshiro256** seeded by splitmix64, as published by Blackman and Vigna.
-// Seeds of old runs must replay: never change these expectations.
+// The expected values come from xoshiro256** seeded by splitmix64, as published by Blackman and
+// Vigna. Seeds of old runs must replay: never change these expectations.
 TEST(Rng, GoldenSplitMixAndXoshiro) {
     Rng zero(0);
     EXPECT_EQ(zero.next(), 0x99ec5f36cb75f2b4U);
@@ -37,7 +37,7 @@ TEST(Rng, BelowIsUniform) {
     for (int i = 0; i < kDraws; ++i) {
         ++seen[rng.below(seen.size())];
     }
-    // Chi squared with 9 degrees of freedom: 27.9 is passed once in a thousand seeds.
+    // Chi squared with 9 degrees of freedom exceeds 27.9 for one seed in a thousand.
     double chi_squared = 0;
     for (const int count : seen) {
         const double off = count - kDraws / 10.0;

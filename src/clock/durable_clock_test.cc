@@ -15,7 +15,8 @@ using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
-// A start that compares its clock, stamps once and ends. Others say that its wall is so far ahead.
+// Runs one life of the node: it starts, learns from its peers that its wall clock is `wall_ahead`
+// ahead, and stamps once.
 Task<time::Hlc> live(World& world, time::Duration wall_ahead, std::set<std::uint64_t>& lives) {
     CeilingFile file(world, "clock");
     const auto floor = co_await file.load();

@@ -1,5 +1,5 @@
-// Whatever a client gives to RESTORE is refused or decoded, never a crash. What is decoded can be
-// written, and reads back with the same type and size.
+// Any payload of RESTORE is refused or decoded, without a crash. A decoded value can be written,
+// and reads back with the same type and size.
 #include "commands/dump.h"
 
 #include <cstddef>

@@ -35,14 +35,14 @@ TEST(Expiry, ATimeThatHasComeDeletes) {
     }
 }
 
-// In the order of When: NX, XX, GT, LT, XX and LT.
+// The conditions are, in order: none, NX, XX, GT, LT, and XX with LT.
 TEST(Expiry, OnACondition) {
     constexpr When kAll[] = {When::kAlways,  When::kHasNone, When::kHasOne,
                              When::kGreater, When::kLess,    When::kHasOneAndLess};
     struct Row {
         std::int64_t had;  // 0: no expiry.
         std::int64_t wanted;
-        std::string done;  // Of each condition.
+        std::string done;  // A digit for each condition; 1: the expiry is set.
     };
     const std::vector<Row> table{
         {0, 100, "110010"}, {50, 100, "101100"}, {50, 50, "101000"}, {50, 20, "101011"}};

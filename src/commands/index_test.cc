@@ -14,7 +14,7 @@ using base::Rng;
 
 struct Shape {
     const char* name;
-    std::size_t size;  // Up to which the index grows.
+    std::size_t size;  // The index grows to this size.
     Bytes (*draw)(Rng& rng);
 };
 
@@ -25,7 +25,7 @@ Bytes short_key(Rng& rng) {
     return key;
 }
 
-// Separators cannot be short where sort keys differ only at their ends.
+// These keys differ only at their ends, so separators cannot be short.
 Bytes long_key(Rng& rng) {
     return Bytes(700, 'x') + short_key(rng);
 }
@@ -44,7 +44,7 @@ protected:
         ASSERT_EQ(index_.insert(key).value(), model_.insert(key).second);
     }
 
-    // Often at an end, which empties whole nodes.
+    // Often erases the first key, which empties whole nodes.
     void erase() {
         const auto near = model_.lower_bound(GetParam().draw(rng_));
         const auto gone = near == model_.end() || rng_.below(3) == 0 ? model_.begin() : near;

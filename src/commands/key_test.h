@@ -1,4 +1,4 @@
-// One key and its clock, for tests that say what is done to it in which order.
+// One key and its clock, for tests that run actions on it in a given order.
 #pragma once
 
 #include <string>
@@ -19,7 +19,7 @@ inline constexpr std::uint64_t kStartMs = 1'700'000'000'000;
 inline constexpr const char* kWrongTypeText =
     "WRONGTYPE Operation against a key holding the wrong kind of value";
 
-// An answer in one line: "nil", the bytes, ":5", "type 1 until 7", an error as it is.
+// Formats an answer as one line: "nil", the bytes, ":5", "type 1 until 7", or the error's text.
 inline std::string text_of(const model::OpReply& reply) {
     struct Text {
         std::string operator()(const model::MaybeBytes& bytes) const {
@@ -45,7 +45,7 @@ public:
     [[nodiscard]] time::Hlc now() const { return {clock_}; }
     void wait_ms(std::uint64_t by) { clock_ += (by * 1000) << time::Hlc::kCounterBits; }
 
-    // Evaluates, merges, and says what the effects were.
+    // Evaluates the action, merges its effects, and returns them with the reply.
     Evaluated run(const model::Action& action, std::uint64_t region = 1) {
         const crdt::Writer writer{next_dot(region), seen_};
         auto done = evaluate(action, state, writer);
@@ -56,7 +56,7 @@ public:
     }
     std::string operator()(const model::Action& action) { return text_of(run(action).reply); }
 
-    // Somebody made it a set, or a hash to whose field something was added.
+    // These make the key a set, or a hash with an incremented field.
     void make_set() {
         const base::Bytes member = "m";
         const crdt::Writer writer{next_dot(1), seen_};
@@ -92,7 +92,7 @@ inline model::Lifetime lasting(std::int64_t ms) {
 inline constexpr model::Lifetime kKept{model::Lifetime::Kind::kKeeps, 0};
 inline constexpr model::Lifetime kForEver{model::Lifetime::Kind::kStays, 0};
 
-// What is done to one key, one after the other, and what is answered.
+// Runs the story's actions on one key, and checks each answer.
 using Story = std::vector<std::pair<model::Action, std::string>>;
 
 inline void expect_story(const Story& story, Key key = {}) {

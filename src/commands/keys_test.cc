@@ -76,7 +76,7 @@ TEST(Keys, AnErrorAndAReadLeaveTheVersionAsItWas) {
     EXPECT_EQ(key.run(Remove{}).reply.version, Version{});
 }
 
-// Of a collection the elements are not loaded; the summary knows the newest.
+// The elements of a collection are not loaded, but its summary knows the newest one.
 TEST(Keys, TheVersionOfACollectionIsKnownFromItsCore) {
     Key key;
     key.make_hash();

@@ -86,7 +86,7 @@ Action any_action(Rng& rng, std::int64_t now_ms) {
     }
 }
 
-// What load_key() brings for that want, and nothing else.
+// Returns only the part of the state that load_key() would load for `want`.
 KeyState reduced(const KeyState& state, const storage::Want& want) {
     KeyState part;
     part.summary = state.summary;
@@ -100,10 +100,10 @@ KeyState reduced(const KeyState& state, const storage::Want& want) {
     return part;
 }
 
-// One key in both worlds, and every version that it has had.
+// One key, both as cells and in the model, with every version that it has had.
 class Twin {
 public:
-    // What is wrong; empty: nothing.
+    // Takes one random step. Returns what is wrong, or an empty text.
     std::string step(Rng& rng, const crdt::Writer& writer, model::VersionVector& seen) {
         const auto now_ms = static_cast<std::int64_t>(writer.dot.hlc.micros() / 1000);
         if (rng.chance(30'000)) {
@@ -160,7 +160,7 @@ private:
         }
     }
 
-    // Each version is one state, and a later state has a greater one.
+    // Checks that a version names one state, and that a later state has a greater version.
     std::string compare_versions(time::Hlc now) {
         const auto plain = redis_.seen(static_cast<std::int64_t>(now.micros() / 1000));
         const Version version = version_of(state_, now);
@@ -216,7 +216,7 @@ TEST(CommandsModel, AnswersAreThoseOfRedisAndVersionsTellStatesApart) {
 
 #if DISTKV_MUTANTS
 
-// What the first of a hundred seeds that catches it says.
+// Returns the complaint of the first of a hundred seeds that catches the bug.
 std::string caught(std::string_view bug) {
     const base::PlantedBug planted(bug);
     for (std::uint64_t seed = 0; seed < 100; ++seed) {

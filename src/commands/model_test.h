@@ -1,6 +1,6 @@
-// Commands against a model of Redis that knows nothing of cells: a map from keys to texts and
-// expiries. Two regions take turns, each having seen all of the other, so that the answers must be
-// those of one server.
+// Compares commands with a model of Redis, which maps keys to texts and expiries and has no cells.
+// Two regions take turns. Each has seen all writes of the other, so the answers must be those of a
+// single server.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 namespace distkv::commands {
 
-// What is wrong first; empty: nothing is. The same seed does the same.
+// Returns the first difference, or an empty text. The same seed gives the same run.
 std::string difference_of(std::uint64_t seed, int steps);
 
 }  // namespace distkv::commands

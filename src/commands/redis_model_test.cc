@@ -24,7 +24,7 @@ std::string bulk(const std::optional<std::string>& text) {
     return text ? "'" + *text + "'" : "nil";
 }
 
-// Reads it by printing it: there is one text for each integer.
+// Accepts only the canonical text of an integer, by printing it back.
 std::optional<std::int64_t> integer_of(const std::string& text) {
     errno = 0;
     const long long value = std::strtoll(text.c_str(), nullptr, 10);
@@ -58,7 +58,7 @@ std::optional<Plain> RedisKey::seen(std::int64_t now_ms) const {
     return key_ && key_->expires_ms && *key_->expires_ms <= now_ms ? std::nullopt : key_;
 }
 
-// One command, on a key whose time has not come.
+// Runs one command on a key that has not expired.
 class RedisKey::Run {
 public:
     Run(std::optional<Plain>& key, std::int64_t now_ms) : key_(key), now_(now_ms) {}

@@ -1,4 +1,4 @@
-// A model of Redis: a key has a text and an expiry, and commands are spelled out on these.
+// A model of Redis: a key has a text and an expiry, and commands work directly on them.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,7 @@
 
 namespace distkv::commands {
 
-// What a key is. A collection is just that: commands here refuse it or delete it.
+// A key's state. A collection has no contents, because these commands only refuse or delete it.
 struct Plain {
     bool collection = false;
     std::string text;
@@ -20,10 +20,10 @@ struct Plain {
 
 class RedisKey {
 public:
-    // What people see at that moment.
+    // Returns what a client sees at that moment.
     [[nodiscard]] std::optional<Plain> seen(std::int64_t now_ms) const;
 
-    // In one line, as text_of() in key_test.h.
+    // Returns the answer as one line, like text_of() in key_test.h.
     std::string run(const model::Action& action, std::int64_t now_ms);
 
     void become_collection(std::int64_t now_ms);

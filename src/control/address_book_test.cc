@@ -1,4 +1,4 @@
-// Where nodes are, when several say so.
+// Tests which address of a node wins when several sources name one.
 #include "control/address_book.h"
 
 #include <gtest/gtest.h>

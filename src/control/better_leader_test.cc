@@ -38,8 +38,8 @@ TEST(BetterLeader, TheNearestTakesOverFromWhoLeavesOrHasAWrongClock) {
     EXPECT_EQ(better_leader(now), raft::kNobody);  // It would hand back at once.
 }
 
-// One voter is dead, one is damaged, and the only sound one is about to leave. Its successor gets
-// the state from it alone: were it to hand back, nobody would ever change the members.
+// One voter is dead, one is damaged, and the only sound one is about to leave. Only that one can
+// give its successor the state. If it handed the lead back, the membership would never change.
 TEST(BetterLeader, ADamagedOneHandsOverToWhoLeavesAndThatOneLeadsOn) {
     Leadership damaged = of_three();
     damaged.damaged = true;

@@ -1,4 +1,4 @@
-// A node that is about to stop leads nothing that another could lead.
+// A node that is about to stop hands over every group that another node can lead.
 #include "control/hand_over.h"
 
 #include <gtest/gtest.h>
@@ -31,7 +31,7 @@ protected:
     Result<void> decode(base::ByteView) override { return {}; }
 };
 
-// The group of all nodes, and one that this node has for itself.
+// Returns a group of all nodes, and a group of this node alone.
 std::vector<shard::GroupSpec> groups_of(World& world) {
     const raft::ReplicaId self{world.node().value};
     raft::Membership all;
@@ -56,7 +56,7 @@ bool leads(const shard::Host& host, GroupId group) {
 struct Seen {
     int handed_over = 0;
     std::size_t left = 0;
-    std::set<base::NodeId> leaders;  // Of all, after that.
+    std::set<base::NodeId> leaders;  // Of the shared group, after the hand-over.
 };
 
 Task<void> live(World& world, Seen& seen) {

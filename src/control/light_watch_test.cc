@@ -1,4 +1,4 @@
-// What the speed of light tells of clocks and places.
+// Tests what the speed of light reveals about clocks and places.
 #include "control/light_watch.h"
 
 #include <gtest/gtest.h>
@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 constexpr NodeId kTokyo{2};
 constexpr time::Duration kFloor = 50ms;
 
-// An answer over an honest way of 70 ms, from a wall that is so far ahead of ours.
+// Makes an answer that took half the round trip, from a wall clock that is `ahead` of ours.
 LightWatch::Answer answer(world::World& world, time::Duration ahead,
                           time::Duration round_trip = 140ms) {
     return {.from = kTokyo,
@@ -34,7 +34,7 @@ void with_watch(const std::function<void(world::World&, LightWatch&)>& story) {
 TEST(LightWatch, CountsWhatOnlyAWrongClockExplains) {
     with_watch([](world::World& world, LightWatch& watch) {
         watch.take(answer(world, 0ms), {});
-        watch.take(answer(world, -1h), {});  // Late is never too early: that node will notice.
+        watch.take(answer(world, -1h), {});  // This one seems late. The other node will notice.
         EXPECT_EQ(watch.counts().at(kTokyo).early, 0);
         watch.take(answer(world, 30ms), {});
         EXPECT_EQ(watch.counts().at(kTokyo).early, 1);

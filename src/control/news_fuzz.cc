@@ -1,4 +1,4 @@
-// Whatever a node sends: news, or refused, never a crash; what is read is written the same.
+// Any bytes decode as news or are refused, without a crash. News encodes to the same bytes.
 #include "control/news.h"
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The bytes of news: what was once written must stay readable, whatever is damaged is refused.
+// The encoding of news: old bytes must stay readable, and damaged bytes must be refused.
 #include "control/news.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Who is given up when the replicas of a partition differ.
+// Tests which replica is replaced when the replicas of a partition differ.
 #include "control/opinion.h"
 
 #include <gtest/gtest.h>
@@ -25,8 +25,8 @@ TEST(Opinion, AMajorityIsRight) {
     EXPECT_FALSE(opinion.all_agree);
 }
 
-// The third voter is dead, and nobody has said so yet. If the damaged one were given up as well,
-// the sound one could decide nothing any more, alone.
+// The third voter is dead, but not yet reported as such. If the damaged one were given up too, the
+// sound one would have no quorum.
 TEST(Opinion, ADamagedReplicaIsKeptWhileItsVoteIsNeeded) {
     const Sums sums{{kFirst, sum(8, 9)}, {kSecond, sum(9, 9)}};
     EXPECT_FALSE(opinion_of(sums, 3).is_decided);

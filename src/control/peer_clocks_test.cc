@@ -1,4 +1,4 @@
-// What hails tell of other clocks.
+// Tests what a node learns about its peers' clocks from hails.
 #include "control/peer_clocks.h"
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 
 constexpr time::Duration kWay = 1ms;
 
-// A hail, and its answer from a node whose wall is so far ahead of ours.
+// Plays a hail and its answer, from a node whose wall clock is `ahead` of ours.
 Task<void> hail(World& world, clock::DurableClock& clock, PeerClocks& clocks, NodeId node,
                 time::Duration ahead, std::uint64_t incarnation = 1,
                 time::Standing standing = time::Standing::kAgreed) {
@@ -75,7 +75,7 @@ TEST(PeerClocks, ARestartIsNoticedWithoutANewIncarnation) {
     });
 }
 
-// How far the time that we go by is from a simulated wall that is right.
+// Returns how far the stamping time is from the simulated wall clock, which is correct.
 time::Duration error_of(World& world, clock::DurableClock& clock) {
     return std::chrono::abs(clock.stamping_wall() - world.wall_now());
 }
@@ -122,7 +122,7 @@ TEST(PeerClocks, ARestartBeginsAnewAndWhatCameBeforeItIsForgotten) {
     with_clocks([](World& world, clock::DurableClock& clock, PeerClocks& clocks) -> Task<void> {
         co_await hail(world, clock, clocks, {2}, 10s, 1);
         co_await hail(world, clock, clocks, {2}, 0s, 2);
-        co_await hail(world, clock, clocks, {2}, 10s, 1);  // It was on the way for long.
+        co_await hail(world, clock, clocks, {2}, 10s, 1);  // A late answer from the earlier life.
         const auto offset = clocks.offset_of({2});
         EXPECT_TRUE(offset && offset->contains(0s) && !offset->contains(10s));
     });

@@ -1,5 +1,5 @@
-// Whatever a node sends: a question, a reply, or refused, never a crash; what is read is written
-// the same.
+// Any bytes decode as a question or a reply, or are refused, without a crash. What is decoded
+// encodes to the same bytes.
 #include "control/question.h"
 
 #include <cstddef>

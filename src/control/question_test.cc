@@ -1,5 +1,5 @@
-// The bytes of questions and replies: what was once written must stay readable, whatever is damaged
-// is refused.
+// The encoding of questions and replies: old bytes must stay readable, and damaged bytes must be
+// refused.
 #include "control/question.h"
 
 #include <gtest/gtest.h>
@@ -30,7 +30,7 @@ TEST(ControlQuestion, GoldenBytes) {
                                         33));
 }
 
-// A node that goes by another time than its wall shows.
+// The node uses a time that differs from its wall clock.
 TEST(ControlQuestion, GoldenBytesOfAnotherTime) {
     Reply reply = kReply;
     reply.clocks->goes_by = time::Duration(5);

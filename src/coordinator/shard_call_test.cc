@@ -1,4 +1,4 @@
-// The bytes of what coordinators and shards say to each other.
+// The encoding of the calls between coordinators and shards.
 #include "coordinator/shard_call.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,4 @@
-// A node that leads a partition, and whose answers cannot be read: what was asked may have
-// happened.
+// If a leader's answer cannot be decoded, the request may still have happened.
 #include <gtest/gtest.h>
 
 #include "clock/ceiling_file.h"
@@ -51,7 +50,7 @@ directory::State directory_of_two(model::KeyspaceId& keyspace) {
     return state;
 }
 
-// What a client of node 1 hears of these operations, if node 2 answers so.
+// Returns the error that a client of node 1 gets for these operations if node 2 sends `answer`.
 Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
               std::vector<Bytes>* questions = nullptr) {
     std::optional<Errc> heard;

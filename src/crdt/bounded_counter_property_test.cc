@@ -1,5 +1,6 @@
-// Regions that sell, give, are cut off, declared dead rightly or wrongly, return as they were or in
-// a new incarnation; and an authority as bounded_counter.h asks for. Nothing is ever sold twice.
+// Regions sell, give rights away, get cut off, and are declared dead, rightly or wrongly. They
+// return unchanged or in a new incarnation. An authority follows the rules of bounded_counter.h.
+// Nothing may ever be sold twice.
 #include <memory>
 #include <optional>
 
@@ -15,7 +16,7 @@
 namespace distkv::crdt {
 namespace {
 
-// What a majority keeps of each origin.
+// The authority's record of one origin.
 struct Record {
     Lease lease;
     bool dead = false;
@@ -63,7 +64,7 @@ public:
         }
     }
 
-    // Of each origin its own row, as only it knows it.
+    // Collects each origin's row from its own replica, where it is complete.
     [[nodiscard]] Books truth() const {
         Books all;
         for (const auto& replica : replicas_) {
@@ -114,7 +115,7 @@ private:
         }
     }
 
-    // A region that was declared dead may not know, and goes on while its lease runs.
+    // A region may not know that it was declared dead. It sells on until its lease ends.
     void sell(Replica& at, const Record& record) {
         const auto amount = static_cast<std::int64_t>(1 + rng_.below(8));
         const auto done = at.run([&](const KeyState& state, const Writer& writer) {
@@ -231,7 +232,7 @@ TEST(BoundedCounterProperty, PlantedReclaimIsCaught) {
 }
 #endif
 
-// Alone, with a lease on everything, it is a number that does not go below zero.
+// With one region and an unlimited lease, the counter is a number that never goes below zero.
 class BoundedSubject : public test::KeySubject {
 public:
     [[nodiscard]] std::string read(const KeyState& state, time::Hlc now) const override {

@@ -89,20 +89,20 @@ TEST(BoundedCounter, ADeadRegionKeepsItsSlice) {
     std::vector<Replica> all = {Replica(1), Replica(2), Replica(3)};
     increment(all[0], 10).value();
     sync(all);
-    // Known: 10. The slice is 4, of which region 1 uses 3 unseen; 5 more come unseen.
+    // All know of 10. Region 1 has a slice of 4. It spends 3 and adds 5, unseen by the others.
     const Lease slice{.leased_total = 4, .expires = time::kHlcMax};
     decrement(all[0], 3, slice).value();
     increment(all[0], 5).value();
     EXPECT_EQ(reclaim(all[1], {all[0].origin, 4, {}})->reply, 6);
     EXPECT_EQ(reclaim(all[1], {all[0].origin, 4, {}})->reply, 0);
     EXPECT_EQ(decrement(all[1], 6)->reply, 4);
-    // The next reclaimer waits for what the one before took.
+    // The next reclaimer waits until it has seen the earlier reclaim.
     model::VersionVector earlier;
     earlier.raise(all[1].log.front().cell.dot);
     EXPECT_EQ(reclaim(all[2], {all[0].origin, 4, earlier}).error().code, Errc::kRetry);
     sync(all);
     EXPECT_EQ(reclaim(all[2], {all[0].origin, 4, earlier})->reply, 5);
-    // It returns: one of its slice is left, and its own.
+    // Region 1 returns. It still holds the 1 that is left of its slice.
     sync(all);
     EXPECT_EQ(held(all[0], all[0]), 1);
     EXPECT_EQ(decrement(all[0], 1, slice)->reply, 5);

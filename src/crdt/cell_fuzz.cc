@@ -1,5 +1,5 @@
-// A stranger's bytes as a cell, a setting, a summary. Nothing crashes; what decodes encodes to the
-// same bytes, and a cell that was checked can be merged, also twice.
+// Decodes arbitrary bytes as a cell, a setting and a summary. Nothing may crash. What is decoded
+// encodes to the same bytes, and a cell that passes the check can be merged, even twice.
 #include <cstddef>
 #include <cstdint>
 #include <utility>

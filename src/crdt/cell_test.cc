@@ -80,7 +80,8 @@ TEST(Cell, GoldenBytes) {
     }
 }
 
-// A value is all the rest of its bytes, so a shorter one is another value; nothing else decodes.
+// A value extends to the end of the bytes, so a truncated value decodes as a shorter one. No other
+// truncation decodes.
 TEST(Cell, EveryTruncationIsRefusedOrHarmless) {
     for (const auto& [name, cell, unused] : golden()) {
         const base::Bytes whole = encode_cell(cell);

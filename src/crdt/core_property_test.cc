@@ -1,5 +1,6 @@
-// The cells themselves, without the commands of a type: each writer writes or removes any element,
-// adds to any amount, clears the key, sets the expiry. Whatever a type will make of them converges.
+// Tests the cells without the commands of a type. Each writer writes or removes any element, adds
+// to any amount, clears the key or sets the expiry. The cells must converge, so any type on them
+// does.
 #include <gtest/gtest.h>
 
 #include "base/slowness.h"

@@ -6,7 +6,7 @@
 namespace distkv::crdt::test {
 namespace {
 
-// So few that no two share a register: counts are exact.
+// Uses so few elements that no two share a register. So the counts are exact.
 class HyperLogLogSubject : public KeySubject {
 public:
     [[nodiscard]] std::string read(const KeyState& state, time::Hlc now) const override {

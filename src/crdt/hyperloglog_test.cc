@@ -57,7 +57,7 @@ TEST(HyperLogLog, EveryRegionCountsForItself) {
     std::vector<Replica> both = {Replica(1), Replica(2)};
     add(both[0], {"a", "b"});
     sync(both);
-    // Nothing new for the reader, but its own cell says it from now on.
+    // The count does not change, but the region records the element in its own cell.
     EXPECT_FALSE(add(both[1], {"a"}));
     EXPECT_EQ(both[1].log.size(), 1U);
     EXPECT_FALSE(add(both[1], {"a"}));

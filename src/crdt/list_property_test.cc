@@ -94,7 +94,7 @@ private:
                     const std::int64_t named = from_front(place.index);
                     const bool at_end = place.side == Side::kBefore && place.index == size();
                     if (!has(named) && !at_end) {
-                        // After the one before the first is before the first.
+                        // Inserting after index -1 means inserting before the first element.
                         if (place.side != Side::kAfter || named != -1 || model_.empty()) {
                             return std::string("error");
                         }

@@ -125,7 +125,7 @@ TEST(List, TrimKeepsTheRange) {
     EXPECT_EQ(type_at(one.state, one.now()), Type::kNone);
 }
 
-// A store loads what a command walks over; the length is in the summary.
+// A store loads only what a command walks over. The length is in the summary.
 TEST(List, WhatCountsFromTheEndNeedsOnlyTheEnd) {
     Replica one(1);
     push_back(one, {"a", "b", "c", "d", "e"});
@@ -209,7 +209,7 @@ TEST(List, DamagedPositionsAreReported) {
     EXPECT_EQ(done.error().code, base::Errc::kCorrupt);
 }
 
-// One region inserting in random places is a vector, and depth stays logarithmic.
+// Random insertions in one region match a vector, and the depth stays logarithmic.
 TEST(List, RandomInsertionsAreAVector) {
     for (std::uint64_t seed = 1; seed <= 5; ++seed) {
         base::Rng rng(seed);
@@ -239,7 +239,7 @@ TEST(List, TooManyInsertionsInsideOfOneAnotherAreRefused) {
             EXPECT_NE(done.error().detail.find("4096"), Bytes::npos) << done.error().detail;
             EXPECT_GT(count, 250);
             EXPECT_LE(longest_position(one.state), base::limits::kListPositionBytesMax);
-            // Elsewhere the list goes on.
+            // Insertions elsewhere still work.
             push_back(one, {"end"});
             return;
         }
@@ -247,7 +247,7 @@ TEST(List, TooManyInsertionsInsideOfOneAnotherAreRefused) {
     FAIL() << "no limit";
 }
 
-// Types a text of its own at a place: forwards, backwards, or to and fro inside of it.
+// Inserts a run of elements at one place, as if typing: forwards, backwards or at random.
 void type(Replica& at, std::int64_t place, const Bytes& name, std::uint64_t style, base::Rng& rng) {
     for (std::uint64_t written = 0; written < 6; ++written) {
         const std::uint64_t inside = style == 0 ? written : style == 1 ? 0 : rng.below(written + 1);
@@ -262,7 +262,7 @@ TEST(List, ConcurrentRunsAtOnePlaceNeverInterleave) {
         for (std::uint64_t i = 0; i < 2 + rng.below(3); ++i) {
             regions.emplace_back(1 + i);
         }
-        // A list with a past: everybody inserted and removed, sometimes unseen by the others.
+        // Give the list a history. All regions insert and remove, sometimes unseen by the others.
         for (std::uint64_t i = 0; i < rng.below(25); ++i) {
             Replica& at = regions[rng.below(regions.size())];
             const std::uint64_t length = *list_length(at.state, at.now());
@@ -299,7 +299,7 @@ TEST(List, ConcurrentRunsAtOnePlaceNeverInterleave) {
     }
 }
 
-// What is removed is collected at once, as if everybody were quick.
+// Collects removed elements at once, as if all regions had already seen the removals.
 void collect(Replica& at) {
     model::VersionVector settled = at.seen;
     const Header header = header_of(at.state);
@@ -334,7 +334,7 @@ TEST(List, AQueueKeepsItsPositionsShort) {
         longest = std::max(longest, longest_position(at.state));
     }
     EXPECT_EQ(contents(both[0]), Values(model.begin(), model.end()));
-    EXPECT_LE(longest, 17U);  // One step.
+    EXPECT_LE(longest, 17U);  // A position of one step.
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Random histories catch what was planted: each test finds a seed on which the regions differ.
+// Random histories catch the planted bugs: each test finds a seed on which the regions differ.
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
@@ -9,7 +9,7 @@
 namespace distkv::crdt::test {
 namespace {
 
-// By how much the counter that all regions agree upon is above the increments that they made.
+// Returns by how much the agreed counter exceeds the increments that the regions made.
 std::int64_t excess_of_increments(std::uint64_t seed, int steps) {
     Regions regions({.seed = seed, .regions = 4, .dies = true});
     for (int i = 0; i < steps; ++i) {
@@ -46,7 +46,7 @@ std::string differences_of(Regions::Options options) {
     return regions.differences();
 }
 
-// The first seed that catches it, out of a hundred.
+// Returns the first of a hundred seeds that catches the bug.
 std::optional<std::uint64_t> caught_by(std::string_view bug) {
     const base::PlantedBug planted(bug);
     for (std::uint64_t seed = 0; seed < 100; ++seed) {
@@ -71,11 +71,11 @@ TEST(PlantedBug, ARemovalIsDroppedEarly) {
     EXPECT_EQ(caught_by("crdt_drops_removal_early"), 0U);
 }
 
-// All regions agree with each other about an echo: what it breaks is the sum.
+// The regions still agree when amounts are echoed. Only the sum is wrong.
 TEST(PlantedBug, AmountsAreEchoed) {
     EXPECT_EQ(excess_of_increments(0, 60), 0);
     const base::PlantedBug planted("crdt_echoes_amounts");
-    EXPECT_GT(excess_of_increments(0, 60), 0);  // Few: echoes double with every exchange.
+    EXPECT_GT(excess_of_increments(0, 60), 0);  // Few steps: echoes double with every exchange.
 }
 
 #else

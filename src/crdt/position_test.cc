@@ -15,7 +15,7 @@ namespace {
 constexpr std::int64_t kMin = std::numeric_limits<std::int64_t>::min();
 constexpr std::int64_t kMax = std::numeric_limits<std::int64_t>::max();
 
-// Numbers around every change of their length, ascending.
+// Numbers on both sides of every change of the encoded length, ascending.
 constexpr std::int64_t kNumbers[] = {kMin,
                                      kMin + 1,
                                      -(std::int64_t{1} << 56) - 1,
@@ -112,7 +112,7 @@ TEST(Position, DamageIsRefused) {
     const base::Bytes origin = "\x81\x81";
     const base::Bytes behind_rank = run + origin + "\x80\x02";
     EXPECT_TRUE(decode_position("\x80" + behind_rank).has_value());
-    // Longer than need be: 63 in a byte of its own, -64, and 64 in two bytes.
+    // Overlong encodings: 63 and -64 with an extra byte, and 64 with two.
     for (const base::Bytes& rank :
          {base::Bytes("\xc0\x3f", 2), base::Bytes("\x3f\xc0", 2), base::Bytes("\xc1\x00\x40", 3)}) {
         EXPECT_FALSE(decode_position(rank + behind_rank).has_value());
@@ -122,7 +122,7 @@ TEST(Position, DamageIsRefused) {
     EXPECT_FALSE(decode_position("\xff" + behind_rank).has_value());
 }
 
-// Whatever positions there are, if only a stranger made them up: what is new lies between.
+// A new position lies between any two valid ones, even if they are made up.
 TEST(Position, BetweenAnyTwoThereIsRoom) {
     base::Rng rng(1);
     const auto random_step = [&](bool top) {

@@ -131,8 +131,8 @@ void Regions::take(Region& to, const model::Origin& origin, std::size_t count) {
     }
 }
 
-// Not what is settled: streams refuse what is below the `seen` vector, and they need not remember
-// that for ever only because of this.
+// Delivers a batch again, but never a settled one. Streams refuse whatever is below the `seen`
+// vector, and need not remember it for ever.
 void Regions::repeat(Region& to) {
     const model::Origin origin = any_origin();
     const std::size_t low = settled_lengths_[origin];
@@ -195,7 +195,8 @@ void Regions::settle() {
 }
 
 void Regions::collect_key(KeyState& state) {
-    // What was added there may have grown unseen, and only the old amount tells by how much.
+    // Keep the amounts of a dead region. They may have grown unseen, and only the old amount tells
+    // by how much.
     model::VersionVector of_amounts = settled_;
     if (dead_) {
         for (const auto& [origin, log] : logs_) {
@@ -253,9 +254,9 @@ void Regions::die(std::size_t region) {
     candidate_.reset();
 }
 
-// Before the first effect of the returning region is merged, the survivors have brought each other
-// to one state and collected what is settled: else its writes, which never saw what was settled,
-// would meet removals in one survivor that are gone in another.
+// The survivors first converge and collect what is settled. Only then do they merge the returning
+// region's effects. Those never saw what was settled, so they could otherwise meet a removal in one
+// survivor that another has already collected.
 void Regions::come_back() {
     CHECK(dead_.has_value());
     deliver_all();
@@ -269,7 +270,7 @@ void Regions::come_back() {
     const std::size_t region = *dead_;
     dead_.reset();
     be_born_again(region);
-    // What the region wrote alone is not above what was settled.
+    // The region's isolated writes have not seen what was settled, so settling starts again.
     settled_ = {};
     candidate_.reset();
 }

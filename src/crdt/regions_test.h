@@ -1,9 +1,9 @@
-// A number of regions in memory that write, ship their effects to each other, collect and come
-// back, all at random from one seed. Property tests of all types run in it.
+// Regions in memory that write, ship their effects to each other, collect garbage, die and come
+// back, all at random from one seed. The property tests of all types use them.
 //
-// Of one origin, batches arrive in order, as streams deliver them; between origins anything goes:
-// delays, repetition, relay by those who have them. The `settled` vector of collection is computed
-// with the truth in hand.
+// The batches of one origin arrive in order, as streams deliver them. Batches may be delayed,
+// repeated or relayed, and origins interleave freely. The `settled` vector for collection is
+// computed from the true state of all regions.
 #pragma once
 
 #include <cstddef>
@@ -31,14 +31,14 @@ struct Batch {
     std::vector<Sent> effects;
 };
 
-// One command with its arguments: how a type does it, and how its plain single-copy model does.
-// Replies are compared as texts.
+// One command with its arguments, implemented twice: by the type, and by its single-copy model. The
+// replies are compared as texts.
 struct Command {
     std::function<base::Result<Outcome<std::string>>(const KeyState&, const Writer&)> run;
     std::function<std::string(time::Hlc now)> model;
 };
 
-// The random commands of a type on one key, and its model. `read` shows all that people can see.
+// A type's random commands on one key, and its model. `read` shows all that clients can see.
 class Subject {
 public:
     Subject() = default;
@@ -46,7 +46,7 @@ public:
     Subject& operator=(const Subject&) = delete;
     virtual ~Subject() = default;
 
-    // `now` is about the writer's time: expiries lie around it.
+    // `now` is close to the writer's time. Expiries are drawn around it.
     virtual Command next(base::Rng& rng, time::Hlc now) = 0;
     [[nodiscard]] virtual std::string read(const KeyState& state, time::Hlc now) const = 0;
     [[nodiscard]] virtual std::string read_model(time::Hlc now) const = 0;
@@ -59,7 +59,7 @@ struct Region {
     std::vector<KeyState> keys;
     model::VersionVector seen;
     std::map<model::Origin, std::size_t> taken;  // How many batches of each origin.
-    std::uint64_t deaf_until = 0;                // A step.
+    std::uint64_t deaf_until = 0;                // It receives nothing before this step.
 };
 
 class Regions {
@@ -68,18 +68,18 @@ public:
         std::uint64_t seed = 1;
         std::size_t regions = 3;
         std::size_t keys = 1;
-        std::uint64_t skew_micros = 50'000;  // Clocks are apart by less.
+        std::uint64_t skew_micros = 50'000;  // Clocks differ by less than this.
         bool collects = true;
         bool dies = false;  // Regions are declared dead and come back.
     };
 
     explicit Regions(Options options);
 
-    // One random thing: a write by `next`, a delivery, a repetition, a collection, a disaster.
+    // Takes one random step: a write by `next`, a delivery, a repetition, a collection or a fault.
     using Next = std::function<Command(base::Rng& rng, std::size_t key, time::Hlc now)>;
     void step(const Next& next);
 
-    // By hand, for tables. The reply; the text of an error begins with "error: ".
+    // These steps are for scripted tests. write() returns the reply, or "error: " and the error.
     std::string write(std::size_t region, std::size_t key, const Command& command);
     void deliver(std::size_t to, std::size_t from);  // All that was written there.
     void deliver_all();
@@ -89,12 +89,12 @@ public:
     void be_born_again(std::size_t region);
     void pass(std::uint64_t micros) { wall_micros_ += micros; }
 
-    // Delivers everything; empty if all regions agree with each other and with their summaries,
-    // else what is wrong.
+    // Delivers everything. Returns what is wrong, or an empty text if all regions agree with each
+    // other and with their summaries.
     std::string differences();
 
-    // Of a fresh replica to which every effect ever made arrives once, in any order whatever. Not
-    // asked for when a region was dead: the survivors then deleted what its writes never saw.
+    // Compares with a fresh replica that receives every effect once, in any order. Do not call it
+    // after a region was dead: the survivors have then collected what its writes never saw.
     std::string difference_of_fresh();
 
     [[nodiscard]] const KeyState& state(std::size_t region, std::size_t key = 0) const {

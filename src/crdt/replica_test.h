@@ -1,4 +1,4 @@
-// One region's copy of one key, for tests that say who does what in which order.
+// One region's copy of one key, for tests that script the order of writes and deliveries.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ public:
     [[nodiscard]] time::Hlc now() const { return {clock_}; }
     void wait_ms(std::uint64_t by) { clock_ += (by * 1000) << time::Hlc::kCounterBits; }
 
-    // Runs a command, merges what it writes into its own state, and hands on its answer.
+    // Runs a command, merges its effects into this replica, and returns its outcome.
     template <class Command>
     auto run(const Command& command) {
         const Writer writer{{{++clock_}, origin}, seen};
@@ -46,7 +46,7 @@ public:
         clock_ = std::max(clock_, effect.cell.dot.hlc.word);
     }
 
-    // What the other has written since the last time.
+    // Merges what the other replica has written since the last pull.
     void pull(const Replica& other) {
         for (std::size_t& at = pulled_[other.origin]; at < other.log.size(); ++at) {
             take(other.log[at]);
@@ -64,7 +64,7 @@ private:
     std::map<model::Origin, std::size_t> pulled_;
 };
 
-// Everybody gets everything.
+// Delivers all writes to all replicas.
 template <class Replicas>
 void sync(Replicas& replicas) {
     for (auto& to : replicas) {

@@ -105,8 +105,7 @@ TEST(Set, WhatARemovalHidIsReported) {
     ASSERT_TRUE(a.run(adding(SetKind::kRemoveWins, {"x"})));
     exchange(a, b);
     const auto removal = a.run(removing(SetKind::kRemoveWins, {"x"}));
-    // Its cell of x is the other region's, so it may be written at all only after a removal of its
-    // own.
+    // Region 2 already sees x, so it writes a cell for x only after it has removed x itself.
     ASSERT_TRUE(b.run(removing(SetKind::kRemoveWins, {"x"})));
     const auto added = b.run(adding(SetKind::kRemoveWins, {"x"}));
     const Merged at_b = merge(b.state, removal->effects[0]);

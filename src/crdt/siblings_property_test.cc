@@ -26,7 +26,7 @@ protected:
                         }};
         }
         const bool blind = contexts_.empty() || rng.below(3) == 0;
-        // Mostly what was read lately.
+        // Prefer a recent context.
         const std::size_t back =
             blind ? 0 : 1 + rng.below(std::min<std::size_t>(contexts_.size(), 4));
         const std::size_t which = contexts_.size() - back;
@@ -67,7 +67,7 @@ private:
     }
 
     std::vector<base::Bytes> contexts_;
-    std::vector<std::uint64_t> covered_;  // By each context: up to that value.
+    std::vector<std::uint64_t> covered_;  // The last value that each context covers.
     std::vector<std::pair<std::uint64_t, base::Bytes>> values_;
     std::uint64_t last_ = 0;
     std::uint64_t names_ = 0;

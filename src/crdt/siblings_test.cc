@@ -63,7 +63,7 @@ TEST(Siblings, ConcurrentValuesAreAllKept) {
         EXPECT_EQ(read(at).values, (Values{"by1", "by2", "by3"}));
         EXPECT_EQ(at.digest_bytes(), all[0].digest_bytes());
     }
-    // What covers an older value of a cell leaves the newer one.
+    // A context that covers a cell's older value does not remove its newer one.
     const Bytes old = read(all[1]).context;
     ASSERT_TRUE(write(all[0], "more").has_value());
     ASSERT_TRUE(write(all[1], "resolved", old).has_value());
@@ -85,7 +85,7 @@ TEST(Siblings, BadContextsAreRefused) {
     }
     EXPECT_FALSE(decode_context(good, "another key").has_value());
     EXPECT_TRUE(decode_context(good, "key").has_value());
-    // From a replica that has seen more.
+    // This context comes from a replica that has seen more.
     Replica two(2);
     two.pull(one);
     ASSERT_TRUE(write(two, "c").has_value());
@@ -127,7 +127,7 @@ TEST(Siblings, DeletionClearsWhatWasSeen) {
     EXPECT_EQ(read(both[1]).values, Values{"c"});
 }
 
-// Region 1's cell lives, and holds a value that a deletion saw and another one that it did not.
+// Region 1's cell is alive. It holds one value that a deletion saw, and one that it did not see.
 TEST(Siblings, CollectionKeepsWhatHidesAValueInALivingCell) {
     std::vector<Replica> both = {Replica(1), Replica(2)};
     ASSERT_TRUE(write(both[0], "seen").has_value());
@@ -137,14 +137,14 @@ TEST(Siblings, CollectionKeepsWhatHidesAValueInALivingCell) {
     sync(both);
     EXPECT_EQ(read(both[1]).values, Values{"unseen"});
     EXPECT_EQ(header_garbage(both[1].state, both[1].seen), std::vector<Field>{});
-    // Its next write drops it.
+    // Region 1's next write drops the deleted value.
     ASSERT_TRUE(write(both[0], "next").has_value());
     sync(both);
     EXPECT_EQ(header_garbage(both[1].state, both[1].seen).size(), 1U);
     EXPECT_EQ(read(both[1]).values, (Values{"unseen", "next"}));
 }
 
-// Region 2's cell is deleted by region 3, which never saw what it had replaced of region 1.
+// Region 3 deletes region 2's value. It has never seen region 1's value, which that one replaced.
 std::vector<Replica> with_hidden_value() {
     std::vector<Replica> all = {Replica(1), Replica(2), Replica(3)};
     EXPECT_TRUE(write(all[0], "replaced").has_value());
@@ -192,9 +192,9 @@ TEST(Siblings, GoldenBytes) {
 
 // The model: each value has a name, each context is the set of the names that were read.
 struct Model {
-    std::map<Bytes, std::set<Bytes>> replaced;  // By each value.
+    std::map<Bytes, std::set<Bytes>> replaced;  // What each value replaced.
 
-    // What is known of where those were seen: they, and what they replaced.
+    // Returns the values that a region knows of: those it has seen, and those they replaced.
     [[nodiscard]] std::set<Bytes> heard_of(const std::set<Bytes>& seen) const {
         std::set<Bytes> values = seen;
         for (const Bytes& value : seen) {
@@ -215,7 +215,7 @@ struct Model {
     }
 };
 
-// In every region, whatever has arrived: read values are those that nothing that arrived replaced.
+// At every step, a region shows the values that have arrived and that no arrived value replaced.
 TEST(Siblings, RandomHistoriesAreTheModel) {
     for (std::uint64_t seed = 1; seed <= 500; ++seed) {
         base::Rng rng(seed);
@@ -257,7 +257,7 @@ TEST(Siblings, RandomHistoriesAreTheModel) {
                 }
                 const std::set<Bytes> alive = model.left(seen[who]);
                 model.replaced[value] = use == nullptr ? std::set<Bytes>{} : use->covered;
-                for (const Bytes& own : wrote[who]) {  // Its cell forgets what is dead.
+                for (const Bytes& own : wrote[who]) {  // Its cell drops its dead values.
                     if (!alive.contains(own)) {
                         model.replaced[value].insert(own);
                     }

@@ -108,7 +108,7 @@ TEST(Sketch, DamageIsRefused) {
     EXPECT_FALSE(refused(Bytes("\x01\x00\x01\x33", 4)));             // Rank 51.
     EXPECT_FALSE(refused(Bytes("\x01\x00\x01\xc1\xff\x3f", 6)));     // Register 16383.
     EXPECT_TRUE(refused(Bytes("\x01\x00\x01\x81\x80\x40", 6)));      // Register 16384.
-    EXPECT_TRUE(refused(Bytes("\x01\x00\x02\xc1\xff\x3f\x01", 7)));  // And one behind it.
+    EXPECT_TRUE(refused(Bytes("\x01\x00\x02\xc1\xff\x3f\x01", 7)));  // And one beyond it.
     EXPECT_TRUE(refused(Bytes("\x01\x00\x01\x01\x01", 5)));          // Trailing bytes.
     EXPECT_TRUE(refused(Bytes("\x01\x01", 2) + Bytes(12'287, '\0')));
     EXPECT_FALSE(refused(Bytes("\x01\x01", 2) + Bytes(12'288, '\0')));

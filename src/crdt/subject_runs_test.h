@@ -1,5 +1,6 @@
-// What the property tests of several types do with a subject: in turn it is its model, and together
-// all regions come to one state. Deletion and expiry are the same for all types.
+// The runs that the property tests of several types share. If regions take turns, a type must match
+// its model. If they write concurrently, they must converge. Deletion and expiry are the same for
+// all types.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,7 @@ namespace distkv::crdt::test {
 template <class Reply>
 using Run = std::function<base::Result<Outcome<Reply>>(const KeyState&, const Writer&)>;
 
-// The same with its reply as text.
+// Wraps a command so that it returns its reply as text.
 template <class Reply, class Text>
 auto replying(const Run<Reply>& run, Text text) {
     return [run, text](const KeyState& state,
@@ -27,7 +28,7 @@ auto replying(const Run<Reply>& run, Text text) {
     };
 }
 
-// Its model is a key that is there or not, and may expire.
+// A subject whose model is a key that may exist and may expire.
 class KeySubject : public Subject {
 public:
     Command next(base::Rng& rng, time::Hlc now) override {
@@ -107,7 +108,7 @@ private:
     std::optional<std::uint64_t> expires_ms_;
 };
 
-// Errors need not have the same words.
+// Drops the text of an error, which may differ from the model's.
 inline std::string without_words(const std::string& reply) {
     return reply.starts_with("error") ? "error" : reply;
 }
@@ -119,7 +120,7 @@ struct InTurn {
     bool is_born_again = true;
 };
 
-// One command after the other, each seen by all regions before the next.
+// Runs commands one by one. All regions see each command before the next.
 template <class OfType>
 void run_in_turn(const InTurn& options) {
     OfType subject;
@@ -176,7 +177,7 @@ std::uint64_t run_together(const Regions::Options& options, int steps) {
 
 inline constexpr std::uint64_t kSeeds = base::seeds_here(150);
 
-// All of it. `one_writer`: the model knows nothing of regions, and the type does.
+// Does all kinds of run. Set `one_writer` if the type depends on regions and its model does not.
 template <class OfType>
 void run_all(std::uint64_t seeds = kSeeds, bool one_writer = false) {
     std::uint64_t writes = 0;

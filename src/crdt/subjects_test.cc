@@ -55,8 +55,8 @@ std::string read_text(const Result<Reply>& reply) {
 
 constexpr std::string_view kError = "error";
 
-// What all types have: the key can be deleted, and goes by itself. `Content` that is as if freshly
-// made is no key.
+// Adds deletion and expiry, which all types have. A default-constructed `Content` means that the
+// key does not exist.
 template <class Content>
 class TypedSubject : public Subject {
 public:

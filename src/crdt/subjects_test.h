@@ -1,5 +1,5 @@
-// The random commands of each type, each with a plain single-copy model of it: what the type would
-// be if there were one region.
+// The random commands of each type, and a single-copy model of the type. The model is what the type
+// would be in a single region.
 #pragma once
 
 #include <memory>
@@ -9,7 +9,7 @@
 
 namespace distkv::crdt::test {
 
-// One of every type that has no rights to spend and no context to hand back.
+// Returns a subject for each type, except those that need rights or a context.
 std::vector<std::unique_ptr<Subject>> all_subjects();
 
 }  // namespace distkv::crdt::test

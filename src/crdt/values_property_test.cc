@@ -1,5 +1,5 @@
-// Random histories of all types: with one region, or when every command arrives before the next,
-// they do what the plain model does; in any other order all regions come to the same.
+// Random histories of all types. With one region, or if every command arrives before the next, the
+// types match their models. In any other order, all regions converge.
 #include <gtest/gtest.h>
 
 #include "base/slowness.h"
@@ -18,7 +18,7 @@ std::string short_error(const std::string& reply) {
     return reply.starts_with("error") ? "error" : reply;
 }
 
-// Commands in one region after the other, each seen by all before the next.
+// Runs commands one by one, in changing regions. All regions see each command before the next.
 void run_in_turn(std::uint64_t seed, std::size_t type, std::size_t region_count, int commands) {
     auto subjects = all_subjects();
     Subject& subject = *subjects[type];
@@ -63,7 +63,7 @@ base::Result<Outcome<std::string>> without_reply(base::Result<Outcome<Reply>> ou
     return Outcome<std::string>{"", TRY(std::move(outcome)).effects};
 }
 
-// Of the types that have property tests of their own: here they only meet the others.
+// Draws a command of a type that has its own property tests. Here it only conflicts with others.
 Command next_of_others(base::Rng& rng) {
     const std::uint64_t dice = rng.below(6);
     const base::Bytes text(1, "abcdef"[rng.below(6)]);
@@ -88,7 +88,7 @@ Command next_of_others(base::Rng& rng) {
     }};
 }
 
-// All types on a few keys, so that they conflict.
+// Runs all types on a few keys, so that they conflict.
 std::uint64_t run_at_random(Regions::Options options, int steps) {
     const auto subjects = all_subjects();
     Regions regions(options);

@@ -1,5 +1,5 @@
-// Whatever a log or a peer holds: decoded or refused; what is decoded encodes to itself, and
-// applied to a small directory it leaves one that holds together.
+// Any bytes decode as a command or are refused. A decoded command encodes to the same bytes, and
+// leaves a small directory consistent.
 #include <cstddef>
 #include <cstdint>
 

@@ -1,5 +1,5 @@
-// Whatever a disk or a peer holds: decoded or refused; what is decoded encodes to itself, holds
-// together, and can be asked anything.
+// Any bytes decode as a directory or are refused. A decoded directory encodes to the same bytes, is
+// consistent, and answers every query.
 #include <cstddef>
 #include <cstdint>
 

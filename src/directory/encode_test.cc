@@ -28,7 +28,7 @@ MemberInfo short_info() {
             .feature_level = 3};
 }
 
-// Of everything something.
+// Returns contents that have one of everything.
 Contents full_contents() {
     Bootstrap bootstrap = bootstrap_of(1, 2);
     bootstrap.info = short_info();
@@ -132,7 +132,7 @@ TEST(DirectoryBytes, OfEachCommand) {
     }
 }
 
-// At level 2: what came with it is written, and former programs say why they cannot read it.
+// These bytes include the fields of level 2. Older programs say why they cannot read them.
 constexpr std::string_view kFullContentsOfLevel2 =
     "024d0565617274680200100000000000000102030000000000000000000000000000000000000000000000000000"
     "000000010104686f6d650100040508030d0301aa0000000000000000000000000000010103613a310003623a3200"
@@ -178,14 +178,14 @@ TEST(DirectoryBytes, CutOrChangedTheyAreRefusedOrSomethingElse) {
         EXPECT_FALSE(read && *read == contents) << size;
     }
     EXPECT_FALSE(Contents::decode(bytes + '\0').has_value());
-    // The last two are in the format of another feature level than they need.
+    // The last two use the format of a feature level other than the one they need.
     for (const std::string_view wrong : {"", "\x02\x01", "\x01", "\x01\x15", "\x01\x05\x01\x01",
                                          "\x01\x12\x02\x04\x05", "\x02\x05\x01"}) {
         EXPECT_FALSE(decode_command(wrong).has_value()) << hex(wrong);
     }
 }
 
-// What check() is there for: each line breaks one thing that must hold.
+// Each case breaks one invariant that check() must find.
 TEST(DirectoryCheck, SeesWhatIsBroken) {
     const struct {
         std::string_view says;

@@ -83,7 +83,7 @@ void History::take(ReplicaId id, const Given& now, std::set<ReplicaId>& seen) {
 
 void History::watch_replicas(const Contents& contents) {
     std::set<ReplicaId> seen;
-    std::map<ReplicaId, Given> all;  // Ascending, as they were given.
+    std::map<ReplicaId, Given> all;  // Ascending, in the order of assignment.
     for (const auto& [node, member] : contents.members) {
         if (!member.is_removed()) {
             all[member.directory_replica] = {.group = kDirectoryGroup, .node = node};

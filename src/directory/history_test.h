@@ -1,5 +1,5 @@
-// A directory that is watched: after every command it must hold together, and agree with a twin
-// that has been written and read again after the command before.
+// A directory that is checked after every command. It must be consistent. It must also equal a twin
+// that was encoded and decoded after the previous command.
 #pragma once
 
 #include <map>
@@ -18,12 +18,12 @@ class History {
 public:
     History();
 
-    // What changes something is applied twice; the second time nothing may change.
+    // Applies a command that changes something twice. The second time must change nothing.
     base::Result<Answer> apply(const Command& command);
 
     [[nodiscard]] const State& now() const { return *versions_.back(); }
 
-    // All states that there have been, the empty one first.
+    // Returns all states so far, starting with the empty one.
     [[nodiscard]] const std::vector<Snapshot>& versions() const { return versions_; }
     [[nodiscard]] std::size_t newest() const { return versions_.size() - 1; }
 
@@ -57,10 +57,10 @@ MemberInfo info_of(std::uint64_t number, std::uint64_t feature_level = 3);
 Incarnation incarnation_of(std::uint64_t number);
 time::Hlc at(std::uint64_t number);
 
-// Node 1, and a default keyspace.
+// Founds a cluster with node 1 and a default keyspace.
 Bootstrap bootstrap_of(std::uint64_t partitions, std::uint64_t replication_factor);
 
-// With so many active nodes, each in a rack of its own.
+// Returns a cluster with that many active nodes, each in a rack of its own.
 State cluster_of(std::uint64_t nodes, std::uint64_t partitions = 1,
                  std::uint64_t replication_factor = 3);
 

@@ -251,7 +251,7 @@ TEST(NextChange, OfADroppedOrUnknownPartitionThereIsNone) {
     EXPECT_EQ(next_change(state, kGroup, membership({1}, {}), always), std::nullopt);
 }
 
-// Whatever voters are wanted, some steps lead there, each with a quorum.
+// Any wanted set of voters is reached by steps that each have a quorum.
 TEST(NextChange, TheDirectoryFollowsItself) {
     State state = cluster_of(6);
     raft::Membership now = membership({state.find(NodeId{1})->directory_replica.value}, {});

@@ -1,4 +1,4 @@
-// What nodes and leaders do.
+// Simulates the steps of nodes and of group leaders (planet_test.h).
 #include <algorithm>
 
 #include "directory/duty.h"
@@ -54,7 +54,7 @@ void Planet::fault_step(Node& node) {
         }
     }
     if (!node.disk.empty() && rng_.chance(options_.losses_per_million)) {
-        // The newest: it is in the middle of a change.
+        // Lose the newest replica, because it is in the middle of a change.
         const auto newest =
             std::ranges::max_element(node.disk, {}, [](const auto& there) { return there.second; });
         node.lost.insert(newest->first);
@@ -76,7 +76,7 @@ void Planet::fulfil(NodeId id, Node& node, const Duty& duty) {
             }
             break;
         case Task::kKeep:
-            // An old copy may be the reason, after a restart.
+            // After a restart, a stale copy of the directory may name a replica that is gone.
             if (!is_there && node.has_read) {
                 history_.complain("replica " + to_string(duty.replica) + " must be on node " +
                                   to_string(id) + ", and is not");
@@ -182,7 +182,7 @@ void Planet::elect(GroupId id, Group& group) {
     if (options_.leaders_read_first) {
         host.copy = history_.newest();
     } else {
-        restart(host);  // What it has is as old as it can be.
+        restart(host);  // Its copy of the directory is then as stale as possible.
     }
 }
 

@@ -1,4 +1,4 @@
-// What people and planners ask for: mostly sensible, often too late, sometimes nonsense.
+// The commands of operators and planners: mostly sensible, often too late, sometimes nonsense.
 #include <algorithm>
 
 #include "directory/partition.h"
@@ -10,7 +10,7 @@ constexpr std::uint32_t kSometimes = 100'000;
 constexpr std::size_t kEnoughNodes = 9;
 constexpr std::size_t kKeyspaces = 4;
 
-// ---- Something that there is, or nearly ---------------------------------------------------------
+// ---- Random ids, most of which exist ------------------------------------------------------------
 
 NodeId Planet::some_node(const State& copy) {
     return NodeId{any(copy.cluster().next_node.value + 1)};
@@ -46,7 +46,7 @@ std::vector<NodeId> Planet::some_active_nodes(const State& copy, std::size_t cou
     return active;
 }
 
-// ---- While all goes its way ---------------------------------------------------------------------
+// ---- During the run -----------------------------------------------------------------------------
 
 void Planet::people_step() {
     const State copy = *history_.versions()[some_version_from(
@@ -138,7 +138,7 @@ void Planet::plan_keyspace(const State& copy) {
     }
 }
 
-// What comes for what comes.
+// Replaces a replica that is itself still joining.
 void Planet::exchange(GroupId group, const Partition& partition, NodeId add) {
     for (const auto& [id, replica] : partition.replicas) {
         if (replica.is_wanted() && replica.role != Role::kVoter) {

@@ -32,7 +32,7 @@ const State& Planet::copy_of(const Node& node) const {
 }
 
 std::size_t Planet::some_version_from(std::size_t oldest) {
-    // Mostly a little, so that old copies are common.
+    // Advance only a little, so that stale copies are common.
     return std::min<std::size_t>(history_.newest(), oldest + any(4));
 }
 
@@ -51,10 +51,10 @@ void Planet::deliver_one() {
     }
     const std::size_t which = any(under_way_.size());
     const Command command = under_way_[which];
-    if (!rng_.chance(200'000)) {  // Else it comes once more.
+    if (!rng_.chance(200'000)) {  // Otherwise it is delivered again.
         under_way_.erase(under_way_.begin() + static_cast<std::ptrdiff_t>(which));
     }
-    if (!options_.faults || !rng_.chance(150'000)) {  // Else it never comes.
+    if (!options_.faults || !rng_.chance(150'000)) {  // Otherwise it is lost.
         deliver(command);
     }
 }
@@ -102,7 +102,7 @@ void Planet::step() {
     judge();
 }
 
-// A voter that is not there must be one that is known to be missing.
+// Checks that every destroyed voter is marked as lost in the directory.
 void Planet::judge() {
     for (const auto& [id, group] : groups_) {
         const Partition* partition = history_.now().find(id);
@@ -264,7 +264,7 @@ TEST(DirectoryPlanet, WithoutFaultsNoMajorityIsLost) {
     EXPECT_EQ(counts.majorities_lost, 0);
 }
 
-// What goes wrong first, on the first seed of so many on which something does.
+// Returns the first violation of the first seed that has one.
 std::string shown_by(PlanetOptions options) {
     for (std::uint64_t left = 60; left > 0; --left, ++options.seed) {
         if (const std::string violation = violation_of(options); !violation.empty()) {

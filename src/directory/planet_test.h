@@ -1,7 +1,7 @@
-// Nodes, groups and people around one directory. Nodes and leaders of groups act on copies of it
-// that are as old as the rules of duty.h and next_change.h allow; what they propose is delayed,
-// doubled and reordered; people plan on old copies and ask for nonsense; nodes restart, die, and
-// lose replicas. Groups are simulated as far as their membership goes.
+// Simulates nodes, groups and operators around one directory. Nodes and group leaders act on copies
+// that are as stale as duty.h and next_change.h allow. Their proposals are delayed, duplicated and
+// reordered. Operators plan on stale copies and ask for nonsense. Nodes restart, die and lose
+// replicas. Only the membership of a group is simulated.
 #pragma once
 
 #include <functional>
@@ -21,9 +21,9 @@ namespace distkv::directory::test {
 struct PlanetOptions {
     std::uint64_t seed = 0;
     bool faults = true;
-    std::uint32_t losses_per_million = 4'000;  // Of a replica, whenever a node does something.
+    std::uint32_t losses_per_million = 4'000;  // Chance to lose a replica, at each step of a node.
 
-    // The rules that actors have to follow; without them something must go wrong.
+    // The rules that nodes and leaders must follow. Without them, a run must find a violation.
     bool nodes_read_first = true;
     bool leaders_read_first = true;
 };
@@ -34,13 +34,13 @@ public:
 
     void step();
 
-    // Nothing fails any more, people only repair; then all must be as it is wanted.
+    // Stops all faults and lets operators repair. Then checks that all is as the directory wants.
     void come_to_rest();
 
     [[nodiscard]] const History& history() const { return history_; }
     [[nodiscard]] std::string first_violation() const;
 
-    // So that a test sees that it tests something.
+    // These counts show that a run has exercised something.
     struct Counts {
         int founded = 0;
         int promoted = 0;
@@ -54,10 +54,10 @@ public:
 private:
     struct Node {
         std::size_t copy = 0;   // Which version of the directory it has.
-        bool has_read = false;  // The directory, linearizably, since it started.
+        bool has_read = false;  // It has made a linearizable read since it started.
         bool dead = false;      // For ever.
         std::map<GroupId, ReplicaId> disk;
-        std::set<GroupId> lost;  // Of these: may have forgotten promises.
+        std::set<GroupId> lost;  // These replicas may have forgotten promises.
     };
     struct Group {
         raft::Membership now;

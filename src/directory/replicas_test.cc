@@ -252,7 +252,7 @@ TEST(DirectoryReplicas, AGroupMayHaveBecomeWhatIsLost) {
     t.must(ReportMembers{kGroup, 5, 3, {{t.one, Role::kVoter}}});
     const ReplicaId four = t.must(Place{kGroup, 3, NodeId{4}, t.one}).replica;
     t.must(ReportMembers{kGroup, 6, 4, {{t.one, Role::kVoter}, {four, Role::kLearner}}});
-    // It may be the only voter by now.
+    // The learner may be the only voter by now.
     EXPECT_EQ(t.must(ReplicaLost{kGroup, four, NodeId{4}}).replica, raft::kNobody);
     EXPECT_TRUE(has_lost_majority(t.partition()));
     t.must(ReportMembers{kGroup, 7, 5, {{t.one, Role::kVoter}}});

@@ -1,5 +1,5 @@
-// What each command does, what it refuses, and what happens when it comes again. The property test
-// (planet_test.cc) looks at all of them together.
+// Tests each command: what it does, what it refuses, and what happens when it is repeated. The
+// property test (planet_test.cc) runs all commands together.
 #include "directory/state.h"
 
 #include <gtest/gtest.h>
@@ -21,7 +21,7 @@ Answer done(State& state, const Command& command) {
     return answer.value_or(Answer{});
 }
 
-// Refused, without a trace, and for the reason that the text has.
+// Expects that the command is refused with `text` in its error, and that it changes nothing.
 void refused(State& state, const Command& command, Errc code, std::string_view text) {
     const Contents before = state.contents();
     const auto answer = state.apply(command);

@@ -1,4 +1,4 @@
-// Choosing voters, and what people get to see.
+// Tests the choice of voters, and the views that operators see.
 #include <gtest/gtest.h>
 
 #include "directory/history_test.h"

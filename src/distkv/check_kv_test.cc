@@ -1,4 +1,4 @@
-// Against a server that is known to keep such promises, and against nobody.
+// Runs `distkv check kv` against a server that is known to be correct, and against no server.
 #include "distkv/check_kv.h"
 
 #include <boost/json/parse.hpp>

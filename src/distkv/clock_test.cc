@@ -66,7 +66,7 @@ TEST(Clock, AChronyThatIsNotSynchronisedOverrulesADeclaration) {
     time::ChronyReading reading;
     reading.read_at = sight.mono;
     reading.reference_time = sight.wall;
-    sight.readings.chrony = reading;  // Not synchronised: it speaks against the clock.
+    sight.readings.chrony = reading;  // Not synchronised, which counts against the clock.
     EXPECT_EQ(show({.declared = 50ms}, sight).code, Exit::kRefused);
 }
 

@@ -108,7 +108,7 @@ TEST(CommandLine, BareVerbsAndHelpTeach) {
         << "every level has a help of its own";
 }
 
-// A place that takes nothing, like a full disk.
+// An output that accepts nothing, like a full disk.
 struct Nowhere : std::streambuf {};
 
 TEST(CommandLine, AnAnswerThatCannotBeWrittenIsNoSuccess) {

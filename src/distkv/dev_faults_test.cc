@@ -20,7 +20,7 @@ protected:
         EXPECT_TRUE(taken.error().detail.contains(why)) << taken.error().detail;
         EXPECT_EQ(faults_.json().line(), before);
     }
-    // From one node of the plan to another.
+    // Returns the delay from one node of the plan to another.
     [[nodiscard]] std::optional<time::Duration> way(std::size_t from, std::size_t to) const {
         return faults_.ways_from(
             plan_, plan_.nodes[from])(*os::parse_endpoint(plan_.nodes[to].listen_peer));

@@ -94,7 +94,7 @@ TEST(DevPlan, GoesOnWithWhatIsThere) {
 
 // ---- The process
 
-// Ports that nobody has.
+// Returns options with ports that are free.
 Dev free_ports() {
     Dev options{.nodes_per_region = 1, .resp = 20'000, .http = 20'050};
     while (!check_ports(options) && options.resp < 50'000) {
@@ -117,7 +117,7 @@ node::HttpSaid ask(const node::HttpQuestion& question) {
     return answer;
 }
 
-// When a write took effect that is made now.
+// Makes a write and returns its stamp.
 time::Hlc written(const std::string& endpoint) {
     const auto done =
         ask({.endpoint = endpoint, .method = "PUT", .target = "/v1/kv/default/a", .body = "x"});
@@ -127,7 +127,7 @@ time::Hlc written(const std::string& endpoint) {
     return at.value_or(time::Hlc{});
 }
 
-// What a client has seen that is five seconds ahead, no region but the home can have.
+// Tests each `on_lag` choice with a session that is five seconds ahead, so the far region lags.
 void expect_lag(const std::string& far, base::ClusterId cluster) {
     const auto read = [&](const std::string& query, time::Hlc seen) {
         return ask({.endpoint = far,
@@ -154,7 +154,7 @@ void expect_lag(const std::string& far, base::ClusterId cluster) {
     EXPECT_EQ(level(read("&on_lag=wait", ahead)), "session asia-pac");
 }
 
-// A read that waits in vain asks again and again. Its error counts all of that time.
+// A read that waits in vain retries many times. Its error must count the time of all attempts.
 void expect_time_used(const std::string& far) {
     const std::string said = ask({.endpoint = far,
                                   .target = "/read/a?level=bounded&max_staleness=1ms&on_lag=wait",
@@ -164,7 +164,7 @@ void expect_time_used(const std::string& far) {
     EXPECT_TRUE(said.contains("s went by with node 3")) << said;
 }
 
-// What a client with that address hears until the other side ends, or begins to wait.
+// Returns what a client at `address` receives until the other side closes or falls silent.
 std::string heard_from(const std::string& address, const std::string& endpoint,
                        const std::string& words) {
     const auto bytes_of = [](const std::string& text) {
@@ -208,7 +208,7 @@ void expect_networks(const std::string& door, const std::string& resp) {
               "+OK\r\n$7\r\neu-west\r\n");
 }
 
-// `distkv dev` on the data of a folder, once it is ready.
+// Runs `distkv dev` on a folder's data, and waits until it is ready.
 class Planet {
 public:
     explicit Planet(const Folder& folder, std::vector<std::string> more = {}) {
@@ -239,7 +239,7 @@ public:
     [[nodiscard]] std::string node(std::size_t number, const char* what) const {
         return *said_.find("nodes")->items()->at(number).find(what)->text();
     }
-    // What `distkv planet WORDS` says.
+    // Returns the output of `distkv planet WORDS`.
     [[nodiscard]] std::string fault(const std::string& words) const {
         const Ran ran = run_line("planet " + words + " --at " + door());
         return ran.out + ran.err;

@@ -1,4 +1,4 @@
-// Three nodes as processes, which come back at other places: containers do so at every restart.
+// Three node processes restart at new addresses, as containers do.
 #include <fstream>
 
 #include <gtest/gtest.h>
@@ -28,13 +28,13 @@ public:
 
     void stop(std::size_t node) { processes_.at(node).reset(); }
 
-    // At another address, and other ports.
+    // Gives the node another address and other ports.
     void move(std::size_t node, const std::string& host) {
         peer_.at(node) = host + ":" + free_port();
         http_.at(node) = host + ":" + free_port();
     }
 
-    // `join`: another node, or itself for nobody.
+    // `join` is the node to join through. Pass the node itself for none.
     void start(std::size_t node, std::size_t join) {
         const std::string name = directory_ + "/node" + std::to_string(node);
         std::ofstream(name + ".toml")
@@ -111,7 +111,7 @@ TEST(MovingLong, NodesFindEachOtherWhereverTheyComeBack) {
         0, {.endpoint = {}, .method = "PUT", .target = "/v1/kv/default/greeting", .body = "hello"},
         [](const node::HttpSaid& said) { return said.status == 201; }));
 
-    // All at once; people tell two of them where the third one is.
+    // All nodes move at once. The settings tell two of them where the third is.
     for (std::size_t node = 0; node < kNodes; ++node) {
         cluster.stop(node);
         cluster.move(node, "127.0.0.2");
@@ -123,7 +123,7 @@ TEST(MovingLong, NodesFindEachOtherWhereverTheyComeBack) {
         ASSERT_TRUE(cluster.is_ready(node) && cluster.has_the_key(node));
     }
 
-    // One after the other, while the others live, and nobody is told anything.
+    // The nodes move one by one while the others run. The settings name no peer.
     for (std::size_t node = 0; node < kNodes; ++node) {
         cluster.stop(node);
         cluster.move(node, "127.0.0.3");
@@ -131,7 +131,7 @@ TEST(MovingLong, NodesFindEachOtherWhereverTheyComeBack) {
         ASSERT_TRUE(cluster.is_ready(node) && cluster.has_the_key(node));
     }
 
-    // At their last places they find each other by what they have noted.
+    // They restart at their last addresses, and find each other by what they have saved.
     for (std::size_t node = 0; node < kNodes; ++node) {
         cluster.stop(node);
     }

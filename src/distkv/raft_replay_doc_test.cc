@@ -1,5 +1,5 @@
-// The examples of docs/raft-replay.md: each is run, and prints what the page says. DISTKV_REWRITE=1
-// writes the page anew.
+// Runs each example of docs/raft-replay.md, and checks that it prints what the page says.
+// DISTKV_REWRITE=1 rewrites the page.
 #include <cstdlib>
 #include <fstream>
 #include <sstream>
@@ -32,7 +32,7 @@ std::string replayed(const std::string& lines, bool trace) {
     return out.str();
 }
 
-// What the last of these lines prints.
+// Returns the output of the last line.
 std::string said_last(const std::vector<std::string>& lines, bool trace) {
     std::string before;
     for (std::size_t i = 0; i + 1 < lines.size(); ++i) {

@@ -1,4 +1,4 @@
-// `distkv region` and `distkv keyspace`, typed at a planet that runs.
+// Tests `distkv region` and `distkv keyspace` against a running planet.
 #include <gtest/gtest.h>
 
 #include "distkv/dev_plan.h"
@@ -39,7 +39,7 @@ public:
 
     [[nodiscard]] Ran run(const std::string& line) const { return run_line(line + at_); }
 
-    // Until it says so, for half a minute at most.
+    // Repeats the command until its output contains `words`, for half a minute at most.
     void says(const std::string& line, std::string_view words) const {
         Ran ran{};
         const time::MonoTime end = os::mono_now() + 30s;
@@ -49,7 +49,7 @@ public:
         EXPECT_TRUE((ran.out + ran.err).contains(words)) << line << '\n' << ran.out << ran.err;
     }
 
-    // How old what asia-pac has of `default` can be.
+    // Returns the maximal age of asia-pac's copy of `default`.
     [[nodiscard]] double age_ms() const {
         const auto told = wire::parse_json(run("region status --json").out);
         const wire::Json& far =
@@ -113,7 +113,7 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("keyspace drop shop --yes", "shop is gone");
     planet.says("keyspace describe shpo", "there is no keyspace 'shpo'");
 
-    // Only branches are without a leader then, and every key can be written.
+    // Only branches lose their leader, so every key can still be written.
     planet.says("planet kill asia-pac", "is dead");
     planet.says("cluster status", "Node 3 is silent. Start it again");
 }

@@ -1,4 +1,4 @@
-// The servers of others, which tests start and end.
+// Third-party servers that tests start and stop.
 #pragma once
 
 #include <cstdlib>
@@ -22,7 +22,7 @@ inline std::string free_port() {
     return std::to_string(os::port_of(held.value()).value());
 }
 
-// A server with a directory of its own, which goes with the object.
+// A server with a temporary directory, which the destructor removes.
 class Server {
 public:
     using Words = std::vector<std::string>;
@@ -37,7 +37,7 @@ public:
         return server;
     }
 
-    // It logs much when the disk is slow: to a file, since nobody would read it from here.
+    // etcd logs a lot when the disk is slow. It logs to a file, because nobody reads its pipe.
     static std::unique_ptr<Server> etcd() {
         auto server = std::make_unique<Server>();
         const std::string client = "http://127.0.0.1:" + server->port_;
@@ -62,7 +62,7 @@ public:
     [[nodiscard]] const std::string& port() const { return port_; }
     [[nodiscard]] std::string at() const { return " --endpoints 127.0.0.1:" + port_; }
 
-    // A line that it writes.
+    // Waits until the server prints a line that contains `sign`.
     void wait_for(std::string_view sign) {
         for (;;) {
             const auto line = process_->hear(std::chrono::seconds(60));
@@ -81,7 +81,7 @@ private:
         process_.emplace(std::move(*started));
     }
 
-    // An etcd, within a minute.
+    // Returns whether the etcd at `endpoint` has a leader within a minute.
     static bool leads(const std::string& endpoint) {
         bool found = false;
         auto node = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});

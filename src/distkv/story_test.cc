@@ -1,5 +1,5 @@
-// Command lines and what they print, word for word (testdata/*.txt). DISTKV_REWRITE=1 writes the
-// files anew; read the difference.
+// Checks the exact output of the command lines in testdata/*.txt. DISTKV_REWRITE=1 rewrites the
+// files; review the difference.
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -18,7 +18,7 @@ std::string answer_to(const std::string& line) {
     return text + "exit " + std::to_string(static_cast<int>(ran.code)) + "\n";
 }
 
-// Comments and commands stay; what stood below a command is what is asked for.
+// Returns the story with fresh output below each command. Comments and commands stay.
 std::string told_again(const std::string& story) {
     std::istringstream in(story);
     std::string told;

@@ -17,7 +17,7 @@ TEST(Table, WidthsAreThoseOfTheScreen) {
     EXPECT_EQ(display_width("e\xcc\x81"), 1U);  // e and a combining accent
     EXPECT_EQ(display_width("東京"), 4U);
     EXPECT_EQ(display_width("±5ms"), 4U);
-    EXPECT_EQ(display_width("\xff\xc3"), 2U);  // Broken bytes take a place each.
+    EXPECT_EQ(display_width("\xff\xc3"), 2U);  // Each invalid byte takes one column.
     EXPECT_EQ(display_width(""), 0U);
 }
 

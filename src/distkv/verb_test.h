@@ -1,4 +1,4 @@
-// Runs a command line as a shell would, and holds what it wrote and returned.
+// Runs a command line as a shell would, and captures its output and exit code.
 #pragma once
 
 #include <sstream>
@@ -28,7 +28,7 @@ inline Ran run_words(std::vector<std::string> words) {
     return {code, out.str(), err.str()};
 }
 
-// Words are parted by blanks.
+// Splits the line at blanks.
 inline Ran run_line(const std::string& line) {
     std::istringstream in(line);
     std::vector<std::string> words;

@@ -1,5 +1,5 @@
-// For fuzz targets of sessions: a client whose words are recorded, a cluster that answers anything
-// of the right kind, and a world in which there is nothing else.
+// Fakes for fuzzing sessions: a client that replays given bytes, a cluster that gives arbitrary
+// answers of the right kind, and an otherwise empty world.
 #pragma once
 
 #include <algorithm>
@@ -19,7 +19,7 @@ using base::Result;
 using model::OpReply;
 using world::Task;
 
-// Time passes when everybody waits for it; there is nothing else in this world.
+// A world with nothing but a clock, which advances when all tasks wait.
 class EmptyWorld : public world::World {
 public:
     EmptyWorld()
@@ -126,8 +126,8 @@ public:
     }
     std::optional<Result<model::Reply>> execute_now(const model::Context& /*context*/,
                                                     std::span<const model::Op> ops) override {
-        // Nor is a refused one answered here: whether execute_now() or execute_each() is asked
-        // depends on how the input is cut.
+        // Refused operations are left to execute_each(). How the input is split decides which of
+        // the two is called, and must not change the reply.
         if (ops.front().key.size() % 2 == 0 || refuses(ops.front())) {
             return std::nullopt;
         }
@@ -215,7 +215,7 @@ private:
     static OpReply answer(const model::Op& op) {
         OpReply reply = std::visit(AnyAnswer{op.key.size()}, op.action);
         const std::uint64_t version =
-            op.key.size() % 13;  // 0: as AnyAnswer has it, it is not there.
+            op.key.size() % 13;  // 0 means a missing key, as in AnyAnswer.
         reply.version = {{version << 12U}, {{version}, version}};
         return reply;
     }

@@ -1,4 +1,4 @@
-// What a comparison with Redis cannot judge of the commands on keys of any type.
+// Tests the commands on keys of any type, where a comparison with Redis cannot.
 #include <gtest/gtest.h>
 
 #include "gateway/conversation_test.h"
@@ -28,7 +28,7 @@ Task<std::string> ask_in_words(Client& client, std::vector<std::string> words) {
 
 TEST(AnyType, ARestoredKeyReadsAsTheDumpedOne) {
     const std::array<std::string, 3> kTable[] = {
-        // A write; a read, before and behind the key.
+        // A write, then a read as its words before and after the key.
         {"INCRBY a 7", "GET", ""},
         {"PFADD a x y", "PFCOUNT", ""},
         {"HSET a f 1 g 2", "HGETALL", ""},

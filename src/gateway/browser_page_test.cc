@@ -27,7 +27,7 @@ TEST(BrowserPage, BrowsersGetThePageAndProgramsTheList) {
     });
 }
 
-// Its policy lets a browser load nothing from elsewhere, and run nothing that stands in the page.
+// The page's security policy forbids outside resources and inline scripts.
 TEST(BrowserPage, HasAllThatItNames) {
     play_http([](HttpStage& stage) -> Task<void> {
         HttpClient client = co_await stage.connect();

@@ -1,4 +1,4 @@
-// What a comparison with Redis cannot judge of hashes and sets: cursors, chance and limits.
+// Tests hashes and sets where a comparison with Redis cannot: cursors, randomness and limits.
 #include <map>
 #include <set>
 
@@ -122,7 +122,7 @@ TEST(Sets, PopsTakeEachMemberOnce) {
     });
 }
 
-// Thirty walks over the large set would pass the limit of a request.
+// Thirty walks over the large set would exceed the limit of a request.
 TEST(Sets, AnIntersectionWalksNoMoreThanItNeeds) {
     std::string thirty_times;
     for (int i = 0; i < 30; ++i) {

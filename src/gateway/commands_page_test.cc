@@ -1,5 +1,4 @@
-// docs/commands.md holds the table that the commands are dispatched by. DISTKV_REWRITE=1 writes it
-// anew.
+// Checks that docs/commands.md matches the command table. DISTKV_REWRITE=1 rewrites the page.
 #include <cstdlib>
 #include <fstream>
 #include <sstream>

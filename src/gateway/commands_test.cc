@@ -1,4 +1,4 @@
-// Commands on keys, as clients say them and are answered.
+// Tests the commands on keys, as dialogues with a client.
 #include <gtest/gtest.h>
 
 #include "gateway/conversation_test.h"
@@ -170,7 +170,7 @@ TEST(Commands, Expiry) {
         {"EXPIRE a 1 SOON", "(error) ERR Unsupported option SOON"},
         {"EXPIRE a soon", "(error) ERR value is not an integer or out of range"},
         {"EXPIRE a 9223372036854775807", "(error) ERR invalid expire time in 'expire' command"},
-        // Known only where it is added to the time, and there is one command for both.
+        // This overflow shows only when the time is added, in code that both commands share.
         {"PEXPIRE a 9223372036854775807", "(error) ERR invalid expire time in 'pexpire' command"},
         {"EXPIRE a -1", "1"},
         {"EXISTS a", "0"},
@@ -265,7 +265,7 @@ TEST(Commands, WhatTheClusterCannotDoIsSaid) {
     }
 }
 
-// A part of a write that has happened is not "nothing happened".
+// If part of a write has happened, the error must not say that nothing happened.
 TEST(Commands, APartlyDoneWriteIsUnknown) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();

@@ -1,4 +1,4 @@
-// What clients ask of the connection, the node and the cluster.
+// Tests the commands about the connection, the node and the cluster.
 #include <gtest/gtest.h>
 
 #include "gateway/conversation_test.h"

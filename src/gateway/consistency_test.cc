@@ -1,4 +1,4 @@
-// What clients say about how recent answers must be, over RESP; testdata/http_levels.txt has HTTP.
+// Tests consistency levels over RESP. testdata/http_levels.txt covers HTTP.
 #include "gateway/consistency.h"
 
 #include <gtest/gtest.h>
@@ -152,7 +152,7 @@ TEST(Consistency, ASessionGoesOnElsewhere) {
                         {"SESSION", token},
                         {"CONSISTENCY", "\"session\""},
                         {"RESET", "RESET"},
-                        {"SESSION", token},  // As it was before a pool gave it to somebody else.
+                        {"SESSION", token},  // As before the pool passed the connection on.
                         {"SESSION a b", "(error) ERR SESSION takes one token, or nothing"}});
         EXPECT_TRUE((co_await second.ask("SESSION hello")).contains("no session token"));
         EXPECT_TRUE(
@@ -166,7 +166,7 @@ TEST(Consistency, ASessionGoesOnElsewhere) {
     });
 }
 
-// Else it would hand out a token that all others refuse, or tell a client to give up a good one.
+// Otherwise it would issue a token that all other nodes refuse, or refuse a valid one.
 TEST(Consistency, ANodeThatDoesNotKnowItsClusterYetHandlesNoTokens) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();
@@ -177,7 +177,7 @@ TEST(Consistency, ANodeThatDoesNotKnowItsClusterYetHandlesNoTokens) {
     });
 }
 
-// A replica nearby has nothing of what the client is about to write.
+// The nearby replica receives none of the client's writes.
 TEST(Consistency, AReadNeedsWhatItsClientWroteToTheKeyOrKnowsOf) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();
@@ -202,7 +202,7 @@ TEST(Consistency, AReadNeedsWhatItsClientWroteToTheKeyOrKnowsOf) {
     });
 }
 
-// So a session that goes on elsewhere need not wait for what it has not seen.
+// So a session that moves to another region need not wait for writes that it has not seen.
 TEST(Consistency, AReadBindsASessionToWhatItHasShown) {
     play([](Stage& stage) -> Task<void> {
         Client writer = co_await stage.connect();

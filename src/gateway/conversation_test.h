@@ -17,14 +17,14 @@ class Client {
 public:
     explicit Client(std::unique_ptr<world::Stream> stream) : stream_(std::move(stream)) {}
 
-    // Sends a line as a person types it, and answers what comes, in one line.
+    // Sends a line as a person would type it, and returns the reply as one line.
     world::Task<std::string> ask(std::string line);
 
     world::Task<void> send(base::Bytes bytes);
-    // The next reply; "closed" when there is none.
+    // Returns the next reply, or "closed" if there is none.
     world::Task<std::string> reply();
     world::Task<wire::RespValue> value();
-    // Bytes until the other side ends.
+    // Returns all bytes until the other side closes.
     world::Task<base::Bytes> rest();
     void hang_up() { stream_.reset(); }
 
@@ -49,7 +49,7 @@ void run_on_a_planet(const std::function<world::Task<void>(world::World& world)>
 // Runs the story to its end.
 void play(const Story& story, RespServer::Options options = {}, Clients clients = Clients::kAny);
 
-// What is asked on one connection, line after line, and what is answered.
+// Sends the dialogue's lines on one connection, and checks each reply.
 using Dialogue = std::vector<std::pair<std::string, std::string>>;
 void expect_dialogue(const Dialogue& dialogue);
 world::Task<void> speak(Client& client, Dialogue dialogue);

@@ -54,7 +54,7 @@ void put_in_order(RespValue& value, std::ptrdiff_t together) {
     }
 }
 
-// Idle times are made large, so that `near` takes them for times.
+// Makes idle times large, so that `near` treats them as times.
 void blur_stream_facts(RespValue& value) {
     constexpr std::int64_t kLarge = 1'000'000;
     std::vector<RespValue>& items = value.items;

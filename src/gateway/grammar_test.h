@@ -35,11 +35,11 @@ struct Line {
 
 class Grammar {
 public:
-    // The names of all files but common.txt, without their ending.
+    // Returns the names of all files but common.txt, without the extension.
     static std::vector<std::string> families();
 
     void add(const std::string& family);
-    // Now and then it has a word too many, or too few.
+    // Returns a random command. Now and then it has a word too many or too few.
     [[nodiscard]] Line any_line(base::Rng& rng) const;
 
 private:

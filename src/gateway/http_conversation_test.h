@@ -18,15 +18,15 @@ public:
 
     world::Task<void> send(base::Bytes bytes);
 
-    // The next answer: its status, and a line for each field and the body. Fields that all answers
-    // have are left out. "closed" when there is none.
+    // Returns the next answer: its status, a line for each field, and the body. Fields that all
+    // answers have are left out. Returns "closed" if there is no answer.
     world::Task<std::string> answer(bool head_only = false);
     world::Task<int> status();
 
-    // "GET /a": sends it, with these lines as fields, and answers as above.
+    // Sends a request such as "GET /a" with these fields and body, and returns answer().
     world::Task<std::string> ask(std::string line, std::string fields = "", std::string body = "");
 
-    // Bytes until the other side ends.
+    // Returns all bytes until the other side closes.
     world::Task<base::Bytes> rest();
     void hang_up() { stream_.reset(); }
 
@@ -41,8 +41,8 @@ struct HttpStage {
     MemoryRegions& regions;
     Service& service;
     HttpServer& server;
-    std::string& waits_for;  // What /health says,
-    std::string& warning;    // and this.
+    std::string& waits_for;  // What /health reports as missing.
+    std::string& warning;    // The warning in /health.
 
     world::Task<HttpClient> connect();
 };

@@ -1,8 +1,8 @@
-// The examples of docs/http.md: each is run by a shell, over real sockets, and prints what the page
-// says. DISTKV_REWRITE=1 writes the page anew.
+// Runs each example of docs/http.md in a shell, over real sockets, and checks that it prints what
+// the page says. DISTKV_REWRITE=1 rewrites the page.
 //
-// Moments differ from run to run. Those on the page stand for those of the run, wherever they come
-// again, also in later commands.
+// Times differ from run to run. So each time on the page is mapped to the one of this run, wherever
+// it appears again, even in later commands.
 #include <cstdlib>
 #include <fstream>
 #include <map>
@@ -42,7 +42,7 @@ std::string replaced(std::string text, std::string_view what, std::string_view b
     return text;
 }
 
-// What of a text is the same in every run, and what is not.
+// Splits a text into the parts that are the same in every run, and those that vary.
 struct Parts {
     std::vector<std::string> same;
     std::vector<std::string> moments;
@@ -67,13 +67,13 @@ public:
     Examples(world::World& world, std::uint16_t port)
         : world_(world), address_("127.0.0.1:" + std::to_string(port)) {}
 
-    // Runs the command; what it printed, with the moments of the page.
+    // Runs the command. Returns its output, with the page's times put back in.
     Task<std::string> run(std::string command, std::string told) {
         for (const auto& [on_page, now] : moments_) {
             command = replaced(std::move(command), on_page, now);
         }
         command = replaced(std::move(command), kAddress, address_);
-        // How far curl has come is for terminals.
+        // Drop stderr, where curl shows its progress.
         const auto ran = co_await world::off_reactor(world_, [command] {
             return os::run_program({.words = {"sh", "-c", "exec 2>/dev/null; " + command},
                                     .limit = 60s,
@@ -93,7 +93,7 @@ public:
     }
 
 private:
-    // What was the same moment once must be the same again; only seconds are passed over.
+    // A stamp or token on the page must always map to the same one. Other values may vary.
     std::string as_told(const std::string& on_page, const std::string& now) {
         const bool is_exact = now.contains('+') || now.starts_with("AY");
         return !is_exact || moments_.emplace(on_page, now).first->second == now ? on_page : now;
@@ -101,10 +101,10 @@ private:
 
     world::World& world_;
     std::string address_;
-    std::map<std::string, std::string> moments_;  // On the page, and of this run.
+    std::map<std::string, std::string> moments_;  // From the page's to this run's.
 };
 
-// The page with what its examples print now.
+// Returns the page with the current output of its examples.
 Task<std::string> with_fresh_examples(Examples& examples, std::string text) {
     std::istringstream in(text);
     std::string fresh;
@@ -147,8 +147,7 @@ TEST(HttpPage, EveryExampleSaysWhatItPrints) {
     (*node)->start([&](world::World& world) -> Task<void> {
         MemoryCluster cluster(world);
         Service service(world, cluster);
-        // The home's region of a planet of `distkv dev`, which answers who does not say where he
-        // is.
+        // Act as the home region of `distkv dev`, which answers clients that name no region.
         MemoryRegions regions;
         regions.region = "us-east";
         regions.spread = {.primary = "us-east", .on_the_way = {"eu-west", "asia-pac"}};

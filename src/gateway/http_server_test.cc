@@ -69,7 +69,7 @@ TEST(HttpServer, CountsWhatItDoes) {
     });
 }
 
-// The routes and metrics of others, as the assembly of a node adds them.
+// Adds routes and metrics from outside the gateway, as a node's assembly does.
 TEST(HttpServer, AnswersWhatOthersAdd) {
     run_on_a_planet([](world::World& world) -> Task<void> {
         MemoryCluster cluster(world);
@@ -127,8 +127,7 @@ TEST(HttpServer, ConnectionsAreBounded) {
         {.connections_max = 2});
 }
 
-// An answer that is on its way says that it is the last; a request that is half there is waited
-// for.
+// An answer in progress says that it is the last. The server waits for a half-received request.
 TEST(HttpServer, WhatIsUnderWayIsAnsweredWhenItStops) {
     play_http([](HttpStage& stage) -> Task<void> {
         stage.cluster.round = 2s;

@@ -1,5 +1,5 @@
-// A client says anything, in pieces of any size (the first byte says of which). However it is cut:
-// every request gets one answer, all of them are HTTP, and what waits to be sent is bounded.
+// A client sends arbitrary bytes, in pieces whose size the first byte sets. However the input is
+// split, every request gets one valid HTTP answer, and the unsent output stays bounded.
 #include "gateway/http_session.h"
 
 #include <cstddef>
@@ -16,10 +16,10 @@
 namespace distkv::gateway {
 namespace {
 
-// One answer may stand beyond the limit: the metrics, or a value.
+// One answer may exceed the limit: the metrics, or a value.
 constexpr std::size_t kWriteBytesMax = HttpSession::kRepliesBytesMax + (std::size_t{1} << 20);
 
-// Whether the answer to each request, in order, is a head alone.
+// Returns for each request, in order, whether its answer has no body.
 std::vector<bool> heads_asked(ByteView input) {
     wire::HttpRequestDecoder decoder;
     decoder.feed(input);
@@ -84,7 +84,7 @@ Bytes answered(ByteView input, std::size_t piece) {
     world::Scope scope(world.scheduler());
     scope.spawn("session", session.run());
     world.run();
-    CHECK(scope.size() == 0);  // The input has an end, so the session has one.
+    CHECK(scope.size() == 0);  // The input ends, so the session must end too.
     check_answers(input, stream.output, service.http_counters());
     return std::move(stream.output);
 }
@@ -99,7 +99,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const distkv::base::ByteView input(reinterpret_cast<const char*>(data) + 1, size - 1);
     const auto whole = distkv::gateway::answered(input, input.size());
     const auto cut = distkv::gateway::answered(input, std::size_t{data[0]} + 1);
-    // How long requests took depends on which came together.
+    // The reported durations depend on which requests arrived together.
     CHECK(whole == cut || whole.contains("distkv_request_seconds"));
     return 0;
 }

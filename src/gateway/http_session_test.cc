@@ -112,7 +112,7 @@ TEST(HttpSession, TheLargestValueGoesBothWays) {
     });
 }
 
-// The answer comes when the head is there, and names the limit.
+// The answer comes as soon as the head has arrived, and names the limit.
 TEST(HttpSession, WhatIsTooLongIsRefusedBeforeItsBody) {
     using namespace base::limits;
     const std::string end = host_line() + "Content-Length: ";
@@ -166,7 +166,7 @@ TEST(HttpSession, WhoDoesNotSpeakHttpIsSentAway) {
     });
 }
 
-// Who asks and does not read has to wait, and costs no more than what a few answers take.
+// A client that sends and does not read is blocked. It holds only a few answers' worth of memory.
 TEST(HttpSession, WhoDoesNotReadIsNotListenedTo) {
     play_http([](HttpStage& stage) -> Task<void> {
         HttpClient client = co_await stage.connect();
@@ -191,7 +191,7 @@ TEST(HttpSession, WhoDoesNotReadIsNotListenedTo) {
 
 // ---- conditions, when others write
 
-// Adds one to a number as often as it takes: reads it, and writes it if it is still the same.
+// Increments a number `times` times, each by a read and a conditional write.
 Task<void> count_up(HttpStage& stage, int times) {
     HttpClient client = co_await stage.connect();
     while (times > 0) {

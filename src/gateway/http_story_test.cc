@@ -1,5 +1,5 @@
-// Conversations over HTTP, word for word (testdata/http_*.txt): a request, and below `----` what is
-// answered. DISTKV_REWRITE=1 writes what is answered now; read the difference.
+// Checks the conversations in testdata/http_*.txt word for word. Each request has its answer below
+// `----`. DISTKV_REWRITE=1 rewrites the answers; review the difference.
 //
 //     PUT /v1/kv/default/a       the method and the target
 //     If-Match: {etag}           fields; {etag} is the last ETag that was answered
@@ -8,8 +8,7 @@
 //     !fails unknown             what the cluster answers from now on; `!fails no` ends it
 //     !wait 1500                 milliseconds
 //     !age 250                   milliseconds that replicas are behind
-//     !replicas lag              and have nothing, but for the one that leads; until `!replicas
-//     follow`
+//     !replicas lag              only the leader has data, until `!replicas follow`
 //
 // Moments are named t1, t2, ... in the order in which they are first seen, tokens of sessions s1,
 // s2, ..., also in requests.

@@ -1,4 +1,4 @@
-// What a comparison with Redis cannot judge of HyperLogLogs: large counts, time, and what differs.
+// Tests HyperLogLogs where a comparison with Redis cannot: large counts, time and our differences.
 #include <gtest/gtest.h>
 
 #include "gateway/conversation_test.h"

@@ -1,4 +1,4 @@
-// What the comparison with Redis cannot judge: time and limits.
+// Tests lists where a comparison with Redis cannot: time and limits.
 #include <gtest/gtest.h>
 
 #include "gateway/conversation_test.h"
@@ -37,7 +37,7 @@ TEST(Lists, InsertionsInsideOfOneAnotherComeToALimit) {
     });
 }
 
-// A long key stands in every change, so few removals fill an entry.
+// Every change contains the long key, so a few removals fill an entry.
 TEST(Lists, ATrimThatIsTooLargeChangesNothingButAllCanBeTrimmed) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();

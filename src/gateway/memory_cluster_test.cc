@@ -22,7 +22,7 @@ using world::Task;
 
 namespace {
 
-constexpr KeyspaceId kNothingYet{1000};  // What a replica has that lags.
+constexpr KeyspaceId kNothingYet{1000};  // The empty keyspace of a lagging replica.
 constexpr model::RegionId kUs{2};
 
 }  // namespace
@@ -227,7 +227,7 @@ Task<std::vector<Result<model::Done>>> MemoryCluster::execute_each(model::Contex
     co_return results;
 }
 
-// Knows no more than the present.
+// Returns only the current version.
 Task<Result<model::PastPage>> MemoryCluster::versions(model::Context context, Bytes key,
                                                       time::Hlc until, std::uint64_t versions_max) {
     EXPECT_GE(versions_max, 1U);

@@ -1,6 +1,5 @@
-// A cluster in memory, with the semantics of the real one: operations are evaluated by `commands`.
-// The default keyspace is cut into sixteen partitions, others are not. What it cannot do now, and
-// what fails, tests say.
+// A cluster in memory. `commands` evaluates its operations, so it has the real semantics. The
+// default keyspace has sixteen partitions, and others have one. Tests set its delays and failures.
 #pragma once
 
 #include <map>
@@ -23,21 +22,21 @@ public:
     explicit MemoryCluster(world::World& world);
 
     bool answers_at_once = true;
-    time::Duration round{std::chrono::milliseconds(1)};  // What waiting takes.
-    std::optional<base::Error> fails;                    // What everything that waits answers.
-    std::optional<std::uint64_t> age_us;                 // Of what replicas have.
+    time::Duration round{std::chrono::milliseconds(1)};  // How long a request waits.
+    std::optional<base::Error> fails;                    // The error of each request that waits.
+    std::optional<std::uint64_t> age_us;                 // The age of the replicas' data.
     bool replicas_lag = false;                           // Other replicas have nothing yet.
-    time::Hlc arrived = time::kHlcMax;                   // There: sessions that saw more must wait.
-    std::set<std::uint64_t> broken;                      // Partitions that answer `kRetry`.
-    std::size_t together_max = 1000;                     // More operations are too many for one.
-    std::uint64_t requests = 0;                          // That waited.
+    time::Hlc arrived = time::kHlcMax;  // Sessions that saw later stamps must wait.
+    std::set<std::uint64_t> broken;     // Partitions that answer `kRetry`.
+    std::size_t together_max = 1000;    // The most operations in one request.
+    std::uint64_t requests = 0;         // Counts the requests that waited.
     std::vector<ServedSlots> served;
-    Region clients_are_in;  // By their addresses.
+    Region clients_are_in;  // The region of all client addresses.
     base::ClusterId own_id{7};
     Losses lost;
-    time::Hlc forgotten;  // Events up to this stamp.
+    time::Hlc forgotten;  // Events up to this stamp are gone.
 
-    // A key of a type that strings' commands refuse.
+    // Makes a key that string commands refuse.
     void make_hash(const base::Bytes& key, model::KeyspaceId keyspace = {1});
 
     world::Task<base::Result<model::Reply>> execute(model::Context context,
@@ -87,7 +86,7 @@ private:
     static std::uint64_t partition_of(model::KeyspaceId keyspace, const base::Bytes& key) {
         return keyspace.value > 1 ? 0 : model::partition_of(model::slot_of(key), kPartitions).value;
     }
-    // Whether it is answered with what a replica has. kRedirect: that lags, and nobody else may.
+    // Returns whether a replica answers. Fails with kRedirect if it lags and no other may answer.
     base::Result<bool> takes_replica(model::Context& context) const;
     void certify(const model::Context& context, bool by_replica, time::Hlc at) const;
     model::Dot next_dot();
@@ -100,7 +99,7 @@ private:
 
     world::World& world_;
     std::map<model::KeyspaceId, Keys> keyspaces_;
-    std::map<base::Bytes, time::Hlc> written_;  // When each key was, last.
+    std::map<base::Bytes, time::Hlc> written_;  // When each key was last written.
     model::VersionVector seen_;
     time::Hlc last_;
     model::SharedSettings settings_;
@@ -114,7 +113,7 @@ private:
     std::vector<Happened> events_;
     world::Signal happened_;
     base::Bytes writer_;
-    std::map<model::KeyspaceId, model::MemoryLimit> limits_;  // Nothing keeps them.
+    std::map<model::KeyspaceId, model::MemoryLimit> limits_;  // Stored, but not enforced.
 };
 
 }  // namespace distkv::gateway

@@ -1,4 +1,4 @@
-// Three regions, as tests say they are.
+// Three fake regions, whose state the tests set.
 #pragma once
 
 #include "gateway/regions.h"

@@ -19,7 +19,7 @@ void with_two_clients(const Two& story) {
     });
 }
 
-// Returns the pushes that have come, once all are delivered.
+// Waits until all pushes are delivered, and returns them.
 Task<std::string> pushed(Stage& stage, Client& client) {
     co_await stage.world.sleep_for(100ms);
     co_await client.send("PING end\r\n");
@@ -123,7 +123,7 @@ TEST(Tracking, TellsOnceOfEachKeyThatWasRead) {
     });
 }
 
-// The other way round, the client would keep the old value for ever.
+// In the opposite order, the client would cache the old value for ever.
 TEST(Tracking, APushFollowsTheReplyThatItOutdates) {
     with_two_clients([](Stage& stage, Client& reader, Client& writer) -> Task<void> {
         co_await track(reader, "");
@@ -168,7 +168,7 @@ std::string read_after_an_invalidation() {
     return value;
 }
 
-// No further push would outdate the old value.
+// If it read the old value, no further push would invalidate it.
 TEST(Tracking, AReadShowsTheChangesThatWereHeard) {
     EXPECT_EQ(read_after_an_invalidation(), R"("1")");
 }

@@ -1,4 +1,4 @@
-// Over real sockets: what redis-cli and redis-benchmark make of the gateway.
+// Runs redis-cli and redis-benchmark against the gateway, over real sockets.
 #include <array>
 #include <string>
 #include <vector>
@@ -18,7 +18,7 @@ using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
-// Runs the words with "-p PORT" behind the program, beside a gateway.
+// Starts a gateway and runs the command, with "-p PORT" inserted after the program's name.
 std::string run_beside_a_gateway(std::vector<std::string> words) {
     std::string output;
     auto node = os::Node::make({.node = {1}, .log_lines = [](auto) {}});

@@ -1,9 +1,9 @@
-// The same words for a gateway and for Redis itself, by the thousand: the same answers must come.
-// docs/commands.md lists what differs, and why; nothing of that is asked here.
+// Sends thousands of random commands to a gateway and to Redis, and compares the answers. The known
+// differences are in docs/commands.md, and are not tested here.
 //
-// DISTKV_COMPARE=127.0.0.1:7001 asks a server that is running instead, and empties it.
-// DISTKV_COMPARE_CLUSTER=1 does that as a client of Redis Cluster, in database 0.
-// DISTKV_COMPARE_LINES and DISTKV_COMPARE_SEED ask for more lines, and for others.
+// DISTKV_COMPARE=127.0.0.1:7001 tests a running server instead, and empties it.
+// DISTKV_COMPARE_CLUSTER=1 does so as a client of Redis Cluster, in database 0.
+// DISTKV_COMPARE_LINES and DISTKV_COMPARE_SEED set the number of commands and the seed.
 #include <algorithm>
 #include <cstdlib>
 #include <deque>
@@ -52,8 +52,8 @@ std::optional<std::string> moved_to(const RespValue& answer) {
     return answer.text.substr(answer.text.rfind(' ') + 1);
 }
 
-// A word too many may be a key of another partition. The next line goes to the usual node again,
-// because that one has the scripts.
+// Follows MOVED, because an extra word may be a key of another partition. The next line goes to the
+// usual node again, because that one has the scripts.
 Task<RespValue> follow(World& world, RespValue answer, const Line& line, bool speaks_resp3) {
     while (const auto endpoint = moved_to(answer)) {
         Client other = co_await connect(world, *endpoint);
@@ -86,7 +86,7 @@ bool is_cluster_client() {
     return number_from("DISTKV_COMPARE_CLUSTER", 0) != 0;
 }
 
-// The first half is said in RESP2, the second in RESP3. It ends at the first difference.
+// Sends the first half in RESP2 and the second in RESP3. Stops at the first difference.
 Task<void> compare(World& world, Client& ours, Client& redis, const Grammar& grammar) {
     constexpr std::size_t kShownBytes = 600;
     const std::uint64_t lines = number_from("DISTKV_COMPARE_LINES", 4000);
@@ -146,7 +146,7 @@ Task<void> compare(World& world, Client& ours, Client& redis, const Grammar& gra
     EXPECT_LT(refused, lines / 5);
 }
 
-// Makes a server that is running as good as new, and goes to the node that leads the hash tag.
+// Resets a running server, and connects to the node that leads the hash tag.
 Task<void> prepare(World& world, Client& client) {
     while (const auto endpoint = moved_to(co_await ask(client, "TYPE {t}"))) {
         client = co_await connect(world, *endpoint);
@@ -160,7 +160,7 @@ Task<void> prepare(World& world, Client& client) {
     }
 }
 
-// With a Redis of its own. `talk` gets a connection with each.
+// Starts a Redis, and gives `talk` a connection to each server.
 void beside_redis(const std::function<Task<void>(World&, Client& ours, Client& redis)>& talk) {
     const std::string port = [] {
         const auto held = os::listen_at({.host = "127.0.0.1", .port = 0});

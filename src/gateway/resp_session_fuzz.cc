@@ -1,5 +1,5 @@
-// A client says anything, in pieces of any size (the first byte says of which). However it is cut:
-// every request gets one reply, all of them are RESP, and what waits to be sent is bounded.
+// A client sends arbitrary bytes, in pieces whose size the first byte sets. However the input is
+// split, every request gets one valid RESP reply, and the unsent output stays bounded.
 #include "gateway/resp_session.h"
 
 #include <cstddef>
@@ -14,7 +14,7 @@
 namespace distkv::gateway {
 namespace {
 
-// One reply may stand beyond the limit: at most what is asked back, or all about commands.
+// One reply may exceed the limit: an echo of the input, or the description of all commands.
 constexpr std::size_t kWriteBytesMax = RespSession::kRepliesBytesMax + (std::size_t{1} << 20);
 
 Bytes answered(ByteView input, std::size_t piece) {
@@ -26,7 +26,7 @@ Bytes answered(ByteView input, std::size_t piece) {
     world::Scope scope(world.scheduler());
     scope.spawn("session", session.run());
     world.run();
-    CHECK(scope.size() == 0);  // The input has an end, so the session has one.
+    CHECK(scope.size() == 0);  // The input ends, so the session must end too.
 
     wire::RespReplyDecoder decoder;
     decoder.feed(stream.output);
@@ -56,7 +56,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const distkv::base::ByteView input(reinterpret_cast<const char*>(data) + 1, size - 1);
     const auto whole = distkv::gateway::answered(input, input.size());
     const auto cut = distkv::gateway::answered(input, std::size_t{data[0]} + 1);
-    // How long commands take depends on which come together.
+    // The reported durations depend on which commands arrived together.
     CHECK(cut == whole || whole.contains("usec=") ||
           distkv::commands::lower_case(input).contains("slowlog"));
     return 0;

@@ -12,8 +12,8 @@ namespace {
 using world::Task;
 using namespace std::chrono_literals;
 
-// Sends a pipeline of requests that are answered at once and of some that wait, and says whether
-// each reply is that of its request.
+// Sends a pipeline in which some requests are answered at once and others wait. Returns whether the
+// replies come in the order of the requests.
 bool replies_stand_in_order() {
     bool in_order = true;
     play([&](Stage& stage) -> Task<void> {
@@ -76,7 +76,7 @@ TEST(RespSession, WritesOfAPipelineFlyTogether) {
         EXPECT_EQ(co_await client.reply(), "\"2\"");
         EXPECT_EQ(co_await client.reply(), "2");
         EXPECT_EQ(co_await client.reply(), "(nil)");
-        // DEL of several keys goes by itself, and what comes after it finds its answer here.
+        // The DEL of several keys is a request of its own. The last GET is answered at once.
         EXPECT_EQ(stage.cluster.requests, 2U);
     });
 }
@@ -132,7 +132,7 @@ TEST(RespSession, ALargeValueGoesBothWays) {
     });
 }
 
-// What comes before the client is sent away is answered and arrives.
+// The client still gets the replies to its earlier requests.
 TEST(RespSession, WhoDoesNotSpeakRespIsSentAway) {
     const std::vector<std::pair<std::string, std::string>> kTable = {
         {"PING\r\n*x\r\n",
@@ -165,7 +165,7 @@ TEST(RespSession, ACommandTakesSoManyKeys) {
     });
 }
 
-// Who asks and does not read has to wait, and costs no more than what one reply takes.
+// A client that sends and does not read is blocked. It holds only one reply's worth of memory.
 TEST(RespSession, WhoDoesNotReadIsNotListenedTo) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();
@@ -272,7 +272,7 @@ TEST(RespSession, WhoChoosesNodesHearsWhoLeads) {
     });
 }
 
-// "foo" is led elsewhere; who chooses nodes and asks a replica is not sent away from it.
+// Another node leads "foo". A cluster client that asks a replica is not redirected.
 TEST(RespSession, AfterReadonlyAnyReplicaAnswers) {
     play(
         [](Stage& stage) -> Task<void> {

@@ -1,4 +1,5 @@
-// What a comparison with Redis cannot judge: bounds, caches, dumps. See testdata/redis/scripts.txt.
+// Tests scripts where a comparison with Redis cannot: bounds, caches and dumps. The comparison is
+// in testdata/redis/scripts.txt.
 #include <gtest/gtest.h>
 
 #include "gateway/conversation_test.h"

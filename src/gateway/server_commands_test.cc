@@ -1,4 +1,4 @@
-// Commands of the server, as far as a comparison with Redis cannot judge them.
+// Tests the server's commands where a comparison with Redis cannot.
 #include <gtest/gtest.h>
 
 #include "gateway/conversation_test.h"

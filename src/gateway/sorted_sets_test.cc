@@ -1,4 +1,4 @@
-// What the comparison with Redis cannot judge of sorted sets: cursors, chance and our differences.
+// Tests sorted sets where a comparison with Redis cannot: cursors, randomness and our differences.
 #include <set>
 
 #include <gtest/gtest.h>
@@ -20,7 +20,7 @@ std::string adding(const std::string& suffix, int first, int step) {
     return line;
 }
 
-// Scans for the members that end in "stays". `meanwhile` gives a command for after each page.
+// Scans for the members that end in "stays". `meanwhile` gives a command to run after each page.
 Task<std::multiset<std::string>> scan(Client& client, std::string (*meanwhile)(int page)) {
     std::multiset<std::string> seen;
     std::string cursor = "0";
@@ -38,7 +38,7 @@ Task<std::multiset<std::string>> scan(Client& client, std::string (*meanwhile)(i
     co_return seen;
 }
 
-// Debian's Redis 7.0 lacks it, and clients send it to a server that says 7.2.
+// Debian's Redis 7.0 lacks WITHSCORE, but clients send it to a server that reports 7.2.
 TEST(SortedSets, RanksComeWithScores) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();

@@ -35,7 +35,7 @@ TEST(Transaction, IsExecutedAtOnce) {
     });
 }
 
-// What cannot be queued stops all of it; what fails when it is executed stops nothing.
+// An error while queueing aborts the transaction. An error while executing does not.
 TEST(Transaction, Errors) {
     expect_dialogue({
         {"MULTI", "OK"},
@@ -67,8 +67,8 @@ TEST(Transaction, Errors) {
     });
 }
 
-// Two clients; what the second does, in several lines, between WATCH and EXEC, and whether EXEC
-// then does anything.
+// A second client sends its lines between the first one's WATCH and EXEC. Returns the outcome of
+// the EXEC.
 std::string outcome(const std::vector<std::string>& second_says,
                     const std::string& between = "PING") {
     std::string outcome;

@@ -80,7 +80,7 @@ TEST(CommandTable, IsFoundByName) {
     EXPECT_EQ(find_command(std::string(100'000, 'x')), nullptr);
 }
 
-// What a plan touches is what the table says, so that a client that asks the table finds the keys.
+// Clients find the keys of a command through the table, so the table must match the plan.
 TEST(CommandTable, PlansTouchTheKeysThatItNames) {
     const std::vector<base::ByteView> kWords = {"", "7", "8", "9", "9", "9", "9"};
     for (const Command& command : all_commands()) {

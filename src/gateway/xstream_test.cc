@@ -1,4 +1,4 @@
-// Streams in simulated time, which the grammars cannot judge.
+// Tests streams in simulated time, which the comparison with Redis cannot do.
 #include <gtest/gtest.h>
 
 #include "gateway/conversation_test.h"
@@ -25,7 +25,7 @@ Task<wire::RespValue> value_of(Client& client, std::string line) {
     co_return co_await client.value();
 }
 
-// In whole seconds, since each command takes a moment.
+// Rounds to whole seconds, because each command takes a moment.
 Task<std::int64_t> idle_seconds_of_first(Client& client) {
     const wire::RespValue pending = co_await value_of(client, "XPENDING s g - + 1");
     co_return pending.items.at(0).items.at(2).integer / 1000;

@@ -17,7 +17,7 @@ TEST(Geography, KnownDistances) {
     EXPECT_EQ(geodesic_metres({0, 0}, {0, 1}), 111319);
     EXPECT_EQ(geodesic_metres({0, 0}, {90, 0}), 10001965);
     EXPECT_EQ(geodesic_metres({50.11, 8.68}, {50.11, 8.68}), 0);
-    // Across the date line is near.
+    // The short way crosses the date line.
     EXPECT_EQ(geodesic_metres({0, 179.5}, {0, -179.5}), 111319);
     // Nearly antipodal: where simpler formulas fail to converge.
     EXPECT_NEAR(geodesic_metres({0, 0}, {0.5, 179.7}), 19944127, 1000);
@@ -31,7 +31,7 @@ TEST(Geography, SymmetricAndWithinHalfTheEarth) {
         const Coordinates c{rng.unit() * 180 - 90, rng.unit() * 360 - 180};
         ASSERT_EQ(geodesic_metres(a, b), geodesic_metres(b, a));
         ASSERT_LE(geodesic_metres(a, b), 20'003'932);
-        // A detour is never shorter, whole metres apart.
+        // A detour is never shorter, apart from rounding to whole metres.
         ASSERT_LE(geodesic_metres(a, b), geodesic_metres(a, c) + geodesic_metres(c, b) + 2);
     }
 }
@@ -107,7 +107,7 @@ TEST(Gazetteer, TwelveCitiesAreFarApart) {
     }
 }
 
-// The three regions of every example, to the kilometre: anybody can look them up.
+// These are the three regions of every example. Anybody can look up their distances.
 TEST(Gazetteer, TheThreeRegions) {
     const auto km = [](std::string_view a, std::string_view b) {
         return geodesic_metres(locate(a).value(), locate(b).value()) / 1000;

@@ -8,7 +8,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const std::string_view text(reinterpret_cast<const char*>(data), size);
-    // Looking for the nearest spelling of long names would take all the time there is.
+    // Finding the nearest spelling of a long name would be too slow.
     constexpr std::size_t kNameBytesMax = 12;
     if (text.contains(',') || size <= kNameBytesMax) {
         if (const auto place = distkv::geo::locate(text)) {

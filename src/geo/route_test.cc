@@ -119,7 +119,7 @@ TEST(Route, MistakesAreNamed) {
     EXPECT_FALSE(RouteGraph().timeouts().has_value());
 }
 
-// Against Floyd and Warshall on random graphs.
+// Compares with Floyd-Warshall on random graphs.
 TEST(Route, AgreesWithAnotherAlgorithm) {
     base::Rng rng(5);
     for (int round = 0; round < 100; ++round) {

@@ -121,7 +121,7 @@ Service random_tree(base::Rng& rng, int depth) {
     return service;
 }
 
-// What is suggested is compliant, and stays so when written down.
+// A suggestion is compliant, and stays so when it is written down.
 TEST(ServiceTree, SuggestionsAreCompliant) {
     base::Rng rng(3);
     for (int round = 0; round < 500; ++round) {

@@ -1,4 +1,4 @@
-// A stranger's bytes for the parts that we wrote ourselves: cmsgpack, struct and patterns. The
+// Feeds arbitrary bytes to the parts that we wrote ourselves: cmsgpack, struct and patterns. The
 // first byte says where the format ends and the data begins.
 #include <algorithm>
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Whatever a peer sends: decoded or refused, never a crash; what is decoded encodes to itself.
+// Any bytes are decoded or refused, without a crash. What is decoded encodes to the same bytes.
 #include <cstddef>
 #include <cstdint>
 

@@ -66,7 +66,7 @@ std::vector<Golden> golden_actions() {
 }
 
 TEST(Request, GoldenBytesOfItsHead) {
-    // Version 1, for nodes that know no other, says less of the context.
+    // Version 1 is for older nodes, and carries less of the context.
     const Bytes former("\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00", 11);
     EXPECT_EQ(encode(Request{.context = {.keyspace = {1}}}, 1), former);
     EXPECT_EQ(decode_request(former).value(), Request{.context = {.keyspace = {1}}});

@@ -1,5 +1,5 @@
-// Whatever a client sends: taken or refused, never a crash; what is taken means the same when it is
-// said anew.
+// Any token is accepted or refused, without a crash. An accepted token keeps its meaning when it is
+// encoded again.
 #include "model/session_token.h"
 
 #include <cstddef>

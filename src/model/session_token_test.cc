@@ -25,7 +25,8 @@ TEST(SessionToken, GoldenText) {
     EXPECT_EQ(parse_token(kCluster, to_token(kCluster, {})).value(), SessionToken{});
 }
 
-// Of a later program, which tells sources apart: two of them, regions 3 and 300, epochs 1 and 2.
+// A later program may write a token with several sources. This has regions 3 and 300, with epochs 1
+// and 2.
 TEST(SessionToken, TheGreatestOfSeveralSourcesCounts) {
     EXPECT_EQ(parse_token(kCluster, "AY63cXYCAwEJAAAAAAAAAKwCAgUAAAAAAAAA-kxyhg").value(),
               (SessionToken{{9}, 1}));

@@ -1,5 +1,5 @@
-// Keys are what strangers send. The slot of any is in the ring, in the partition that says so, and
-// the eight-byte steps agree with the definition of CRC16, bit by bit.
+// For any key, the slot is in range and belongs to the partition that claims it. The eight-byte
+// CRC16 agrees with the bitwise definition.
 #include "model/slot.h"
 
 #include <cstddef>

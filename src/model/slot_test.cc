@@ -60,7 +60,7 @@ TEST(Slot, HashTags) {
         {"{foo}", "foo"},
         {"a{foo}b", "foo"},
         {"foo{}{bar}", "foo{}{bar}"},  // Nothing in the first braces: the whole key.
-        {"foo{{bar}}zap", "{bar"},     // From the first '{' to the first '}' behind it.
+        {"foo{{bar}}zap", "{bar"},     // From the first '{' to the next '}'.
         {"foo{bar}{zap}", "bar"},
         {"foo{bar", "foo{bar"},
         {"foo}bar{", "foo}bar{"},

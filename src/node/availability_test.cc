@@ -17,7 +17,7 @@ protected:
         test::apply(state_, directory::SetDirectoryVoter{{3}, true});
     }
 
-    // What the third region says when these regions report copies of these ages in ms.
+    // Returns what the third region says when these regions report these ages, in ms.
     [[nodiscard]] std::string lag(
         const std::map<std::uint64_t, std::optional<std::uint64_t>>& ages) const {
         RegionReports reports;

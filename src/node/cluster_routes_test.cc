@@ -1,4 +1,4 @@
-// What operators hear: what was done, or what was wrong and what would be right.
+// Tests the answers to operators: what was done, or what was wrong and what would be right.
 #include "node/cluster_routes.h"
 
 #include "node/http_call.h"
@@ -16,7 +16,7 @@ struct Asked {
     const char* target;
     const char* body;
     int status;
-    const char* says;  // Somewhere.
+    const char* says;  // Part of the answer.
 };
 
 Task<void> ask_all(World& world, std::vector<Asked> all) {
@@ -61,7 +61,7 @@ TEST(ClusterRoutes, KeyspacesComeAndGo) {
     });
 }
 
-// What a key was, asked of a whole node; and what is no longer known of it.
+// Reads a key's past through a whole node, including a past that is no longer kept.
 TEST(ClusterRoutes, ThePastOfAKeyCanBeRead) {
     test::beside_a_node("", [](World& world) -> Task<void> {
         constexpr const char* kKey = "/v1/kv/default/a";
@@ -78,7 +78,7 @@ TEST(ClusterRoutes, ThePastOfAKeyCanBeRead) {
                     {"GET", "/v1/kv/default/a?history=true", "", 200, R"("gone":true)"},
                     {"GET", "/v1/kv/default/a?history=true", "", 200, R"("value":"two")"},
                     {"GET", "/v1/kv/default/a?history=true", "", 200, R"("value":"one"}]})"},
-                    // A stamp as it was told; in a query '+' means a blank.
+                    // A stamp is sent as it was printed, although '+' in a query means a blank.
                     {"GET", "/v1/kv/default/a?as_of=2099-01-01T00:00:00.000000Z+1", "", 400,
                      "has not come yet"}});
     });
@@ -111,8 +111,7 @@ TEST(ClusterRoutes, AKeyspaceHasAHistory) {
     });
 }
 
-// Databases of Redis clients: made by the first write, also over HTTP, and always with one
-// partition.
+// The first write creates a Redis database, even over HTTP. It always has one partition.
 TEST(ClusterRoutes, DatabasesAreKeyspacesToo) {
     test::beside_a_node("", [](World& world) -> Task<void> {
         constexpr const char* kKeyspaces = "/v1/keyspaces";

@@ -1,4 +1,4 @@
-// Which way the homes of a region would leave it.
+// Tests the plan for moving the homes out of a region.
 #include "node/failover_plan.h"
 
 #include "node/small_planet_test.h"
@@ -8,7 +8,7 @@ namespace {
 
 class FailoverPlanTest : public testing::Test {
 protected:
-    // The branches of these regions answer, and last heard the home so long ago.
+    // Plans as if the branches of these regions answer, and last heard the home `silence` ago.
     std::vector<KeyspacePlan> plan(const std::vector<std::uint64_t>& regions,
                                    time::Duration silence = control::kFailoverSilence) {
         control::Survivors survivors;

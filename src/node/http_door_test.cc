@@ -1,4 +1,4 @@
-// A door before servers that say who they are and what they were asked.
+// Tests a door in front of fake servers, which answer with their name and the request.
 #include "node/http_door.h"
 
 #include <gtest/gtest.h>
@@ -20,7 +20,7 @@ constexpr const char* kDoor = "node-1:8009";
 struct Behind {
     std::string region;
     BehindDoor node;
-    bool answers = true;  // Else it hangs up when it has been asked.
+    bool answers = true;  // If false, it hangs up after the request.
     int asked = 0;
 };
 

@@ -1,4 +1,4 @@
-// Whatever stands in the file: read or refused, never a crash; what is read is written the same.
+// Any file is read or refused, without a crash. What is read encodes to the same bytes.
 #include "node/identity.h"
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// What a data directory says about itself, also after crashes and damage.
+// Tests the identity of a data directory, also after crashes and damage.
 #include "node/identity.h"
 
 #include <functional>
@@ -114,7 +114,7 @@ TEST(Identity, IsDrawnOnceAndKeptThroughJoining) {
     on_a_disk([](World& world) -> Task<void> {
         const auto prepared = co_await open_identity(world, settings_of());
         EXPECT_TRUE(prepared && !prepared->member);
-        // A failed attempt to join, and perhaps another region or cluster for the next.
+        // After a failed attempt to join, the next may name another region or cluster.
         Identity identity = (co_await open_identity(world, settings_of("us-east", "any"))).value();
         EXPECT_EQ(identity, *prepared);
         identity.member = membership();
@@ -200,12 +200,12 @@ TEST(Identity, ThatNobodyCouldReadIsNotWritten) {
     });
 }
 
-// ---- Crashes. A node opens its directory, joins, and hears of ever more seats, until the power
-// fails; afterwards it is who it said it was, and knows at least what it had saved.
+// ---- Crashes. A node opens its directory, joins, and learns of more and more seats until the
+// power fails. Afterwards it must have the same identity, and know at least what it had saved.
 
 struct Life {
-    std::optional<Identity> said;  // What open or save had answered last.
-    std::size_t asked = 0;         // Seats in the newest that was to be saved.
+    std::optional<Identity> said;  // The last result of an open or a save.
+    std::size_t asked = 0;         // The seats in the last attempt to save.
     int starts = 0;
     bool differs = false;
 };
@@ -236,7 +236,7 @@ Task<void> live(World& world, Life& life) {
 }
 
 struct Crashes {
-    int before_any = 0;  // In this state, as the node knew it.
+    int before_any = 0;  // Crashes, by the state that the node knew.
     int prepared = 0;
     int member = 0;
     int differed = 0;

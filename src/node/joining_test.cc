@@ -32,7 +32,7 @@ TEST(Joining, WhatIsSaidIsReadAsItWasMeant) {
     ask.peers_speak_tls = true;
     EXPECT_EQ(decode_join_ask(encode(ask)).value(), ask);
     const Membership membership{
-        .cluster = {~std::uint64_t{0}},  // More than readers of JSON keep of a number.
+        .cluster = {~std::uint64_t{0}},  // Too large for a JSON number.
         .cluster_name = "shop",
         .node = {4},
         .region = "here",

@@ -1,4 +1,4 @@
-// What GET /openapi.json says, held against the server that says it.
+// Checks GET /openapi.json against the server that publishes it.
 #include "node/http_call.h"
 #include "node/running_node_test.h"
 #include "wire/json.h"
@@ -10,7 +10,7 @@ using wire::Json;
 using world::Task;
 using world::World;
 
-// A path with values that are there; or that are not, so that nothing is changed.
+// Fills in a path with names that exist, or with missing ones so that the request changes nothing.
 std::string filled(std::string path, bool is_there) {
     const std::vector<std::pair<std::string, std::string>> values{
         {"{keyspace}", "default"}, {"{name}", "default"}, {"{key}", "a"},
@@ -56,7 +56,7 @@ TEST(OpenApi, SaysWhatTheServerAnswers) {
                     if (!reads || *each.find("in")->text() != "query") {
                         continue;
                     }
-                    // `limit` of versions goes with history=true alone.
+                    // The `limit` on versions needs history=true.
                     const std::string query =
                         *each.find("name")->text() + "=" + *each.find("example")->text();
                     const bool is_limit = query.starts_with("limit") && path.contains("{key}");

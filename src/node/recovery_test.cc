@@ -1,4 +1,4 @@
-// When a recovery is refused, and what the survivors begin with.
+// Tests when a recovery is refused, and which state the survivors start with.
 #include "node/recovery.h"
 
 #include <gtest/gtest.h>

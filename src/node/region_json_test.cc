@@ -1,4 +1,4 @@
-// What is told of regions, out of what nodes report.
+// Tests the JSON about regions, which is built from the nodes' reports.
 #include "node/region_json.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Whatever a node sends: a report, or refused, never a crash; what is read is written the same.
+// Any bytes decode as a report or are refused, without a crash. A report encodes to the same bytes.
 #include "node/region_report.h"
 
 #include <cstddef>

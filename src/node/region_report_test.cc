@@ -1,4 +1,4 @@
-// The bytes of reports: nodes of different versions ask each other.
+// The encoding of reports, which nodes of different versions exchange.
 #include "node/region_report.h"
 
 #include <gtest/gtest.h>

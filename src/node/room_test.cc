@@ -1,4 +1,4 @@
-// When writes stop for want of room, and when they go on.
+// Tests that writes stop when the disk is full, and resume when it has room.
 #include "node/room.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Tests of what a node says over HTTP: a cluster of one node, with somebody beside it who asks.
+// For tests of a node's HTTP answers: a cluster of one node, with a client beside it.
 #pragma once
 
 #include <functional>
@@ -41,7 +41,7 @@ inline AssemblyOptions founder(const std::string& secret) {
     return options;
 }
 
-// Runs `talk` beside the node, once that is a member; then the node is over.
+// Runs `talk` once the node is a member, and then stops the node.
 inline void beside_a_node(const std::string& secret,
                           std::function<world::Task<void>(world::World&)> talk) {
     bool talked = false;

@@ -1,4 +1,4 @@
-// States and RPOs, out of the directory and what nodes report.
+// Tests the states and RPOs that are derived from the directory and the nodes' reports.
 #include "node/safety.h"
 
 #include <set>

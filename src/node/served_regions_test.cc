@@ -1,4 +1,4 @@
-// What a whole node says about regions; distkv/dev_test.cc asks three of them.
+// Tests what one whole node says about regions. distkv/dev_test.cc tests three nodes.
 #include "node/served_regions.h"
 
 #include "node/http_call.h"

@@ -1,5 +1,5 @@
-// Whatever an operator writes, into the file or a variable: settings that a node can start with, or
-// an error that says something.
+// Any settings file or variable gives either settings that a node can start with, or an error with
+// a message.
 #include "node/settings.h"
 
 #include <cstddef>

@@ -26,7 +26,7 @@ std::string example() {
     return text.str();
 }
 
-// With the '#' taken away from each setting: it has no blank behind it; a sentence has.
+// Uncomments each setting. A setting has no blank after its '#', and a sentence has one.
 std::string all_said(const std::string& text) {
     return std::regex_replace(text, std::regex("^#([a-z_]+ = )", std::regex::multiline), "$1");
 }
@@ -105,7 +105,7 @@ TEST(Settings, AreReadFromAFile) {
 }
 
 struct Case {
-    std::string toml;  // Behind kData, so its first line is the third.
+    std::string toml;  // Appended to kData, so it starts at line 3.
     std::string says;
 };
 

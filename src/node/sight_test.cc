@@ -1,4 +1,4 @@
-// What people are told first, for each thing that can be wrong.
+// Tests what operators are told first, for each thing that can be wrong.
 #include "node/sight.h"
 
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ directory::MemberInfo info_of(std::uint64_t node) {
             .feature_level = 1};
 }
 
-// With active nodes, and one partition on the first so many of them.
+// Returns a cluster of active nodes, with one partition on the first `on` of them.
 State cluster_of(std::uint64_t nodes, std::uint64_t replication, std::uint64_t on) {
     State state;
     const auto apply = [&state](const Command& command) {
@@ -50,7 +50,7 @@ State cluster_of(std::uint64_t nodes, std::uint64_t replication, std::uint64_t o
     return state;
 }
 
-// As node 1 sees it: everybody hears everybody.
+// Returns node 1's view, in which all nodes hear each other.
 Sight sight_of(const State& state) {
     Sight sight{.directory = state, .here = {1}, .nodes = {}};
     for (const auto& [node, member] : state.contents().members) {

@@ -20,7 +20,7 @@ inline void apply(directory::State& state, const directory::Command& command) {
     ASSERT_TRUE(done.has_value()) << done.error().detail;
 }
 
-// The default keyspace has two partitions, at home in us-east, and follows in eu-west and on Mars.
+// The default keyspace has two partitions. Its home is us-east, with branches in eu-west and Mars.
 inline directory::State planet() {
     directory::State state;
     apply(state, directory::Bootstrap{.cluster = {7},

@@ -1,5 +1,5 @@
-// Cancelling in the middle of anything leaves nothing behind: no task, no timer, no pending call,
-// no descriptor, and the world goes on.
+// Cancelling any operation midway leaves no task, timer, pending call or descriptor behind. The
+// world keeps working afterwards.
 #include <latch>
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@ using world::OpenMode;
 using world::Task;
 using world::World;
 
-// Spawns, lets it get stuck, cancels, and looks at what is left.
+// Spawns the task, lets it block, cancels it, and checks that nothing is left.
 Task<void> cancel_in_the_middle(World& world, Task<void> stuck) {
     const auto before = world.scheduler().census();
     const std::size_t calls_before = world.pending_calls().size();
@@ -62,7 +62,7 @@ TEST(Cancel, SleepReceiveAndRoomLeaveNothing) {
         co_await cancel_in_the_middle(world, sleep_long(world));
         co_await cancel_in_the_middle(world, receive_once(world));
         co_await cancel_in_the_middle(world, wait_for_room(world));
-        // The next receiver finds its way.
+        // A later receiver still gets its frame.
         EXPECT_TRUE(world.network().send(address(1), "x"));
         EXPECT_EQ((co_await world.network().receive()).payload, "x");
     });
@@ -106,7 +106,7 @@ TEST(Cancel, FileOperationsLeaveNothing) {
         co_await cancel_in_the_middle(world, ignore(disk.open("b", OpenMode::kCreate)));
         co_await cancel_in_the_middle(world, ignore(disk.replace("c", "z")));
         co_await cancel_in_the_middle(world, ignore(disk.list("")));
-        file->reset();  // With operations of it still to run.
+        file->reset();  // Some of its operations have not run yet.
         released.count_down();
         EXPECT_TRUE(co_await disk.list(""));
     });
@@ -163,7 +163,7 @@ TEST(Calls, ACancelledCallerIsForgottenAndTheWorkIsDone) {
                                           return ++worked;
                                       })));
         release.count_down();
-        // Behind the cancelled one, so its late answer has been dropped by now.
+        // This call queues after the cancelled one, whose late answer is dropped first.
         EXPECT_EQ((co_await world::call(world, {1}, [&](World&) { return ++worked; })).value(), 2);
         done = true;
     });

@@ -89,7 +89,7 @@ TEST_F(ClockSources, AChronyThatFailsSaysWhy) {
     write_chronyc("echo 506 Cannot talk to daemon; exit 1");
     const auto failed = read_clock_sources(options);
     EXPECT_TRUE(failed.chrony.error().detail.ends_with("failed: 506 Cannot talk to daemon"));
-    write_chronyc("yes");  // For ever, and a lot.
+    write_chronyc("yes");  // Prints without end.
     options.chronyc_limit = 50ms;
     EXPECT_EQ(read_clock_sources(options).chrony.error().code, Errc::kRetry);
 }

@@ -176,7 +176,7 @@ TEST(Disk, NoSpaceIsFullAndTheRestStaysReadable) {
         auto file = co_await world.disk().open("a", OpenMode::kCreate);
         EXPECT_TRUE(co_await (*file)->append(Bytes(500'000, 'x')));
         EXPECT_EQ((co_await (*file)->append(Bytes(900'000, 'y'))).error().code, Errc::kFull);
-        EXPECT_GE((*file)->size(), 500'000U);  // A prefix may be there, and is ours to cut.
+        EXPECT_GE((*file)->size(), 500'000U);  // A prefix may be written. The caller must cut it.
         EXPECT_TRUE(co_await (*file)->truncate(500'000));
         EXPECT_TRUE(co_await (*file)->sync()) << "lack of space loses nothing";
         EXPECT_EQ((co_await (*file)->read(499'999, 10)).value(), "x");
@@ -276,7 +276,7 @@ TEST(Disk, ReplaceIsAllOrNothingWhateverTheMomentOfTheKill) {
     int found = 0;
     for (int round = 0; round < 15; ++round) {
         Child child("ReplaceChild.DISABLED_Run", directory.path());
-        // From just started to well under way.
+        // Vary the moment of the kill from round to round.
         const std::string file = directory.path("file");
         ASSERT_TRUE(wait_until([&] { return std::filesystem::exists(file); }));
         for (int spin = 0; spin < round * 20; ++spin) {

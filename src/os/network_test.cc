@@ -34,7 +34,7 @@ Task<void> echo_until_stopped(World& world) {
     }
 }
 
-// Until a frame gets through; the peer may be away.
+// Sends until a frame gets through. The peer may be down for a while.
 Task<void> send_until_answered(World& world, world::Address to, Bytes payload) {
     struct Sender {
         static Task<void> run(World& world, world::Address to, Bytes payload) {
@@ -107,7 +107,7 @@ TEST(Network, TheWayToAPeerCanBeMadeLonger) {
             EXPECT_EQ((co_await world.network().receive()).payload, std::to_string(i));
             EXPECT_GE(world.mono_now() - began, 30ms);
         }
-        // What is on its way has a bound.
+        // The bytes in flight are bounded.
         const Bytes large(base::limits::kFrameBytesMax, 'x');
         EXPECT_TRUE(world.network().send(address(2), large));
         EXPECT_FALSE(world.network().send(address(2), large));
@@ -189,7 +189,7 @@ TEST(Network, ASlowReceiverSlowsTheSenderAndMemoryStaysBounded) {
             bytes.resize(kPayload);
             return bytes;
         };
-        // Until nothing moves any more.
+        // Send until the network accepts no more.
         for (int still = 0; still < 50;) {
             if (world.network().send(address(2), payload())) {
                 ++accepted;
@@ -201,7 +201,7 @@ TEST(Network, ASlowReceiverSlowsTheSenderAndMemoryStaysBounded) {
         }
         const std::size_t queued = accepted * (kPayload + wire::kFrameHeaderBytes);
         EXPECT_GE(queued, base::limits::kPeerOutboxBytesMax);
-        // The outbox, the other's inbox and read buffer, and what sockets of this size hold.
+        // The bound is the outbox, the peer's inbox and read buffer, and the socket buffers.
         EXPECT_LE(queued, base::limits::kPeerOutboxBytesMax +
                               base::limits::kInboxFramesMax * kPayload + (std::size_t{4} << 20));
         EXPECT_EQ(world.network().send(address(2), payload()).error().code, Errc::kRetry);
@@ -270,7 +270,7 @@ TEST(Network, LargeFramesBesideSmallOnes) {
     a->join();
 }
 
-// The kernel would ask again after one, three and seven seconds, whenever the way is free again.
+// The kernel would retry only after one, three and seven seconds, even if the path is free sooner.
 TEST(Network, WhoeverDoesNotAnswerIsCalledAnewAfterAMoment) {
     const Fd silent(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     sockaddr_in any{};
@@ -279,7 +279,7 @@ TEST(Network, WhoeverDoesNotAnswerIsCalledAnewAfterAMoment) {
     ASSERT_EQ(::bind(silent.get(), reinterpret_cast<const sockaddr*>(&any), sizeof any), 0);
     ASSERT_EQ(::listen(silent.get(), 0), 0);
     const std::uint16_t port = port_of(silent).value();
-    const Stranger first_in_line(port);  // Nobody accepts it, and there is no room behind it.
+    const Stranger first_in_line(port);  // It is never accepted, and fills the backlog.
 
     NodeOptions options = quiet_options(1);
     options.network.connect_limit = 5ms;
@@ -352,7 +352,7 @@ TEST(Network, APeerMayBeGivenByName) {
     b->start(echo_until_stopped);
     a->start([](World& world) -> Task<void> {
         EXPECT_TRUE(world.network().send(address(2), "x"));
-        // Fails, and does not wait for ever, on a machine that does not know its own name.
+        // If the machine cannot resolve localhost, this fails rather than hangs.
         EXPECT_TRUE(
             co_await eventually(world, [&] { return network_of(world).counters().connects == 1; }));
     });

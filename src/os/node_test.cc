@@ -100,7 +100,7 @@ TEST(Node, ServesItsSiblingsUntilAllHaveEnded) {
     std::atomic<int> answered = 0;
     run_node(options, [&](World& world) -> Task<void> {
         if (world.reactors().self().value == 0) {
-            co_return;  // Its main function is over, its reactor is not.
+            co_return;  // Its main function ends, but its reactor runs on.
         }
         for (int i = 0; i < 10; ++i) {
             co_await world.sleep_for(1ms);
@@ -118,7 +118,7 @@ TEST(Node, SiblingsAreReachedByFramesToo) {
         EXPECT_TRUE(world.network().send(address(1, other), "hello"));
         const world::Frame frame = co_await world.network().receive();
         EXPECT_EQ(frame.from, address(1, other));
-        // The other may not have our frame yet, and goes with us when we are gone.
+        // Wait until our frame is sent. If we ended first, the sibling would never get it.
         EXPECT_TRUE(co_await eventually(
             world, [&] { return network_of(world).counters().frames_sent > 0; }));
     });

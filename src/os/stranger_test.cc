@@ -1,4 +1,4 @@
-// Whatever arrives at an open port, the node serves on.
+// A node keeps serving, whatever arrives at its open port.
 #include <sys/socket.h>
 
 #include <gtest/gtest.h>
@@ -14,7 +14,7 @@ using world::Mark;
 using world::Task;
 using world::World;
 
-// A node that takes frames; what it has seen can be asked from outside.
+// A node that receives frames. Other threads can read its counters.
 struct Host {
     std::unique_ptr<Node> node;
     std::atomic<bool> done = false;

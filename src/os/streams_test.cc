@@ -102,14 +102,14 @@ TEST(Streams, ConnectionsOfAListenerAreBounded) {
     });
 }
 
-// Runs alone in a process of its own, since it takes all descriptors that there are.
+// Runs in a process of its own, because it uses up all file descriptors.
 TEST(DescriptorChild, DISABLED_Run) {
     Lines lines;
     run_node(quiet_options(1, &lines), [&lines](World& world) -> Task<void> {
         std::unique_ptr<world::Listener> listener;
         const std::string there = co_await listening(world, listener);
-        // Once before: the undefined-behaviour sanitizer looks at each type of object first with
-        // descriptors of its own.
+        // Do everything once in advance. UBSan needs descriptors of its own when it first sees a
+        // type.
         EXPECT_TRUE((co_await world.streams().connect(there)).has_value());
         EXPECT_TRUE((co_await listener->accept()).has_value());
         EXPECT_FALSE(errno_text("none", EMFILE).empty());
@@ -161,7 +161,7 @@ Task<void> read_bytes(world::Stream& stream, std::size_t& count) {
     }
 }
 
-// Whose socket never has to be waited for must not keep the others from running.
+// A connection whose socket is always ready must not starve the others.
 TEST(Streams, ABusyConnectionLetsOthersRun) {
     run_node(quiet_options(1), [](World& world) -> Task<void> {
         std::unique_ptr<world::Listener> listener;
@@ -196,11 +196,11 @@ TEST(Network, NodesAreIntroducedWhileTheyRun) {
         world::Network& network = world.network();
         EXPECT_EQ(network.introduce(address(2), "nonsense").error().code, Errc::kInvalid);
         EXPECT_EQ(network.send(address(2), "x").error().code, Errc::kRetry);
-        EXPECT_TRUE(network.introduce(address(2), "127.0.0.1:1"));  // It is not there,
+        EXPECT_TRUE(network.introduce(address(2), "127.0.0.1:1"));  // A wrong address.
         EXPECT_TRUE(network.send(address(2), "question"));
         EXPECT_TRUE(co_await eventually(
             world, [&] { return network_of(world).counters().connect_failures > 0; }));
-        EXPECT_TRUE(network.introduce(address(2), to_string(loopback(b->port({0})))));  // but here.
+        EXPECT_TRUE(network.introduce(address(2), to_string(loopback(b->port({0})))));  // Right.
         EXPECT_EQ((co_await network.receive()).payload, "answer");
     });
     a->join();

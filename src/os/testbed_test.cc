@@ -123,7 +123,7 @@ Stranger::Stranger(std::uint16_t port) {
 }
 
 void Stranger::send(base::ByteView bytes) {
-    // What the other side has closed already cannot be told anything.
+    // Ignore errors: the other side may have closed already.
     static_cast<void>(::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL));
 }
 

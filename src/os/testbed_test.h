@@ -1,5 +1,5 @@
-// What the tests of the real world share: nodes on free loopback ports, logs that can be searched,
-// bounded waits for a condition, raw sockets of strangers, children to kill.
+// Helpers for tests of the real world: nodes on free loopback ports, searchable logs, bounded
+// waits, raw sockets, and child processes to kill.
 #pragma once
 
 #include <atomic>
@@ -19,7 +19,7 @@ namespace distkv::os::test {
 
 inline constexpr base::ClusterId kCluster{42};
 
-// Far beyond what any of the waits need, also under a sanitizer on a busy machine.
+// Much longer than any wait needs, even under a sanitizer on a busy machine.
 inline constexpr time::Duration kPatience = 20s;
 
 class Lines {
@@ -37,7 +37,7 @@ inline world::Address address(std::uint64_t node, std::uint64_t reactor = 0) {
     return {.node = {node}, .reactor = {reactor}};
 }
 
-// A directory that goes with the object.
+// A directory that the destructor removes.
 class TemporaryDirectory {
 public:
     TemporaryDirectory();
@@ -54,11 +54,11 @@ private:
 NodeOptions quiet_options(std::uint64_t node, Lines* lines = nullptr);
 std::unique_ptr<Node> make_node(NodeOptions options);
 
-// Each learns where the other listens.
+// Tells each node where the other listens.
 void introduce(Node& a, std::uint64_t a_id, Node& b, std::uint64_t b_id);
 Endpoint loopback(std::uint16_t port);
 
-// Waits, looking every millisecond; false when it did not come true in time.
+// Polls the condition every millisecond. Returns false if it does not come true in time.
 world::Task<bool> eventually(world::World& world, std::function<bool()> condition);
 
 // The same for a thread that has no world.
@@ -71,7 +71,7 @@ inline std::uint64_t marked(world::World& world, world::Mark mark) {
     return world.marks()[static_cast<std::size_t>(mark)];
 }
 
-// Runs a node with one main function until that has ended.
+// Runs a node until its main function ends.
 void run_node(NodeOptions options, const Main& main);
 
 std::size_t open_descriptors();
@@ -85,7 +85,7 @@ public:
     void say_hello(base::ClusterId cluster, std::uint64_t from, std::uint64_t to);
     base::Bytes receive(std::size_t bytes);
 
-    // True when the other side closes within our patience.
+    // Returns whether the other side closes within kPatience.
     bool is_thrown_out();
     void close() { socket_.reset(); }
 
@@ -93,7 +93,7 @@ private:
     Fd socket_;
 };
 
-// This test program again, running one DISABLED_ test that plays a child.
+// Runs this test program again as a child process, with one DISABLED_ test.
 class Child {
 public:
     Child(const std::string& test, const std::string& argument);
@@ -103,10 +103,10 @@ public:
 
     void signal(int number) const;
 
-    // The status of waitpid.
+    // Returns the status from waitpid.
     int wait();
 
-    // What the parent passed.
+    // Returns the argument that the parent passed.
     static std::string argument();
 
 private:

@@ -68,7 +68,7 @@ Task<void> echo_until_stopped(World& world) {
     }
 }
 
-// What becomes of a frame that node 1 sends to node 2.
+// Expects that a frame from node 1 to node 2 is refused.
 void expect_refused(const NodeOptions& one, const NodeOptions& two) {
     const auto a = make_node(one);
     const auto b = make_node(two);
@@ -153,7 +153,7 @@ TEST_F(Tls, NewFilesCountForConnectionsToCome) {
         EXPECT_TRUE(world.network().send(address(2), "x"));
         EXPECT_EQ((co_await world.network().receive()).payload, "x");
         write("ca", other_authority_);
-        EXPECT_FALSE(b->reload_certificates());  // Its own is of the former authority.
+        EXPECT_FALSE(b->reload_certificates());  // The old authority signed its certificate.
         sign("node-2", other_authority_);
         sign("node-1", authority_);
         EXPECT_TRUE(b->reload_certificates());

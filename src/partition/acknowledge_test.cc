@@ -1,4 +1,4 @@
-// A home answers only while it may.
+// A home answers only while it has permission.
 #include "base/mutant.h"
 #include "partition/leader_test.h"
 

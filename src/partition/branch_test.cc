@@ -1,4 +1,4 @@
-// A branch takes over what another one has committed, or all that it has.
+// A branch takes over the committed entries of another branch, or a copy of its whole state.
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
@@ -31,7 +31,7 @@ Log home_log() {
     return log;
 }
 
-// Each on a node of its own.
+// A home and a branch, each with a store of its own.
 struct Two {
     Two(Store& here, Store& there) : home(here, kHome), branch(there, kBranch) {}
 
@@ -51,7 +51,7 @@ struct Two {
         }
         take(std::move(followed));
     }
-    // Of three rows each.
+    // Returns a copy of the home, in pieces of three rows.
     Task<std::vector<Copied>> pieces() {
         std::vector<Copied> pieces(1);
         const StoreMachine::TakeRow take_row = [&](Copied::Row row) -> Task<Result<void>> {
@@ -74,7 +74,7 @@ struct Two {
         }
         co_return pieces;
     }
-    // Up to that piece only.
+    // Copies at most `pieces_max` pieces to the branch.
     Task<void> copy(std::size_t pieces_max = SIZE_MAX) {
         std::vector<Copied> all = co_await pieces();
         for (std::size_t i = 0; i < std::min(all.size(), pieces_max); ++i) {
@@ -127,7 +127,7 @@ TEST(Branch, HasWhatItsHomeHasAfterACopyAndTheRestOfTheLog) {
     });
 }
 
-// The home that was, and whoever had all of it, go on in the log of the new one.
+// The former home, and any branch that had all of its log, continue in the new home's log.
 TEST(Branch, GoesOnWhereANewHomeBegins) {
     on_one_node([](World& world) -> Task<void> {
         const auto here = co_await open_store(world);
@@ -177,7 +177,7 @@ TEST(Branch, GoesOnWhereANewHomeBegins) {
     });
 }
 
-// Whether a branch that misses an entry believes to have all.
+// Sets `skipped` if a branch accepts entries after a gap.
 Task<void> leave_a_gap(World& world, bool& skipped) {
     const auto here = co_await open_store(world);
     const auto there = co_await open_store(world, {.directory = "there"});
@@ -238,7 +238,7 @@ TEST(Branch, KeepsWhatItHasUntilTheWholeCopyIsThere) {
         expect_same(*here, *there, two);
         const Record after = two.branch.now();
         two.take(Copied{.source = kHome, .index = 15, .number = 0, .rows = {}, .record = {}});
-        EXPECT_EQ(two.branch.now().followed, after.followed);  // It came late.
+        EXPECT_EQ(two.branch.now().followed, after.followed);  // That piece came late.
         EXPECT_EQ(two.branch.now().copying, Record::Copying());
         EXPECT_FALSE(two.branch.check({.rows = {{false, "\xff\xff", "of no slot here"}}}));
         EXPECT_FALSE(two.branch.check({.record = "nonsense"}));
@@ -262,7 +262,7 @@ TEST(Branch, ACopyThatTheLogHasOvertakenLeavesNothing) {
         two.follow(log, 15, 16);
         EXPECT_EQ(two.branch.now().copying, Record::Copying());
         EXPECT_EQ(sum_of_branch(*there, two), sum_of(*here, two.home.now().seen));
-        EXPECT_LE(rows_of(*there), rows + 3);  // Of the one write.
+        EXPECT_LE(rows_of(*there), rows + 3);  // The rows of one write.
     });
 }
 
@@ -295,7 +295,7 @@ TEST(Branch, AnotherReplicaGoesOnWithACopyThatHasBegun) {
     });
 }
 
-// The rows of what was there and of the copy must never be taken for each other.
+// The old rows and the rows of the copy must never be mixed up.
 TEST(Branch, IsCopiedOverACrashAtAnyMoment) {
     for (std::uint64_t flushed_after = 0; flushed_after < 12; ++flushed_after) {
         on_one_node([&](World& world) -> Task<void> {
@@ -345,7 +345,7 @@ TEST(Branch, GoesOnAfterACrashWhereItsRecordStands) {
             co_await two.copy();
             EXPECT_TRUE((co_await two.branch.flush()).has_value());
             two.follow(log, 20, 25);
-            EXPECT_TRUE((co_await there->engine().flush()).has_value());  // Rows, and no record.
+            EXPECT_TRUE((co_await there->engine().flush()).has_value());  // Without the record.
             two.follow(log, 25, 28);
             own = two.log;
         }

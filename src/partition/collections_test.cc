@@ -1,4 +1,4 @@
-// Collections at a leader: elements on their way, on the disk, and swept away.
+// Tests collections at a leader, with elements that are in flight, on the disk or being swept.
 #include "base/mutant.h"
 #include "commands/scripts.h"
 #include "partition/leader_test.h"
@@ -50,7 +50,7 @@ std::int64_t added_to_what_is_on_disk() {
     std::int64_t added = -1;
     on_one_node([&](World& world) -> Task<void> {
         co_await lead(world, [](Leader& leader) -> Task<void> {
-            const std::string large(20'000, 'v');  // They do not come in with the core.
+            const std::string large(20'000, 'v');  // Too large to load with the core.
             EXPECT_EQ((co_await say(leader, many_fields(300, large))).integer, 300);
         });
         const auto again = [&](Leader& leader) -> Task<void> {
@@ -85,7 +85,7 @@ TEST(Collections, ElementsComeFromTheDisk) {
     EXPECT_EQ(added_to_what_is_on_disk(), 1);
 }
 
-// If every attempt drew anew, each would miss other nodes of the index.
+// If every attempt drew new picks, each would need other index nodes from the disk.
 TEST(Collections, RandomPicksComeFromTheDisk) {
     on_one_node([](World& world) -> Task<void> {
         co_await lead(world, [](Leader& leader) -> Task<void> {
@@ -103,7 +103,7 @@ TEST(Collections, RandomPicksComeFromTheDisk) {
     });
 }
 
-// Each attempt makes other positions, so they would never be in memory.
+// Each attempt makes new positions, so they would never be in memory.
 TEST(Collections, APushDoesNotLookForItsPositionsOnTheDisk) {
     on_one_node([](World& world) -> Task<void> {
         const auto story = [](Leader& leader) -> Task<void> {
@@ -166,7 +166,7 @@ TEST(Collections, ADeletedOrExpiredOneGivesAllItsRoomBack) {
             static_cast<void>(co_await say(leader, many_fields(3000)));
             static_cast<void>(co_await say(leader, ending));
             co_await leader.world.sleep_for(30s);
-            EXPECT_EQ(rows_of(leader.store), 2U) << ending;  // Its record, where its past begins.
+            EXPECT_EQ(rows_of(leader.store), 2U) << ending;  // The record and the past's start.
         });
     }
 }

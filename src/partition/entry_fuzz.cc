@@ -1,4 +1,4 @@
-// What comes from a log: it is refused, or it means what it says again.
+// Any log entry is refused, or keeps its meaning when it is encoded again.
 #include "partition/entry.h"
 
 #include <cstddef>

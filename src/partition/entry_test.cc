@@ -130,7 +130,7 @@ TEST(PartitionEntry, ANewerFeatureLevelIsRefusedWhateverFollows) {
     Entry entry = changes(2);
     entry.header.feature_level = 3;
     Bytes bytes = encode(entry);
-    bytes.resize(bytes.size() / 2);  // Nobody here can know what it looks like.
+    bytes.resize(bytes.size() / 2);  // The format of a newer level is unknown.
     const auto refused = decode_entry(bytes + "whatever", {1});
     ASSERT_FALSE(refused.has_value());
     EXPECT_EQ(refused.error().code, Errc::kInvalid);

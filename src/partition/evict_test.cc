@@ -63,8 +63,8 @@ void on_a_cache(Eviction by, const std::function<Task<void>(Leader&)>& story,
     on_one_node([&](World& world) -> Task<void> { co_await lead(world, with_limit, engine); });
 }
 
-// Keys without expiry come first, and keys lose their expiry after they were sampled. Returns how
-// many of both are lost.
+// Writes keys without expiry first. Other keys lose their expiry after they were sampled. Returns
+// how many keys of both kinds are evicted.
 int lost_without_expiry(Eviction by) {
     int lost = -1;
     on_a_cache(by, [&](Leader& leader) -> Task<void> {

@@ -1,5 +1,4 @@
-// All keys of a partition: counted, shown in pages, cleared, and taken away when their time has
-// come.
+// Tests all keys of a partition together: counting, paging, clearing and expiry.
 #include <set>
 
 #include "base/mutant.h"
@@ -26,7 +25,7 @@ Task<model::ScanPage> page(Leader& leader, ScanPlace from, std::uint64_t keys_mi
     co_return found.value_or(model::ScanPage());
 }
 
-// Everything, and how often each key came.
+// Scans all pages. Returns how often each key came.
 Task<std::map<Bytes, int>> walk(Leader& leader, std::uint64_t keys_min,
                                 const std::function<Task<void>(int)>& between) {
     std::map<Bytes, int> seen;
@@ -46,7 +45,7 @@ Task<void> nothing(int /*pages*/) {
     co_return;
 }
 
-// Also when nobody writes to the partition.
+// The time left must fall even if nobody writes to the partition.
 TEST(Keys, HaveLessAndLessTimeLeft) {
     on_a_leader([](Leader& leader) -> Task<void> {
         co_await set(leader, "k", {model::Lifetime::Kind::kFor, 100'000});
@@ -81,7 +80,7 @@ TEST(Keys, AreCountedAndShownInPages) {
     });
 }
 
-// A session that has seen a page goes on from there.
+// A session that has seen a page continues from the page's stamp.
 TEST(Keys, APageSaysWhatWasWrittenLast) {
     on_a_leader([](Leader& leader) -> Task<void> {
         std::vector<Result<Reply>> replies;
@@ -92,7 +91,7 @@ TEST(Keys, APageSaysWhatWasWrittenLast) {
     });
 }
 
-// What a client writes is stamped above what it has seen, so possibly ahead of the clock.
+// A write is stamped above what its client has seen, which may be ahead of the clock.
 TEST(Keys, HaveAPastUpToTheLastWriteAlsoAheadOfTheClock) {
     on_a_leader([](Leader& leader) -> Task<void> {
         Request write = request_of({{.key = "k", .action = model::Set{.value = "v"}}}, 1);
@@ -114,7 +113,7 @@ TEST(Keys, HaveAPastUpToTheLastWriteAlsoAheadOfTheClock) {
     });
 }
 
-// More than a page holds, all of one slot: pages end behind a key, which may be gone by then.
+// One slot has more keys than a page holds. So a page ends at a key, which may then be deleted.
 TEST(Keys, OfOneSlotAreCutBehindAKey) {
     on_a_leader([](Leader& leader) -> Task<void> {
         constexpr int kKeys = 10'000;
@@ -162,14 +161,14 @@ TEST(Keys, AreClearedTogetherAndOnce) {
         while (last() == before) {  // It may have to wait for a ceiling.
             co_await leader.world.yield();
         }
-        // Evaluated while the other is on the way, so on what it leaves.
+        // This is evaluated while the clear is in flight, and must see its result.
         scope.spawn("add",
                     ask(leader, request_of({{.key = "a", .action = Increment{5}}}), replies));
         co_await scope.join();
         EXPECT_EQ(replies.size(), 2U);
         EXPECT_EQ(std::get<std::int64_t>(replies.at(1)->answers.at(0).answer), 5);
         EXPECT_EQ((co_await page(leader, {}, 10)).keys_there, 1U);
-        // Whoever did not hear the answer asks again, and nothing more goes.
+        // A retry of the clear removes nothing more.
         EXPECT_TRUE((co_await leader.partitions.execute(kGroup, clear)).has_value());
         EXPECT_EQ((co_await page(leader, {}, 10)).keys.size(), 1U);
     });
@@ -189,15 +188,15 @@ TEST(Keys, AreTakenAwayWhenTheirTimeHasCome) {
         co_await leader.world.sleep_for(10s);
         EXPECT_EQ((co_await page(leader, {}, 0)).keys_there, 2U);
         EXPECT_EQ(rows_of(leader.store),
-                  6U);  // Its record, where its past begins, a value, one with a time to go.
+                  6U);  // The record, the start of the past, a value, and a value with an expiry.
         co_await leader.world.sleep_for(40s);
         EXPECT_EQ((co_await page(leader, {}, 0)).keys_there, 1U);
         EXPECT_EQ((co_await page(leader, {}, 10)).keys.size(), 1U);
     });
 }
 
-// Sending a snapshot writes the names of the past down; what is superseded later must not go first,
-// or what it hid would show again.
+// Sending a snapshot writes down the names of the old versions. Versions that are superseded later
+// must not be trimmed first, or the versions that they hid would show again.
 TEST(Keys, StayGoneWhenASnapshotWasSentBeforeTheyWent) {
     on_a_leader([](Leader& leader) -> Task<void> {
         co_await set(leader, "k");

@@ -9,7 +9,7 @@ namespace {
 
 using namespace test;
 
-// So many increments, asked all at once: what they came to.
+// Sends `count` increments at once, and collects their sums.
 Task<void> increments_at_once(Leader& leader, std::uint64_t count, bool same_name,
                               std::set<std::int64_t>& sums) {
     std::vector<Result<Reply>> replies;
@@ -63,8 +63,8 @@ TEST(Partitions, TheRequestsOfOnePassShareAnEntryAndEachHasItsOwnOutcome) {
 TEST(Partitions, ARepetitionGetsTheFirstAnswer) {
     on_a_leader([](Leader& leader) -> Task<void> {
         std::set<std::int64_t> sums;
-        co_await increments_at_once(leader, 10, true, sums);  // While it is on the way,
-        co_await increments_at_once(leader, 1, true, sums);   // and when it is applied.
+        co_await increments_at_once(leader, 10, true, sums);  // Repeated while in flight.
+        co_await increments_at_once(leader, 1, true, sums);   // Repeated after it was applied.
         EXPECT_EQ(sums, std::set<std::int64_t>{1});
     });
 }
@@ -94,8 +94,8 @@ TEST(Partitions, NothingOfARequestHappensWhenAWatchedKeyHasChanged) {
     });
 }
 
-// Watches a key that is not there, has somebody do something with it, waits, perhaps reaps it, and
-// tells whether a transaction hears of it.
+// What happens while a missing key is watched: some operations, a pause, and perhaps a reaping. The
+// test asks whether a transaction notices it.
 struct Meanwhile {
     std::vector<model::Op> ops;
     time::Duration pause{};
@@ -150,7 +150,7 @@ TEST(Partitions, AMissingKeyThatCameAndWentHasChanged) {
     EXPECT_TRUE(missing_has_changed({.ops = {kSetForASecond}, .pause = 2s, .reaps = true}));
 }
 
-// Its time had come before it was watched; that what was left goes meanwhile is no change.
+// The key had expired before the WATCH, so removing its remains is not a change.
 TEST(Partitions, ReapingIsNoChangeOfAMissingKey) {
     on_a_leader([](Leader& leader) -> Task<void> {
         std::vector<Result<Reply>> replies;
@@ -167,7 +167,7 @@ TEST(Partitions, ReapingIsNoChangeOfAMissingKey) {
     });
 }
 
-// It cannot know what an earlier one saw go.
+// A new leader cannot know which keys an earlier leader has seen deleted.
 TEST(Partitions, ALaterLeaderTakesAMissingKeyToHaveChangedUnlessNothingHas) {
     on_one_node([](World& world) -> Task<void> {
         time::Hlc early;
@@ -194,9 +194,9 @@ TEST(Partitions, ALaterLeaderTakesAMissingKeyToHaveChangedUnlessNothingHas) {
     });
 }
 
-// Three increments, and what each came to. The first is committed in an earlier life of the node,
-// and lost by its engine. The second is asked for when the node leads again, but has not applied
-// the first one yet; the third when it has.
+// Makes three increments and collects their sums. The first is committed in an earlier life of the
+// node, but its engine loses it. The second is sent when the node leads again and has not yet
+// applied the first. The third is sent after it has.
 using Sums = std::vector<std::optional<std::int64_t>>;
 Task<void> increment_through_a_new_leader(World& world, Sums& sums) {
     const auto increment = [&sums](Leader& leader, std::uint64_t sequence) -> Task<void> {
@@ -208,7 +208,7 @@ Task<void> increment_through_a_new_leader(World& world, Sums& sums) {
                              : std::nullopt);
     };
     co_await lead(world, [&](Leader& leader) -> Task<void> {
-        EXPECT_TRUE((co_await leader.store.flush()).has_value());  // Which slots the group has.
+        EXPECT_TRUE((co_await leader.store.flush()).has_value());  // Saves the group's slots.
         co_await increment(leader, 1);
     });
     co_await start(world, [&](Leader& leader) -> Task<void> {
@@ -218,7 +218,7 @@ Task<void> increment_through_a_new_leader(World& world, Sums& sums) {
         }
         world::Scope scope(world.scheduler());
         scope.spawn("increment", increment(leader, 2));
-        co_await world.sleep_for(1s);  // It may be promised all the time that it wants to stamp.
+        co_await world.sleep_for(1s);  // Long enough to get any ceiling that it needs.
         EXPECT_LT(leader.host.find(kGroup)->applied.at.term, leader.core().term());
         leader.held_up = false;
         co_await scope.join();
@@ -233,7 +233,7 @@ TEST(Partitions, ANewLeaderBuildsOnAllThatWasCommittedBeforeIt) {
     EXPECT_EQ(sums, (Sums{1, std::nullopt, 2}));
 }
 
-// A thousand attempts would not do, if each brought in one key.
+// If each attempt loaded only one key, a thousand attempts would not be enough.
 TEST(Partitions, ARequestMayNeedManyKeysThatAreNotInMemory) {
     on_one_node([](World& world) -> Task<void> {
         constexpr int kKeys = 1100;
@@ -258,7 +258,7 @@ TEST(Partitions, ARequestMayNeedManyKeysThatAreNotInMemory) {
     });
 }
 
-// Or nobody could make room any more.
+// Otherwise nobody could free any space.
 TEST(Partitions, WithoutRoomKeysCanStillBeReadAndRemoved) {
     on_a_leader([](Leader& leader) -> Task<void> {
         std::vector<Result<Reply>> replies;
@@ -280,10 +280,10 @@ TEST(Partitions, WithoutRoomKeysCanStillBeReadAndRemoved) {
     });
 }
 
-// ---- What a later leader relies on: a ceiling, or an entry, stands above whatever was found gone.
+// ---- A later leader relies on a ceiling or an entry above each read that found a key expired.
 
-// A key is found gone when the ceiling has long been behind: how far above the moment of looking it
-// stands then.
+// A read finds a key expired, long after the ceiling was last raised. Sets `is_above` if the
+// ceiling then covers the moment of the read.
 Task<void> look_after_silence(Leader& leader, bool& is_above) {
     std::vector<Result<Reply>> replies;
     const Set set{.value = "v", .lifetime = {model::Lifetime::Kind::kFor, 3000}};
@@ -296,8 +296,8 @@ Task<void> look_after_silence(Leader& leader, bool& is_above) {
     is_above = leader.core().ceiling() >= before;
 }
 
-// The first leader has looked far ahead. The second finds a key gone in a request that writes, and
-// the third is asked for it: whether it is there.
+// The first leader raises the ceiling far ahead. The second finds a key expired in a request that
+// writes. Sets `is_there` if the third leader shows the key again.
 Task<void> find_gone_in(World& world, std::vector<model::Op> ops, bool& is_there) {
     co_await lead(world, [](Leader& leader) -> Task<void> {
         const time::Hlc far = time::Hlc::at(leader.world.wall_now() + 10s);
@@ -339,7 +339,7 @@ TEST(Partitions, WhatIsFoundGoneIsGoneForEveryLaterLeader) {
     });
 }
 
-// It does not know yet where its rows are to stand. A branch that follows it may ask before.
+// The group does not know yet where its rows belong. A branch may ask for a copy that early.
 TEST(Partitions, AGroupThatHasDecidedNothingCannotBeCopied) {
     on_one_node([](World& world) -> Task<void> {
         co_await start(world, [](Leader& leader) -> Task<void> {
@@ -355,7 +355,7 @@ TEST(Partitions, AGroupThatHasDecidedNothingCannotBeCopied) {
     });
 }
 
-// It would cost a round trip after each silence, and the next leader would begin that far ahead.
+// A ceiling would cost a round trip after each idle time, and the next leader would start ahead.
 TEST(Partitions, AWriteAsksForNoCeiling) {
     on_a_leader([](Leader& leader) -> Task<void> {
         const time::Hlc before = leader.core().ceiling();
@@ -384,7 +384,7 @@ TEST(Partitions, ARequestFromTheFutureIsRefusedAndItsNodeNamed) {
     });
 }
 
-// Whether a key is there that is to live until five seconds from now, by the wall.
+// Sets a key that expires in five seconds by the wall clock. Sets `is_there` if it can be read.
 Task<void> set_until_soon(Leader& leader, std::uint64_t sequence, bool& is_there) {
     const std::int64_t until =
         (leader.world.wall_now() + 5s).time_since_epoch() / std::chrono::milliseconds(1);
@@ -395,7 +395,7 @@ Task<void> set_until_soon(Leader& leader, std::uint64_t sequence, bool& is_there
     is_there = std::get<MaybeBytes>(replies.at(1)->answers.at(0).answer).has_value();
 }
 
-// The leader before has promised to look at nothing beyond ten seconds from then.
+// The previous leader has raised the ceiling ten seconds ahead.
 Task<void> lead_after_a_far_ceiling(World& world, bool& at_first, bool& later) {
     co_await lead(world, [](Leader& leader) -> Task<void> {
         const time::Hlc far = time::Hlc::at(leader.world.wall_now() + 10s);

@@ -1,4 +1,4 @@
-// Tests of a node that leads a partition alone: what is easier to state here than in a swarm.
+// A node that leads a partition alone, for tests that are easier to state here than in a swarm.
 #pragma once
 
 #include <functional>
@@ -28,9 +28,9 @@ using world::World;
 using namespace std::chrono_literals;
 
 inline constexpr GroupId kGroup{1};
-inline constexpr base::NodeId kWrongClock{7};  // What it stamps an hour ahead is refused.
+inline constexpr base::NodeId kWrongClock{7};  // Its stamps an hour ahead are refused.
 
-// Can be held up, as by an engine that takes no writes.
+// A machine that can be stalled, as by an engine that takes no writes.
 class HeldUpMachine : public StoreMachine {
 public:
     HeldUpMachine(Store& store, GroupId group, const bool& held_up)
@@ -44,14 +44,14 @@ private:
     const bool& held_up_;
 };
 
-// What a node that leads the group has.
+// The parts of a node that leads the group.
 struct Leader {
     World& world;
     shard::Host& host;
     Store& store;
     Partitions& partitions;
-    bool& held_up;    // Nothing is applied meanwhile.
-    bool& permitted;  // By the directory.
+    bool& held_up;    // While true, nothing is applied.
+    bool& permitted;  // Whether the directory permits the home to answer.
 
     [[nodiscard]] const raft::Core& core() const { return host.find(kGroup)->core; }
 };
@@ -82,7 +82,7 @@ inline Task<void> start(World& world, std::function<Task<void>(Leader&)> story,
     CHECK(host.has_value());
     raft::Membership members;
     members.voters.push_back({.id = raft::ReplicaId{1}});
-    if ((*host)->find(kGroup) == nullptr) {  // Else this is a later life of the node.
+    if ((*host)->find(kGroup) == nullptr) {  // The group exists after a restart.
         EXPECT_TRUE(
             (co_await (*host)->create(
                  {.group = kGroup, .replica = {1}, .witness = false, .membership = members}))
@@ -128,7 +128,7 @@ inline Request request_of(std::vector<model::Op> ops, std::uint64_t sequence = 0
             .ops = std::move(ops)};
 }
 
-// A command as a person types it.
+// Parses a command as a person would type it.
 inline model::Op op_of(const std::string& line) {
     std::vector<base::ByteView> words;
     for (const auto word : std::views::split(line, ' ')) {

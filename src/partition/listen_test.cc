@@ -7,7 +7,7 @@ namespace {
 
 using namespace test;
 
-// Writes the key, and returns what a listener hears that stands at `after`.
+// Writes the key, and returns what a listener at stamp `after` hears.
 Task<std::string> heard_of(Leader& leader, std::string key, time::Hlc& after) {
     const Request request = request_of({op_of("SADD " + key + " member")});
     EXPECT_TRUE((co_await leader.partitions.execute(kGroup, request)).has_value());

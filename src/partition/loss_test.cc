@@ -11,7 +11,7 @@ using namespace std::string_literals;
 
 constexpr Reign kSecondReign{.epoch = 3, .inherited = {10}, .above = {100'000}};
 
-// It has dropped its answers to all requests of the tests.
+// Returns the record of a home that has dropped its answers to all requests of these tests.
 Record home_after(const Reign& reign) {
     Record home;
     home.reigns.add(reign);

@@ -25,7 +25,7 @@ TEST(StoreMachine, OneThatNeverWasIsEmptyAndLeavesNothing) {
     });
 }
 
-// A flush takes what all others have written with it.
+// A flush is costly, because it also writes the rows of all other machines.
 TEST(StoreMachine, OneThatNeverWasGoesWithoutAFlush) {
     on_one_node([](World& world) -> Task<void> {
         const auto store = co_await open_store(world);
@@ -41,7 +41,7 @@ TEST(StoreMachine, OneThatNeverWasGoesWithoutAFlush) {
     });
 }
 
-// What is removed and not durable comes back with a crash: whoever tries again must flush.
+// A crash brings back rows whose removal was not durable. So a second destroy must flush too.
 TEST(StoreMachine, DestroyIsOverWhenItIsDurable) {
     on_one_node([](World& world) -> Task<void> {
         {
@@ -96,7 +96,7 @@ TEST(StoreMachine, WhatWasFlushedIsThereAgainAndTheRestIsAppliedAgain) {
     });
 }
 
-// Somebody else's flush made rows durable that no record speaks of.
+// Another machine's flush has made rows durable that are ahead of this machine's record.
 TEST(StoreMachine, RowsAheadOfTheRecordAreWrittenAsTheyAre) {
     on_one_node([](World& world) -> Task<void> {
         const Log log = twenty_keys();
@@ -118,14 +118,14 @@ TEST(StoreMachine, RowsAheadOfTheRecordAreWrittenAsTheyAre) {
         StoreMachine machine(*store, {7});
         EXPECT_EQ((co_await machine.open()).value().at.index, 10U);
         for (std::uint64_t until = 11; until <= log.last(); ++until) {
-            log.play(machine, until);  // One by one now: how entries are grouped does not matter.
+            log.play(machine, until);  // One by one: the grouping of entries must not matter.
         }
         EXPECT_EQ(machine.now(), at_end);
         EXPECT_EQ(sum_of(*store, at_end.seen), sum);
     });
 }
 
-// With the first rows there is a record that says whose they are.
+// The first rows are written together with a record that names their owner.
 TEST(StoreMachine, BeforeItsFirstFlushItsRowsAreKnownToBeItsOwn) {
     on_one_node([](World& world) -> Task<void> {
         {
@@ -220,7 +220,7 @@ TEST(StoreMachine, DestroyLeavesNothingAndTouchesNobodyElse) {
             StoreMachine other(*store, {8});
             EXPECT_TRUE((co_await other.open()).has_value());
             if (crash_before) {
-                // The host has not opened it: it knows nothing but its number.
+                // The host has not opened the machine, so it knows only its number.
                 EXPECT_TRUE((co_await machine.destroy()).has_value());
             }
             EXPECT_EQ((co_await machine.open()).value(), Mark());
@@ -244,8 +244,8 @@ TEST(StoreMachine, DestroyIsNotStoppedByARecordThatCannotBeRead) {
     });
 }
 
-// A flush is under way with the machine's record in it when the machine is destroyed; then the
-// engine is flushed once more. How many rows are left.
+// The machine is destroyed while a flush with its record is under way. Then the engine is flushed
+// again. Sets `rows` to the number of rows left.
 Task<void> destroy_during_a_flush(World& world, std::size_t& rows) {
     const auto store = co_await open_store(world);
     StoreMachine machine(*store, {7});
@@ -272,8 +272,8 @@ TEST(StoreMachine, AFlushUnderWayDoesNotBringBackWhatWasDestroyed) {
     });
 }
 
-// A flush began with a state of forty entries, which was then thrown away, and another one begun.
-// How far that one is said to be durable.
+// A flush begins with a state of forty entries. That state is then destroyed, and a new one begun.
+// Sets `durable` to the index that the new state reports as durable.
 Task<void> begin_anew_during_a_flush(World& world, std::uint64_t& durable) {
     const Log log = twenty_keys();
     const auto store = co_await open_store(world);
@@ -300,8 +300,8 @@ TEST(StoreMachine, AnOldFlushVouchesForNothingThatCameAfter) {
     });
 }
 
-// A key is set twice and deleted. What is kept of it goes step by step, with a crash in between
-// that takes the newest record. Whether the key is seen again at any step.
+// A key is set twice and deleted. Its versions are trimmed step by step, with a crash in between
+// that loses the newest record. Sets `came_back` if the key is visible at any step.
 Task<void> trim_around_a_crash(World& world, bool& came_back) {
     Log log;
     log.configure(state_of(0, 100));
@@ -341,7 +341,7 @@ TEST(StoreMachine, AKeyStaysDeletedWhileItsPastGoes) {
     });
 }
 
-// What a key was before has gone. Whether somebody may still ask for it, after a crash.
+// Trims a key's old version and crashes. Sets `may_ask` if that moment may be read again.
 Task<void> ask_for_what_has_gone(World& world, bool& may_ask) {
     Log log;
     log.configure(state_of(0, 100));

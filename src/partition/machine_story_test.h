@@ -1,4 +1,4 @@
-// Tests of machines: a store on a node's disk, and entries as a leader would have made them.
+// Helpers for tests of machines: a store on a node's disk, and entries as a leader would make them.
 #pragma once
 
 #include <map>
@@ -26,7 +26,7 @@ inline GroupState state_of(std::uint64_t from, std::uint64_t until) {
             .sealed = false};
 }
 
-// The log of one group: the same entries, as often as they are wanted.
+// The log of one group. It can be played any number of times.
 class Log {
 public:
     void configure(const GroupState& state) {
@@ -45,7 +45,7 @@ public:
         });
     }
 
-    // Before the next entry.
+    // Advances the stamp of the next entry.
     void wait(time::Duration time) { now_ = now_.ahead_by(time); }
 
     void add(const Entry& entry) {
@@ -56,7 +56,7 @@ public:
     }
     void audit() { add({.header = {.feature_level = model::kFeatureLevelKnown}, .what = Audit{}}); }
 
-    // The entries behind its mark, up to this one, in term 1.
+    // Applies the entries after the machine's mark, up to `until`, in term 1.
     void play(StoreMachine& machine, std::uint64_t until) const {
         const std::uint64_t from = machine.now().mark.at.index;
         ASSERT_LE(from, until);
@@ -106,7 +106,7 @@ private:
     time::Hlc now_{0x1000};
 };
 
-// Everything that a crash takes: what the engine has not flushed goes with it.
+// Opens a store. Destroying it acts as a crash: what the engine has not flushed is lost.
 inline world::Task<std::unique_ptr<Store>> open_store(
     world::World& world, storage_memory::MemoryEngineOptions options = {},
     std::size_t tier_bytes = std::size_t{64} << 10) {
@@ -115,7 +115,7 @@ inline world::Task<std::unique_ptr<Store>> open_store(
     co_return std::make_unique<Store>(world, *std::move(engine), tier_bytes);
 }
 
-// What all keys of the keyspace's slots come to.
+// Returns the checksum of all keys in these slots.
 inline storage::Checksum sum_of(Store& store, const model::VersionVector& seen,
                                 std::uint64_t from = 0, std::uint64_t until = model::kSlots) {
     const auto snapshot = store.engine().snapshot();
@@ -126,7 +126,7 @@ inline storage::Checksum sum_of(Store& store, const model::VersionVector& seen,
     return step ? summer.finish() : storage::Checksum();
 }
 
-// All rows of an engine: the store's own records, and those of keys.
+// Counts all rows of the engine: the store's own records, and those of keys.
 inline std::size_t rows_of(Store& store) {
     const auto cursor = store.engine().cursor({"", base::Bytes(8, '\xff')}, nullptr);
     EXPECT_TRUE(cursor.has_value());

@@ -1,4 +1,4 @@
-// What a machine leaves in its engine, and what it does when the engine takes nothing for a while.
+// Tests what a machine leaves in its engine, and what it does while the engine refuses writes.
 #include "partition/machine.h"
 
 #include <deque>
@@ -46,7 +46,7 @@ void apply(StoreMachine& machine, std::uint64_t index, decltype(Entry::what) wha
     ASSERT_TRUE(applied.has_value()) << applied.error().detail;
 }
 
-// A value under that key, as of the index.
+// Returns changes that set the key, stamped with `index`.
 Changes set(std::uint64_t index, Bytes key) {
     crdt::Effect effect{{.tag = crdt::Tag::kRegister}, {}};
     effect.cell.dot = {{index}, {{1}, 1}};
@@ -68,7 +68,7 @@ std::size_t rows(Store& store) {
     return n;
 }
 
-// A whole state; it may be read to its end, or keep whoever reads it waiting behind some pieces.
+// A saved state. It can be read to its end, or can block its reader after some pieces.
 class SlowPieces : public shard::Sink, public shard::Source {
 public:
     explicit SlowPieces(World& world) : world_(world) {}
@@ -96,7 +96,7 @@ private:
 
 constexpr std::uint64_t kKeys = 30'000;
 
-// The state after kKeys keys were written, each by an entry.
+// Writes kKeys keys, one per entry, and saves the state to `pieces`.
 Task<Mark> fill(World& world, Store& store, SlowPieces& pieces) {
     StoreMachine machine(store, {3});
     EXPECT_TRUE((co_await machine.open()).has_value());
@@ -122,14 +122,14 @@ TEST(StoreMachine, IsDestroyedWholeThoughNobodyHasOpenedIt) {
             apply(machine, 2, set(2, "k"));
             EXPECT_EQ(rows(**store), 1U);
         }
-        // As a host does with what an earlier, or a lost, replica has left.
+        // A host destroys the remains of an earlier or lost replica in this way.
         StoreMachine machine(**store, kGroup);
         EXPECT_TRUE((co_await machine.destroy()).has_value());
         EXPECT_EQ(rows(**store), 0U);
     });
 }
 
-// So a node that shall know less than its program can does not go on behind what others wrote.
+// A node that is limited to a lower feature level must stop at an entry of a higher one.
 TEST(StoreMachine, RefusesWhatNeedsAHigherFeatureLevel) {
     test::on_one_node([](World& world) -> Task<void> {
         auto engine = co_await MemoryEngine::open(world, {});
@@ -165,7 +165,7 @@ TEST(StoreMachine, IsDestroyedWholeWhenItsSlotsHaveGrown) {
     });
 }
 
-// A replica starts anew while others run, and waits for the disk.
+// One replica restarts and still waits for the disk, while others run.
 TEST(StoreMachine, OthersDoNotFlushWhatWasNotOpened) {
     test::on_one_node([](World& world) -> Task<void> {
         const auto store = co_await open_small_store(world);
@@ -201,7 +201,7 @@ TEST(StoreMachine, IsDestroyedWholeInTheMiddleOfALoad) {
         loading.spawn("load", load(machine, pieces, mark));
         co_await world.sleep_for(10s);
         EXPECT_GT(rows(**store), 0U);
-        // Others flush meanwhile: the record must still say whose the rows are.
+        // Other machines flush meanwhile. The record must still name the owner of the rows.
         EXPECT_TRUE((co_await (*store)->flush()).has_value());
         const auto record = (*store)->engine().get(storage::partition_key(kGroup), nullptr);
         EXPECT_EQ(decode_record(record->value)->state, state());

@@ -12,8 +12,8 @@ using shard::Mark;
 using world::Task;
 using world::World;
 
-// Rows become durable by themselves when there are many; the record does not. Then later rows stand
-// among those of the state that is applied again. Whether it is shown to who compares replicas.
+// The engine flushes rows by itself when there are many, but not the record. After a crash, later
+// rows are then mixed into the replayed state. Sets `shown` if an audit gets to see that state.
 Task<void> mix_with_later_rows(World& world, bool& shown) {
     Log log = twenty_keys();
     log.audit();
@@ -51,7 +51,7 @@ TEST(StoreMachine, AStateThatIsMixedWithLaterOnesIsNotShownToAnybody) {
     });
 }
 
-// The leader has crashed, and the only other member that lives needs its state.
+// The leader has crashed, and the only other living member needs its state.
 TEST(StoreMachine, AMixedStateThatDoesNotGetOnIsSavedAsSuch) {
     on_one_node([](World& world) -> Task<void> {
         const Log log = twenty_keys();

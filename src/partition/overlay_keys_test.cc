@@ -14,7 +14,7 @@ const base::Bytes kTwo = "two";
 
 crdt::KeyState state_with(std::size_t bytes) {
     crdt::KeyState state;
-    state.summary.bytes = bytes;  // Whatever tells two states apart.
+    state.summary.bytes = bytes;  // Only to tell states apart.
     return state;
 }
 
@@ -73,7 +73,7 @@ TEST(Overlay, ARequestIsFoundUntilItIsApplied) {
     EXPECT_TRUE(overlay.empty());
 }
 
-// Else each of them would wait for the one before.
+// Otherwise each of them would wait for the previous one.
 TEST(Overlay, RequestsWithoutANameAreNoRepetitionsOfEachOther) {
     Overlay overlay;
     overlay.put(5, ProposalId{});

@@ -1,4 +1,4 @@
-// A partition with one replica: what requests that are large, or that watch, come to.
+// Tests large requests and watched keys on a partition with one replica.
 #include "partition/partitions.h"
 
 #include <memory>

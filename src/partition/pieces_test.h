@@ -1,4 +1,4 @@
-// Tests of what reads and writes a whole partition: pieces in memory, and a node to run on.
+// Helpers for tests that save and load a whole partition: pieces in memory, and a node to run on.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@
 
 namespace distkv::partition::test {
 
-// What is written to it can be read from it.
+// Stores the pieces that are written, and returns them when read.
 class Pieces : public shard::Sink, public shard::Source {
 public:
     world::Task<base::Result<void>> write(base::Bytes piece) override {
@@ -56,7 +56,7 @@ public:
 
     std::deque<base::Bytes> pieces;
     bool endless = false;
-    std::optional<std::size_t> breaks_off_after;  // So many bytes.
+    std::optional<std::size_t> breaks_off_after;  // In bytes.
     std::size_t bytes_read = 0;
 };
 

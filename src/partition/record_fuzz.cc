@@ -1,5 +1,5 @@
-// What comes from an engine or a snapshot: it is refused, or it means what it says again, and goes
-// on as it would have.
+// Any record from an engine or a snapshot is refused, or keeps its meaning and behaviour when it is
+// encoded again.
 #include "partition/record.h"
 
 #include <cstddef>

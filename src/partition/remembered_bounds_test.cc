@@ -102,7 +102,7 @@ TEST(Remembered, DropsWhatItsCoordinatorNeedsNoMore) {
     EXPECT_EQ(told(all, {1, 2, 5}), "other");
 }
 
-// It was evaluated while 6 was known, and applied when 6 had gone.
+// Request 5 is evaluated while 6 is still remembered, and applied after 6 was forgotten.
 TEST(Remembered, ARequestThatWasOvertakenIsNotKeptBelowWhatHasGone) {
     Remembered all;
     all.add({1, 1, 6}, 0, at(1s), "six");
@@ -180,7 +180,7 @@ TEST(Remembered, DisorderIsCorrupt) {
         const auto found = decoded(bytes);
         return found ? "" : found.error().detail;
     };
-    const Bytes life("\0\0\0\0\0\0\0\0\0\0", 10);  // Gone, stamp, answers: nothing of each.
+    const Bytes life("\0\0\0\0\0\0\0\0\0\0", 10);  // All fields are zero.
     EXPECT_EQ(why("\x01\x02\x01\x01" + life + "\x01\x02" + life + Bytes(1, '\0')), "");
     EXPECT_EQ(why("\x01\x02\x01\x02" + life + "\x01\x02" + life + Bytes(1, '\0')),
               "remembered coordinators are not in order");
@@ -192,8 +192,8 @@ TEST(Remembered, DisorderIsCorrupt) {
     EXPECT_TRUE(why("\x02").contains("version 2"));
 }
 
-// Every replica remembers the same: one that applied everything, and one that was restored from the
-// other's bytes again and again. And whatever was applied is found, or not known: never new.
+// Two replicas must remember the same: one applies everything, and the other is restored from its
+// bytes again and again. An applied request must be found or unknown, and never count as new.
 void replicas_agree(std::uint64_t seed) {
     base::Rng rng(seed);
     const RememberedLimits limits{

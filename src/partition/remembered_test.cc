@@ -16,7 +16,7 @@ model::ProposalId request(std::uint64_t sequence, std::uint64_t coordinator = 1)
     return {.coordinator = coordinator, .incarnation = 1, .sequence = sequence};
 }
 
-// What a start, or a receiver of a snapshot, makes of it.
+// Encodes and decodes the answers, as a restart or a snapshot does.
 base::Result<Remembered> stored(const Remembered& all) {
     base::Encoder out;
     all.encode(out);
@@ -28,7 +28,7 @@ TEST(Remembered, WhatComesBehindWhatHasGoneCanStillBeStored) {
     Remembered all;
     all.add(request(55), 0, kNow, "a");
     all.add(request(70), 61, kNow, "b");  // 55 goes.
-    // It was evaluated before 70 was applied, and stands behind it in the log.
+    // Request 50 was evaluated before 70 was applied, and comes after it in the log.
     all.add(request(50), 45, kNow, "late");
     const auto again = stored(all);
     ASSERT_TRUE(again.has_value()) << again.error().detail;
@@ -61,7 +61,7 @@ TEST(Remembered, WhoComesBackAfterBeingForgottenRepeatsNothing) {
     EXPECT_EQ(all.find(request(300))->value(), "again");
 }
 
-// A record stands in one piece of a saved state.
+// A record must fit into one piece of a saved state.
 TEST(Remembered, ManyCoordinatorsTakeNoMoreThanAllMay) {
     Remembered all;
     for (std::uint64_t coordinator = 1; coordinator <= 200; ++coordinator) {

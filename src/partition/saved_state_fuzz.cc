@@ -1,5 +1,5 @@
-// A whole partition from another node: its rows come together again however it was cut, or it is
-// refused however it was cut.
+// Reads arbitrary bytes as a saved partition. However they are split into pieces, they give the
+// same rows or are refused.
 #include "partition/saved_state.h"
 
 #include <algorithm>

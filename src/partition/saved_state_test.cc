@@ -15,7 +15,7 @@ using test::Pieces;
 using world::Task;
 using world::World;
 
-// All that is read from these pieces; an error stands at the end.
+// Reads all rows from these pieces. `outcome` gets the error that ends the reading, if any.
 Task<void> read_all(Pieces& pieces, std::vector<Bytes>& rows, Result<void>& outcome) {
     PieceReader in(pieces);
     for (;;) {

@@ -23,7 +23,7 @@ Log keys_of(std::uint64_t from, std::uint64_t until, int keys) {
     return log;
 }
 
-// A machine with these keys, somewhere else, in pieces.
+// Plays the log on a machine in another store, and saves it to `pieces`.
 Task<void> save_elsewhere(World& world, const Log& log, Pieces& pieces, Record& saved) {
     const auto store = co_await open_store(world, {.directory = "elsewhere"});
     StoreMachine machine(*store, {7});
@@ -51,7 +51,7 @@ TEST(PartitionSnapshot, IsLoadedOverAStateOfTheSameOrOfOtherSlots) {
                 EXPECT_TRUE((co_await machine.load(pieces, saved.mark)).has_value());
                 EXPECT_EQ(machine.now(), saved);
             }
-            // Durable when it has returned.
+            // The load is durable once it has returned.
             const auto store = co_await open_store(world);
             StoreMachine machine(*store, {7});
             EXPECT_EQ((co_await machine.open()).value(), saved.mark);
@@ -107,8 +107,8 @@ TEST(PartitionSnapshot, OfAGroupThatHasDecidedNothingHasARecordAlone) {
     });
 }
 
-// The load is broken off after so many bytes, half of it is made durable by somebody else's flush,
-// and a crash follows; then another snapshot comes, of other slots.
+// A load breaks off after `after_bytes`. Another flush makes part of it durable, and a crash
+// follows. Then a snapshot of other slots is loaded.
 Task<void> break_off_and_load_again(World& world, std::size_t after_bytes) {
     Pieces pieces;
     Record saved;
@@ -149,7 +149,7 @@ TEST(PartitionSnapshot, ALoadThatIsBrokenOffLeavesNothingToTheNext) {
     });
 }
 
-// Without a crash between: what stands in memory must know as much.
+// There is no crash in between, so the machine's memory must also know of the partial rows.
 TEST(PartitionSnapshot, ALoadThatFailsIsFollowedByAnother) {
     on_one_node([](World& world) -> Task<void> {
         Pieces pieces;
@@ -209,8 +209,8 @@ TEST(PartitionSnapshot, ForeignRowsAndAnotherMarkAreRefused) {
     });
 }
 
-// A flush began with the state as it was before the load. It must not vouch for the new one, even
-// though that has come to the same mark.
+// A flush began before the load. It must not mark the loaded state as durable, even though that has
+// the same mark.
 TEST(PartitionSnapshot, AnOldFlushDoesNotVouchForWhatIsLoaded) {
     on_one_node([](World& world) -> Task<void> {
         const Log log = keys_of(0, 100, 50);

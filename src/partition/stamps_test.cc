@@ -1,4 +1,4 @@
-// What sessions in other regions build on: how a leader stamps, and up to when it closes time.
+// Tests how a leader stamps writes and closes time. Sessions in other regions rely on both.
 #include "base/mutant.h"
 #include "partition/leader_test.h"
 
@@ -7,7 +7,7 @@ namespace {
 
 using namespace test;
 
-// Whether the time that is closed while a write is on its way lies before that write.
+// Returns whether the time that is closed while a write is in flight lies before that write.
 bool closes_before_what_is_on_its_way() {
     bool before = false;
     on_a_leader([&](Leader& leader) -> Task<void> {
@@ -35,7 +35,7 @@ TEST(Stamps, NoTimeIsClosedBehindWhatIsOnItsWay) {
     EXPECT_TRUE(closes_before_what_is_on_its_way());
 }
 
-// How far a write is stamped ahead of the clock, whose client has seen something so far ahead.
+// Returns how far ahead of the clock a write is stamped, if its client has seen `seen_ahead`.
 time::Duration stamped_ahead(time::Duration seen_ahead) {
     time::Duration ahead{};
     on_a_leader([&](Leader& leader) -> Task<void> {
@@ -55,7 +55,7 @@ TEST(Stamps, AWriteComesAfterWhatItsClientHasSeen) {
     EXPECT_LT(stamped_ahead(1h), 3s) << "nobody has seen that";
 }
 
-// Whether what a new home writes is stamped above what the former one has promised.
+// Returns whether a new home stamps its writes above what the former home has promised.
 bool stamps_above_the_former_home() {
     bool above = false;
     on_a_leader([&](Leader& leader) -> Task<void> {

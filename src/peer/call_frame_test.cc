@@ -1,4 +1,4 @@
-// The bytes of calls: what was once written must stay readable, whatever is damaged is refused.
+// The encoding of calls: old bytes must stay readable, and damaged bytes must be refused.
 #include "peer/call_frame.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Whatever a peer sends: a call or refused, never a crash; what is read is written the same.
+// Any bytes decode as a call or are refused, without a crash. A call encodes to the same bytes.
 #include <cstddef>
 #include <cstdint>
 

@@ -1,4 +1,4 @@
-// Calls over a network that loses, doubles and delays.
+// Tests calls over a network that loses, duplicates and delays frames.
 #include "peer/calls.h"
 
 #include <algorithm>
@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 constexpr Address kAsker{{1}, {0}};
 constexpr Address kAsked{{2}, {0}};
 
-// Node 2 serves, node 1 runs the script; then all ends.
+// Node 2 serves calls while node 1 runs the script.
 struct Pair {
     using Script = std::function<Task<void>(World&, Calls&)>;
 
@@ -98,7 +98,7 @@ TEST(Calls, WhoeverHearsNothingKnowsNothing) {
         EXPECT_EQ(answer.error().code, Errc::kUnknown);
         EXPECT_GE(world.mono_now() - begun, 700ms);
         EXPECT_EQ(calls.counts().unanswered, 1U);
-        // What is not served, is not waited for.
+        // A call to a service that is not offered fails at once.
         const auto none = co_await calls.ask(kAsked, Service::kDirectory, "a", 1s);
         EXPECT_EQ(none.error().code, Errc::kRetry);
     });
@@ -125,8 +125,8 @@ TEST(Calls, NobodyWaitsForANodeThatFellSilent) {
     });
 }
 
-// Nodes 1 and 2 do not hear each other. What node 1 is told when it asks node 2, and how many
-// questions node 2 has served, if node 3 hears it or not.
+// Nodes 1 and 2 cannot reach each other, so node 1 asks through node 3, which may not reach node 2
+// either. The result has node 1's answer and the number of questions served.
 struct GoneRound {
     std::optional<Result<Bytes>> answer;
     int served = 0;
@@ -180,7 +180,7 @@ TEST(Calls, AQuestionGoesRoundByOneNodeAlone) {
     EXPECT_EQ(gone.served, 0);
 }
 
-// Under every weather. The number of answers that were not the one to their question; and of all.
+// Counts the answers under every weather: those that belong to another question, and all.
 struct Answers {
     int wrong = 0;
     int all = 0;
@@ -213,7 +213,7 @@ TEST(Calls, AnswersAreNeverMixedUp) {
     EXPECT_GT(answers.all, 2000);
 }
 
-// Under every weather: how often something was done a second time.
+// Returns how often a question was served twice, under every weather.
 int served_again() {
     std::map<Bytes, int> served;
     const Calls::Handler serve = [&](Address, Bytes question, time::Budget) -> Task<Result<Bytes>> {

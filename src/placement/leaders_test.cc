@@ -50,7 +50,7 @@ std::vector<Transfer> apply_leaders(Cluster& cluster) {
     return transfers;
 }
 
-// Empty, or which partition is led by a node that does not hold it.
+// Names a partition whose leader has no replica of it. Returns an empty text if there is none.
 std::string leader_faults(const Cluster& cluster) {
     for (const Keyspace& keyspace : cluster.keyspaces) {
         for (const Partition& partition : keyspace.partitions) {
@@ -113,7 +113,7 @@ TEST(Leaders, LeaveDrainingNodesAndThoseThatAreGoneLeadNothing) {
     EXPECT_TRUE(plan_leaders({}).empty());
 }
 
-// Only what a node holds can it lead: 3 has a replica of partition 0 alone.
+// A node can lead only what it holds. Node 3 holds only partition 0.
 TEST(Leaders, NobodyLeadsWhatItDoesNotHold) {
     Cluster cluster = three_nodes(4);
     for (Partition& partition : cluster.keyspaces[0].partitions) {
@@ -141,14 +141,14 @@ TEST(Leaders, AnOverloadedNodeHandsOverItsBusiest) {
     }
     EXPECT_EQ(rates(cluster)[NodeId{2}], 6000U);
     EXPECT_TRUE(plan_leaders(cluster).empty());
-    // The same of rates that do not matter.
+    // The same proportions, but the rates are too low to matter.
     for (Partition& partition : cluster.keyspaces[0].partitions) {
         partition.load = {.requests_per_s = partition.leader == NodeId{2} ? 30U : 10U};
     }
     EXPECT_EQ(apply_leaders(cluster)[0].why, WhyLeads::kBalance);
 }
 
-// One partition is more than any node should answer: it stays, and the others go.
+// One partition alone exceeds a node's share. It stays, and the other leaders move away.
 TEST(Leaders, OthersMakeRoomForAPartitionThatIsTooMuch) {
     Cluster cluster = three_nodes(12);
     apply_leaders(cluster);
@@ -225,8 +225,7 @@ TEST(LeadersProperty, WithRequestsNobodyIsOverloadedThatNeedNotBe) {
         ASSERT_EQ(leader_faults(cluster), "") << seed;
         ASSERT_TRUE(plan_leaders(cluster).empty()) << seed;
         for (const auto& [node, rate] : rates(cluster)) {
-            // A quarter more is no reason to act; a quarter on top, where counts are at their
-            // limits.
+            // The planner tolerates 25% above the mean. Limits on the counts may add another 25%.
             ASSERT_LE(rate, all / cluster.members.size() * 15 / 10) << seed;
         }
     }
@@ -241,7 +240,7 @@ TEST(Hot, IsWhatIsAskedMuchMoreThanOthers) {
     EXPECT_TRUE(hot_partitions(cluster).empty());
     cluster.keyspaces[0].partitions[3].load = {.requests_per_s = 10'000};
     cluster.keyspaces[0].partitions[6].load = {.requests_per_s = 20'000};
-    // Others than 3 are asked 3,285 times in the mean, others than 6 1,857 times.
+    // Without partition 3 the mean rate is 3,285. Without partition 6 it is 1,857.
     const std::vector<HotPartition> one = {{{{1}, {6}}, 20'000}};
     EXPECT_EQ(hot_partitions(cluster), one);
     const std::vector<HotPartition> two = {{{{1}, {6}}, 20'000}, {{{1}, {3}}, 10'000}};

@@ -1,5 +1,5 @@
-// What happens to clusters: members come, drain and go, keyspaces come, go and change. Whatever it
-// was, the next plan repairs it, moves no more than it must, and can be executed step by step.
+// Members join, drain and leave, and keyspaces are created, dropped and changed. After any change,
+// the next plan repairs the cluster, moves no more than it must, and can be executed step by step.
 #include <optional>
 
 #include <gtest/gtest.h>
@@ -23,7 +23,7 @@ Member& some_member(Cluster& cluster, base::Rng& rng) {
     return cluster.members[rng.below(cluster.members.size())];
 }
 
-// One change, of any kind.
+// Makes one random change.
 void change(Cluster& cluster, base::Rng& rng) {
     const std::uint64_t dice = rng.below(100);
     if (dice < 30) {
@@ -72,7 +72,7 @@ Partition& partition_of_move(Cluster& cluster, const Move& move) {
     return *std::ranges::find(partitions, move.partition.partition, &Partition::id);
 }
 
-// Makes the moves one by one; apply() itself refuses those that cannot be made.
+// Makes the moves one by one. apply() itself refuses an impossible move.
 void execute(const std::vector<Move>& moves, Cluster& cluster) {
     for (const Move& move : moves) {
         Partition& partition = partition_of_move(cluster, move);
@@ -114,8 +114,8 @@ TEST(PlannerChanges, AnyChangeIsRepairedAndThenNothingIsLeftToDo) {
 
 struct Movement {
     std::uint64_t moves = 0;
-    std::uint64_t must = 0;    // What the node that comes gets, or the one that goes has had.
-    std::uint64_t astray = 0;  // Between others.
+    std::uint64_t must = 0;    // Moves to the joining node, or from the leaving one.
+    std::uint64_t astray = 0;  // Moves between other nodes.
 
     Movement& operator+=(const Movement& other) {
         moves += other.moves;
@@ -163,8 +163,8 @@ TEST(PlannerChanges, WhoComesGetsItsShareAndNothingElseMoves) {
     }
 }
 
-// (In one case of hundreds, who lacks replicas holds all those that are to be had: then one more
-// moves.)
+// In one case of hundreds, one more replica moves: the node that lacks replicas already holds all
+// partitions that are available.
 TEST(PlannerChanges, WhoGoesLosesWhatItHadAndNothingElseMoves) {
     const Shape shape{.nodes_min = 2, .keyspaces_max = 1};
     Movement all;
@@ -178,8 +178,7 @@ TEST(PlannerChanges, WhoGoesLosesWhatItHadAndNothingElseMoves) {
     EXPECT_LE(all.astray * 1000, all.must);
 }
 
-// Whoever executes a plan makes a few of its moves, in any order but that of each partition's, and
-// asks again: the way there gets no longer by that.
+// An executor makes a few moves of a plan and then plans again. That must add hardly any moves.
 TEST(PlannerChanges, PlanningAnewAfterAFewMovesCostsNothing) {
     std::uint64_t at_once = 0;
     std::uint64_t in_pieces = 0;
@@ -205,8 +204,8 @@ TEST(PlannerChanges, PlanningAnewAfterAFewMovesCostsNothing) {
     EXPECT_LE((in_pieces - at_once) * 100, at_once);
 }
 
-// Where shares are rounded in several keyspaces and in all together, where racks that had no choice
-// get one, a few others move too. How many, of all.
+// A few more replicas move if shares are rounded both per keyspace and overall, or if racks gain a
+// choice. This test bounds the share of such moves.
 TEST(PlannerChanges, RacksWeightsAndManyKeyspacesCostFewMovesMore) {
     struct Case {
         Shape shape;

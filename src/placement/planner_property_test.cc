@@ -1,4 +1,4 @@
-// Clusters at random, hundreds of each kind.
+// Tests the planner on random clusters, hundreds of each kind.
 #include <cstdlib>
 
 #include <gtest/gtest.h>
@@ -11,8 +11,7 @@ namespace {
 constexpr std::uint64_t kCases = 400;
 constexpr std::uint64_t kOne = 1'000'000;
 
-// Whether `count` is next to a share in millionths: at most one away from it, and the whole number
-// itself, if it is one.
+// Returns whether `count` is `share` (in millionths) rounded up or down.
 bool is_next_to(std::uint64_t count, std::uint64_t share) {
     constexpr std::uint64_t kError = kOne / 100;
     return count * kOne + kOne > share - std::min(share, kError) &&
@@ -72,8 +71,8 @@ TEST(PlannerProperty, PlannedIsStable) {
     }
 }
 
-// The most that a node may hold of a keyspace, and so what each rack has room for: at most one
-// replica of each partition, if they are to be kept apart.
+// Returns whether the racks have room to keep replicas apart. A rack is limited by what its nodes
+// may hold, and by one replica of each partition.
 bool racks_have_room(const Cluster& cluster, const Keyspace& keyspace) {
     std::map<std::string, std::uint64_t> room;
     const auto fair = fair_shares(cluster, keyspace);
@@ -140,7 +139,7 @@ TEST(PlannerProperty, NobodyHasMoreThanItsBound) {
     }
 }
 
-// Bytes are evened out by exchanges, so whatever else is true stays true.
+// Bytes are evened out by exchanges, so all other properties still hold.
 TEST(PlannerProperty, BytesChangeNoCounts) {
     std::uint64_t exchanged = 0;
     for (std::uint64_t seed = 0; seed < kCases; ++seed) {

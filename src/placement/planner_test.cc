@@ -41,7 +41,7 @@ std::string placement_text(const Keyspace& keyspace) {
     return text;
 }
 
-// Releases must agree: two of them may lead the directory one after the other.
+// All releases must place alike, because two of them may lead the directory in turn.
 TEST(Planner, GoldenPlacement) {
     const Cluster cluster = planned(6, empty_keyspace(1, 8, 3), 3);
     EXPECT_EQ(placement_text(cluster.keyspaces[0]),
@@ -83,7 +83,7 @@ TEST(Planner, AsManyReplicasAsNodes) {
         EXPECT_FALSE(move.from.has_value());
         EXPECT_EQ(reason_of(move), "too few replicas");
     }
-    // And when there is nowhere to go, a replica that must go just goes.
+    // If no other node can take it, a replica that must leave is simply removed.
     cluster = planned(3, empty_keyspace(1, 1, 3));
     cluster.members[2].state = MemberState::kDraining;
     EXPECT_EQ(texts(plan(cluster)), std::vector<std::string>{"1/0: node 3 goes, node 3 drains"});
@@ -136,8 +136,8 @@ TEST(Planner, TooManyReplicasGo) {
     }
 }
 
-// Partition 0 has one replica that lives, partition 1 two, the others three; node 1 drains, node 9
-// is new, the replicas of partition 4 share a rack.
+// Partition 0 has one living replica, partition 1 has two, and the others have three. Node 1
+// drains, node 9 is new, and the replicas of partition 4 share a rack.
 TEST(Planner, TheMostUrgentComesFirst) {
     Cluster cluster = planned(8, empty_keyspace(1, 16, 3), 4);
     auto& partitions = cluster.keyspaces[0].partitions;
@@ -172,7 +172,7 @@ TEST(Planner, WhoJoinsIsNamed) {
     for (const Move& move : moves) {
         EXPECT_EQ(reason_of(move), "node 4 joined");
     }
-    // A node that has most of its share already is an old one.
+    // A node that already has most of its share does not count as new.
     cluster.members[3].weight = 50;
     apply_plan(cluster);
     cluster.members[3].weight = 60;
@@ -191,7 +191,7 @@ TEST(Planner, ABoundHoldsEvenForTheLastOfARack) {
     EXPECT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[0]), 0U);
     cluster.members[3].state = MemberState::kGone;
     apply_plan(cluster);
-    // Its fair share is 3 * 128 / 7 = 54.9; half as much again, and up: 83.
+    // Its fair share is 3 * 128 / 7 = 54.9. The bound is 1.5 times that, rounded up: 83.
     EXPECT_EQ(counts_of(cluster.keyspaces)[NodeId{7}], 83U);
     EXPECT_EQ(pairs_in_one_rack(cluster, cluster.keyspaces[0]), 128U - 83U);
     cluster.members[3].state = MemberState::kActive;
@@ -222,7 +222,7 @@ std::map<NodeId, std::uint64_t> bytes_of(const Cluster& cluster) {
 TEST(Planner, BytesAreEvenedOutByExchanges) {
     constexpr std::uint64_t kGiB = std::uint64_t{1} << 30U;
     Cluster cluster = planned(6, empty_keyspace(1, 64, 3), 3);
-    // Whatever node 1 has is large.
+    // All partitions on node 1 are large.
     for (Partition& partition : cluster.keyspaces[0].partitions) {
         const bool on_first =
             std::ranges::find(partition.replicas, NodeId{1}) != partition.replicas.end();
@@ -245,7 +245,7 @@ TEST(Planner, BytesAreEvenedOutByExchanges) {
         EXPECT_LE(bytes, all / 6 * 126 / 100) << node.value;
     }
     EXPECT_TRUE(plan(cluster).empty());
-    // A quarter more than others is no reason to move anything, nor is what is small.
+    // An excess of 25% is no reason to move anything. Nor is an imbalance of small sizes.
     for (Partition& partition : cluster.keyspaces[0].partitions) {
         const bool on_first =
             std::ranges::find(partition.replicas, NodeId{1}) != partition.replicas.end();
@@ -254,7 +254,7 @@ TEST(Planner, BytesAreEvenedOutByExchanges) {
     EXPECT_TRUE(plan(cluster).empty());
 }
 
-// Would take minutes if anything were quadratic in the number of partitions.
+// This would take minutes if anything were quadratic in the number of partitions.
 TEST(Planner, ManyPartitionsOnManyNodes) {
     Cluster cluster = planned(100, empty_keyspace(1, 4096, 3), 10);
     EXPECT_TRUE(plan(cluster).empty());

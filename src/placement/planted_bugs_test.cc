@@ -57,7 +57,7 @@ bool draining_nodes_keep_replicas() {
     return false;
 }
 
-// Of many keyspaces of one replica each.
+// Returns whether a new node misses its share of many keyspaces that have one replica each.
 bool leftovers_pile_up() {
     Cluster cluster;
     for (std::uint64_t i = 1; i <= 3; ++i) {

@@ -1,5 +1,5 @@
-// Clusters at random, and what must be true of any that has been planned. The judges count for
-// themselves: they use nothing of what the planner is made of.
+// Random clusters, and the checks that any planned cluster must pass. The checks share no code with
+// the planner.
 #pragma once
 
 #include <algorithm>
@@ -35,7 +35,7 @@ inline Keyspace empty_keyspace(std::uint64_t id, std::uint64_t partitions, std::
     return keyspace;
 }
 
-// A few partitions are far larger than the others, and one in ten says nothing.
+// A few partitions are far larger than the others, and one in ten reports no load.
 inline void load_at_random(Keyspace& keyspace, base::Rng& rng) {
     for (Partition& partition : keyspace.partitions) {
         if (rng.below(10) > 0) {
@@ -107,8 +107,8 @@ inline std::map<NodeId, std::uint64_t> counts_of(const std::vector<Keyspace>& ke
     return counts;
 }
 
-// Of a keyspace, what each node should have by its weight alone, in millionths: a node that would
-// get more than one replica of each partition gets just that, and the others share the rest.
+// Returns each node's share of a keyspace by weight alone, in millionths. A share is capped at one
+// replica of each partition, and the other nodes divide the rest.
 inline std::map<NodeId, std::uint64_t> fair_shares(const Cluster& cluster,
                                                    const Keyspace& keyspace) {
     constexpr std::uint64_t kOne = 1'000'000;
@@ -138,8 +138,8 @@ inline std::map<NodeId, std::uint64_t> fair_shares(const Cluster& cluster,
     return shares;
 }
 
-// Empty, or what is wrong: no two replicas on one node, all of them on active nodes, as many as
-// there should be.
+// Checks that each partition has the right number of replicas, on distinct and active nodes.
+// Returns what is wrong, or an empty text.
 inline std::string faults(const Cluster& cluster) {
     std::set<NodeId> active;
     for (const Member* member : active_members(cluster)) {
@@ -163,7 +163,7 @@ inline std::string faults(const Cluster& cluster) {
     return "";
 }
 
-// Of all partitions, the pairs of replicas that share a rack.
+// Counts the pairs of replicas that share a rack, over all partitions.
 inline std::uint64_t pairs_in_one_rack(const Cluster& cluster, const Keyspace& keyspace) {
     std::map<NodeId, std::string> rack_of;
     for (const Member& member : cluster.members) {
@@ -179,7 +179,7 @@ inline std::uint64_t pairs_in_one_rack(const Cluster& cluster, const Keyspace& k
     return pairs;
 }
 
-// The same cluster, told in another order.
+// Returns the same cluster with its lists in another order.
 inline Cluster shuffled(Cluster cluster, base::Rng& rng) {
     const auto shuffle = [&](auto& list) {
         for (std::size_t i = list.size(); i > 1; --i) {

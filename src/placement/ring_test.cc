@@ -17,7 +17,7 @@ std::vector<std::uint64_t> order_from(const Ring& ring, const std::vector<Ring::
     return order;
 }
 
-// How many of 4096 points of the ring ask each node first.
+// Returns for each node how many of 4096 points of the ring reach it first.
 std::vector<std::uint64_t> firsts(const std::vector<Ring::Node>& nodes) {
     const Ring ring(nodes);
     std::vector<std::uint64_t> count(nodes.size());
@@ -38,7 +38,7 @@ std::vector<Ring::Node> ordinary(std::uint64_t nodes) {
     return list;
 }
 
-// If one of these changes, every placement does: it must not.
+// Never change these expectations: every placement would change with them.
 TEST(Ring, GoldenHashes) {
     EXPECT_EQ(mix(0), 0xe220a8397b1dcdafU);  // The first number of splitmix64 from 0.
     EXPECT_EQ(mix(1), 0x910a2dec89025cc1U);
@@ -90,7 +90,7 @@ TEST(Ring, WhoWeighsMoreIsAskedMore) {
     EXPECT_NEAR(static_cast<double>(count[3]), 4096.0 / 2, 4096.0 / 12);
 }
 
-// A node and a keyspace of the same number are nothing to each other.
+// A keyspace must not prefer the node that has the same number.
 TEST(Ring, PartitionsPreferNoNode) {
     for (std::uint64_t keyspace = 1; keyspace <= 10; ++keyspace) {
         const Ring ring(ordinary(10));

@@ -10,7 +10,7 @@
 namespace distkv::placement {
 namespace {
 
-// Shares in thousandths of a replica, so that a table can be read.
+// Converts shares to thousandths of a replica, to keep the tables readable.
 std::vector<std::int64_t> thousandths(const std::vector<Share>& shares) {
     std::vector<std::int64_t> list;
     for (const Share share : shares) {
@@ -48,7 +48,7 @@ TEST(Share, DividesWithinLimits) {
     EXPECT_EQ(divide(6 * one, {{.weight = 1, .low = 5 * one, .high = 9 * one},
                                {.weight = 2, .high = 9 * one}}),
               (std::vector<Share>{5 * one, one}));
-    // What nobody may have is left over.
+    // What exceeds all limits is left over.
     EXPECT_EQ(divide(6 * one, {{.weight = 1, .high = one}, {.weight = 2, .high = 3 * one}}),
               (std::vector<Share>{one, 3 * one}));
     EXPECT_TRUE(divide(0, {}).empty());
@@ -70,7 +70,7 @@ TEST(Share, RacksAreLimitedAndNodesMoreSo) {
     // Rack 0 should have 150 of 200, and has 100: one replica of each partition.
     EXPECT_EQ(thousandths(shares_of(question_of({0, 0, 0, 1, 2}, 2))),
               (Shares{33333, 33333, 33333, 50000, 50000}));
-    // Rack 1 would have to hold 100, and must not hold more than half as much again as 60.
+    // Rack 1 would have to hold 100, but may hold only 1.5 times 60.
     EXPECT_EQ(thousandths(shares_of(question_of({0, 0, 1, 2, 2}, 3))),
               (Shares{52500, 52500, 90000, 52500, 52500}));
     // Two racks for three replicas: one to two in each.
@@ -99,7 +99,8 @@ TEST(Share, AddsUp) {
     }
 }
 
-// 2 is reached with the thing that 2 to 3 needs; the longer way, by 1, is not looked for.
+// The shortest path to 2 moves thing 12, which the step from 2 to 3 also needs. The search does not
+// try the longer path through 1.
 TEST(Path, IsTheShortestThatMovesNothingTwice) {
     const std::vector<Step> steps = {{0, 1, 10}, {0, 2, 12}, {1, 2, 11}, {2, 3, 12}, {2, 4, 13}};
     const auto path_to = [&](std::uint32_t goal) {

@@ -47,7 +47,7 @@ void Chaos::judge_leader(ReplicaId id, const Core& core) {
     if (is_new) {
         for (std::uint64_t index = core.log().first_index(); index <= agreed_.size(); ++index) {
             const Position at = agreed_[index - 1];
-            // A leader of an earlier term may come late, and will never commit anything.
+            // The leader of an earlier term may be elected late. It will never commit anything.
             if (agreed_in_[index - 1] < core.term() && !core.log().holds(at)) {
                 violated("leader completeness: replica " + to_string(id) + " leads in term " +
                          std::to_string(core.term()) + " without entry " + std::to_string(index));
@@ -55,7 +55,7 @@ void Chaos::judge_leader(ReplicaId id, const Core& core) {
             }
         }
     }
-    // It may have read as high as its ceiling; nobody after it may stamp there.
+    // A leader may have read up to its ceiling, so later leaders must stamp above it.
     time::Hlc& used = ceiling_used_[core.term()];
     used = std::max(used, core.ceiling());
     floors_[core.term()] = core.stamp_floor();
@@ -70,7 +70,7 @@ void Chaos::judge_leader(ReplicaId id, const Core& core) {
     }
 }
 
-// State-machine safety, and: what is committed is durable in a quorum.
+// Checks state-machine safety, and that a committed entry is durable on a quorum.
 void Chaos::judge_commit(ReplicaId id, const Core& core) {
     while (agreed_.size() < core.commit()) {
         const std::uint64_t index = agreed_.size() + 1;
@@ -99,7 +99,8 @@ void Chaos::judge_commit(ReplicaId id, const Core& core) {
             const auto found = replicas_.find(member);
             return found != replicas_.end() && found->second.disk.holds(at);
         });
-        // (A follower may hear of a commit under a membership that it does not have yet.)
+        // Only leaders are checked: a follower may hear of a commit under a membership that it
+        // lacks.
         if (core.role() == Role::kLeader && !durable) {
             violated("replica " + to_string(id) + " commits entry " + std::to_string(at.index) +
                      ", which is not durable in a quorum");
@@ -131,7 +132,7 @@ void Chaos::judge_read(ReplicaId id, const ReadReady& read) {
     reads_.erase(found);
 }
 
-// A change has made a damaged replica necessary for every decision: only an operator can help.
+// Returns whether every quorum now needs a damaged replica. Then only an operator can help.
 bool Chaos::lost_its_quorum() const {
     const auto newest = std::ranges::max_element(
         replicas_, {}, [](const auto& replica) { return replica.second.core->membership_index(); });
@@ -171,7 +172,7 @@ std::optional<std::string> Chaos::what_is_missing() {
 
 namespace {
 
-// More, or others, when somebody looks for trouble: DISTKV_CHAOS_SEEDS=100000.
+// Reads a number from the environment, such as DISTKV_CHAOS_SEEDS=100000 for a longer search.
 std::uint64_t asked_for(const char* name, std::uint64_t otherwise) {
     const char* wanted = std::getenv(name);
     return wanted == nullptr ? otherwise : std::strtoull(wanted, nullptr, 10);
@@ -212,8 +213,8 @@ std::optional<std::string> first_violation(std::uint64_t seeds) {
     return std::nullopt;
 }
 
-// raft_read_id_reused is seen once in thousands of seeds; a story shows it
-// (read_rounds_over_terms).
+// Only one seed in thousands catches raft_read_id_reused. The story read_rounds_over_terms catches
+// it instead.
 class ChaosMutants : public testing::TestWithParam<const char*> {};
 
 TEST_P(ChaosMutants, IsCaught) {

@@ -1,4 +1,4 @@
-// What clients, members and misfortune do to the group; see chaos_test.h.
+// The requests, membership changes and faults that hit the group. See chaos_test.h.
 #include <algorithm>
 
 #include "raft/chaos_test.h"
@@ -108,14 +108,14 @@ void Chaos::flush(ReplicaId id) {
 }
 
 void Chaos::trouble() {
-    // Half of the time it meets a leader: that is where most is to be lost.
+    // Hit a leader half of the time, because a leader has most to lose.
     const ReplicaId id = rng_.below(2) == 0 ? any_up() : a_leader().value_or(any_up());
     const std::uint64_t all = 3 * weather_.crashes + 4 * weather_.cuts + weather_.flushes +
                               weather_.forgets + weather_.stalls + weather_.campaigns;
     std::uint64_t what = all == 0 ? 0 : rng_.below(all);
     const auto is = [&what](std::uint64_t weight) {
         const bool chosen = what < weight;
-        what -= weight;  // Wraps around once it is chosen, and then chooses nothing more.
+        what -= weight;  // Wraps around after the choice, so no later kind is chosen.
         return chosen;
     };
     if (is(weather_.crashes)) {

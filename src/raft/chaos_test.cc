@@ -31,7 +31,7 @@ bool ChaosDisk::holds(Position at) const {
         return true;  // Part of a state that was committed.
     }
     if (at.index <= owed) {
-        return true;  // As good as held: who owes votes for nobody.
+        return true;  // Counts as held: a replica that lost entries does not vote.
     }
     return at.index <= last() && entries[at.index - base.at.index - 1].term == at.term;
 }
@@ -127,8 +127,8 @@ void Chaos::restart(ReplicaId id) {
     replica.core.emplace(options, std::move(start), now(replica), base::Rng(rng_.next()));
 }
 
-// Some of what is not yet applied. Never at a second replica before the first is whole again: what
-// a majority has lost is lost.
+// Damages some entries that are not yet applied. It waits until all other replicas are whole,
+// because nothing can restore what a majority has lost.
 void Chaos::damage(ReplicaId id) {
     ChaosDisk& disk = replicas_.at(id).disk;
     const Membership& members = replicas_.at(id).applied_membership;
@@ -246,7 +246,7 @@ void Chaos::obey(ReplicaId id, Effects effects) {
     }
 }
 
-// What a leader has applied is sent as a whole, and arrives or does not.
+// Sends the leader's applied state in one message, which may be lost.
 void Chaos::take_snapshot_from(ReplicaId leader, ReplicaId to) {
     ChaosReplica& from = replicas_.at(leader);
     const std::optional<std::uint64_t> term = from.core->log().term_at(from.applied);
@@ -373,7 +373,7 @@ void Chaos::happen() {
     }
 }
 
-// Nothing goes wrong any more; a group must recover from whatever state it is in.
+// Ends all faults. The group must recover from any state.
 void Chaos::calm() {
     calm_ = true;
     cut_.clear();

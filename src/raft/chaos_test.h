@@ -1,9 +1,9 @@
-// A group whose network and disks do whatever is allowed, step by step and at random: messages
-// arrive in any order, twice or never; answers of the storage arrive late, out of order, or are
-// refusals; replicas crash at any moment and keep any prefix of what was not yet durable;
-// members come and go. After every step the whole group is judged, from above.
+// Runs a group in random steps, with every fault that its network and disks may have. Messages
+// arrive in any order, twice or never. Storage answers late or out of order, or refuses. Replicas
+// crash at any moment and keep any prefix of their pending writes. Members come and go. The whole
+// group is checked after every step.
 //
-// No time passes but in small steps, and each replica's clock runs at its own rate.
+// Time passes only in small steps, and each replica's clock runs at its own rate.
 #pragma once
 
 #include <deque>
@@ -21,11 +21,11 @@ namespace distkv::raft {
 // What a replica's disk holds, and the writes that are under way.
 struct ChaosDisk {
     HardState hard_state;
-    SnapshotMeta base;           // What the state machine had when it was last flushed.
-    std::vector<Entry> entries;  // Behind base.at.
+    SnapshotMeta base;           // The state as of the last flush.
+    std::vector<Entry> entries;  // The entries after base.at.
     std::deque<Persist> under_way;
-    std::optional<Start::Damage> damage;  // Told at every start, until it is written over.
-    std::uint64_t owed = 0;               // Destroyed, perhaps acknowledged, not back yet.
+    std::optional<Start::Damage> damage;  // Reported at each start until it is overwritten.
+    std::uint64_t owed = 0;               // Entries up to here were lost and are not back yet.
 
     void write(const Persist& persist);
     [[nodiscard]] std::uint64_t last() const { return base.at.index + entries.size(); }
@@ -34,7 +34,7 @@ struct ChaosDisk {
 
 struct ChaosReplica {
     ChaosDisk disk;
-    std::optional<Core> core;  // None: it is down.
+    std::optional<Core> core;  // nullopt while the replica is down.
     bool stalls = false;       // The disk does nothing, for now.
     std::uint64_t applied = 0;
     Membership applied_membership;
@@ -51,12 +51,12 @@ struct ChaosPlan {
     std::size_t steps = 5000;
 };
 
-// How a seed's world behaves. Every seed draws its own: bugs hide where some faults are frequent
-// and others absent, and an average world never gets there.
+// The fault rates of one seed. Each seed draws its own, because some bugs show only when certain
+// faults are frequent and others are absent.
 struct ChaosWeather {
     explicit ChaosWeather(base::Rng& rng);
 
-    std::uint64_t time_step_us;     // At most, at a time.
+    std::uint64_t time_step_us;     // The longest step of time.
     std::uint64_t burst;            // Messages that arrive in one step, at most.
     std::uint64_t reach;            // How far a message may overtake.
     std::uint64_t one_lost_of;      // 0: none.
@@ -66,9 +66,9 @@ struct ChaosWeather {
     std::uint64_t clients_of_1000;  // Shares of steps.
     std::uint64_t members_of_1000;
     std::uint64_t trouble_of_1000;
-    std::uint64_t one_promise_crashes_of;  // Its replica, at once; 0: none.
+    std::uint64_t one_promise_crashes_of;  // A replica crashes right after a promise; 0: none.
     std::uint64_t one_new_leader_cut_of;   // 0: none.
-    std::uint64_t one_damaged_of;          // Starts; 0: none.
+    std::uint64_t one_damaged_of;          // A restart finds damage; 0: none.
     std::uint64_t crashes, cuts, flushes, forgets, stalls,
         campaigns;  // Weights of the kinds of trouble.
 };
@@ -77,7 +77,7 @@ class Chaos {
 public:
     explicit Chaos(const ChaosPlan& plan);
 
-    // What was violated first, with the step; nothing when all went well.
+    // Returns the first violation and its step, or nullopt if there is none.
     std::optional<std::string> run();
 
     [[nodiscard]] std::uint64_t committed() const { return agreed_.size(); }
@@ -143,8 +143,8 @@ private:
         std::uint64_t at_least = 0;
     };
     std::map<std::uint64_t, Wanted> reads_;
-    std::vector<Position> agreed_;          // Committed, from index 1;
-    std::vector<std::uint64_t> agreed_in_;  // and in which term they were.
+    std::vector<Position> agreed_;          // The committed entries, from index 1.
+    std::vector<std::uint64_t> agreed_in_;  // The term in which each was committed.
     std::uint64_t known_commit_ = 0;
     std::map<std::uint64_t, ReplicaId> leaders_;       // By term.
     std::map<std::uint64_t, time::Hlc> ceiling_used_;  // By term.

@@ -1,6 +1,6 @@
-// A replica that peers tell whatever decodes, in any order, while its owner does this and that: it
-// must not stop. Input: messages, one behind the other, with a byte before each: how far time moves
-// on (5 bits, of 16 ms), and what the owner does first (3 bits, see Act).
+// A replica receives any decodable messages in any order, while its owner acts at random. It must
+// not crash. The input is a series of messages. A byte before each says how far time advances (5
+// bits, in units of 16 ms) and what the owner does first (3 bits, see Act).
 #include "raft/core.h"
 
 #include <algorithm>
@@ -48,8 +48,8 @@ enum class Act : std::uint8_t {
     kTransfer,
     kCut,
     kSleep,     // Or wake.
-    kDisk,      // Stalls; if it does, answers all or refuses all.
-    kSnapshot,  // Of what the message calls `at` is offered.
+    kDisk,      // Stalls the disk, or ends a stall by answering or refusing all writes.
+    kSnapshot,  // Offers a snapshot at the message's `at`.
 };
 
 // A replica with its disk, which answers at once unless it stalls.

@@ -1,4 +1,4 @@
-// The door of the core: what strangers, limits and the storage may do there.
+// Tests a core's inputs: messages of strangers, limits, and the answers of storage.
 #include "raft/core.h"
 
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ Start fresh(std::uint64_t voters = 3) {
     return {.membership = voters_up_to(voters)};
 }
 
-// ---- Strangers, and members that are out of their mind ------------------------------------------
+// ---- Strangers, and members that send nonsense --------------------------------------------------
 
 TEST(CoreDoor, WhatIsForOthersOrFromNobodyIsIgnored) {
     OneReplica one(fresh());
@@ -43,7 +43,7 @@ TEST(CoreDoor, AnswersOfStrangersChangeNothing) {
     one.step(m);
     EXPECT_EQ(one.core().commit(), 1U);
     m = message_to_one(MessageKind::kAppendAnswer, kTwo, 1);
-    m.at.index = 3;  // Beyond what there is.
+    m.at.index = 3;  // Beyond the end of the log.
     one.step(m);
     EXPECT_EQ(one.core().commit(), 1U);
     m.at.index = 2;
@@ -74,7 +74,7 @@ TEST(CoreDoor, AnEntryGrowsOnlyUntilSomebodyHasSeenIt) {
 }
 
 TEST(CoreDoor, TheLargestTermIsFollowedAndASmallerOneRefused) {
-    constexpr std::uint64_t kLargest = (std::uint64_t{1} << 62) - 1;  // That the wire lets through.
+    constexpr std::uint64_t kLargest = (std::uint64_t{1} << 62) - 1;  // The largest that decodes.
     OneReplica one(fresh());
     one.step(message_to_one(MessageKind::kHeartbeat, kTwo, kLargest));
     EXPECT_EQ(one.core().term(), kLargest);
@@ -85,7 +85,7 @@ TEST(CoreDoor, TheLargestTermIsFollowedAndASmallerOneRefused) {
     EXPECT_EQ(one.said(MessageKind::kVoteAnswer)->term, kLargest);
 }
 
-// Its terms ascend, so it decodes; but they begin below the term of what was cut.
+// The message's terms ascend, so it decodes. But they start below the term of the cut.
 TEST(CoreDoor, AnAppendThatContradictsTheCutIsIgnored) {
     OneReplica one({.hard_state = {.term = 3, .vote = kNobody, .commit = 5},
                     .cut = {5, 3},
@@ -101,7 +101,7 @@ TEST(CoreDoor, AnAppendThatContradictsTheCutIsIgnored) {
     EXPECT_EQ(one.core().log().last(), (Position{6, 3}));
 }
 
-// Two leaders of one term cannot be; a replica that meets them must not stop for it.
+// A term cannot have two leaders. A replica that still meets two must not crash.
 TEST(CoreDoor, WhatIsReplacedIsNotVerifiedAnyMore) {
     OneReplica one(fresh());
     Message m = message_to_one(MessageKind::kAppend, kTwo, 3);
@@ -131,7 +131,7 @@ TEST(CoreDoor, ASnapshotThatContradictsWhatWasVerifiedTakesItBack) {
     EXPECT_EQ(one.core().commit(), 2U);
 }
 
-// Else a campaign could begin below the last term of its own log.
+// Otherwise a replica could campaign in a term below the last one of its own log.
 TEST(CoreDoor, ASnapshotWaitsForTheTermThatItIsOf) {
     OneReplica one(fresh());
     const OfferSnapshot offer{
@@ -187,8 +187,8 @@ TEST(CoreDoor, NobodyConfirmsARoundOrACeilingThatWasNotAskedFor) {
 
 // ---- Membership ---------------------------------------------------------------------------------
 
-// What the log was cut to, a restart finds in the state: its membership is in effect there, and so
-// it must be here, or the next change would start from the one before.
+// After a restart, the membership at the cut is in effect. So it must be in effect without a
+// restart too, or the next change would start from the previous membership.
 TEST(CoreDoor, AMembershipThatWasCutIsInEffect) {
     OneReplica one(fresh());
     one.lead();
@@ -339,7 +339,7 @@ TEST(CoreStorage, AnAcknowledgementWaitsForTheAnswerThatFits) {
     EXPECT_EQ(one.sent.size(), sent);
 }
 
-// A leader that tells late what is committed must not make those wait who read here.
+// A read at a follower must not wait for the leader's next message with the commit index.
 TEST(CoreStorage, AReadAtAFollowerTellsWhatIsCommitted) {
     OneReplica one(fresh());
     one.step(append_of(1, {normal(1, 1), normal(2, 1)}));
@@ -349,7 +349,7 @@ TEST(CoreStorage, AReadAtAFollowerTellsWhatIsCommitted) {
     Message answer = message_to_one(MessageKind::kReadIndexAnswer, kTwo, 1);
     answer.context = one.said(MessageKind::kReadIndex)->context;
     answer.at.index = 2;
-    answer.commit = 3;  // More than is verified here.
+    answer.commit = 3;  // More than this follower has verified.
     one.step(answer);
     EXPECT_EQ(one.core().commit(), 2U);
     EXPECT_EQ(one.applied.size(), 2U);
@@ -366,7 +366,7 @@ TEST(CoreStorage, WhatWasReplacedMeanwhileDoesNotBecomeDurable) {
     EXPECT_EQ(one.persists[1].entries, (std::vector{normal(2, 2)}));
     one.step(answer_to(one.persists[0]));
     EXPECT_EQ(one.core().durable_last(), 1U);
-    EXPECT_EQ(one.said(MessageKind::kAppendAnswer), nullptr);  // The one of term 1 is forgotten.
+    EXPECT_EQ(one.said(MessageKind::kAppendAnswer), nullptr);  // That of term 1 was dropped.
     one.step(answer_to(one.persists[1]));
     EXPECT_EQ(one.core().durable_last(), 2U);
     ASSERT_NE(one.said(MessageKind::kAppendAnswer), nullptr);
@@ -388,7 +388,7 @@ TEST(CoreStorage, WhatIsRefusedIsAskedForAgain) {
     one.step(more);
     EXPECT_EQ(one.core().log().last_index(), 2U);  // Nothing more is taken in.
     EXPECT_EQ(one.persists.size(), 2U);
-    one.step(answer_to(first[1]));  // Of what never happened.
+    one.step(answer_to(first[1]));  // A late answer to a refused write.
     EXPECT_EQ(one.core().durable_last(), 0U);
 
     one.pass(50ms);

@@ -1,5 +1,5 @@
-// One core whose owner does what a test says: for what is easier to state at one replica's door
-// than in a group under chaos.
+// One core that a test drives directly. Some rules are easier to state for one replica than for a
+// group under chaos.
 #pragma once
 
 #include <vector>
@@ -25,10 +25,10 @@ public:
     void step(Input input);
     void pass(time::Duration time) { now_ += time; }
     void disk_waits(bool waits) { disk_waits_ = waits; }
-    // Elected by replica 2, and with its no-op committed.
+    // Makes it the leader with replica 2's vote, and commits its no-op.
     void lead();
 
-    // The newest message of this kind that went out.
+    // Returns the last message of this kind that it sent.
     [[nodiscard]] const Message* said(MessageKind kind) const;
 
     std::vector<Message> sent{};

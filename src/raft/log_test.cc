@@ -28,7 +28,7 @@ Entry change(std::uint64_t index, std::uint64_t term, std::uint64_t voters) {
     return {index, term, EntryKind::kMembership, Body(voters_up_to(voters).encode())};
 }
 
-// Behind {10, 2}: terms 2 2 4 4 4 7 at 11 to 16.
+// The cut is at {10, 2}. The entries 11 to 16 have the terms 2 2 4 4 4 7.
 Log sample() {
     Log log({10, 2}, voters_up_to(1));
     for (const std::uint64_t term : {2, 2, 4, 4, 4, 7}) {
@@ -82,7 +82,7 @@ TEST(Log, WhereTwoLogsMayStillAgree) {
         {{16, 7}, {16, 7}}, {{16, 9}, {16, 7}}, {{16, 6}, {15, 4}}, {{16, 4}, {15, 4}},
         {{16, 3}, {12, 2}}, {{14, 4}, {14, 4}}, {{14, 9}, {14, 4}}, {{14, 3}, {12, 2}},
         {{11, 2}, {11, 2}}, {{99, 9}, {16, 7}}, {{99, 5}, {15, 4}}, {{UINT64_MAX, 2}, {12, 2}},
-        {{16, 1}, {10, 2}},  // The cut is committed: there they agree, whatever the term.
+        {{16, 1}, {10, 2}},  // Logs agree at the cut, which is committed.
         {{16, 0}, {10, 2}}, {{10, 2}, {10, 2}}, {{10, 1}, {10, 2}}, {{3, 1}, {10, 2}},
         {{0, 0}, {10, 2}},
     };
@@ -166,7 +166,7 @@ TEST(Log, ShrinkLetsGoOfTheOldestAndKeepsTheirTerms) {
     }
     log.shrink(5, 500);
     EXPECT_EQ(log.bytes_in_memory(), 500U);
-    log.shrink(2, 100);  // As far as it may, not as far as it should.
+    log.shrink(2, 100);  // It may drop entries only up to 2, so it stays above 100.
     EXPECT_EQ(log.bytes_in_memory(), 300U);
     EXPECT_FALSE(log.is_in_memory(2));
     EXPECT_TRUE(log.is_in_memory(3));
@@ -222,7 +222,7 @@ TEST(Log, MembershipsFollowWhatIsAppendedTruncatedAndCut) {
     EXPECT_EQ(at(99), std::pair(12UL, 2UL));
     EXPECT_EQ(log.change_above(12), Term());
     log.cut_to(13);
-    EXPECT_EQ(at(99), std::pair(13UL, 2UL));  // From then on it counts as of the cut.
+    EXPECT_EQ(at(99), std::pair(13UL, 2UL));  // It now dates from the cut.
     EXPECT_EQ(log.change_above(0), Term());
 }
 
@@ -242,13 +242,13 @@ TEST(Log, ResetForgetsEverything) {
 
 // ---- Beside a model -----------------------------------------------------------------------------
 
-// The same with a map of all entries, and no cleverness.
+// The same log as a plain map of all entries.
 struct Model {
     Position cut;
     std::uint64_t at_cut = 1;  // Voters.
     std::map<std::uint64_t, Entry> entries;
     std::map<std::uint64_t, std::uint64_t> voters;
-    std::uint64_t memory_from = 1;  // What is below may have been let go of.
+    std::uint64_t memory_from = 1;  // Entries below it may be gone from memory.
 
     [[nodiscard]] Position last() const {
         return entries.empty() ? cut : entries.rbegin()->second.position();
@@ -322,7 +322,7 @@ struct Model {
     }
 };
 
-// One random act on both.
+// Applies one random operation to both.
 void act(base::Rng& rng, Log& log, Model& model) {
     const Position last = model.last();
     const std::uint64_t somewhere = model.cut.index + rng.below(last.index - model.cut.index + 1);

@@ -1,4 +1,4 @@
-// apply(Change, Membership): what follows, what is refused, and that neighbours agree.
+// Tests apply(Change, Membership): its results, its refusals, and that successive quorums overlap.
 #include <algorithm>
 #include <functional>
 
@@ -156,8 +156,8 @@ std::vector<bool> quorums_of(const Membership& membership) {
     return quorums;
 }
 
-// Every quorum of the one meets every quorum of the other: the complement of none is a quorum of
-// the other one.
+// Returns whether every quorum of `a` overlaps every quorum of `b`. That is so if no complement of
+// a quorum of `a` is a quorum of `b`.
 bool meet(const Membership& a, const Membership& b) {
     const std::vector<bool> of_a = quorums_of(a);
     const std::vector<bool> of_b = quorums_of(b);
@@ -196,7 +196,7 @@ Change random_change(base::Rng& rng, const Membership& now) {
 
 TEST(MembershipChange, QuorumsOfNeighboursMeet) {
     EXPECT_TRUE(meet(of({1, 2, 3}), of({1, 2, 3, 4})));
-    EXPECT_FALSE(meet(of({1, 2, 3}), of({1, 4, 5})));  // The judge can tell.
+    EXPECT_FALSE(meet(of({1, 2, 3}), of({1, 4, 5})));  // The check can fail.
     base::Rng rng(3);
     std::size_t joint = 0;
     std::size_t changed = 0;

@@ -93,8 +93,8 @@ TEST(Membership, ACommitReachesSoManyRegions) {
         {1, {1, 1, 1, 2, 3}, {}, {9, 9, 9, 4, 2}, 9},
         {2, {1, 1, 1, 2, 3}, {}, {9, 9, 9, 4, 2}, 4},
         {3, {1, 1, 1, 2, 3}, {}, {9, 9, 9, 4, 2}, 2},
-        {4, {1, 1, 1, 2, 3}, {}, {9, 9, 9, 4, 2}, 2},  // There are but three.
-        {UINT64_MAX, {1, 1, 1}, {}, {9, 9, 7}, 9},     // There is but one.
+        {4, {1, 1, 1, 2, 3}, {}, {9, 9, 9, 4, 2}, 2},  // There are only three.
+        {UINT64_MAX, {1, 1, 1}, {}, {9, 9, 7}, 9},     // There is only one.
         {2, {1, 1, 2}, {}, {9, 3, 8}, 8},              // The majority spans two already.
         {2, {1, 2, 2}, {}, {9, 1, 1}, 1},              // Regions alone commit nothing.
         {2, {1, 2, 3}, {}, {9, 9, 9}, 9},
@@ -113,7 +113,7 @@ TEST(Membership, ACommitReachesSoManyRegions) {
     }
 }
 
-// A number is reached if those who have come so far are a quorum, and the next number is not.
+// reached() returns the highest number that a quorum has reached.
 TEST(Membership, ReachedAgreesWithQuorum) {
     base::Rng rng(1);
     for (int round = 0; round < 5000; ++round) {

@@ -1,5 +1,5 @@
-// Whatever a peer sends or the disk returns: decoded or refused, never a crash; what is decoded
-// encodes to itself.
+// Any bytes from a peer or a disk are decoded or refused, without a crash. What is decoded encodes
+// to the same bytes.
 #include "raft/message.h"
 
 #include <cstddef>

@@ -211,7 +211,7 @@ TEST(RaftMessage, MalformedOnesAreCorruptAndSayWhy) {
         {"\x01\x05\x01\x02\x03\x04\x01\x03\x03\x01\x02"sv, "version 2"},
         {"\x01\x05\x01\x02\x03\x04\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01\x03\x01\x00"sv,
          "the input ends early"},
-        // Parts that say nothing would be lost on the next write.
+        // A part at its default is refused, because encoding would drop it.
         {"\x01\x0c\x01\x02\x03\x01\x00\x00"sv, "has a part that is at its default"},
         {"\x01\x0c\x01\x02\x03\x02\x00"sv, "has a part that is at its default"},
         {"\x01\x0c\x01\x02\x03\x10\x00"sv, "has a part that is at its default"},

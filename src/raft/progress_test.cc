@@ -31,13 +31,13 @@ TEST(Progress, AnAcknowledgementFreesAllUpToIt) {
     EXPECT_EQ(progress.sent_before(kStart), std::nullopt);
     EXPECT_EQ(progress.sent_before(kStart + 1ms), 3U);
     EXPECT_EQ(progress.sent_before(kStart + 1h), 9U);
-    progress.acked(2);  // Not even the first as a whole.
+    progress.acked(2);  // Covers only part of the first message.
     EXPECT_EQ(progress.inflight(), 3U);
     progress.acked(5);
     EXPECT_EQ(progress.inflight(), 1U);
     EXPECT_EQ(progress.inflight_bytes(), 3U);
     EXPECT_EQ(progress.sent_before(kStart + 2ms), std::nullopt);
-    progress.acked(4);  // Late, and of nothing that is still under way.
+    progress.acked(4);  // A late acknowledgement frees nothing.
     EXPECT_EQ(progress.inflight(), 1U);
     progress.acked(100);
     EXPECT_EQ(progress.inflight(), 0U);

@@ -86,7 +86,7 @@ TEST(QuorumRead, EachReplicaSaysWhatIsDurable) {
     EXPECT_TRUE(damaged.repairing);
 }
 
-// The same voters, decided anew, are another membership: others may have decided in between.
+// A new membership counts even if it has the same voters: others may have decided in between.
 TEST(QuorumRead, IsVoidOnceAnyMembershipHasTakenEffect) {
     OneReplica one({.membership = voters_up_to(3)});
     one.lead();

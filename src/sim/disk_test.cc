@@ -1,5 +1,5 @@
-// The simulated disk against its contract: what was promised durable survives every crash, and
-// everything else is at risk, visibly.
+// Tests the simulated disk against its contract. Durable data survives every crash, and other data
+// really is lost sometimes.
 #include "sim/disk.h"
 
 #include <functional>
@@ -20,8 +20,8 @@ using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
-// Runs `program` on the one node of a planet, crashing it after `crash_after` and starting it
-// again; the program learns which start it is.
+// Runs `program` on one node, crashes it after `crash_after` and restarts it. The program is told
+// which start it is.
 using Program = std::function<Task<void>(World& world, int start)>;
 
 void with_crash(std::uint64_t seed, time::Duration crash_after, const Program& program,
@@ -46,7 +46,7 @@ Task<void> for_ever(World& world) {
 
 TEST(Disk, SyncedBytesUnderSyncedNamesSurviveEveryCrash) {
     for (std::uint64_t seed = 0; seed < 200; ++seed) {
-        // What was promised, and what had been asked for, when the power failed.
+        // The bytes that were durable, and those that were written, when the power failed.
         std::string promised;
         std::string written;
         with_crash(
@@ -178,7 +178,7 @@ TEST(Disk, AFailedSyncStaysFailed) {
     planet.run();
 }
 
-// Does what was written under a sync that failed come back after a crash?
+// Returns whether data whose sync failed is there after a crash.
 bool survives_a_failed_sync(std::uint64_t seed) {
     bool survived = false;
     Stage* stage = nullptr;
@@ -321,7 +321,7 @@ TEST(Disk, AFullDiskRefusesWritesAndServesReads) {
     planet.run();
 }
 
-// Each begins when the one before it is durable; after one that failed none is written.
+// Each write begins when the previous one is durable. Nothing is written after a failed one.
 TEST(Disk, SyncedWritesFollowEachOther) {
     Planet* whole = nullptr;
     const auto put = [](world::File& file, std::uint64_t offset, std::string data,

@@ -1,4 +1,4 @@
-// The planet as its programs see it: nodes, reactors, restarts, and that a seed decides everything.
+// Tests the planet as its programs see it: nodes, reactors, restarts and determinism.
 #include "sim/planet.h"
 
 #include <map>
@@ -139,7 +139,7 @@ TEST(Planet, TheHealingLeavesNobodyDownWhoWasJustStopping) {
         options.weather->trouble_every = 2s;
         Planet planet(options, [&](World& world) -> Task<void> {
             co_await until_asked_to_stop(world);
-            co_await world.sleep_for(3s);  // Says goodbye.
+            co_await world.sleep_for(3s);  // Takes its time to stop.
         });
         planet.run();
         for (const auto& node : planet.nodes()) {

@@ -1,4 +1,4 @@
-// Connections on the planet: what every world promises, and what faults do to them.
+// Tests simulated connections: the promises of every world, and the effects of faults.
 #include "sim/streams.h"
 
 #include <array>
@@ -104,7 +104,7 @@ TEST(StreamBugs, ALostOrderIsNoticed) {
 
 // ---- faults
 
-// Node 1 listens, node 2 calls. What each does then is for the test to say.
+// Node 1 listens and node 2 connects. The test supplies what each does then.
 class TwoNodes {
 public:
     using Part = std::function<Task<void>(World& world, Stream& stream)>;
@@ -136,12 +136,12 @@ Task<void> nothing(World& world, Stream& /*stream*/) {
     co_await world.yield();
 }
 
-// Reads until the end, or a break.
+// Reads until the stream ends or breaks.
 struct Reading {
     Bytes bytes;
     bool ended = false;
     std::optional<base::Error> error;
-    std::optional<TrueTime> last_at;  // Of bytes.
+    std::optional<TrueTime> last_at;  // When the last bytes came.
     std::optional<TrueTime> over_at;
 
     Task<void> read(Stream& stream, const Stage& stage) {
@@ -197,7 +197,7 @@ TEST(SimStreams, ACutDelaysBytesUntilItHeals) {
             co_await world.sleep_for(2s);
             EXPECT_TRUE(co_await stream.write("through"));
             EXPECT_TRUE(co_await stream.finish());
-            EXPECT_EQ((co_await stream.read(1)).error().code, Errc::kUnknown);  // Never in time.
+            EXPECT_EQ((co_await stream.read(1)).error().code, Errc::kUnknown);  // It times out.
         });
     where = &two.planet;
     EventQueue& events = two.planet.stage().events;
@@ -327,7 +327,7 @@ TEST(SimStreams, ANodeThatStartsAgainListensAgain) {
     EXPECT_EQ(answers, (std::vector<std::string>{"1", "2"}));
 }
 
-// It has no part in the call: neither hears nor answers it, and forgets nothing that it never knew.
+// The node restarts while the call is in flight. The new life must neither see nor answer it.
 TEST(SimStreams, ACallToAnEarlierLifeIsNotTakenByTheNext) {
     int accepted = 0;
     int failed = 0;
@@ -373,7 +373,7 @@ TEST(SimStreams, APauseDelays) {
     EXPECT_GE(reading.last_at.value_or(TrueTime()), TrueTime(8s));
 }
 
-// How long 20 messages take in this weather.
+// Returns how long 20 messages take in this weather.
 time::Duration time_of_talk(const Weather& weather, std::uint64_t divisor = 1) {
     std::optional<TrueTime> over_at;
     Planet* where = nullptr;

@@ -30,7 +30,7 @@ struct Outcome {
     FaultCounts faults{};
 };
 
-// Each connection says its numbers, one a line; a reader that misses one has found a bug.
+// Each connection sends ascending numbers, one per line. A missing number is a bug.
 Task<void> check_lines(Stream& stream, std::uint64_t& gaps, std::uint64_t& broken) {
     Bytes line;
     std::uint64_t expected = 0;

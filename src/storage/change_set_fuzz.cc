@@ -1,4 +1,4 @@
-// What comes from a log or a peer: it is refused, or it means what it says again.
+// Any change set from a log or a peer is refused, or keeps its meaning when it is encoded again.
 #include "storage/change_set.h"
 
 #include <cstddef>
@@ -18,7 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
             CHECK(key.has_value());
         }
     }
-    // And a row of a store: a name, split from a value by its first half.
+    // Also read the input as a row: the first half is its name, and the rest is its value.
     storage::Inspection inspection;
     inspection.row(bytes.substr(0, size / 2), bytes.substr(size / 2));
     return 0;

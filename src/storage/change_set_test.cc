@@ -44,7 +44,7 @@ TEST(ChangeSet, GoldenBytes) {
     ASSERT_TRUE(decoded.has_value()) << decoded.error().detail;
     EXPECT_EQ(*decoded, example());
     EXPECT_FALSE(decode_change_set(golden, {2}).has_value()) << "keys of another space";
-    // Version 2 does not say whose keys they are.
+    // Version 2 omits the space of the keys.
     Bytes shorter = golden;
     shorter[0] = 2;
     shorter.erase(2 + 6 + 16 + 13, 1);
@@ -71,12 +71,12 @@ TEST(ChangeSet, EveryTruncationIsRefusedAndEveryFlipSurvived) {
     }
 }
 
-// A plain SET over a plain register is one row; the summary comes with whatever is more.
+// A plain SET over a plain register writes one row. Anything more also writes the summary.
 TEST(ChangeSet, APlainStringIsOneRow) {
     EXPECT_EQ(to_batch({{example().keys[0]}}).changes().size(), 1U);
     Batch present;
     add_present_to(present, example().keys[0]);
-    EXPECT_EQ(present.changes().size(), 2U);  // And its predecessor goes.
+    EXPECT_EQ(present.changes().size(), 2U);  // It also removes the previous version.
     EXPECT_EQ(to_batch({{example().keys[1]}}).changes().size(), 2U);
 }
 

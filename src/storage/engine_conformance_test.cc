@@ -51,7 +51,7 @@ Entries inside(const Range& range, const Entries& entries) {
 
 namespace {
 
-// One life of a store. Destroyed with everything in it when the node is killed.
+// One life of a store. Killing the node destroys it with all that it holds.
 class Life {
 public:
     Life(World& world, Stores& stores, Ledger& ledger)
@@ -124,7 +124,7 @@ private:
 
     // ---- opening
 
-    // Without a flush before it, so this is a small crash, too.
+    // Reopens without a flush, so it also acts as a small crash.
     Task<void> reopen() {
         walk_.reset();
         held_.clear();
@@ -178,7 +178,7 @@ private:
             }
             count("stalled");
             co_await world_.sleep_for(1ms);
-            // A stall that does not pass in simulated time waits for threads in real time.
+            // A stall that outlasts simulated time depends on real threads. A flush waits for them.
             if (tries == kTriesMax / 2) {
                 static_cast<void>(co_await engine_->flush());
             }
@@ -342,7 +342,7 @@ private:
         }
     }
 
-    // Moves on by one key, however often that would block.
+    // Advances by one key, and prefetches as often as that would block.
     Task<Cursor::Place> advance(Engine& engine, std::unique_ptr<Cursor>& cursor, Range rest,
                                 const Snapshot* at, bool seek) {
         Result<Cursor::Place> place = seek ? cursor->seek(rest.from) : cursor->next();
@@ -397,7 +397,7 @@ private:
         count("compared");
     }
 
-    // A cursor that is moved now and then, while the store changes under it.
+    // Advances a long-lived cursor, while the store changes under it.
     Task<void> walk_on() {
         if (!walk_) {
             Walk walk{
@@ -441,9 +441,9 @@ private:
     Stores& stores_;
     Ledger& ledger_;
     Rng rng_;
-    std::unique_ptr<Engine> engine_;  // Goes after what looks at it.
+    std::unique_ptr<Engine> engine_;  // Destroyed after its snapshots and cursors.
     Entries entries_;
-    std::map<std::uint64_t, std::uint64_t> sequences_;  // To the index of the batch.
+    std::map<std::uint64_t, std::uint64_t> sequences_;  // The batch index of each sequence.
     std::vector<Held> held_;
     std::optional<Walk> walk_;
     int copies_ = 0;

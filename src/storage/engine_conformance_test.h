@@ -1,11 +1,12 @@
-// What every engine must do, tried at random against a model that is a sorted map: used by the
-// tests of each implementation.
+// The conformance suite that every engine must pass. It compares random operations with a model,
+// which is a sorted map.
 //
-// A run is a series of lives. Each opens the store (some do so several times: each counts), finds
-// the mark (applied_mark.h) and holds all that is there against exactly the batches up to it; then
-// it goes on with random operations, until it ends or is killed. Batches are functions of (seed,
-// index, life), so that a judge in another process knows them, and so that a batch that was lost is
-// never applied again unchanged.
+// A run is a series of lives. Each life opens the store and finds the mark (applied_mark.h). The
+// store must hold exactly the batches up to that mark. The life then runs random operations until
+// it ends or is killed. Each reopening counts as a new life.
+//
+// A batch is a function of (seed, index, life). So a judge in another process can compute it, and a
+// lost batch is never applied again unchanged.
 #pragma once
 
 #include <cstddef>
@@ -22,7 +23,7 @@
 
 namespace distkv::storage::conformance {
 
-// One implementation.
+// Opens the stores of one engine implementation.
 class Stores {
 public:
     Stores() = default;
@@ -30,51 +31,51 @@ public:
     Stores(const Stores&) = delete;
     Stores& operator=(const Stores&) = delete;
 
-    // What is there under that name, or a new one.
+    // Opens the store with that name, or creates it.
     virtual world::Task<base::Result<std::unique_ptr<Engine>>> open(world::World& world,
                                                                     std::string name) = 0;
-    // What checkpoint() is told so that open() finds it under that name.
+    // Returns the directory to give to checkpoint(), so that open() finds it under that name.
     [[nodiscard]] virtual std::string directory(const std::string& name) const = 0;
 };
 
 using Entries = std::map<base::Bytes, base::Bytes>;
 
-// Amid the keys, so that range deletes hit it too.
+// The mark's key lies amid the others, so that range deletes hit it too.
 inline const base::Bytes kMark = "m";
 
 base::Bytes random_key(base::Rng& rng);
-Range random_range_of_key(base::Rng& rng);  // Of what an engine may know to be one key or element.
+Range random_range_of_key(base::Rng& rng);  // Within the rows of one key or element.
 
 void apply_to(Entries& entries, const Batch& batch);
 
-// The truth about one store. It outlives crashes.
+// The expected state of one store. It outlives crashes.
 struct Ledger {
     std::uint64_t seed = 0;
     std::size_t large_values_every = 0;  // One batch in so many has a value of 16 MiB; 0: none.
-    bool faults = false;                 // The disk may fail: so may a flush.
-    bool undisturbed = false;            // What is flushed is what the engine flushes by itself.
+    bool faults = false;                 // The disk may fail, and so may a flush.
+    bool undisturbed = false;            // Only the engine itself flushes.
 
     std::uint64_t life = 0;            // Counts how often the store was opened.
     std::vector<std::uint64_t> lives;  // In which life batch i + 1 was made.
     std::uint64_t floor = 0;           // Up to here batches were acknowledged as durable.
     std::vector<std::string> problems;
-    std::map<std::string, std::uint64_t> done;  // How often what happened.
+    std::map<std::string, std::uint64_t> done;  // How often each operation happened.
 
-    // Called before a batch is applied, and when the floor rises: for a judge elsewhere.
+    // Reports to a judge in another process. Called before each batch, and when the floor rises.
     std::function<void(const Ledger&)> tell = [](const Ledger&) {};
     // Called after the last step of a life, while the engine is still open.
     std::function<void()> after_last_step = [] {};
 
-    // Batch `index`, from 1 on, without its mark.
+    // Returns batch `index`, counted from 1, without its mark.
     [[nodiscard]] Batch batch(std::uint64_t index) const;
     [[nodiscard]] Entries entries_after(std::uint64_t index) const;
     void problem(std::string what);
 };
 
-// One life of `steps` operations.
+// Runs one life of `steps` operations.
 world::Task<void> live(world::World& world, Stores& stores, Ledger& ledger, std::size_t steps);
 
-// A life that is only looked at.
+// Opens and checks the store, without further operations.
 world::Task<void> look(world::World& world, Stores& stores, Ledger& ledger);
 
 }  // namespace distkv::storage::conformance

@@ -1,4 +1,4 @@
-// The truth about a store under test: which batches there were, and what they come to.
+// The expected state of a store under test: its batches, and the entries that result from them.
 #include <utility>
 
 #include "base/limits.h"
@@ -13,7 +13,7 @@ using base::Rng;
 
 namespace {
 
-// Few enough keys to be overwritten and removed often, of bytes that sort badly when signed.
+// There are few keys, so they are often overwritten and removed. Some bytes missort if signed.
 Bytes random_bytes(Rng& rng) {
     static constexpr char kBytes[] = {'\0', '\1', 'a', 'm', 'z', '\x7f', '\x80', '\xff'};
     Bytes bytes;
@@ -25,7 +25,7 @@ Bytes random_bytes(Rng& rng) {
 
 }  // namespace
 
-// Some name a key, which engines may know about (storage/version_key.h); most are just bytes.
+// Most keys are plain bytes. Some follow storage/version_key.h, which engines may know about.
 Bytes random_key(Rng& rng) {
     return rng.chance(600'000) ? random_bytes(rng) : random_range_of_key(rng).from;
 }

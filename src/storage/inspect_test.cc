@@ -10,7 +10,7 @@
 namespace distkv::storage {
 namespace {
 
-// The rows of a plan, and the store's own records.
+// Returns the rows of a plan, and the store's own records.
 std::map<base::Bytes, base::Bytes> rows(std::uint64_t seed) {
     const versions::Plan plan = versions::make_plan(seed, 200);
     std::map<model::KeyName, crdt::KeyState> states;

@@ -58,7 +58,7 @@ TEST(MemoryTier, WritesUpdateWhatIsThereAndBringNothingIn) {
     EXPECT_EQ(tier.counts().misses, 1U);
 }
 
-// Anything else that there is of a key may change what people see of its value.
+// Any other cell of a key may change the value that clients see.
 TEST(MemoryTier, KnowsAValueThatIsAllThereIs) {
     MemoryTier tier(1 << 20);
     Writing writing(tier);
@@ -92,7 +92,7 @@ TEST(MemoryTier, ElementsComeOneByOneAndGoWithTheirKey) {
     writing.set(name(1), state, Tag::kMapField, "f", "1");
     tier.keep(name(1), want, state);
     EXPECT_FALSE(tier.find(name(1), other).has_value());
-    writing.set(name(1), state, Tag::kMapField, "g", "2");  // Not here: not brought in.
+    writing.set(name(1), state, Tag::kMapField, "g", "2");  // A write does not cache it.
     EXPECT_FALSE(tier.find(name(1), other).has_value());
     writing.set(name(1), state, Tag::kMapField, "f", "3");
     const auto found = tier.find(name(1), want);
@@ -121,11 +121,11 @@ TEST(MemoryTier, ForgetsSlotsWithAllThatIsInThem) {
     tier.forget(model::SlotRange{{100}, {200}});
     EXPECT_FALSE(tier.find(in).has_value());
     EXPECT_TRUE(tier.find(beside, want).has_value());
-    writing.set(in, state, Tag::kMapField, "f", "2");  // Brings nothing in.
+    writing.set(in, state, Tag::kMapField, "f", "2");  // Caches nothing.
     EXPECT_FALSE(tier.find(in).has_value());
     tier.keep(in, {}, state);
     EXPECT_TRUE(tier.find(in).has_value());
-    EXPECT_FALSE(tier.find(in, want).has_value());  // Its element is an old one.
+    EXPECT_FALSE(tier.find(in, want).has_value());  // Its element is outdated.
     tier.keep(in, want, state);
     EXPECT_EQ(tier.find(in, want)->group(Tag::kMapField, "f").front().cell.value, "2");
 }
@@ -139,7 +139,7 @@ TEST(MemoryTier, WhereNothingWasAddedTheCoreIsAllThatADeletionNeeds) {
     tier.keep(name(1), {}, state);
     EXPECT_TRUE(tier.find(name(1), {.amounts = true}).has_value());
     EXPECT_FALSE(tier.find(name(1), {.whole = true}).has_value());
-    writing.set(name(1), state, Tag::kMapField, "f", "1");  // To a field something may be added.
+    writing.set(name(1), state, Tag::kMapField, "f", "1");  // A field may be incremented.
     EXPECT_FALSE(tier.find(name(1), {.amounts = true}).has_value());
 }
 

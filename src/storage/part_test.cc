@@ -14,7 +14,7 @@ const model::KeyName kName{{1}, {0}, Bytes("k\0", 2)};
 const Bytes kKey = key_prefix(kName);
 const Bytes kElement = element_prefix(kName, Tag::kMember, Bytes("\0\0e\0", 4));
 
-// Files keep filters of parts, so none of this may change.
+// Files store filters over parts, so these expectations must never change.
 TEST(Part, IsTheCoreOfAKeyOrOneOfItsElements) {
     EXPECT_EQ(part_of(kKey), kKey);
     EXPECT_EQ(part_of(summary_key(kName)), kKey);

@@ -24,8 +24,8 @@ using crdt::Writer;
 constexpr model::Origin kHome{{1}, 1};
 const model::KeyName kName{{1}, {7}, "k"};
 
-// One key, written by one region: as it is with all of its history, as it is trimmed, and the rows
-// that the trimmed one leaves in an engine.
+// One key that one region writes. It keeps the key's full history, its trimmed state, and the rows
+// that the trimmed state leaves in an engine.
 class Key {
 public:
     void write(const Effects& effects) {
@@ -44,7 +44,7 @@ public:
         }
     }
 
-    // Removes what has been superseded at that stamp or before.
+    // Removes the rows that were superseded at or before that stamp.
     void forget(time::Hlc until) {
         while (!superseded_.empty() && superseded_.front().first <= until) {
             with_past_.erase(superseded_.front().second);
@@ -52,7 +52,7 @@ public:
         }
     }
 
-    // What the rows with the past come to as of that stamp, as VersionWalk reads them.
+    // Returns the state as of that stamp, read from all kept rows as VersionWalk reads them.
     [[nodiscard]] KeyState as_of(time::Hlc stamp) const {
         KeyState state;
         for (const auto& [name, value] : with_past_) {
@@ -66,14 +66,14 @@ public:
     }
     [[nodiscard]] bool has_a_past() const { return with_past_ != rows_; }
 
-    // A command on the key as it is trimmed.
+    // Runs a command on the trimmed key.
     template <class Command>
     void run(time::Hlc now, const Command& command) {
         const Writer by = writer(now);
         write(command(trimmed_, by)->effects);
     }
 
-    // A writer whose next command stands behind everything.
+    // Returns a writer that has seen everything, and stamps above it.
     Writer writer(time::Hlc now) {
         last_ = {last_.word + 1};
         seen_.raise({last_, kHome});
@@ -84,7 +84,7 @@ public:
     [[nodiscard]] const KeyState& trimmed() const { return trimmed_; }
     [[nodiscard]] std::size_t rows() const { return rows_.size(); }
 
-    // What the rows come to.
+    // Returns the state that the rows hold.
     [[nodiscard]] KeyState stored() const {
         KeyState state;
         for (const auto& [name, value] : rows_) {
@@ -172,8 +172,8 @@ TEST(Trim, SaysTheSameAndKeepsOneRowACell) {
     }
 }
 
-// Whatever has gone meanwhile, every moment that is kept shows what was there then; and in the end
-// nothing is left but the present.
+// Every moment that is still kept shows the state of that time, whatever was removed. In the end
+// only the present is left.
 TEST(Trim, KeepsThePastUntilItIsForgotten) {
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
         base::Rng rng(seed);
@@ -215,7 +215,7 @@ TEST(Trim, LeavesNothingOfWhatWasRemoved) {
         EXPECT_EQ(key.rows(), 1U);
     }
     key.run(kNow, setting({.expires_ms = (kNow.micros() / 1000) + 10}));
-    EXPECT_EQ(key.rows(), 3U);  // The value, its expiry, and that there is more than the value.
+    EXPECT_EQ(key.rows(), 3U);  // The value, its expiry and the summary.
     key.run(kNow, setting({}));
     EXPECT_EQ(key.rows(), 1U);
     key.run(kNow, crdt::key_remove);
@@ -229,7 +229,7 @@ TEST(Trim, LeavesNothingOfWhatWasRemoved) {
     EXPECT_TRUE(key.trimmed().empty());
 }
 
-// What has elements is left to collect.h: they are not all here.
+// Keys with elements are left to collect.h, because not all elements are loaded here.
 TEST(Trim, TouchesNoOtherElements) {
     Key key;
     for (const Bytes member : {"a", "b"}) {

@@ -72,7 +72,7 @@ Bytes encoded(const VersionKey& key) {
     return version_key(key.name, key.field, key.dot);
 }
 
-// Keys, then cells in the order of their fields, then versions, newest first.
+// Rows sort by key, then by field, then by version with the newest first.
 bool stands_before(const VersionKey& a, const VersionKey& b) {
     if (a.name != b.name) {
         return a.name < b.name;

@@ -102,7 +102,7 @@ private:
         }
     }
 
-    // Asks until nothing is missing. `ask` says what is.
+    // Calls `ask`, and prefetches the range that it reports missing, until nothing is missing.
     Task<void> until_there(std::function<Result<Range>()> ask) {
         for (int tries = 0; tries < kTriesMax && well(); ++tries) {
             const Result<Range> missing = ask();
@@ -122,7 +122,8 @@ private:
         problem("it would block for ever");
     }
 
-    // Page by page, from one that begins there to the end. `read` says where it goes on.
+    // through() reads page by page, from `first` to the end. `read` says where the next page
+    // starts.
     struct Turn {
         std::optional<Bytes> next;
         Range missing;
@@ -227,7 +228,7 @@ private:
         count(dropped.empty() ? "applied" : "applied, something dropped");
     }
 
-    // With the mark of the next arrival.
+    // Writes the batch with the mark of the next arrival.
     Task<bool> write(Batch batch) {
         for (int tries = 0; tries < kTriesMax; ++tries) {
             const auto done =
@@ -299,7 +300,7 @@ private:
         made->batch.put(threshold_key(kShard), encode_threshold(pass_limit_));
         const auto done = engine_->apply(made->batch);
         if (!done) {
-            co_return;  // A stall: the same step again, later.
+            co_return;  // The engine stalls. This step is repeated later.
         }
         ledger_.done["versions collected"] += made->versions_removed;
         pass_ = std::move(made->next);
@@ -308,7 +309,7 @@ private:
 
     // ---- reading
 
-    // Readable, and not always a moment that ever was.
+    // Returns a vector that is readable, but may not be a state that ever existed.
     VersionVector random_moment() {
         if (!holds_.empty() && rng_.chance(300'000) && held_at_.covers(threshold_->collected())) {
             return held_at_;

@@ -1,8 +1,8 @@
-// The versioned store against a model, on any engine. A plan, made from a seed, is what three
-// regions wrote without always having seen each other, in an order in which it may arrive at a
-// fourth place: the log of the store under test. The store applies a prefix of it, is asked
-// everything it can be asked, collects, and crashes; then it must say which prefix it holds, and
-// goes on from there, as a replica does from its log.
+// Tests the versioned store against a model, on any engine. A seed makes a plan: the concurrent
+// writes of three regions, in an order in which a fourth place may receive them. The plan is the
+// log of the store under test. The store applies a prefix of it, answers all kinds of reads,
+// collects garbage and crashes. It must then know which prefix it holds, and continue from there as
+// a replica does.
 #pragma once
 
 #include <cstdint>
@@ -26,12 +26,13 @@ struct Arrival {
 struct Plan {
     std::vector<Arrival> arrivals;
 
-    // After so many arrivals: what was seen, and up to where nobody will write without having seen
-    // it.
+    // These return the vectors after `count` arrivals: what was seen, and what all later writes
+    // have seen.
     [[nodiscard]] model::VersionVector seen_after(std::size_t count) const;
     [[nodiscard]] model::VersionVector settled_after(std::size_t count) const;
 
-    // A key after so many arrivals, of those that the vector covers (null: all).
+    // Returns a key's state from those of the first `count` arrivals that `as_of` covers (null:
+    // all).
     [[nodiscard]] crdt::KeyState key_after(std::size_t count, const model::KeyName& name,
                                            const model::VersionVector* as_of) const;
     [[nodiscard]] std::vector<model::KeyName> names() const;
@@ -39,24 +40,24 @@ struct Plan {
 
 Plan make_plan(std::uint64_t seed, std::size_t arrivals);
 
-// What shows of a key; nothing: no such key.
+// Returns the visible content of a key. It is empty if the key does not exist.
 base::Bytes content_of(const crdt::KeyState& state);
-// What was added to its elements and shows: what deleting the key takes away.
+// Returns the visible amounts of a key's elements. Deleting the key removes them.
 std::vector<std::pair<crdt::Field, crdt::Amount>> amounts_of(const crdt::KeyState& state);
 
-// As it was written; what it knows of others may have been added to.
+// Returns whether the row is the written effect. It may have learnt more about other writes.
 bool is_version_of(const crdt::Effect& row, const crdt::Effect& effect);
 
 struct Ledger {
     std::uint64_t seed = 0;
     Plan plan;
     std::uint64_t lives = 0;
-    std::size_t floor = 0;  // So many arrivals were acknowledged as durable.
+    std::size_t floor = 0;  // The number of arrivals acknowledged as durable.
     std::vector<std::string> problems;
     std::map<std::string, std::uint64_t> done;
 };
 
-// One life of so many steps.
+// Runs one life of `steps` operations.
 world::Task<void> live(world::World& world, conformance::Stores& stores, Ledger& ledger,
                        std::size_t steps);
 

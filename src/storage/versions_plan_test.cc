@@ -1,4 +1,4 @@
-// What three regions wrote, and in which order it arrives.
+// Makes the plan: the writes of three regions, and the order in which they arrive.
 #include <array>
 #include <set>
 #include <utility>
@@ -23,7 +23,7 @@ using model::VersionVector;
 
 namespace {
 
-// Few, so that they are written often; of bytes that are hard to escape and to order.
+// There are few keys, so each is written often. Their bytes are hard to escape and to order.
 const Bytes kStrings[] = {"", Bytes(1, '\0'), Bytes("\0\xff", 2), "a", Bytes("a\0", 2), "\xff\xff"};
 
 KeyName random_name(Rng& rng) {
@@ -36,7 +36,7 @@ struct Region {
     VersionVector seen;
     std::map<KeyName, KeyState> keys;
     std::vector<Arrival> log;
-    std::array<std::size_t, 4> taken{};  // By every region, and by the store under test.
+    std::array<std::size_t, 4> taken{};  // How much each region and the store have taken.
 
     void take(const Arrival& arrival) {
         for (const crdt::Effect& effect : arrival.effects) {
@@ -139,7 +139,7 @@ Plan make_plan(std::uint64_t seed, std::size_t arrivals) {
             write(from, rng);
             continue;
         }
-        // A few of what it wrote arrive somewhere.
+        // Deliver a few of its writes.
         for (auto left = rng.below(6); left > 0 && from.taken[to] < from.log.size(); --left) {
             const Arrival& next = from.log[from.taken[to]++];
             if (to == 3) {

@@ -1,4 +1,4 @@
-// What the shared log ought to hold: groups in plain maps, changed record by record.
+// A model of the shared log: groups in plain maps, changed record by record.
 #pragma once
 
 #include <map>
@@ -59,7 +59,7 @@ public:
     std::map<GroupId, ModelGroup> groups;
 };
 
-// Where a group of the log is not what it should be; nothing when it is.
+// Returns how a group in the log differs from the model, or nullopt if it does not.
 world::Task<std::optional<std::string>> difference(Log& log, GroupId id, const Model& model);
 
 }  // namespace distkv::storage_log::test

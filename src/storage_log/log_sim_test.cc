@@ -1,5 +1,5 @@
-// The log on a simulated disk that fails in every way it can, against a model: after each crash
-// what was acknowledged is there, byte for byte, and what was refused is not.
+// Tests the log against a model, on a simulated disk with all its faults. After each crash, the
+// acknowledged records are there byte for byte, and the refused ones are not.
 #include <algorithm>
 #include <deque>
 #include <memory>
@@ -33,7 +33,7 @@ struct Faults {
     std::uint32_t read_error_ppm = 0;
     bool full = false;
     bool flips = false;
-    bool in_a_write = false;  // Crashes come in the middle of one.
+    bool in_a_write = false;  // Crashes come in the middle of a write.
 };
 
 struct Sums {
@@ -51,7 +51,7 @@ struct Sums {
     std::uint64_t unacknowledged_kept = 0;
 };
 
-// One node with a log, its load, its troubles, and what its log ought to hold.
+// One node with a log, its load, its faults, and the model of its log.
 class Rig {
 public:
     explicit Rig(std::uint64_t seed) : rng_(seed) {
@@ -162,7 +162,7 @@ private:
         });
     }
 
-    // Damage at rest: what stands on the disk has been covered.
+    // Flips a bit only while the log is idle, when a later block vouches for all records on disk.
     void flip_when_idle() {
         if (log_ != nullptr && log_->idle() && node().disk().flip_bit()) {
             flipped_ = true;
@@ -178,7 +178,7 @@ private:
         ++sums_.restarts;
         auto opened = co_await Log::open(world, options_);
         if (!opened) {
-            co_return;  // The disk fails just now; trouble starts the node again.
+            co_return;  // The disk is failing. A later fault restarts the node.
         }
         Log& log = **opened;
         sums_.tails_cut += log.recovery().tail_bytes_cut > 0 ? 1 : 0;
@@ -205,7 +205,7 @@ private:
         ended.wake_all();
     }
 
-    // Some number of the writes that nobody heard about may be there, in order.
+    // Any prefix of the unacknowledged writes may have survived.
     Task<void> settle_after_restart(Log& log) {
         const bool damaged = !log.recovery().damage.empty();
         sums_.damaged += damaged ? 1 : 0;
@@ -249,7 +249,7 @@ private:
         co_return std::nullopt;
     }
 
-    // As a replica would do with what its peers have.
+    // Repairs the groups, as a replica would from its peers.
     Task<void> repair(Log& log) {
         sums_.unnamed += log.recovery().anyone_may_have_lost() ? 1 : 0;
         for (std::uint64_t id = 1; id <= kGroups; ++id) {
@@ -312,7 +312,7 @@ private:
         const auto found = hoped_.groups.find(group);
         const ModelGroup now = found == hoped_.groups.end() ? ModelGroup() : found->second;
         const std::uint64_t term = 1 + rng_.below(50);
-        switch (rng_.below(group.value == 1 ? 40 : 16)) {  // Group 1 seldom cuts: a laggard.
+        switch (rng_.below(group.value == 1 ? 40 : 16)) {  // Group 1 lags, and seldom cuts.
             case 0:
                 return truncate(group, now.cut.index + 1 + rng_.below(1 + now.entries.size()));
             case 1:
@@ -373,7 +373,7 @@ private:
         }
     }
 
-    // However busy, and however slow its slowest group, it gives space back.
+    // Checks that the log frees space, however busy it is and however far a group lags.
     void check_size(const Log& log) {
         const std::uint64_t block = options_.batch_bytes + 8 * (body_bytes_max_ + 200);
         const std::uint64_t allowed =
@@ -421,8 +421,8 @@ private:
     bool flipped_ = false;
 
     Model sure_;                   // All that was acknowledged.
-    Model hoped_;                  // And all that was handed in.
-    std::deque<Pending> pending_;  // Handed in; nobody has heard.
+    Model hoped_;                  // That, plus all that was submitted.
+    std::deque<Pending> pending_;  // Submitted, but not yet answered.
     std::uint64_t submitted_ = 0;
     std::optional<std::string> failure_;
     Sums sums_;
@@ -464,7 +464,7 @@ TEST(LogSim, HoldsWhatItAcknowledgedThroughEveryFault) {
               << sums.damaged << " (unnamed " << sums.unnamed << ", repaired groups "
               << sums.repaired << "), segments freed " << sums.freed << ", reused " << sums.reused
               << ", copied " << sums.copied << '\n';
-    // The swarm has seen everything that it is there for.
+    // The swarm must have exercised every kind of event.
     EXPECT_GT(sums.acknowledged, 2000 * kSeeds);
     EXPECT_GT(sums.restarts, 10 * kSeeds);
     EXPECT_GT(sums.refused, kSeeds);

@@ -22,10 +22,10 @@ using world::World;
 constexpr std::uint64_t kWriters = 8;
 constexpr std::uint64_t kEntriesBeforeTheKill = 200;  // Of one group, in each life.
 
-// What the child tells, in memory that outlives it.
+// The child's reports, in shared memory that outlives it.
 struct Told {
     std::atomic<std::uint64_t> acknowledged[kWriters];
-    std::uint64_t enough = 0;  // Of the first group; the child then writes a byte to `pipe`.
+    std::uint64_t enough = 0;  // When the first group is here, the child writes a byte to `pipe`.
     int pipe[2] = {-1, -1};
 };
 
@@ -46,7 +46,7 @@ Task<void> run_log(Log& log) {
     static_cast<void>(co_await log.run());
 }
 
-// From where the group stands, until somebody kills us.
+// Appends to the group's log until the process is killed.
 Task<void> write_on(Log& log, GroupId group, Told& told) {
     const GroupLog* const known = log.find(group);
     bool says_when = group.value == 0;
@@ -83,7 +83,7 @@ void write_until_killed(const std::string& directory, Told& told) {
     });
 }
 
-// All that was acknowledged, and of what was not, nothing but what was written.
+// Expects all acknowledged entries. Any further entry must be one that was written.
 void expect_all(const std::string& directory, const Told& told) {
     run_node(directory, [&told](World& world) -> Task<void> {
         auto log = co_await Log::open(world, {.segment_bytes = 40'000});

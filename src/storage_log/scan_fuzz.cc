@@ -1,4 +1,5 @@
-// A segment that somebody else wrote: no crash, and what is read back encodes to what was there.
+// Scans arbitrary bytes as a segment. Nothing may crash, and what is read encodes to the same
+// bytes.
 #include "storage_log/scan.h"
 
 #include <cstddef>

@@ -164,7 +164,7 @@ TEST(Scan, EveryShorterLogIsAPrefixWithoutDamage) {
     }
 }
 
-// The bytes of the last block that holds records are covered by the empty one behind it.
+// The empty block at the end vouches for the last block with records.
 TEST(Scan, EveryFlippedBitBelowTheLastBlockIsReportedWithWhatItDestroyed) {
     const Written log = three_blocks();
     const std::size_t covered = log.blocks[0][2].offset;
@@ -228,8 +228,8 @@ TEST(Segments, WhatStoodReadyForMoreIsNoDamageWhenTheNextHeaderIsLost) {
     EXPECT_TRUE(found.groups.at({7}).is_whole());
 }
 
-// Both found by the simulator: within a block, too, later records stand over what was lost, and
-// what was lost stands over earlier ones.
+// The simulator found both cases. Even within a block, a later record overrides a lost one, and a
+// lost record overrides an earlier one.
 TEST(Segments, ALostEntryHidesTheOneBeforeItInItsBlock) {
     Written log;
     log.segment();
@@ -256,8 +256,8 @@ TEST(Segments, ALostRecordTakesNothingFromThoseBehindItInItsBlock) {
     EXPECT_EQ(found.groups.at({4}).entry(1)->term, 3U);
 }
 
-// Collection would copy it behind the loss, and the next start would take it for the newest
-// promise.
+// Otherwise collection would copy the old promise after the lost one, and the next start would take
+// it for the newest.
 TEST(Segments, APromiseBeforeALostOneIsNotKeptAlive) {
     Written log;
     log.segment();
@@ -301,7 +301,7 @@ TEST(Scan, AnIndexThatStandsTwiceInABlockIsLostOnce) {
     log.block({});
     base::Bytes bytes = log.segments[0];
     const std::size_t second = bytes.find("old") + 3;
-    bytes[second + 20] ^= 1;  // In the header of the record behind it.
+    bytes[second + 20] ^= 1;  // In the next record's header.
     const Read found = read({bytes});
     ASSERT_EQ(found.damage.size(), 1U);
     EXPECT_TRUE(found.damage[0].all_named);

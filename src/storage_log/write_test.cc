@@ -1,4 +1,5 @@
-// Who hears what, and when: cancelled writers, two blocks in the air, no space for either.
+// Tests which writer gets which answer, and when: with cancelled writers, two blocks in flight and
+// a full disk.
 #include <functional>
 #include <string>
 #include <vector>
@@ -55,7 +56,7 @@ TEST(LogWrite, ACancelledWriterIsNotToldAndItsNeighboursAre) {
         {
             world::Scope cancelled(world.scheduler());
             cancelled.spawn("1", write(**log, 1, heard));
-            co_await world.sleep_for(10us);  // It flies.
+            co_await world.sleep_for(10us);  // The first write is in flight.
             others.spawn("2", write(**log, 2, heard));
             co_await world.sleep_for(1us);
             cancelled.spawn("3", write(**log, 3, heard));

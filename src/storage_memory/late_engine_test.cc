@@ -1,4 +1,4 @@
-// What the engine that writes late promises beyond the conformance suite.
+// Tests what the late-writing engine promises beyond the conformance suite.
 #include "storage_late/late_engine.h"
 
 #include <gtest/gtest.h>

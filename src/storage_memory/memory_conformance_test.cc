@@ -1,4 +1,4 @@
-// The memory engine against what every engine promises, on a simulated machine that crashes.
+// Runs the conformance suite on the memory engine, on a simulated machine that crashes.
 #include <functional>
 
 #include <gtest/gtest.h>
@@ -90,7 +90,7 @@ struct Troubles {
     int crashes = 0;
     sim::Weather weather = sim::Weather::calm();
     std::size_t steps = 300;
-    bool late = false;  // The engine stands behind the one that writes late.
+    bool late = false;  // Puts the late-writing engine in front.
 };
 
 Task<void> for_ever(World& world) {
@@ -100,7 +100,7 @@ Task<void> for_ever(World& world) {
 using LifeOf = std::function<Task<void>(World& world, storage::conformance::Stores& stores,
                                         std::size_t steps)>;
 
-// Lives until it crashes; after the last crash it lives on for a while.
+// Runs each life until it crashes. The life after the last crash runs for a while.
 void run(std::uint64_t seed, Troubles troubles, const LifeOf& live,
          const std::vector<std::string>& problems) {
     MemoryStores stores(seed, troubles.late);
@@ -133,7 +133,7 @@ void run(Ledger& ledger, const Troubles& troubles) {
         ledger.problems);
 }
 
-// Adds up how often what was done.
+// Adds the ledger's counts of operations to `sum`.
 void add(std::map<std::string, std::uint64_t>& sum, const Ledger& ledger) {
     for (const auto& [what, times] : ledger.done) {
         sum[what] += times;
@@ -244,9 +244,8 @@ TEST(VersionsInMemory, MatchTheModelAndSurviveCrashes) {
     }
 }
 
-// Each was a bug once: an owner went on from an amount whose absorption was collected; a hidden
-// member made a difference; a collection in steps missed what was written before the place where it
-// went on.
+// Each seed once found a bug. An owner continued from an amount whose absorption was collected. A
+// hidden member changed a result. A stepwise collection missed a write before its resume point.
 TEST(VersionsInMemory, SeedsThatFoundBugs) {
     for (const std::uint64_t seed : {7, 289, 437, 1474, 3270}) {
         const storage::versions::Ledger ledger = versions(seed);
@@ -256,7 +255,7 @@ TEST(VersionsInMemory, SeedsThatFoundBugs) {
 
 #if DISTKV_MUTANTS
 
-// The first seed whose checker sees it.
+// Returns whether the checker of any seed catches the bug.
 bool is_caught(std::string_view bug, bool late = false) {
     const base::PlantedBug planted(bug);
     for (std::uint64_t seed = 1000; seed < 1500; ++seed) {
@@ -281,8 +280,8 @@ TEST(LateEngineConformance, CatchesPlantedBugs) {
     EXPECT_TRUE(is_caught("engine_reads_past_the_buffer", true));
 }
 
-// (A mark outside its batch is for the engine's own suite to catch: effects that are applied again
-// change nothing, so the versions above would survive even that.)
+// The engine's own suite must catch a mark outside its batch. These tests would survive that bug,
+// because applying effects again changes nothing.
 TEST(VersionsInMemory, CatchAPlantedBug) {
     const base::PlantedBug planted("collect_keeps_what_a_tombstone_hid");
     std::uint64_t seed = 0;

@@ -1,4 +1,4 @@
-// What is particular to the memory engine; what every engine promises is in the conformance suite.
+// Tests what is particular to the memory engine. The conformance suite covers the rest.
 #include "storage_memory/memory_engine.h"
 
 #include <gtest/gtest.h>
@@ -67,7 +67,7 @@ TEST(MemoryEngine, VersionsGoWhenNobodySeesThem) {
     });
 }
 
-// What opening says after one bit of the file has changed.
+// Flips one bit of the file, and checks the result of opening the engine.
 void damage_and_open(std::string file, std::uint64_t offset_from_end, std::string expected) {
     on_one_node([=](World& world) -> Task<void> {
         {
@@ -94,7 +94,7 @@ void damage_and_open(std::string file, std::uint64_t offset_from_end, std::strin
 }
 
 TEST(MemoryEngine, DamageToWhatWasAcknowledgedIsNamed) {
-    // The journal is three times a batch of 28 bytes and a mark of 30.
+    // The journal holds three pairs of a 28-byte batch and a 30-byte mark.
     damage_and_open("e/journal-0", 3 * 58 - 20,
                     "corrupt: e/journal-0, offset 0: a record does not match its checksum, though "
                     "all below offset 28 had been synced");
@@ -102,7 +102,7 @@ TEST(MemoryEngine, DamageToWhatWasAcknowledgedIsNamed) {
         "e/journal-0", 40,
         "corrupt: e/journal-0, offset 116: a record does not match its checksum, though "
         "all below offset 144 had been synced");
-    // The last mark alone: nothing is lost.
+    // If only the last mark is damaged, nothing is lost.
     damage_and_open("e/journal-0", 1, "opened 2");
     damage_and_open("e/image", 1,
                     "corrupt: e/image, offset 58: a record does not match its checksum");

@@ -27,7 +27,7 @@ std::string hex(const Bytes& bytes) {
     return out;
 }
 
-// The checksum, the first four bytes, is shown once: crc32c_test.cc has the rest.
+// The first four bytes are the checksum. It is checked only once; crc32c_test.cc has the rest.
 TEST(MemoryJournal, RecordsHaveFixedBytes) {
     EXPECT_EQ(hex(batch_record(5, sample())).substr(8),
               "1900000000000000"  // length

@@ -1,4 +1,4 @@
-// Our memtables, below RocksDB. What it promises on top of them is the conformance suite's matter.
+// Tests our memtables inside RocksDB. The conformance suite tests the engine on top of them.
 #include <atomic>
 #include <map>
 #include <thread>
@@ -20,7 +20,7 @@ rocksdb::WriteOptions without_log() {
     return how;
 }
 
-// Some are longer than the byte that most lengths take, and some begin with others.
+// Some keys need more than one byte for their length, and some are prefixes of others.
 std::string key(std::uint64_t number) {
     return std::to_string(number) + std::string(number % 7 == 0 ? 200 : 0, 'x');
 }
@@ -35,7 +35,7 @@ protected:
         CHECK(status.ok());
         db.reset(opened);
     }
-    // All of it was about rows that are in no file.
+    // Checks that the test used only memtables, and no row reached a file.
     void TearDown() override {
         std::uint64_t bytes = 1;
         db->GetIntProperty(rocksdb::DB::Properties::kTotalSstFilesSize, &bytes);
@@ -104,7 +104,7 @@ TEST_F(Memtables, AreWalkedBothWaysAndFromAnyKey) {
     db->ReleaseSnapshot(then);
 }
 
-// A row is inserted from where the last one was. Here they come in any order, among neighbours.
+// An insert starts from the previous one's position. Here neighbouring rows come in any order.
 TEST_F(Memtables, KeepVersionsOfCellsInOrder) {
     base::Rng rng(2);
     Model model;

@@ -1,6 +1,6 @@
-// RocksDB against what every engine promises. A crash is real: the process that writes is killed,
-// at a seeded operation or in the middle of a seeded write of a file, and another one looks at what
-// is left. A seed fixes operations and the place of the crash, not the schedule of RocksDB's
+// Runs the conformance suite on RocksDB. Crashes are real: the writing process is killed at a
+// seeded operation, or in the middle of a seeded file write. Another process then checks what is
+// left. A seed fixes the operations and the place of the crash, but not the schedule of RocksDB's
 // threads.
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -57,7 +57,7 @@ TEST(RocksConformance, RandomOperationsMatchTheModel) {
     }
 }
 
-// More of them side by side than the cache has room for: every second seed once stood still.
+// Adjacent values exceed the cache. This once made every second seed hang.
 TEST(RocksConformance, TheLargestValues) {
     for (std::uint64_t seed = 0; seed < base::seeds_here(12); ++seed) {
         const TemporaryDirectory directory;
@@ -67,8 +67,8 @@ TEST(RocksConformance, TheLargestValues) {
     }
 }
 
-// The versioned store on RocksDB. It is opened anew now and then without having been flushed, so
-// that it goes back to what RocksDB had flushed by itself.
+// Tests the versioned store on RocksDB. It is sometimes reopened without a flush, and so falls back
+// to what RocksDB had flushed by itself.
 TEST(VersionsOnRocks, MatchTheModel) {
     std::map<std::string, std::uint64_t> done;
     for (std::uint64_t seed = 0; seed < base::seeds_here(60); ++seed) {
@@ -147,7 +147,7 @@ private:
     std::atomic<std::int64_t> bytes_left_;
 };
 
-// What the writer tells the judge, in memory that both have.
+// The writer's reports to the judge, in shared memory.
 struct Told {
     static constexpr std::size_t kBatchesMax = 1 << 16;
     std::atomic<std::uint64_t> applied = 0;
@@ -155,7 +155,7 @@ struct Told {
     std::atomic<std::uint32_t> lives[kBatchesMax] = {};
 };
 
-// In a child. Does not return.
+// Runs in a child process, and does not return.
 void write_until_killed(std::uint64_t seed, const std::string& root, Told& told) {
     base::Rng rng = base::Rng(seed).fork("crash");
     const bool in_a_write = rng.chance(600'000);
@@ -164,7 +164,7 @@ void write_until_killed(std::uint64_t seed, const std::string& root, Told& told)
                                                                      : std::int64_t{1} << 40);
     const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files);
     RocksStores stores(root, seed, env.get());
-    // A flush that was asked for ends between two of our batches; RocksDB's own may end anywhere.
+    // A requested flush ends between two of our batches. RocksDB's own flush may end anywhere.
     Ledger ledger{.seed = seed, .undisturbed = in_a_write && rng.chance(700'000)};
     ledger.tell = [&told](const Ledger& now) {
         CHECK(now.lives.size() < Told::kBatchesMax);
@@ -182,7 +182,7 @@ void write_until_killed(std::uint64_t seed, const std::string& root, Told& told)
     _exit(1);
 }
 
-// In a child. Does not return.
+// Runs in a child process, and does not return.
 void judge(std::uint64_t seed, const std::string& root, const Told& told) {
     Ledger ledger{.seed = seed, .life = 1'000'000, .floor = told.floor};
     for (std::uint64_t i = 0; i < told.applied; ++i) {
@@ -228,8 +228,8 @@ bool crash_once(std::uint64_t seed) {
 
 constexpr const char* kRole = "DISTKV_ROCKS_CRASHES";
 
-// RocksDB's threads do not survive a fork, so the seeds run in a fresh process, which forks before
-// it has any: this test starts itself again, with the number of seeds in the environment.
+// RocksDB's threads do not survive a fork. So this test starts itself again, with the number of
+// seeds in the environment. The fresh process forks before it has any threads.
 base::Result<std::string> run_crashes(int seeds, const std::string& bug) {
     return os::run_program(
         {.words = {"/usr/bin/env", "-u", "GTEST_OUTPUT",
@@ -254,8 +254,8 @@ TEST(RocksConformance, CrashesGoBackToAFlushedPrefix) {
 
 #if DISTKV_MUTANTS
 
-// A mark outside its batch shows only when a flush of RocksDB's own threads comes between the two,
-// which no seed decides: the engine in memory, under the same suite, shows that one.
+// A mark outside its batch shows only if RocksDB flushes between the two, which no seed controls.
+// The same suite catches that bug on the memory engine.
 TEST(RocksConformance, CatchesPlantedBugs) {
     for (const char* bug : {"engine_loses_range", "engine_filters_too_much"}) {
         EXPECT_FALSE(run_crashes(20, bug).has_value()) << bug;

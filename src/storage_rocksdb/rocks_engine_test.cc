@@ -1,4 +1,4 @@
-// What is particular to RocksDB: damage, a full disk, a real reactor, and the tools.
+// Tests what is particular to RocksDB: damage, a full disk, a real reactor, and the tools.
 #include <algorithm>
 #include <atomic>
 #include <fstream>
@@ -37,7 +37,7 @@ Batch put(base::ByteView key, base::ByteView value) {
     return batch;
 }
 
-// Ten thousand keys in several tables.
+// Writes ten thousand keys, which make several tables.
 Task<void> fill(Engine& engine) {
     for (int i = 0; i < 10'000; ++i) {
         while (!engine.apply(put(key(i), "value " + std::to_string(i)))) {
@@ -47,8 +47,8 @@ Task<void> fill(Engine& engine) {
     EXPECT_TRUE((co_await engine.flush()).has_value());
 }
 
-// When `compacted`, no background work is left to do: after a compaction that fails on damaged data
-// RocksDB pauses for a second.
+// With `compacted`, no background work is left. That saves time, because RocksDB pauses for a
+// second after a compaction fails on damaged data.
 void make_store(const std::string& directory, bool compacted = false) {
     on_one_node([&](World& world) -> Task<void> {
         auto engine = co_await open(world, small_options(directory));
@@ -60,7 +60,7 @@ void make_store(const std::string& directory, bool compacted = false) {
     });
 }
 
-// Without those that hold no data.
+// Returns the files that hold data.
 std::vector<std::filesystem::path> files_of(const std::string& directory) {
     std::vector<std::filesystem::path> files;
     for (const auto& entry : std::filesystem::directory_iterator(directory)) {
@@ -139,12 +139,12 @@ TEST(RocksEngine, ToolsTellWhatIsThere) {
     const auto text = describe(directory);
     ASSERT_TRUE(text.has_value()) << text.error().detail;
     EXPECT_TRUE(text->contains("last sequence       10000\n")) << *text;
-    // On which level is for RocksDB's threads to say.
+    // RocksDB's threads decide the level.
     EXPECT_TRUE(text->contains("  level ") && text->contains(".sst  ")) << *text;
 }
 
-// Every file in turn is damaged in a seeded place. Nothing may crash; what verify() finds it names;
-// and no read may return another value than the one that was written.
+// Damages each file in turn, at a seeded place. Nothing may crash, verify() must name what it
+// finds, and no read may return a wrong value.
 class Damage {
 public:
     static void cut(const std::filesystem::path& file, std::uint64_t seed) {
@@ -161,7 +161,7 @@ public:
         stream.put(byte);
     }
 
-    // How opening and reading the copy in `directory` ends.
+    // Opens and reads the copy in `directory`, and returns the outcome.
     static std::string outcome(const std::string& directory) {
         std::string outcome;
         on_one_node([&](World& world) -> Task<void> {
@@ -222,8 +222,8 @@ TEST(RocksEngine, ADamagedDirectoryIsNamedAndNeverCrashes) {
     EXPECT_TRUE(kinds.contains("read error"));
 }
 
-// Where a table keeps what RocksDB reads at open: damage there keeps the whole database from being
-// opened, and must still be told as that table's.
+// RocksDB reads the end of a table when it opens. Damage there keeps the whole database from
+// opening, and the error must still name the table.
 TEST(RocksEngine, DamageAtTheEndOfATableIsNamed) {
     const TemporaryDirectory root;
     const std::string directory = root.path() + "/store";
@@ -284,7 +284,7 @@ private:
     const std::atomic<bool>& full_;
 };
 
-// Writes until the engine refuses; what with.
+// Writes until the engine refuses, and returns the error.
 base::Error refusal(Engine& engine) {
     for (int i = 0;; ++i) {
         const auto applied = engine.apply(put("more" + std::to_string(i), std::string(1000, 'x')));
@@ -367,7 +367,7 @@ TEST(LateOnRocks, ABufferThatAFullDiskRefusesIsKept) {
     EXPECT_EQ(rows, "a1b2");
 }
 
-// RocksDB would bring in only the first rows, which the buffer has removed.
+// A plain prefetch would load only the first rows, which the buffer has removed.
 TEST(LateOnRocks, OnePrefetchPassesAllThatTheBufferHasRemoved) {
     const TemporaryDirectory root;
     on_one_node([&](World& world) -> Task<void> {
@@ -420,7 +420,7 @@ Task<void> write_and_read(World& world, std::string directory, bool& ended) {
         found = (*opened)->get(key(5000), nullptr).value();
     }
     EXPECT_EQ(found.value, "value 5000");
-    // A cancelled task leaves its work behind, which must outlive the engine.
+    // The work of a cancelled task goes on, and must survive the engine's destruction.
     {
         world::Scope scope(world.scheduler());
         auto abandoned = [](Engine& engine) -> Task<void> {
@@ -433,7 +433,7 @@ Task<void> write_and_read(World& world, std::string directory, bool& ended) {
     ended = true;
 }
 
-// Each newer one lies in a block of its own, which has to be passed.
+// Each newer version has a block of its own, which the read must get past.
 TEST(RocksEngine, AnOldVersionBelowManyLargeOnesCanBeRead) {
     const TemporaryDirectory directory;
     on_one_node([&](World& world) -> Task<void> {

@@ -18,8 +18,8 @@ namespace distkv::storage_rocksdb {
 
 class TemporaryDirectory {
 public:
-    // In memory where there is such a place: a process that is killed loses nothing that the kernel
-    // has, so a disk would only be slower.
+    // Uses memory if possible. A killed process loses nothing that the kernel has, so a disk would
+    // only be slower.
     TemporaryDirectory()
         : path_((std::filesystem::is_directory("/dev/shm") ? "/dev/shm/" : testing::TempDir()) +
                 std::string("rocks-XXXXXX")) {
@@ -56,7 +56,7 @@ public:
                                                                      std::string name) override {
         auto opened = co_await open_on(world, small_options(directory(name)), env_);
         if (!opened && opened.error().code == base::Errc::kRetry) {
-            // A write of the engine before still held it.
+            // A write of the previous engine still holds the store.
             co_await world.sleep_for(std::chrono::milliseconds(100));
             opened = co_await open_on(world, small_options(directory(name)), env_);
         }
@@ -78,7 +78,7 @@ private:
     rocksdb::Env* env_;
 };
 
-// Runs `program` once, in simulated time; calls off the reactor run inline there.
+// Runs `program` once in simulated time, where off-reactor calls run inline.
 inline void on_one_node(const sim::Program& program) {
     EXPECT_TRUE(sim::run_on_one_node(program));
 }

@@ -1,4 +1,4 @@
-// Whatever another node sends: read or refused, never a crash; what is read is written the same.
+// Any bytes are decoded or refused, without a crash. What is decoded encodes to the same bytes.
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Who starts with a wrong clock, and what everybody goes by then.
+// Tests which time the nodes agree on when some start with a wrong clock.
 #include "time/agreed_time.h"
 
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@ namespace {
 
 constexpr Duration kGood = 250ms;
 
-// As one of them sees it: what walls show, minus the truth, and what time each goes by.
+// A node's wall clock and the time that it uses, both as offsets from the true time.
 struct Node {
     Duration wall{};
     Duration goes_by{};
@@ -24,7 +24,8 @@ constexpr Node alone(Duration wall, Duration time) {
     return {wall, time, Standing::kAlone};
 }
 
-// What the first of them goes by, minus the truth; nothing: it does not know yet.
+// Returns the time that the first node uses, as an offset from the true time. Returns nullopt if it
+// does not know the time yet.
 std::optional<Duration> time_of_first(const std::vector<Node>& nodes, Hearing hearing = {}) {
     std::vector<ToldClock> told;
     for (const Node& node : nodes) {

@@ -13,7 +13,7 @@ constexpr std::string_view kLine =
     "A9FEA97B,169.254.169.123,4,1700000000.123456789,0.000012345,-0.000004001,0.000100000,"
     "-12.345,0.001,0.050,0.000480000,0.000230000,16.1,Normal\n";
 
-// The line with its n-th field (from 0) replaced.
+// Returns the line with field `index` (from 0) replaced.
 std::string with_field(std::size_t index, std::string_view value) {
     std::string text;
     std::size_t field = 0;

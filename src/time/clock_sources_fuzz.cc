@@ -1,5 +1,5 @@
-// Strangers' bytes as readings of clock sources: nothing crashes, and no source is ever trusted
-// with a negative bound or one over the limit.
+// Parses arbitrary bytes as readings of clock sources. Nothing may crash, and no source is trusted
+// with a bound that is negative or over the limit.
 #include "time/clock_sources.h"
 
 #include <cstddef>

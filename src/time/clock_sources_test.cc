@@ -109,7 +109,7 @@ TEST(ClockSources, EvidenceAgainstTheClockEndsTheSearch) {
     EXPECT_TRUE(judge(readings, options).has_value());
     readings.clockbound->bound = 300ms;
     expect_refused(readings, options, "more than the limit of 250ms");
-    // Chrony, likewise, against the operator's word.
+    // Chrony overrules the operator's declaration in the same way.
     readings.clockbound = base::fail(base::Errc::kNotFound, "no segment");
     readings.chrony->leap = LeapStatus::kNotSynchronised;
     expect_refused(readings, options, "not synchronised");

@@ -52,7 +52,7 @@ TEST(ClockWatch, NoiseBelowTheToleranceIsNoJump) {
     }
 }
 
-// What the header promises: between two jumps every two readings are that close.
+// The header promises that any two readings between two jumps agree this closely.
 TEST(ClockWatch, BetweenTwoJumpsAllPairsAgree) {
     base::Rng rng(4);
     for (int round = 0; round < 300; ++round) {

@@ -63,7 +63,7 @@ TEST(HlcClock, WallBeyondTheCeilingIsClamped) {
         ASSERT_LT(next, ceiling);
         last = next;
     }
-    // Fresh to the millisecond, as far as the ceiling lets it.
+    // Stamps are accurate to the millisecond, as far as the ceiling allows.
     EXPECT_GE(last, Hlc::at(kStart + 2s - 1ms));
 }
 
@@ -113,7 +113,7 @@ TEST(HlcClock, TheEndOfTime) {
     EXPECT_EQ(clock_at(WallTime::min()).now(WallTime::min()).value(), Hlc{1});
 }
 
-// A clock with its disk, driven by a wall that does anything, restarted at random.
+// A clock and its disk. Its wall clock jumps at random, and it restarts at random.
 struct Machine {
     base::Rng rng;
     Hlc durable;
@@ -174,7 +174,7 @@ TEST(HlcClock, NeverGoesBackAcrossRestartsAndJumps) {
     EXPECT_GT(stamped, 100'000);  // Else the test proves little.
 }
 
-// Effects are above their causes, whatever the walls say.
+// An effect is stamped above its causes, whatever the wall clocks say.
 TEST(HlcClock, RespectsHappensBefore) {
     base::Rng rng(11);
     std::vector<HlcClock> clocks;

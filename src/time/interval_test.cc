@@ -19,7 +19,7 @@ TEST(Interval, OrderIsDefiniteOrUnknown) {
     EXPECT_EQ(span(3, 4).before(span(1, 2)), Answer::kNo);
     EXPECT_EQ(span(1, 3).before(span(2, 4)), Answer::kUnknown);
     EXPECT_EQ(span(2, 4).before(span(1, 3)), Answer::kUnknown);
-    // Touching may be the same moment: the first may be before, the second cannot.
+    // Touching intervals may mean the same moment. The first may be earlier, but the second cannot.
     EXPECT_EQ(span(1, 2).before(span(2, 3)), Answer::kUnknown);
     EXPECT_EQ(span(2, 3).before(span(1, 2)), Answer::kNo);
     EXPECT_EQ(span(5, 5).before(span(5, 5)), Answer::kNo);

@@ -81,7 +81,7 @@ TEST(OffsetBounds, AgeWidens) {
     bounds.heard(reading(1010s, 1010s), mono(10s), 0ns);
     bounds.echoed(mono(10s), reading(1010s, 1010s), mono(10s), 0ns);
     const auto offset = bounds.at(reading(1010s, 2010s)).value();
-    EXPECT_EQ(offset.high, 100ms + 10us);  // And drift upon drift.
+    EXPECT_EQ(offset.high, 100ms + 10us);  // 10us is drift on top of drift.
     EXPECT_EQ(offset.low, -offset.high);
 }
 
@@ -115,7 +115,7 @@ TEST(OffsetBounds, ContradictionKeepsTheNewestSide) {
 
 TEST(OffsetBounds, NonsenseIsCountedNotUsed) {
     OffsetBounds bounds;
-    bounds.echoed(mono(11s), reading(1010s, 1010s), mono(10s), 0ns);  // Of what was not yet sent.
+    bounds.echoed(mono(11s), reading(1010s, 1010s), mono(10s), 0ns);  // An echo from the future.
     bounds.heard({mono(1s), WallTime::max()}, mono(10s), 0ns);
     bounds.heard({mono(1s), WallTime::min()}, mono(10s), 0ns);
     bounds.heard({MonoTime::max(), WallTime()}, mono(10s), 0ns);
@@ -146,8 +146,8 @@ TEST(OffsetBounds, TheEndsOfTheRangeDoNotOverflow) {
 // A peer whose wall drifts and jumps, talked to over a link with jitter. All figures in true time.
 struct World {
     base::Rng rng;
-    std::int64_t wall_ppb;       // The peer's wall against its mono.
-    std::int64_t peer_mono_ppb;  // Both monos against the truth.
+    std::int64_t wall_ppb;       // The drift of the peer's wall against its mono.
+    std::int64_t peer_mono_ppb;  // The drift of both monos against true time.
     std::int64_t our_mono_ppb;
     Duration lead{1'000'000s};
     Duration lead_since{0};  // The peer's mono at the last jump.
@@ -182,7 +182,7 @@ struct Outcome {
     Duration narrowest = Duration::max();
 };
 
-// The claim of the header, over random clocks, delays, silences, jumps and overtaken messages.
+// Tests the header's claim with random clocks, delays, silences, jumps and reordered messages.
 Outcome converse(std::uint64_t seed, std::uint32_t jump_per_million) {
     base::Rng rng(seed);
     World world{.rng = rng.fork("delays"),
@@ -238,7 +238,7 @@ TEST(OffsetBounds, ContainTheTruthExceptBetweenAJumpAndTheNextMessage) {
         ASSERT_EQ(one.wrong, 0) << "seed " << seed;
     }
     EXPECT_GT(sum.checked, 50'000);
-    // And they are worth something: far below the 100ms of the slowest round trip.
+    // The bounds must also be useful: far below the 100ms of the slowest round trip.
     EXPECT_LT(sum.narrowest, 5ms);
 }
 

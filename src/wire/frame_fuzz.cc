@@ -1,5 +1,5 @@
-// The first byte says how the rest is split; whatever the split, the decoder must find the same
-// frames, and what it finds must encode to the bytes it came from.
+// The first byte says how the rest is split. For any split, the decoder must find the same frames,
+// and they must encode to the bytes that they came from.
 #include "wire/frame.h"
 
 #include <algorithm>

@@ -103,7 +103,7 @@ TEST(Frame, EveryFlippedBitIsNoticed) {
         FrameDecoder decoder(1000);
         decoder.feed(bad);
         const auto next = decoder.next();
-        // A length that claims more than has arrived can only wait for the rest.
+        // If the length claims more bytes than have arrived, the decoder can only wait.
         ASSERT_TRUE(!next || !*next) << bit;
         if (!next) {
             EXPECT_EQ(next.error().code, base::Errc::kCorrupt);

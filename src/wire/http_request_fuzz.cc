@@ -1,6 +1,5 @@
-// The first byte says how the rest is split; whatever the split, the same requests must come out.
-// What stands in them goes through the parsers of targets and tags; a body that was found is framed
-// once more, alone, and must be the same.
+// The first byte says how the rest is split. Any split must give the same requests. Their targets
+// and tags are parsed too. Each body is framed again on its own, and must decode to the same bytes.
 #include "wire/http_request.h"
 
 #include <algorithm>

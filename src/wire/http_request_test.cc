@@ -36,7 +36,7 @@ std::string described(const HttpRequest& request) {
     return out;
 }
 
-// What a stream asks, one line each; an error is the last.
+// Decodes the stream and returns a line for each request. An error is the last line.
 std::vector<std::string> asked(ByteView stream, std::size_t piece, HttpLimits limits = {}) {
     HttpRequestDecoder decoder(limits);
     std::vector<std::string> lines;
@@ -60,7 +60,7 @@ std::vector<std::string> asked(ByteView stream, std::size_t piece, HttpLimits li
     return lines;
 }
 
-// Whole, and byte by byte, which must be the same.
+// Decodes the stream whole and byte by byte, and expects the same result.
 std::vector<std::string> asked(ByteView stream, HttpLimits limits = {}) {
     std::vector<std::string> whole = asked(stream, stream.size() + 1, limits);
     EXPECT_EQ(whole, asked(stream, 1, limits)) << stream;

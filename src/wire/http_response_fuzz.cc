@@ -1,5 +1,5 @@
-// The first byte says how the rest is split, whether the connection ends behind it, and whether a
-// HEAD was asked; whatever the split, the same responses must come out.
+// The first byte says how the rest is split, whether the connection then closes, and whether the
+// request was a HEAD. Any split must give the same responses.
 #include "wire/http_response.h"
 
 #include <algorithm>
@@ -15,7 +15,7 @@ using distkv::base::ByteView;
 using distkv::wire::HttpField;
 using distkv::wire::HttpResponseDecoder;
 
-// False: there will be no more.
+// Returns false if no more responses can follow.
 bool drain(HttpResponseDecoder& decoder, std::string& told) {
     for (;;) {
         const auto next = decoder.next();

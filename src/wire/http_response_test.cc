@@ -16,7 +16,7 @@ namespace {
 using base::Bytes;
 using base::ByteView;
 
-// What a stream answers, one line each; an error is the last.
+// Decodes the stream and returns a line for each response. An error is the last line.
 std::vector<std::string> told(ByteView stream, std::size_t piece, bool closes, bool head_only) {
     HttpResponseDecoder decoder;
     if (head_only) {

@@ -14,7 +14,7 @@ using distkv::base::ByteView;
 using distkv::wire::RespReplyDecoder;
 using distkv::wire::RespValue;
 
-// Everything there is to a value, so that equal texts are equal values; NaN equals nothing.
+// Describes a value completely. Values are compared by this text, because NaN equals nothing.
 std::string described(const RespValue& value) {
     std::string out = std::to_string(static_cast<int>(value.kind)) + to_string(value);
     for (const RespValue& item : value.items) {

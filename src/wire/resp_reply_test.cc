@@ -19,7 +19,7 @@ using Kind = RespValue::Kind;
 
 constexpr double kInfinity = std::numeric_limits<double>::infinity();
 
-// What a stream answers, one line each, and the error that ended it.
+// Decodes the stream and returns a line for each reply. An error is the last line.
 std::vector<std::string> told(ByteView stream, std::size_t piece,
                               RespReplyDecoder::Limits limits = {}) {
     RespReplyDecoder decoder(limits);
@@ -208,7 +208,7 @@ Bytes random_bytes(base::Rng& rng) {
     return bytes;
 }
 
-// A value that version 3 can carry as it is.
+// Returns a random value that RESP3 can carry unchanged.
 RespValue random_value(base::Rng& rng, int levels) {
     RespValue value{.kind = static_cast<Kind>(rng.below(levels > 0 ? 13 : 10))};
     switch (value.kind) {

@@ -1,6 +1,5 @@
-// The first byte says how the rest is split, and whether a stranger sent it; whatever the split,
-// the same requests must come out, and each, encoded again, must be one request with the same
-// arguments.
+// The first byte says how the rest is split, and whether a stranger sent it. Any split must give
+// the same requests. Each request must also survive being encoded and decoded again.
 #include "wire/resp_request.h"
 
 #include <algorithm>

@@ -17,7 +17,7 @@ using base::Bytes;
 using base::ByteView;
 using Request = std::vector<Bytes>;
 
-// What a stream asks, and the error that ended it.
+// The requests in a stream, and the error that ended it.
 struct Asked {
     std::vector<Request> requests;
     std::string error;
@@ -46,7 +46,7 @@ Asked ask(ByteView stream, std::size_t piece, RespLimits limits = {}) {
     return asked;
 }
 
-// Whole, and byte by byte, which must be the same.
+// Decodes the stream whole and byte by byte, and expects the same result.
 Asked ask(ByteView stream, RespLimits limits = {}) {
     const Asked whole = ask(stream, stream.size() + 1, limits);
     const Asked bytewise = ask(stream, 1, limits);
@@ -90,7 +90,7 @@ TEST(RespRequest, WhatIsAsked) {
          "\r\n",
          {{"\\x41'\\n\"", "prepost"}}},
         {"PING\r\n*1\r\n$1\r\na\r\nPING\r\n", {{"PING"}, {"a"}, {"PING"}}},
-        {"$3\r\n", {{"$3"}}},  // No array: a person's command, which does not exist.
+        {"$3\r\n", {{"$3"}}},  // Not an array, so it is an inline command.
     };
     for (const Row& row : rows) {
         const Asked asked = ask(row.stream);

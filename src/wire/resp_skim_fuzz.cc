@@ -1,5 +1,5 @@
-// The first byte says how the rest is split; whatever the split, the same must be told. The decoder
-// that makes values is stricter, and must agree as long as it goes on.
+// The first byte says how the rest is split. Any split must give the same result. The full decoder
+// is stricter, and must agree with the skimmer until it stops.
 #include "wire/resp_skim.h"
 
 #include <algorithm>
@@ -17,7 +17,7 @@ using distkv::wire::RespReplyDecoder;
 using distkv::wire::RespSkimmer;
 using distkv::wire::RespValue;
 
-// A character for each reply, '!' for the end by an error.
+// Returns a character for each reply, and '!' for an error that ends the stream.
 std::string types_in(ByteView stream, std::size_t piece, std::string& lines) {
     RespSkimmer skimmer;
     std::string types;
@@ -54,7 +54,7 @@ char type_of(const RespValue& value) {
         case RespValue::Kind::kArray:
             return '*';
         default:
-            return '?';  // Of version 3.
+            return '?';  // A type of RESP3.
     }
 }
 
@@ -76,7 +76,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     for (std::size_t i = 0;; ++i) {
         const auto value = decoder.next();
         if (!value || !*value || types[i] == '!') {
-            return 0;  // It is stricter, or has met version 3.
+            return 0;  // The decoder is stricter, or the reply is RESP3.
         }
         CHECK(i < types.size() && types[i] == type_of(**value));
     }

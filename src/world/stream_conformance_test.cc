@@ -25,7 +25,7 @@ Task<void> serve_echo(World& /*world*/, std::unique_ptr<Listener> listener, Meet
 Task<void> call_echo(World& world, std::string host, Meeting& meeting) {
     const auto stream = co_await connected(world, endpoint(host, meeting.port));
     EXPECT_TRUE(stream->peer().ends_with(":" + std::to_string(meeting.port))) << stream->peer();
-    EXPECT_TRUE(co_await stream->write({}));  // Nothing, and no harm.
+    EXPECT_TRUE(co_await stream->write({}));  // An empty write is harmless.
     co_await echo_rounds(world, *stream, 300);
 }
 
@@ -72,7 +72,7 @@ Task<void> call_both_ways(World& world, std::string host, Meeting& meeting) {
 Task<void> serve_half_close(World& world, std::unique_ptr<Listener> listener, Meeting& meeting) {
     const auto stream = co_await accepted(*listener);
     EXPECT_EQ(co_await read_exactly(*stream, 100), "question");
-    co_await wait_for_step(world, meeting, 1);  // The other has only read since.
+    co_await wait_for_step(world, meeting, 1);  // The caller has closed its sending side.
     const Bytes answer(kMiB, 'a');
     EXPECT_TRUE(co_await stream->write(answer));
     EXPECT_TRUE(co_await stream->write("!"));
@@ -160,7 +160,7 @@ Task<void> call_slow(World& world, std::string host, Meeting& meeting) {
 
 // ---- cancelling
 
-// What takes longer than a moment is dropped in its middle.
+// Cancels the work if it takes longer than kMoment. Returns whether it did.
 template <class T>
 Task<bool> is_cancelled(World& world, Task<Result<T>> work) {
     const auto result =
@@ -168,7 +168,7 @@ Task<bool> is_cancelled(World& world, Task<Result<T>> work) {
     co_return !result && result.error().code == Errc::kUnknown;
 }
 
-// A connection that was given up while it was made may still come to the listener.
+// Skips other connections, because a cancelled connect may still reach the listener.
 Task<std::unique_ptr<Stream>> accept_who_says(Listener& listener, Bytes word) {
     for (;;) {
         auto stream = co_await accepted(listener);
@@ -196,7 +196,7 @@ Task<void> call_cancels(World& world, std::string host, Meeting& meeting) {
     const std::string there = endpoint(host, meeting.port);
     co_await wait_for_step(world, meeting, 1);
     for (int i = 0; i < 20; ++i) {
-        // Too short, or just long enough.
+        // Some deadlines are too short, and some just long enough.
         static_cast<void>(co_await with_deadline(world.scheduler(),
                                                  world.mono_now() + time::Duration(i * 20us),
                                                  world.streams().connect(there)));
@@ -268,10 +268,10 @@ Task<void> serve_ports(World& world, std::unique_ptr<Listener> listener, Meeting
     listener = std::move((co_await streams.listen(taken)).value());
     EXPECT_EQ(endpoint(host, listener->port()), taken);
     meeting.step = 1;
-    EXPECT_TRUE(co_await stream->write("still here"));  // Not the listener's any more.
+    EXPECT_TRUE(co_await stream->write("still here"));  // The stream outlives its listener.
     EXPECT_TRUE(co_await stream->finish());
     co_await wait_for_step(world, meeting, 2);
-    listener.reset();  // Somebody waits, whom nobody has accepted.
+    listener.reset();  // A caller is still waiting to be accepted.
     meeting.step = 3;
 }
 

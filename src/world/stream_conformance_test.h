@@ -1,5 +1,6 @@
-// What connections promise in every world. A case is a conversation of two programs, which may run
-// on one reactor, or on two nodes that share nothing but a Meeting (and maybe not even a thread).
+// The conformance suite for connections, which every world must pass. A case is a conversation of
+// two programs. They run on one reactor, or on two nodes that share only a Meeting and may be on
+// different threads.
 #pragma once
 
 #include <atomic>
@@ -13,7 +14,7 @@
 
 namespace distkv::world::conformance {
 
-// What the two say to each other apart from their connections.
+// The state that the two programs share outside their connections.
 struct Meeting {
     std::atomic<std::uint16_t> port = 0;
     std::atomic<std::uint16_t> empty_port = 0;  // Nobody listens there.
@@ -30,15 +31,15 @@ struct StreamCase {
 std::span<const StreamCase> stream_cases();
 
 // The two programs of a case. `host` is where the first one runs, without a port. Each returns when
-// both are through, or when patience ends.
+// both have finished, or after a timeout.
 Task<void> serve(World& world, const StreamCase& which, std::string host, Meeting& meeting);
 Task<void> call(World& world, const StreamCase& which, std::string host, Meeting& meeting);
 
-// Both on one reactor.
+// Runs both programs on one reactor.
 Task<void> talk_to_oneself(World& world, const StreamCase& which, std::string host);
 
-// Judges for planted bugs: within one reactor, does the other side learn of the end? Do many bytes
-// come in the order in which they were sent?
+// These catch planted bugs, within one reactor. They return whether the other side sees the end of
+// the stream, and whether many bytes arrive in order.
 Task<bool> end_arrives(World& world, std::string host);
 Task<bool> order_holds(World& world, std::string host);
 

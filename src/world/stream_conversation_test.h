@@ -1,4 +1,4 @@
-// What the cases of stream_conformance_test.cc are made of.
+// Helpers for the cases of stream_conformance_test.cc.
 #pragma once
 
 #include <algorithm>
@@ -17,10 +17,10 @@ using base::Errc;
 using base::Result;
 using namespace std::chrono_literals;
 
-// Far beyond what any case needs, also under a sanitizer on a busy machine.
+// Much longer than any case needs, even under a sanitizer on a busy machine.
 constexpr time::Duration kPatience = 60s;
 
-// Waits, looking every millisecond; false when it did not come true in time.
+// Polls the condition every millisecond. Returns false if it does not come true in time.
 Task<bool> eventually(World& world, std::function<bool()> condition);
 Task<void> wait_for_step(World& world, Meeting& meeting, int step);
 
@@ -45,19 +45,19 @@ private:
 Task<std::unique_ptr<Stream>> connected(World& world, std::string at);
 Task<std::unique_ptr<Stream>> accepted(Listener& listener);
 
-// As many bytes, or what came before the end.
+// Reads `size` bytes, or fewer if the stream ends.
 Task<Bytes> read_exactly(Stream& stream, std::size_t size);
 
 Task<void> expect_end(Stream& stream);
 
-// The end, or that there will be none: what somebody sees whose other side just went away.
+// Expects the end of the stream or an error. Either may happen when the other side vanishes.
 Task<void> expect_end_or_breakage(Stream& stream);
 
-// Sends back what comes, until the end.
+// Sends back all that arrives, until the stream ends.
 Task<void> echo_back(Stream& stream);
 Task<void> echo_rounds(World& world, Stream& stream, int rounds);
 
-// Many bytes in pieces of any size, and that they come in order.
+// These send many bytes in pieces of random sizes, and check that they arrive in order.
 Task<void> send_pattern(World& world, Stream& stream, std::size_t size);
 Task<void> take_pattern(World& world, Stream& stream, std::size_t size);
 

@@ -41,7 +41,7 @@ struct Bench {
     };
     Sleep sleep(time::Duration span) { return {*this, span, {}}; }
 
-    // One resumption, letting time pass when nothing is ready. False when nothing is left to do.
+    // Resumes one task, and advances time if none is ready. Returns false if nothing is left to do.
     bool step() {
         if (!scheduler.has_ready()) {
             const auto due = scheduler.next_due();
@@ -59,7 +59,7 @@ struct Bench {
     }
 };
 
-// Something that a task holds: must be gone when the task is.
+// An object that a task holds. It must be destroyed with the task.
 struct Held {
     explicit Held(Bench& owner) : bench(owner) { ++bench.objects_alive; }
     Held(Held&& other) noexcept : bench(other.bench) { ++bench.objects_alive; }
@@ -82,7 +82,7 @@ Task<Result<int>> half(Bench& bench, int number) {
 
 Task<Result<int>> quarter(Bench& bench, int number) {
     const Held held(bench);
-    // Nested, so that temporaries of one live across the waiting of the other.
+    // The calls are nested, so that the temporaries of one live while the other waits.
     co_return CO_TRY(co_await half(bench, CO_TRY(co_await half(bench, number))));
 }
 
@@ -121,8 +121,8 @@ TEST(Task, MoveOnlyValuesAndDeepChains) {
     EXPECT_EQ(reached, 20'000) << "a completed task must not grow the stack of its awaiter";
 }
 
-// Everything that can wait, together: cancelled after every possible number of steps, it must leave
-// nothing behind.
+// These tasks use every kind of wait. They are cancelled after each possible number of steps, and
+// must leave nothing behind.
 Task<void> busy_producer(Bench& bench, Queue<int>& queue, Signal& signal) {
     const Held held(bench);
     for (int i = 0; i < 6; ++i) {
@@ -326,7 +326,7 @@ TEST(Queue, KeepsOrderAndItsBound) {
     EXPECT_EQ(most, 3U);
 }
 
-// What a task that takes `work_ms` answers under a deadline after `due_ms`.
+// Returns the outcome of a task that takes `work_ms`, under a deadline of `due_ms`.
 std::string outcome(int work_ms, int due_ms) {
     Bench bench;
     Scope scope(bench.scheduler);

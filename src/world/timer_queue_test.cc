@@ -11,7 +11,7 @@
 namespace distkv::world {
 namespace {
 
-// Against a sorted map: random arming, disarming and firing, checked after every step.
+// Arms, disarms and fires timers at random, and compares with a sorted map after every step.
 TEST(TimerQueue, AgreesWithAModel) {
     base::Rng rng(7);
     for (int round = 0; round < 50; ++round) {
