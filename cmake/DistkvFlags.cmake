@@ -12,9 +12,9 @@ target_compile_options(distkv_flags INTERFACE
   -fno-omit-frame-pointer
   # The same seed gives the same hash on every machine: never fuse a multiply with an add.
   -ffp-contract=off
-  # Else ccache never recognises a precompiled header again.
+  # Without this, ccache never recognises a precompiled header again.
   "SHELL:-Xclang -fno-pch-timestamp"
-  # No path of the building machine in binaries: a failed CHECK says src/raft/log.cc.
+  # Keep the build machine's paths out of binaries: a failed CHECK says src/raft/log.cc.
   -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 target_link_options(distkv_flags INTERFACE -fuse-ld=lld-19)
 
@@ -25,7 +25,7 @@ if(DISTKV_SANITIZE)
   set(sanitize -fsanitize=${DISTKV_SANITIZE})
   if(DISTKV_SANITIZE MATCHES "undefined")
     list(APPEND sanitize -fno-sanitize-recover=all
-      # A third of the build's time for what ASan, -Wcast-align and the rules find by other means.
+      # These take a third of the build time. ASan, -Wcast-align and the rules find the same bugs.
       -fno-sanitize=null,alignment,object-size,vptr,pointer-overflow)
   endif()
   if(DISTKV_SANITIZE MATCHES "address")
@@ -37,7 +37,7 @@ if(DISTKV_SANITIZE)
   target_link_options(distkv_flags INTERFACE ${sanitize})
 endif()
 if(DISTKV_FUZZ)
-  # Counters in all code, so that fuzzers are programs like others: a build of their own costs more.
+  # Instrument all code, so that fuzzers need no build of their own, which would cost more.
   target_compile_options(distkv_flags INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 if(DISTKV_COVERAGE)

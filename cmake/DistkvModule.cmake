@@ -2,14 +2,14 @@
 #
 #   distkv_module(geo LIBS GeographicLib::GeographicLib TEST_DEPS sim)
 #
-# The modules it links come from src/layers.txt. What a file is follows from the end of its name:
+# src/layers.txt names the modules that it links. The end of a file's name decides its role:
 #   x_test.cc   part of <module>_test          x_fuzz.cc  fuzz/<module>/x (libFuzzer)
 #   x_bench.cc  bench/<module>_x_bench         x_main.cc  the program x
 #   other .cc   the library
-# TEST_DEPS names modules that tests and benchmarks may see and the product may not. TEST_SHARDS says
-# in how many parts tests run that take minutes, so that all cores are busy until the last one ends.
-# The code of tests is not optimised, which compiles three times as fast; OPTIMISE_TESTS is for the few
-# modules whose tests spend their time in that code.
+# TEST_DEPS names modules that only tests and benchmarks may use. TEST_SHARDS splits tests that take
+# minutes into that many processes, so that all cores stay busy until the end. Test code is not
+# optimised, which makes it compile three times as fast. OPTIMISE_TESTS is for the few modules whose
+# tests spend their time in test code.
 
 # Reads layers.txt and adds every module folder that exists, lowest floor first.
 function(distkv_add_modules layers_file)
@@ -95,8 +95,8 @@ function(distkv_module module)
   endif()
 endfunction()
 
-# The module's library and, for tests, `distkv_<module>_planted`: the same with planted bugs
-# (base/mutant.h). The files that plant none are compiled once, for both.
+# Builds the module's library, and `distkv_<module>_planted` for tests, which has the planted bugs
+# (base/mutant.h). Files without planted bugs are compiled once, for both.
 function(distkv_library module)
   cmake_parse_arguments(L "" "" "SOURCES;LIBS;EXTERN" ${ARGN})
   set(planting "")
@@ -131,7 +131,7 @@ function(distkv_library module)
   endif()
 endfunction()
 
-# A library of our own, or what stands for one when a module has nothing but headers.
+# Adds one of our libraries. A module that has only headers gets an interface library.
 function(distkv_compiled target kind sources libraries extern)
   list(REMOVE_ITEM sources "")
   if(NOT sources)
@@ -151,13 +151,13 @@ function(distkv_compiled target kind sources libraries extern)
   endif()
 endfunction()
 
-# Up to a dozen files compile as one translation unit, which takes a build from scratch to a third.
-# That a file also stands alone, only `./dev tidy` shows, for those that are touched.
+# Compiles up to a dozen files as one translation unit, which cuts a clean build to a third.
+# Only `./dev tidy` checks that a file also compiles alone, and only for touched files.
 function(distkv_together target)
   if(DISTKV_PRESET STREQUAL "lint")
     return()
   endif()
-  # The names that the files declare decide who fits together.
+  # The groups depend on the names that the files declare.
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
     ${PROJECT_SOURCE_DIR}/tools/together.py ${ARGN})
   execute_process(COMMAND ${PROJECT_SOURCE_DIR}/tools/together.py 12 ${ARGN}
@@ -179,7 +179,7 @@ function(distkv_test module)
   cmake_parse_arguments(T "" "SHARDS" "SOURCES;LIBS" ${ARGN})
   add_executable(${module}_test ${T_SOURCES})
   if(DISTKV_PRESET STREQUAL "release")
-    # Whoever wants the program or a benchmark need not wait for them.
+    # Building the program or a benchmark does not build the tests.
     set_target_properties(${module}_test PROPERTIES EXCLUDE_FROM_ALL ON)
     add_dependencies(all_tests ${module}_test)
   endif()
@@ -188,7 +188,7 @@ function(distkv_test module)
   distkv_together(${module}_test ${T_SOURCES})
   # Relative, so that a test also runs by hand from the top of the tree, wherever that was built.
   target_compile_definitions(${module}_test PRIVATE DISTKV_TESTDATA="src/${module}/testdata")
-  # The higher a module stands, the longer its tests take: they begin first, and no core idles after.
+  # Higher modules have longer tests. They start first, so that no core idles at the end.
   get_property(floor GLOBAL PROPERTY distkv_tests)
   math(EXPR floor "${floor} + 1")
   set_property(GLOBAL PROPERTY distkv_tests ${floor})
@@ -204,7 +204,7 @@ function(distkv_test module)
     set(environment GTEST_TOTAL_SHARDS=${T_SHARDS} GTEST_SHARD_INDEX=${index}
       GTEST_OUTPUT=json:${CMAKE_BINARY_DIR}/test-results/${name}.json)
     if(DISTKV_SANITIZE)
-      # Long simulations take twenty times as long with sanitizers, which see enough of the others.
+      # Long simulations are twenty times slower with sanitizers. The other tests cover enough.
       list(APPEND environment "GTEST_FILTER=-*Long.*")
     endif()
     add_test(NAME ${name} COMMAND ${module}_test WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
@@ -213,8 +213,8 @@ function(distkv_test module)
   endforeach()
 endfunction()
 
-# The linker takes the first copy of an inline function. So these libraries stand before the test's
-# own objects, and keep their speed.
+# The linker takes the first copy of an inline function. So the optimised libraries come before the
+# test's own objects, and keep their speed.
 function(distkv_unoptimised test)
   target_compile_options(${test} PRIVATE -O0)
   distkv_precompiled(${test} test_unoptimised)
@@ -246,8 +246,8 @@ function(distkv_precompiled target kind)
   target_precompile_headers(${target} REUSE_FROM ${pch})
 endfunction()
 
-# Every symbol must resolve from the declared modules and LIBS. That only *direct* ones are used is
-# for tools/symbols.py, because a static library drags its own dependencies along.
+# Checks that every symbol resolves from the declared modules and LIBS. A static library brings its
+# own dependencies along, so tools/symbols.py checks that only *direct* ones are used.
 function(distkv_link_test module)
   if(NOT DISTKV_PRESET STREQUAL "release")
     return()
@@ -288,7 +288,7 @@ function(distkv_program target source library)
   distkv_use_allocator(${target})
 endfunction()
 
-# It takes the place of malloc in programs, benchmarks and tests. Sanitizers need their own.
+# Replaces malloc in programs, benchmarks and tests. Sanitizers need their own allocator.
 function(distkv_use_allocator target)
   if(NOT DISTKV_SANITIZE)
     target_link_libraries(${target} PRIVATE distkv_allocator)
@@ -307,7 +307,7 @@ function(distkv_fuzzers module)
     target_link_options(${module}_${stem} PRIVATE -fsanitize=fuzzer)
     set_target_properties(${module}_${stem} PROPERTIES
       RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/fuzz/${module} OUTPUT_NAME ${name})
-    # What fuzzing once found is a test ever after; the empty input is always tried.
+    # Every input that fuzzing once found is replayed as a test, and so is the empty input.
     set(corpus ${CMAKE_CURRENT_SOURCE_DIR}/testdata/fuzz/${name})
     if(NOT EXISTS ${corpus})
       set(corpus "")
@@ -316,7 +316,7 @@ function(distkv_fuzzers module)
   endforeach()
 endfunction()
 
-# One generated file per header that is not the first thing a file of its own name includes.
+# Checks that headers compile alone, by generating a source file for each header that has none.
 function(distkv_headers_alone module)
   set(generated "")
   foreach(header IN LISTS ARGN)

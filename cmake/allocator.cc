@@ -1,7 +1,7 @@
-// How mimalloc gets memory from the kernel, and gives it back, in every program that is linked with
-// it. A node uses new memory all the time (blocks of the log, frames, memtables): in pages of 4
-// KiB, given back after 25 ms as is mimalloc's way, a third of its time went into that. Variables
-// of the environment overrule this, as MIMALLOC_LARGE_OS_PAGES=0 does.
+// Configures how mimalloc gets memory from the kernel and returns it, in every program that links
+// it. A node allocates all the time (log blocks, frames, memtables). By default mimalloc uses pages
+// of 4 KiB and returns them after 25 ms, which took a third of a node's time. Environment variables
+// such as MIMALLOC_LARGE_OS_PAGES=0 override these settings.
 #include <mimalloc.h>
 
 #include <array>

@@ -1,4 +1,4 @@
-// The main of the link tests: all that matters is whether the library beside it resolves.
+// The main of the link tests. They only check that a library's symbols resolve.
 int main() {
     return 0;
 }

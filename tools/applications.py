@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""BullMQ, Redlock, rate-limit-redis and connect-redis work on three real nodes, and one is killed.
+"""Tests BullMQ, Redlock, rate-limit-redis and connect-redis on three real nodes, and kills a node.
 
     npm ci --prefix tools/clients && tools/applications.py
 """

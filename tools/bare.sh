@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# `./dev test --bare`: the committed state in a fresh Debian 12 that has nothing but git, so that a
-# package missing from tools/packages.txt shows. Needs root, debootstrap and the network.
+# `./dev test --bare`: tests the committed state in a fresh Debian 12 that has only git. This finds
+# packages that tools/packages.txt lacks. Needs root, debootstrap and the network.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 
@@ -8,7 +8,7 @@ MIRROR=${DISTKV_MIRROR:-http://deb.debian.org/debian}
 BASE=build/bare/bookworm.tar  # made once; `rm` it to start from the newest Debian
 
 [[ $EUID -eq 0 ]] || exec sudo --preserve-env=DISTKV_MIRROR,TMPDIR "$0" "$@"
-# In a mount namespace of its own, whatever we mount is gone when we are, even after kill -9.
+# Run in a mount namespace of our own, so that our mounts go when we end, even after kill -9.
 [[ ${DISTKV_BARE:-} ]] || DISTKV_BARE=1 exec unshare --mount --propagation private "$0" "$@"
 command -v debootstrap >/dev/null || {
     echo "debootstrap is missing: apt-get install debootstrap" >&2
@@ -19,7 +19,7 @@ mkdir -p build/bare && rm -rf build/bare/log
 root=$(mktemp -d "${TMPDIR:-$PWD/build/bare}/bare.XXXXXX")
 clean_up() {
     umount -R "$root" 2>/dev/null || true
-    # Never reach through a mount that refused to go.
+    # Do not delete through a mount that could not be unmounted.
     rm -rf --one-file-system "$root"
 }
 trap clean_up EXIT
@@ -45,7 +45,7 @@ cp /etc/ssl/certs/ca-certificates.crt "$root/root/trusted.crt"
 echo "127.0.0.1 localhost" >"$root/etc/hosts"  # The installer writes it, debootstrap does not.
 
 [[ -z $(git status --porcelain) ]] || echo "note: only what is committed is tested"
-# A clone, as a stranger has it: no build folder, no untracked file, nothing beside it.
+# Use a fresh clone, without a build folder or untracked files.
 git clone -q --no-hardlinks . "$root/root/distkv"
 echo "./dev test in a bare Debian $(cat "$root/etc/debian_version") at commit $(git rev-parse --short HEAD)"
 env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin TERM="${TERM:-dumb}" \

@@ -16,7 +16,7 @@ UNDER_WAY = 4  # Commands of one application at a time.
 
 
 def get(at, path):
-    """The status and the JSON of the answer."""
+    """Returns the status and the JSON of the answer."""
     try:
         with urllib.request.urlopen(f"http://{at}{path}", timeout=PATIENCE) as answer:
             return answer.status, json.load(answer)
@@ -25,7 +25,7 @@ def get(at, path):
 
 
 class Application:
-    """tools/clients/application.js, until the stack ends."""
+    """Runs tools/clients/application.js until the ExitStack ends."""
 
     def __init__(self, stack, client, nodes):
         self.client = client

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Prints `passed failed skipped` for a folder that holds ctest.xml and gtest's JSON files.
 
-A gtest program counts with its cases, any other ctest as one. A program that dies writes no JSON,
-or one that knows nothing of its death: it counts as a failure then. Each failure is also named in
-one line on stderr.
+Each case of a gtest program counts as one test, and so does any other ctest. A program that dies
+counts as a failure, because its JSON is missing or does not show the crash. Each failure is also
+named in one line on stderr.
 """
 import json
 import pathlib

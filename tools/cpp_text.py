@@ -1,4 +1,4 @@
-"""Just enough C++ reading for the house rules: comments and literals out, blocks found."""
+"""Parses just enough C++ for the house rules: removes comments and literals, and finds blocks."""
 import re
 
 # A quote between hex digits is a digit separator (1'000'000), not a character literal.
@@ -14,7 +14,7 @@ CONTAINER = re.compile(r'^(?:inline\s+|typedef\s+|static\s+)*(namespace|class|st
 
 
 def blank(match):
-    """Spaces of the same shape, so that line numbers and columns survive."""
+    """Replaces the match by spaces, so that line numbers and columns stay the same."""
     return re.sub(r"[^\n]", " ", match[0])
 
 
@@ -38,7 +38,7 @@ def without_template_heads(head):
 
 
 def kind_of(head):
-    """What the block after this text is: namespace, type, function, or other (initialisers)."""
+    """Returns the kind of the block after this text: namespace, type, function or other."""
     head = ATTRIBUTE.sub("", without_template_heads(head)).strip()
     container = CONTAINER.match(head)
     if container and "(" not in head.split(":", 1)[0].replace("::", ""):

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # fuzz.sh NAME SECONDS [COUNTS]: runs the fuzz targets whose module/name contains NAME, one per core
 # at a time, for SECONDS of wall clock together. Writes `passed failed skipped` to COUNTS.
-# DISTKV_FUZZ_SEED: where chance begins; without it each run tries other inputs.
+# DISTKV_FUZZ_SEED fixes the random seed. Without it, each run tries other inputs.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 

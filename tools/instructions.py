@@ -18,7 +18,7 @@ import time
 import real_nodes
 
 KEYS, CLIENTS, PIPELINE, SETS = 30_000, 16, 16, 38_400
-REPLACED_GOES = 5  # Seconds until all of it has gone.
+REPLACED_GOES = 5  # Seconds until all replaced versions are removed.
 
 
 def a_set(key, value):
@@ -40,7 +40,7 @@ def run(clients, keys, value):
 
 
 def counted(node, folder, name, work):
-    """The instructions and allocations of the whole process during `work`, and its seconds."""
+    """Returns the process's instructions and allocations during `work`, and the seconds taken."""
     control = ["callgrind_control", str(node.process.pid)]
     subprocess.run([*control, "-i", "on"], check=True, capture_output=True)
     began = time.monotonic()
@@ -65,7 +65,7 @@ def main():
     if folder.exists():
         sys.exit(f"{folder} is there already: name a folder that is not")
     folder.mkdir(parents=True)
-    # Valgrind 3.19 cannot read what our compiler writes for debuggers; names of functions stay.
+    # Valgrind 3.19 cannot read our compiler's debug information. Function names are kept.
     program = folder / "distkv"
     subprocess.run(["strip", "-g", "-o", program, real_nodes.PROGRAM], check=True)
     real_nodes.PROGRAM = program

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Redis's tools and client libraries use three real nodes. What each library does stands in
+"""Runs Redis's tools and client libraries against three real nodes. The test of each library is in
 tools/clients/libraries.
 
     npm ci --prefix tools/clients && tools/libraries.py
@@ -56,7 +56,7 @@ def redis_cli(one, other):
 
 
 def redis_benchmark(node):
-    """It ends with an error at the first reply that is one."""
+    """redis-benchmark fails at the first error reply."""
     for how, words in (("plain", [node.resp]), ("cluster", [node.cluster, "--cluster"])):
         rows = run("redis-benchmark", "-p", *words, "-n", 500, "--csv").splitlines()
         expect(f"redis-benchmark, {how}: the default suite",

@@ -1,13 +1,15 @@
 #!/usr/bin/env python3
-"""clang-tidy over the touched files, each by itself; with --all over the whole product.
+"""Runs clang-tidy on each touched file, or with --all on the whole product.
 
-Touched files are read as the lint preset has them, alone and without precompiled headers, so that
-one which does not include what it uses is reported; a header without a source file has one there
-that includes it. All files are read as the dev preset compiles them, a dozen together, which
-takes a fifth of the time; without the tests, which would double it, and without the checks of
-style and a few others, which take three quarters of what is left.
-What passed is not looked at again, in any clone on this machine, until something changes that the
-verdict depends on.
+Touched files are read as the lint preset has them: alone and without precompiled headers. So a file
+that does not include what it uses is reported. A header without a source file gets a generated one.
+
+--all reads the files as the dev preset compiles them, a dozen together, which takes a fifth of the
+time. It skips the tests, which would double the time. It also skips the checks of style and a few
+others, which take three quarters of the rest.
+
+A file that passed is not checked again, in any clone on this machine, until one of its inputs
+changes.
 """
 import concurrent.futures
 import functools
@@ -23,7 +25,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 TIDY = "clang-tidy-19"
-KEPT_FOR = 30 * 24 * 3600  # Seconds since a verdict was last of use.
+KEPT_FOR = 30 * 24 * 3600  # Seconds since a verdict was last used.
 
 
 def run(*command, cwd=None):
@@ -31,7 +33,7 @@ def run(*command, cwd=None):
 
 
 class Passed:
-    """Clean verdicts: empty files, each named by all that clang-tidy's answer follows from."""
+    """A cache of clean verdicts. Each is an empty file, named after all inputs of clang-tidy."""
 
     def __init__(self, folder):
         self.folder = pathlib.Path(folder)
@@ -40,8 +42,8 @@ class Passed:
         self.digest_of = functools.cache(lambda file: hashlib.sha256(file.read_bytes()).digest())
 
     def stamp(self, question, entry):
-        """The file that is there if this question about an entry has had a clean answer."""
-        # Without the precompiled header, what that was made of is read and listed too.
+        """Returns the path that exists if this clang-tidy command has passed on this entry."""
+        # Drop the precompiled header, so that the headers in it are listed too.
         command = re.sub(r" -Xclang -include-pch -Xclang \S+| -o \S+| -c(?= )", "", entry["command"])
         read = run(*shlex.split(command), "-M", cwd=entry["directory"]).stdout
         digest = hashlib.sha256("\0".join([self.program, *question, entry["command"], read]).encode())
@@ -56,7 +58,7 @@ class Passed:
 
 
 def lint(passed, left_out, entry):
-    """What clang-tidy complains about, or nothing."""
+    """Returns clang-tidy's complaints, if any."""
     question = [TIDY, "-p", str(entry["directory"]), "--quiet", f"--config-file={ROOT}/.clang-tidy",
                 "--checks=" + ",".join("-" + check for check in left_out),
                 r"--header-filter=.*/src/.*\.(h|cc)$", str(entry["file"])]
@@ -91,7 +93,7 @@ def main():
     left_out = ["bugprone-suspicious-include"]
     if "--all" in sys.argv:
         build, is_wanted = "build/dev", is_product
-        # What costs most.
+        # These are the slowest checks.
         left_out += ["performance-unnecessary-value-param", "bugprone-stringview-nullptr",
                      "bugprone-standalone-empty", "bugprone-multiple-statement-macro",
                      "readability-*", "modernize-*", "misc-unused-using-decls"]
@@ -99,7 +101,7 @@ def main():
         build, is_wanted = "build/lint", touched().__contains__
     entries = sorted((entry for entry in json.loads(pathlib.Path(build, "compile_commands.json").read_text())
                       if is_wanted(pathlib.Path(entry["file"]))), key=lambda entry: entry["file"])
-    # Whoever keeps or empties ccache's folder does so with these, too.
+    # The cache is in ccache's folder, so the two are kept and cleared together.
     passed = Passed(run("ccache", "--get-config", "cache_dir").stdout.strip() + "/clang-tidy")
     broken = 0
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:

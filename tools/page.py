@@ -19,18 +19,18 @@ import time
 from real_nodes import Planet
 
 SIZES = {"phone": (360, 740), "desk": (1400, 900)}
-PATIENCE = 30  # Seconds, for whatever the page is to show.
+PATIENCE = 30  # Seconds to wait for the page to show something.
 
 
 class Browser:
-    """Chromium without a window, told what to do over two pipes (its DevTools protocol)."""
+    """Headless Chromium, controlled through its DevTools protocol over two pipes."""
 
     def __init__(self):
         self.profile = tempfile.TemporaryDirectory()
         theirs_in, self.out = os.pipe()
         self.incoming, theirs_out = os.pipe()
 
-        def adopt():  # It reads at 3 and writes at 4.
+        def adopt():  # Chromium reads descriptor 3 and writes to 4.
             a, b = os.dup(theirs_in), os.dup(theirs_out)
             os.dup2(a, 3)
             os.dup2(b, 4)
@@ -103,7 +103,7 @@ class Browser:
         return answer["result"].get("value")
 
     def wait(self, what, script):
-        """Until the script says yes."""
+        """Waits until the script returns true."""
         end = time.monotonic() + PATIENCE
         while not self.value(script):
             if time.monotonic() > end:
@@ -129,7 +129,7 @@ class Browser:
 
 
 def use(browser):
-    """A story: one of three regions is cut off; what is written meanwhile reaches it afterwards."""
+    """Cuts off one of three regions. Writes made meanwhile must reach it afterwards."""
     regions, second = "#regions > ul > li", "#regions > ul > li:nth-child(2)"
 
     def count(selector):
@@ -178,7 +178,7 @@ def take_pictures(browser, folder):
     for size in SIZES:
         for theme in ("light", "dark"):
             browser.show(size, theme)
-            time.sleep(0.5)  # It draws the map anew.
+            time.sleep(0.5)  # The page redraws the map.
             browser.picture(folder / f"{size}-{theme}.png")
 
 

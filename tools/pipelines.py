@@ -1,8 +1,8 @@
 """Clients with many writes in flight, for the tools that kill nodes and cut their power.
 
-A pipeline's keys have one tag, so that its writes can share an entry of the log. Each key is written
-once: no later write hides a loss. Each has a number of its own, and half of them get it by INCRBY:
-that shows a write that happened twice, and an answer that was meant for another.
+A pipeline's keys share a hash tag, so that its writes can share a log entry. Each key is written
+once, so no later write hides a loss. Each key gets a number of its own, half of them by INCRBY.
+That reveals a write that happened twice, and an answer that was meant for another write.
 """
 import random
 import threading
@@ -16,14 +16,14 @@ REFUSALS = ("-TRYAGAIN", "-OOM", "-CLUSTERDOWN")
 
 
 class Pipeline(threading.Thread):
-    """Writes to any of the nodes until it is judged. `network` names the namespace it stands in."""
+    """Writes to any of the nodes until it is judged. `network` names its network namespace."""
 
     def __init__(self, name, nodes, network=None):
         super().__init__(name=name, daemon=True)
         self.nodes, self.network = nodes, network
         self.enough = threading.Event()
         self.answers = []  # By the number of the write; "": none came.
-        self.found = []  # The same for what is there in the end.
+        self.found = []  # By the number of the write: the value at the end.
         self.start()
 
     def key(self, number):
@@ -79,7 +79,7 @@ class Pipeline(threading.Thread):
 
 
 def judge_pipelines(pipelines):
-    """Ends them, when all nodes are well again. Returns what is wrong; empty: nothing."""
+    """Stops the pipelines and returns what is wrong. Call it when all nodes have recovered."""
     for each in pipelines:
         each.enough.set()
     for each in pipelines:

@@ -1,4 +1,4 @@
-"""Nodes of DistKV as processes on this machine, for tools that torment or measure them."""
+"""Runs DistKV nodes as processes on this machine, for tools that test or measure them."""
 import ctypes
 import json
 import os
@@ -47,7 +47,7 @@ def free_ports(count):
 
 
 def enter_network(name):
-    """This thread's sockets are made there from now on."""
+    """Moves this thread into that network namespace."""
     libc = ctypes.CDLL(None, use_errno=True)
     with open(f"/var/run/netns/{name}", "rb") as place:
         if libc.setns(place.fileno(), CLONE_NEWNET) != 0:
@@ -55,9 +55,9 @@ def enter_network(name):
 
 
 class Node:
-    """What is to happen to it must be known when it starts: `faults` names those that need help.
-    `host` is where it listens; if that is in a network of its own, `enter` are the words before a
-    command that goes there, and `visit` those before one that may ask it. `more` ends its settings."""
+    """A node process. `faults` names the faults that need a preloaded helper at the start.
+    `host` is where it listens. If that is in a network namespace, `enter` is the command prefix
+    that runs there, and `visit` the prefix of a client. `more` is appended to its settings."""
 
     def __init__(self, number, folder, data, ports, joins, faults=(), host="127.0.0.1", enter=(),
                  visit=(), region="local", more=""):
@@ -88,7 +88,7 @@ class Node:
             self.process = subprocess.Popen([*self.enter, *command], stdout=log, stderr=log)
 
     def have(self, tool, *values):
-        """Tells the helper of a fault what is to happen."""
+        """Tells a preloaded helper which fault to cause."""
         subprocess.run([TOOLS / f"{tool}.sh", "set", self.helpers[tool], *map(str, values)], check=True)
 
     def is_ready(self):
@@ -138,7 +138,7 @@ def is_free(port):
 
 
 def ports_for_planet():
-    """The first ports for Redis clients and for HTTP, as `distkv dev` counts on from them."""
+    """Returns free first ports for RESP and HTTP. `distkv dev` counts up from them."""
     for resp in range(24000, 50000, 200):
         if all(map(is_free, [*range(resp, resp + 60), *range(resp + 100, resp + 103),
                              *range(resp + 10000, resp + 10003)])):
@@ -147,7 +147,7 @@ def ports_for_planet():
 
 
 class Planet:
-    """A `distkv dev` of its own, until the end of a with."""
+    """A context manager that runs `distkv dev`."""
 
     def __enter__(self):
         self.folder = tempfile.TemporaryDirectory()
@@ -171,7 +171,7 @@ class Planet:
 
 
 class Redis:
-    """As much of a client as this takes. Bytes are the letters of Latin-1."""
+    """A minimal Redis client. It represents bytes as Latin-1 text."""
 
     def __init__(self, port, host="127.0.0.1", patience=30):
         self.socket = socket.create_connection((host, port), timeout=patience)
@@ -183,7 +183,7 @@ class Redis:
         self.socket.sendall(text.encode("latin-1"))
 
     def read(self):
-        """A bulk is its text. An aggregate is a list that begins with its sign: ["*", ":1"]."""
+        """Returns a bulk as its text, and an aggregate as a list with its sign: ["*", ":1"]."""
         line = self.input.readline().decode("latin-1").rstrip("\r\n")
         if line[1:] == "-1":
             return line

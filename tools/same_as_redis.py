@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Real nodes beside a real Redis: the same words must get the same answers.
+"""Compares real nodes with a real Redis: the same commands must get the same answers.
 
     ./dev build release distkv gateway_test && tools/same_as_redis.py [LINES [SEED]]
 
-The grammars of src/gateway/testdata/redis go to one node, to three, and to three as a cluster
-client. What takes several connections stands in tools/clients/stories.txt. Those are played on one
-node, at the first of three, and spread over three.
+The grammars of src/gateway/testdata/redis run against one node, against three, and against three
+as a cluster client. Stories that need several connections are in tools/clients/stories.txt. They
+are played on one node, on the first of three, and spread over three.
 """
 import contextlib
 import difflib

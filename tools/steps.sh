@@ -10,7 +10,7 @@ PLANET_SEEDS=${DISTKV_SIM_PLANET_SEEDS:-6}  # and of those in three regions: hal
 DISASTER_SEEDS=${DISTKV_SIM_DISASTER_SEEDS:-24}  # and of those that lose whole regions
 SWARM_SECONDS_MAX=1800  # Only against a hang: swarms get the cores last, see EARLY.
 
-# Long traces of each allocation cost ASan a tenth of its time. A test that is run by hand has them.
+# Long traces of allocations cost ASan a tenth of its time. A test that is run by hand keeps them.
 export ASAN_OPTIONS=${ASAN_OPTIONS:-malloc_context_size=6}
 
 # name | what it is, for people | steps it cannot do without
@@ -122,8 +122,8 @@ step_cluster_swarm() {
     echo "$((CLUSTER_SEEDS + PLANET_SEEDS + DISASTER_SEEDS)) 0 0" >"$COUNTS"
 }
 
-# Another build, another process, other addresses: what depends on those shows. With sanitizers, these
-# are also the runs in which everything fails; the tests leave that to them.
+# Compares hashes across builds and processes, to find whatever depends on those or on addresses.
+# These are also the only runs with all faults under sanitizers.
 step_hashes() {
     local name seeds words
     while read -r name seeds words; do
@@ -151,10 +151,10 @@ step_processes() {
     done
 }
 
-# What may be done to nodes anywhere; `./dev torture` has more.
+# Only the faults that work on any machine. `./dev torture` has more.
 step_torture() {
     timeout 240 tools/torture.py --for 25 --seed 1 --faults kill,stop,term,sync
-    # The same judge must see it when nodes forget what is on its way.
+    # The same judge must catch nodes that ignore their writes in flight.
     build release distkv_planted
     TMPDIR=$(mktemp -d) && export TMPDIR
     PROGRAM=$PWD/build/release/bin/planted/distkv DISTKV_MUTANT=partition_ignores_overlay \
@@ -187,7 +187,7 @@ step_wan() {
         return 0
     }
     timeout 240 tools/wan/planet.py --for 45s --seed 1
-    # The home's nodes are killed in either case; with the power goes what they have not synced.
+    # The home's nodes die in either case. A power cut also loses what they have not synced.
     local death=(--kills 1 --power 0)
     ! tools/faults/powercut.sh possible || death=(--kills 0 --power 1)
     timeout 240 tools/wan/failover.py "${death[@]}" --cuts 1 --seed 1
@@ -196,7 +196,7 @@ step_golden() { tests/golden/golden.py open; }
 
 step_operations() {
     local greetings
-    # The page asks for what it wrote after each mishap; redis-cli has no opinion on the answer.
+    # The page reads its value after each fault. redis-cli exits with 0 anyway, so count them.
     greetings=$(timeout 300 tools/try_page.sh docs/operations.md | tee /dev/stderr | grep -c '^hello$')
     [[ $greetings -eq $(grep -c 'get greeting' docs/operations.md) ]] || die "a value was lost"
     echo "1 0 0" >"$COUNTS"
@@ -231,14 +231,14 @@ step_consistency() {
     echo "1 0 0" >"$COUNTS"
 }
 
-# Always the same inputs, from the corpus that is kept: one commit, one verdict. `./dev fuzz` is for
-# finding what is new.
+# Uses the stored corpus and a fixed seed, so that a commit always gets the same verdict.
+# `./dev fuzz` searches for new inputs.
 step_fuzz() {
     rm -rf build/fuzz/corpus
     DISTKV_FUZZ_SEED=1 tools/fuzz.sh "" "$FUZZ_SECONDS" "$COUNTS"
 }
 step_lint() {
-    build dev distkv_pch_std  # Without it clang-tidy could read nothing as that preset compiles it.
+    build dev distkv_pch_std  # clang-tidy needs this preset's precompiled header.
     env "$HUGE_PAGES" tools/lint.py --all
 }
 
@@ -277,7 +277,7 @@ run_steps() {
         skipped=$((skipped + STEP_SKIPPED))
     done
     say
-    # Often only the end of the output is kept, so the failed cases stand there again.
+    # Repeat the failed cases at the end, because often only the end of the output is kept.
     for name in "${!broken[@]}"; do
         grep -s -m 10 '^failed: ' "build/log/$name.txt" || true
     done
@@ -287,8 +287,8 @@ run_steps() {
     [[ $failed -eq 0 && ${#broken[@]} -eq 0 ]]
 }
 
-# A shell of its own, because bash forgets `set -e` in whatever stands left of `||`, subshells
-# included. NOTE is what a step wants said although it passed.
+# Runs in a shell of its own, because bash ignores `set -e` left of `||`, even in subshells.
+# A step that passes can still leave a message in NOTE.
 exec_step() {
     local at=$PWD/build/log/$1
     rm -f "$at.count" "$at.note"
@@ -354,7 +354,7 @@ run_step() {
     return "$code"
 }
 
-# A step that counts nothing is one thing that passed or failed.
+# A step that reports no counts is counted as one test.
 read_counts() {
     local code=$1
     if [[ -s $COUNTS ]]; then
@@ -371,7 +371,7 @@ counts_text() {
     [[ $STEP_SKIPPED -eq 0 ]] || printf ', %s skipped' "$STEP_SKIPPED"
 }
 
-# On a terminal the last line of the log runs along; elsewhere a sign of life each minute.
+# Shows the log's last line on a terminal. Elsewhere it prints a sign of life each minute.
 watch_step() {
     local pid=$1 k=$2 what=$3 log=$4 began=$5 spoke=$SECONDS last
     while kill -0 "$pid" 2>/dev/null; do
@@ -389,7 +389,7 @@ watch_step() {
 
 clock() { printf '%dm%02ds' $(($1 / 60)) $(($1 % 60)); }
 
-# For the loop while writing: rules, then the release tests of the named or touched modules.
+# The quick check while editing: rules, then the release tests of the named or touched modules.
 test_fast() {
     local modules=("$@") module tests=() code=0
     if [[ $# -eq 0 ]]; then

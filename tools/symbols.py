@@ -21,7 +21,7 @@ REAL_WORLD = {
     "storage_rocksdb": "RocksDB has threads and files of its own",
 }
 
-# What pure modules may not reference, by mangled or C name, and where to get it instead.
+# Symbols that pure modules may not use, by mangled or C name, and what to use instead.
 FORBIDDEN = [
     (r"clock_gettime|clock|time|ftime|gettimeofday|localtime(_r)?|gmtime(_r)?|mktime|strftime"
      r"|ntp_adjtime|adjtimex|_ZNSt6chrono3_V21[0-9]\w+_clock3nowEv", "take an Instant argument"),
@@ -44,7 +44,7 @@ FORBIDDEN = [
 ]
 FORBIDDEN = [(re.compile(rf"(?:{names})(?:@.*)?"), instead) for names, instead in FORBIDDEN]
 
-# (module, symbol): why it may.
+# (module, symbol): the reason for the exemption.
 EXEMPT = {
     ("base", "write"): "log lines go to stderr, from log.cc alone",
     ("base", "fwrite"): "the last words of a failed CHECK, on stderr",

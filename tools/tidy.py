@@ -65,13 +65,13 @@ LIBRARIES = [
 ]
 LIBRARIES = [(re.compile(header), may, may_in_header) for header, may, may_in_header in LIBRARIES]
 
-# (file, what it may use): why this one place may. Keep it short enough to be read.
+# (file, what it may use): the reason for the exemption. Keep this list short.
 EXEMPT = {
     ("base/mutant.cc", "static"): "a planted bug must reach pure functions, in its own build only",
     ("distkv/parallel.cc", "std::thread"): "whole simulations side by side, sharing nothing",
     ("distkv/stopwatch.cc", "steady_clock::now"): "tells people how long a run took, outside of it",
 }
-# A planted bug does on purpose what is banned, and no other build compiles it.
+# A planted bug may do what is banned. Only the tests' libraries contain it.
 PLANTED = re.compile(r"^#if DISTKV_MUTANTS\b.*?^#(?:else|endif)\b", re.MULTILINE | re.DOTALL)
 
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*(?:"([^"]+)"|<([^>]+)>)', re.MULTILINE)
@@ -92,7 +92,7 @@ FUNCTION_NAME = re.compile(r"([\w:~]+)\s*\(")
 
 
 def read_layers(path):
-    """Module -> the modules it may include, and what is wrong with the file itself."""
+    """Returns a map from each module to those it may include, and the errors in the file."""
     allowed, errors = {}, []
     for number, line in enumerate(path.read_text().splitlines(), 1):
         if not line.strip() or line.startswith("#"):
@@ -269,7 +269,7 @@ def check_mutants(root, src, files):
 
 
 def functions_of(file):
-    """The functions that have a body in the file, each with and without the class before it."""
+    """Returns the names of the functions defined in the file, with and without their class."""
     names = set()
     for first, opened, _ in Blocks(file.code).functions:
         if hit := FUNCTION_NAME.search("\n".join(file.code_lines[first - 1:opened])):

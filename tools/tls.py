@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Real nodes that know each other by certificates: one is killed and comes back, one gets a new
-certificate while it runs, and strangers are refused, with the reason on both sides. Exit code 1
-otherwise.
+"""Tests real nodes with certificates. One is killed and comes back, and one gets a new certificate
+while it runs. Strangers must be refused, with the reason logged on both sides. Exit code 1 on
+failure.
 """
 import pathlib
 import shutil
@@ -37,7 +37,7 @@ class Cluster:
         run("cert", "create", "--out", folder / "others")
 
     def node(self, authority="certs"):
-        """One more, with a certificate of that authority; or without, when there is none."""
+        """Adds a node with a certificate of that authority, or without one if there is none."""
         number = len(self.nodes) + 1
         joins = [f"127.0.0.1:{self.nodes[0].http}"] if self.nodes else []
         node = Node(number, self.folder, self.folder / f"data{number}", free_ports(3), joins)
@@ -54,7 +54,7 @@ class Cluster:
 
 
 def wait_for(node, *texts):
-    """Until its log has a line with all of them."""
+    """Waits until the node's log has a line with all the texts."""
     due = time.monotonic() + PATIENCE
     while not any(all(text in line for text in texts) for line in node.log.read_text().splitlines()):
         must(time.monotonic() < due, f"node {node.number} never said {texts}: {node.log}")
@@ -72,7 +72,7 @@ def check_files(certificates):
 
 
 def check_port(node, certificates):
-    """What others make of TLS: with a certificate it opens, without one it does not."""
+    """Checks that Python's TLS client can connect with a certificate, and cannot without one."""
     for name in ("node-1", None):
         context = ssl.create_default_context(cafile=certificates / "ca.pem")
         context.check_hostname = False

@@ -1,16 +1,16 @@
 #!/usr/bin/env python3
 """together.py MAX FILE...: sorts source files into groups that compile as one translation unit.
 
-Prints a group a line. Headers are then read once for a group instead of once for each file, which
-takes a build from scratch to a third. What a file declares for itself, in its unnamed namespace, no
-other file of the group may declare too.
+Prints one group per line. Headers are then read once per group instead of once per file, which cuts
+a clean build to a third. No two files of a group may declare the same name in their unnamed
+namespaces.
 """
 import re
 import sys
 
 import cpp_text
 
-# Declarations that stand directly in a namespace begin a line: clang-format sees to it.
+# clang-format puts each declaration at namespace level at the start of a line.
 DECLARED = re.compile(
     r"""^(?!\ |using\b)(?:template\ *<.*>\ *)?(?:
           (?:struct|class|enum\ class|enum|union)\ (\w+)

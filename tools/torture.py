@@ -31,7 +31,7 @@ from pipelines import Pipeline, judge_pipelines
 from real_nodes import PROGRAM, ROOT, TOOLS, Node, free_ports
 
 WAN_TOOL = ROOT / "tools" / "wan" / "wan.sh"
-WAN = f"dkv{os.getpid()}n"  # What its hosts' names begin with.
+WAN = f"dkv{os.getpid()}n"  # The prefix of the hosts' names.
 
 
 class Torture:
@@ -43,7 +43,7 @@ class Torture:
         if self.has_disk:
             run(TOOLS / "powercut.sh", "up", self.disk, "2048")
         home = self.disk / "mnt" if self.has_disk else folder
-        # Nodes whose links can be cut are hosts of a network, and clients one more.
+        # To cut links, each node gets a host in an emulated network. The clients get one more.
         self.hosts = []
         if "cut" in options.faults:
             self.hosts = [f"{WAN}{number}" for number in range(1, options.nodes + 2)]
@@ -92,7 +92,7 @@ class Torture:
         node.have("skewclock", self.chance.randint(-2000, 2000))
 
     def fault_sync(self, node):
-        # The clock's ceiling has two files, and can do without one: then the next sync is to fail.
+        # The clock's ceiling survives the failure of one of its two files. Then fail the next sync.
         def survived():
             return node.log.read_text().count("clock_ceiling_not_saved")
 
@@ -153,7 +153,7 @@ class Torture:
             self.done.append(fault)
 
     def judge(self):
-        """What clients saw while all that happened."""
+        """Judges what the clients saw during the faults."""
         endpoints = ",".join(f"{node.host}:{node.resp}" for node in self.nodes)
         skew = "5s" if "clock" in self.options.faults else "800ms"
         network = self.hosts[-1] if self.hosts else None

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# try_page.sh PAGE: runs every ```sh block of a page, one after the other in one shell, as a reader
-# would; the first command that fails ends it. In a folder of its own, with build/distkv in the PATH.
+# try_page.sh PAGE: runs the ```sh blocks of a page in order, in one shell, as a reader would. It
+# stops at the first command that fails. It runs in its own folder, with build/distkv in the PATH.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 page=$PWD/$1
 export PATH=$PWD/build:$PATH
 folder=$(mktemp -d)
 cd "$folder"
-# Whatever the page started and did not end, ends with this shell.
+# Stops any process that the page has left running.
 end() {
     local code=$?
     set +x

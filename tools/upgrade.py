@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""Three real nodes of a former program get this one, one after the other, while clients write and
-read: nothing acknowledged may be lost, and nobody may hear of more than of any restart. Exit code 1
-otherwise.
+"""Upgrades three real nodes one by one, while clients write and read. No acknowledged write may be
+lost, and clients may notice no more than at any restart. Exit code 1 on failure.
 
-The former program is this one with cluster.feature_level_max = 1: it knows, writes and reads no more.
+The old program is this one with cluster.feature_level_max = 1, which limits it to that level.
 """
 import json
 import pathlib
@@ -23,7 +22,7 @@ SEEN_AT_RESTARTS = ("-TRYAGAIN", "-UNKNOWN", "-CLUSTERDOWN")
 
 
 class Writer(threading.Thread):
-    """Writes one key after the other, at the next node when one does not answer."""
+    """Writes one key after another. Moves to the next node when one does not answer."""
 
     def __init__(self, nodes):
         super().__init__()
@@ -42,7 +41,7 @@ class Writer(threading.Thread):
                 said = ""
             if said == "+OK":
                 self.acknowledged.append(key)
-            elif said == "":  # It has gone.
+            elif said == "":  # The node has gone.
                 client = None
                 self.enough.wait(0.02)
             elif not said.startswith(SEEN_AT_RESTARTS):
@@ -74,7 +73,7 @@ def wait_until(holds, otherwise):
 
 
 def ask(node, *words, refused=""):
-    """What the program says; `refused`: it must refuse, and say so."""
+    """Returns the program's output. With `refused`, it must fail and print that text."""
     done = subprocess.run([PROGRAM, *words, "--at", f"127.0.0.1:{node.http}"], check=False, text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     must((done.returncode != 0) == bool(refused) and refused in done.stderr,
@@ -106,7 +105,7 @@ def upgrade(nodes):
 
 
 def go_back(node):
-    """Too late: it says why it cannot, and is as it was with this program."""
+    """Checks that a late downgrade is refused with a reason, and leaves the node intact."""
     identity = node.log.parent / f"data{node.number}" / "identity"
     wait_until(lambda: f"feature_level {LEVEL}" in identity.read_text(), "a node forgets its level")
     restart(node, FORMER)

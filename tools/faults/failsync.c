@@ -1,4 +1,5 @@
-// failsync.so: the next so many syncs of one process fail with EIO, as a disk that loses a write has them fail: once, and never again.
+// failsync.so: makes the next COUNT syncs of one process fail with EIO. Later syncs succeed again,
+// as they do after a disk has lost a write.
 // Build: gcc -O2 -shared -fPIC -o failsync.so failsync.c
 // Run: failsync.sh FILE CMD ARGS... ; then  failsync.sh set FILE COUNT
 #define _GNU_SOURCE

@@ -1,5 +1,5 @@
 #!/bin/bash
-# failsync.sh: runs a command under failsync.so, or has its next syncs fail.
+# failsync.sh: runs a command under failsync.so, or makes its next syncs fail.
 # Run: failsync.sh FILE CMD ARGS...
 # Set: failsync.sh set FILE COUNT
 if [ "$1" = set ]; then python3 -c "import struct,sys;f=open(sys.argv[1],'r+b');f.write(struct.pack('<q',int(sys.argv[2])))" "$2" "$3"; exit; fi

@@ -128,7 +128,7 @@ class Disasters(Planet):
         return super().check_home()
 
     def records_of(self, region):
-        """Without those of the pipelines, all of which every region must have."""
+        """Leaves out the pipelines' records. Every region must have all of those."""
         piped = sum(found != ABSENT for each in self.pipelines for found in each.found)
         return super().records_of(region) - piped
 

@@ -35,7 +35,7 @@ from real_nodes import PROGRAM, ROOT, Node, Redis, enter_network  # noqa: E402
 WAN = ROOT / "tools" / "wan" / "wan.sh"
 REGIONS = {"us-east": 3, "eu-west": 1, "asia-pac": 1}  # Nodes; the first is the home of all keys.
 ONE_WAY_MS = {("us-east", "eu-west"): 40, ("us-east", "asia-pac"): 72, ("eu-west", "asia-pac"): 106}
-PEER, RESP, HTTP = 7400, 6379, 8009  # Each host has all ports for itself.
+PEER, RESP, HTTP = 7400, 6379, 8009  # Each host has its own address.
 DISK_MB = 512
 RECOVERS_WITHIN = 20  # Seconds, after the last fault has ended.
 
@@ -45,7 +45,7 @@ class Violation(Exception):
 
 
 class Host:
-    """A network namespace: what runs there has an address of its own on the planet."""
+    """A network namespace with its own address on the planet."""
 
     def __init__(self, name, number, region):
         self.name, self.region, self.address = name, region, f"198.18.0.{number}"
@@ -53,10 +53,10 @@ class Host:
 
 
 class Book:
-    """What all clients know together. A key has one writer, whose values only grow."""
+    """The state that all clients share. A key has one writer, and its values only grow."""
 
     def __init__(self):
-        self.acknowledged = {}  # Key -> the last value that was.
+        self.acknowledged = {}  # Key -> the last acknowledged value.
         self.tried = {}  # Key -> the last value that may be there.
         self.open = []  # Keys that are still written.
         self.violations = []
@@ -64,7 +64,7 @@ class Book:
 
 
 class Client(threading.Thread):
-    """Stands in a region and asks its nodes. A session ends with its connection."""
+    """A client in one region, which asks that region's nodes. Each connection is a session."""
 
     def __init__(self, name, host, nodes, book, seed):
         super().__init__(name=name, daemon=True)
@@ -108,7 +108,7 @@ class Client(threading.Thread):
         return said
 
     def read(self, key):
-        """The value; 0: none; nothing: there was no answer."""
+        """Returns the value, 0 if the key is missing, or None if there was no answer."""
         said = self.ask("GET", key)
         if said == "$-1":
             return 0
@@ -119,7 +119,7 @@ class Client(threading.Thread):
         raise Violation(f"{self.name} read {key} and was told {said!r}")
 
     def read_on(self, key):
-        """Within its session nothing goes back."""
+        """Reads the key, and checks that it does not go back within the session."""
         value, before = self.read(key), self.seen.get(key, 0)
         if value is not None and value < before:
             raise Violation(f"{self.name} saw {key} go back from {before} to {value} on one connection")
@@ -133,7 +133,7 @@ class Reader(Client):
 
 
 class EasyReader(Client):
-    """Takes what is there, however old: nothing that happens elsewhere keeps it waiting."""
+    """Makes eventual reads, so no fault in another region may keep it waiting."""
 
     def take_turn(self):
         if not self.seen:
@@ -158,7 +158,7 @@ class Writer(Client):
         self.give_up_key()
 
     def give_up_key(self):
-        """Nobody knows whether, and when, the last write has happened."""
+        """Abandons the key, because its last write has an unknown outcome."""
         if self.key in self.book.open:
             self.book.open.remove(self.key)
         self.key = None
@@ -205,7 +205,7 @@ class Planet:
         self.done = collections.Counter()
 
     def wan(self, *words):
-        """Tells the emulator something, without a process for each of many words."""
+        """Sends a command to the emulator, without starting a process for it."""
         path = str(self.folder / "told")
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as link:
             link.bind(path)
@@ -229,7 +229,7 @@ class Planet:
                     self.wan("delay", one.name, other.name, way, way / 50, "both")
 
     def make_certificates(self):
-        """One for all nodes; what to say of them in the settings."""
+        """Makes one certificate for all nodes, and returns the settings that name it."""
         certificates = self.folder / "certs"
         for words in (["create"], ["node", "--name", "any"]):
             subprocess.run([PROGRAM, "cert", *words, "--out", certificates], check=True,
@@ -277,7 +277,7 @@ class Planet:
     # ---- Faults: each lasts for a while, and has ended when its function returns.
 
     def fault_kill(self):
-        """Of some region the node that leads most."""
+        """Kills the node that leads most partitions in a random region."""
         region = self.chance.choice(list(REGIONS))
         there = {node.number: node for node in self.nodes if node.region == region}
         told = json.loads(self.ask_program("cluster", "status", "--json"))
@@ -290,7 +290,7 @@ class Planet:
         victim.wait_until_ready()
 
     def fault_link(self):
-        """One way, between two nodes anywhere."""
+        """Cuts one direction of the link between any two nodes."""
         one, other = self.chance.sample(self.hosts[:-len(REGIONS)], 2)
         self.say(f"cut the way from {one.address} to {other.address} ({one.region} to {other.region})")
         self.wan("down", one.name, other.name)
@@ -321,13 +321,13 @@ class Planet:
                 pass
         time.sleep(self.chance.uniform(1, 6))
         ballast.unlink()
-        if self.nodes[1].process.poll() is not None:  # It may end rather than forget.
+        if self.nodes[1].process.poll() is not None:  # It may exit rather than lose a write.
             self.say(f"node 2 ended with {self.nodes[1].process.returncode}; it starts again")
             self.nodes[1].start()
         self.nodes[1].wait_until_ready()
 
     def fault_home(self):
-        """Not a fault; but writes move to another region in the middle of everything."""
+        """Moves the home to another region. This is no fault, but it happens amid them."""
         region = self.chance.choice(list(REGIONS))
         self.say(f"move the home to {region}")
         # The last fault may have broken the node's connection to the directory's leader.
@@ -381,7 +381,7 @@ class Planet:
             self.check_branch(region, truth)
 
     def explain(self, client):
-        """What a node says of requests to the partition that keeps a client waiting."""
+        """Asks the nodes to explain requests to the partition that keeps a client waiting."""
         key = client.asks.split()[4]
         for words in (f"GET {key}", f"SET {{{key}}}probe 1"):
             for node in self.nodes:
@@ -419,7 +419,7 @@ class Planet:
         return next(each["total_records"] for each in told if each["region"].lower() == region)
 
     def read_all(self, node, level):
-        """In a thread, which can stand beside the node."""
+        """Reads all keys in a thread, which can enter a network namespace near the node."""
         found = {}
 
         def read():
