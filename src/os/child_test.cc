@@ -14,7 +14,7 @@ namespace {
 using base::Errc;
 using namespace std::chrono_literals;
 
-// Much longer than any wait needs, even under a sanitizer on a busy machine.
+// Far beyond what any of the waits need, also under a sanitizer on a busy machine.
 constexpr time::Duration kPatience = 20s;
 
 Child started(const std::vector<std::string>& words) {
@@ -37,7 +37,7 @@ TEST(Child, LinesGoThereAndBack) {
     EXPECT_TRUE(cat.tell("").has_value());
     EXPECT_EQ(cat.hear(kPatience).value(), "two words");
     EXPECT_EQ(cat.hear(kPatience).value(), "");
-    const std::string longer(20'000, 'x');  // Longer than one read.
+    const std::string longer(20'000, 'x');  // Than what is read at once.
     EXPECT_TRUE(cat.tell(longer).has_value());
     EXPECT_EQ(cat.hear(kPatience).value(), longer);
 }
@@ -123,7 +123,7 @@ TEST(Child, GoesWithItsObject) {
 TEST(Child, AskedToEndItMayFinish) {
     const std::string path =
         testing::TempDir() + "distkv_child_" + std::to_string(::getpid()) + "_finished";
-    // The child must not block although it writes more than a pipe holds.
+    // More output than a pipe holds must not keep it.
     Child child = started({"sh", "-c", "cat; head -c 200000 /dev/zero; : > \"$0\"", path});
     const pid_t pid = child.pid();
     child.end(kPatience);
@@ -133,7 +133,7 @@ TEST(Child, AskedToEndItMayFinish) {
 }
 
 TEST(Child, OneThatDoesNotEndIsKilled) {
-    // The second script closes its pipe at once, so no later end of output signals its exit.
+    // The second has no output that could come to its end later.
     for (const char* script : {"exec tail -f /dev/null", "exec tail -f /dev/null >/dev/null"}) {
         Child child = shell(script);
         const pid_t pid = child.pid();
@@ -142,7 +142,7 @@ TEST(Child, OneThatDoesNotEndIsKilled) {
     }
 }
 
-// We ignore SIGPIPE, but children must not inherit that: a child in a pipeline would never end.
+// That we ignore it is our affair: a child in a pipeline would never end.
 TEST(Child, ABrokenPipeEndsChildrenAsEver) {
     started({"true"}).end(kPatience);
     Child child = shell("kill -PIPE $$; echo alive");

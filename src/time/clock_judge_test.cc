@@ -59,8 +59,7 @@ TEST(ClockJudge, FewMeasuredNoVerdict) {
 }
 
 TEST(ClockJudge, UnmeasuredClocksMayBeAnywhere) {
-    // Two agree, one is off, and two are unmeasured. Those two might agree with the one that is
-    // off.
+    // Two agree, one is off, two are unmeasured: they might stand with the one.
     const ClockVerdict verdict = judge_clocks(
         kOwn, {peer(1, around(0s, 1ms)), peer(2, around(1h, 1ms)), peer(3, {}), peer(4, {})}, 1ms);
     EXPECT_TRUE(verdict.determined);
@@ -82,7 +81,7 @@ TEST(ClockJudge, AloneIsAMajorityOfOne) {
     EXPECT_TRUE(verdict.off.empty());
 }
 
-// No judge can detect this case (see the header): three of five follow the same wrong server.
+// What no judge can see, as the header says: three of five follow the same wrong server.
 TEST(ClockJudge, ABadMajorityThatAgreesWins) {
     const ClockVerdict verdict = judge_clocks(kOwn,
                                               {peer(1, around(0s, 1ms)), peer(2, around(1h, 1ms)),
@@ -104,9 +103,9 @@ TEST(ClockJudge, ExtremeIntervals) {
 // A random planet with a good majority: true offsets, and intervals that contain them.
 struct Planet {
     Duration epsilon;
-    std::vector<Duration> error;  // Each clock's error; [0] is our own.
+    std::vector<Duration> error;  // Of each clock from true time; [0] is our own.
     std::vector<PeerClock> peers;
-    Duration widest{0};  // The widest measured interval, plus epsilon.
+    Duration widest{0};  // Of the measured intervals, widened by epsilon.
     std::size_t good_measured = 1;
 
     [[nodiscard]] bool good(std::size_t i) const { return std::chrono::abs(error[i]) <= epsilon; }
@@ -146,7 +145,7 @@ Planet random_planet(base::Rng& rng) {
 struct Found {
     int good_named = 0;    // Soundness broken.
     int bad_missed = 0;    // Completeness broken.
-    int undetermined = 0;  // No verdict, although a good majority was measured.
+    int undetermined = 0;  // Although all clocks of a good majority were measured.
     int named = 0;
 };
 
