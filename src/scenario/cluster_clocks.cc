@@ -20,8 +20,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// What may be stamped ahead of the truth: by a clock that passes for right, or by a leader that
-// begins above the ceiling of one with such a clock. However often nodes start and leaders change.
+// No stamp may be further ahead of the true time, however often nodes restart and leaders change.
+// This allows for a clock that counts as correct, and for a leader that starts above the ceiling of
+// a node with such a clock.
 constexpr time::Duration kAheadMax = 2s;
 
 constexpr time::Duration kRightWithin = 100ms;  // Well within what nodes accept as right.
@@ -29,7 +30,7 @@ constexpr time::Duration kHeardWithin = 2s;     // Several rounds of hails.
 
 }  // namespace
 
-// One node alone has nobody to ask, so there a wrong clock counts.
+// A single node has no peer to compare with, so its clock may be wrong.
 std::set<NodeId> ClusterPlanet::good_clocks() const {
     std::set<NodeId> good;
     for (std::uint64_t node = 1; keeps_time() && node <= servers(); ++node) {
