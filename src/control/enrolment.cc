@@ -92,7 +92,6 @@ Task<Result<void>> Enrolment::found() {
     if (host_.find(kDirectoryGroup) == nullptr) {
         CO_TRY(co_await host_.create({.group = kDirectoryGroup,
                                       .replica = kFirstReplica,
-                                      .witness = false,
                                       .membership = {.voters = {{.id = kFirstReplica}}}}));
     }
     // The cluster may have been founded long ago, and have another leader.
@@ -138,7 +137,7 @@ Task<Result<void>> Enrolment::take_seat(raft::ReplicaId replica) {
         co_return Result<void>();
     }
     co_return co_await host_.create(
-        {.group = kDirectoryGroup, .replica = replica, .witness = false, .membership = {}});
+        {.group = kDirectoryGroup, .replica = replica, .membership = {}});
 }
 
 }  // namespace distkv::control

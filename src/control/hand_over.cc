@@ -28,7 +28,7 @@ std::map<GroupId, raft::ReplicaId> successors(const shard::Host& host, const Suc
         time::Duration nearest = time::Duration::max();
         for (const raft::Member& voter : group.core.membership().voters) {
             const auto distance = how_far(id, voter.id);
-            if (voter.id == group.replica || voter.witness || !distance) {
+            if (voter.id == group.replica || !distance) {
                 continue;
             }
             const auto place = all.try_emplace(id, raft::kNobody).first;

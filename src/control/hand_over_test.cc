@@ -38,11 +38,8 @@ std::vector<shard::GroupSpec> groups_of(World& world) {
     for (std::uint64_t id = 1; id <= kNodes; ++id) {
         all.voters.push_back({.id = {id}});
     }
-    return {{.group = kOfAll, .replica = self, .witness = false, .membership = all},
-            {.group = {1 + self.value},
-             .replica = self,
-             .witness = false,
-             .membership = {.voters = {{.id = self}}}}};
+    return {{.group = kOfAll, .replica = self, .membership = all},
+            {.group = {1 + self.value}, .replica = self, .membership = {.voters = {{.id = self}}}}};
 }
 
 Task<void> run_host(shard::Host& host) {

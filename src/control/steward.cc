@@ -118,7 +118,6 @@ Task<Result<void>> Steward::create(Duty duty) {
     }
     CO_TRY(co_await host_.create({.group = group,
                                   .replica = duty.replica,
-                                  .witness = false,
                                   .membership = duty.task == directory::Task::kFound
                                                     ? directory::founding_membership(*partition)
                                                     : raft::Membership{}}));

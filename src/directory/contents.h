@@ -194,7 +194,6 @@ struct Keyspace {
 
 // ---- Partitions ---------------------------------------------------------------------------------
 
-// The value 3 is reserved for witnesses.
 enum class Wanted : std::uint8_t { kVoter = 1, kGone = 2 };
 
 // A replica's role in the group's own membership. The last two occur in joint memberships only.

@@ -120,10 +120,8 @@ Task<Result<void>> Bench::create_groups() {
     }
     for (std::uint64_t group = 1; group <= options_.groups; ++group) {
         if (host_->find({group}) == nullptr) {
-            CO_TRY(co_await host_->create({.group = {group},
-                                           .replica = {options_.node},
-                                           .witness = false,
-                                           .membership = members}));
+            CO_TRY(co_await host_->create(
+                {.group = {group}, .replica = {options_.node}, .membership = members}));
         }
     }
     co_return Result<void>();

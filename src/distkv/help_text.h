@@ -329,7 +329,7 @@ inline constexpr std::string_view kReplay =
 inline constexpr std::string_view kReplayExamples =
     R"(The language (docs/raft-replay.md has an example of each; # begins a comment):
 
-  begin      cores 3 | voters 1 2 3w 4@2^5 learners 5 regions-min 2    w: a witness, @: its region,
+  begin      cores 3 | voters 1 2 3 4@2^5 learners 5 regions-min 2     @: its region,
              set election 150 300 (before that)                        ^: its priority
   time       tick n1 30 | tick all 5    a tick is 10 ms, and those that are named look at the clock
              wait 30 | run 40           nobody looks | all do, and hear all after each tick

@@ -84,8 +84,7 @@ inline Task<void> start(World& world, std::function<Task<void>(Leader&)> story,
     members.voters.push_back({.id = raft::ReplicaId{1}});
     if ((*host)->find(kGroup) == nullptr) {  // Else this is a later life of the node.
         EXPECT_TRUE(
-            (co_await (*host)->create(
-                 {.group = kGroup, .replica = {1}, .witness = false, .membership = members}))
+            (co_await (*host)->create({.group = kGroup, .replica = {1}, .membership = members}))
                 .has_value());
     }
     const time::Hlc latest = time::Hlc::at(world.wall_now() + 1h);

@@ -39,10 +39,8 @@ Task<Result<void>> tell(World& world, const Story& story) {
                                   raft::ReplicaId) -> std::unique_ptr<shard::Machine> {
              return std::make_unique<StoreMachine>(store, group);
          }}));
-    CO_TRY(co_await host->create({.group = kGroup,
-                                  .replica = {1},
-                                  .witness = false,
-                                  .membership = {.voters = {{.id = {1}}}}}));
+    CO_TRY(co_await host->create(
+        {.group = kGroup, .replica = {1}, .membership = {.voters = {{.id = {1}}}}}));
     Partitions partitions(world, *host, store, clock, {});
     world::Scope people(world.scheduler());
     people.spawn("clock", clock.keep());

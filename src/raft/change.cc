@@ -49,9 +49,8 @@ base::Result<Position> Core::propose(std::vector<Body> bodies) {
     if (const auto why = refusal()) {
         return std::unexpected(*why);
     }
-    const Member* self = membership_.find(options_.id);
-    if (self == nullptr || self->witness) {
-        return base::fail(base::Errc::kRetry, "a witness leads only to hand over");
+    if (membership_.find(options_.id) == nullptr) {
+        return base::fail(base::Errc::kRetry, "this replica is no member any more");
     }
     if (bodies.empty()) {
         return base::fail(base::Errc::kInvalid, "a proposal has at least one entry");
@@ -113,9 +112,8 @@ base::Result<Position> Core::change(const Change& change) {
     }
     const Membership next = TRY(apply(change, membership_));
     if (!keeps_the_state(next)) {
-        return std::unexpected(
-            retry("none of the voters that would remain has the state, other "
-                  "than as a witness; wait until one has caught up"));
+        return std::unexpected(retry(
+            "none of the voters that would remain has the state; wait until one has caught up"));
     }
     if (asleep_) {
         wake();
@@ -124,11 +122,10 @@ base::Result<Position> Core::change(const Change& change) {
     return log_.last();
 }
 
-// Witnesses could commit a change that leaves no voter with the state. They have the log, but only
-// a full member has the effects of the entries that were cut from it.
+// Whether a voter of `next` has all committed entries. Otherwise the group could not go on.
 bool Core::keeps_the_state(const Membership& next) const {
     return std::ranges::any_of(next.voters, [this](const Member& voter) {
-        return !voter.witness && match_of(voter.id) >= hard_state_.commit;
+        return match_of(voter.id) >= hard_state_.commit;
     });
 }
 
@@ -144,14 +141,13 @@ void Core::leave_joint() {
     append(EntryKind::kMembership, Body(next.encode()));
 }
 
-// The change that removes us is in effect. The most up-to-date full voter takes over at once.
+// The change that removes us is in effect. The most up-to-date voter takes over at once.
 void Core::removed_from_group() {
     ReplicaId best = kNobody;
     std::uint64_t best_match = 0;
     for (auto& [id, progress] : progress_) {
         send_heartbeat(id, progress, false);
-        const Member* member = membership_.find(id);
-        if (membership_.is_voter(id) && !member->witness && progress.match > best_match) {
+        if (membership_.is_voter(id) && progress.match > best_match) {
             best = id;
             best_match = progress.match;
         }

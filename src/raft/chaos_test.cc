@@ -85,7 +85,6 @@ Chaos::Chaos(const ChaosPlan& plan) : plan_(plan), rng_(plan.seed), weather_(rng
     const std::uint64_t voters = std::array{1, 3, 3, 3, 4, 5, 5}[rng_.below(7)];
     for (std::uint64_t i = 0; i < voters; ++i) {
         membership.voters.push_back({.id = ReplicaId{next_replica_++},
-                                     .witness = i > 0 && rng_.below(8) == 0,
                                      .region = RegionLabel{rng_.below(3)},
                                      .priority = 1 + rng_.below(2)});
     }

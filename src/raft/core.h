@@ -147,7 +147,7 @@ public:
     // On the leader: whether that member could be a voter without delaying commits.
     [[nodiscard]] bool has_caught_up(ReplicaId id) const;
 
-    // A witness must not cut its log beyond this: other members may still need the later entries.
+    // All members have the log up to here. Some may still need the later entries.
     [[nodiscard]] std::uint64_t held_by_all() const { return held_by_all_; }
 
     // Tells the leader that a reader outside the group also needs the entries after `index`.
@@ -357,7 +357,6 @@ private:
     // State of leaders.
     std::map<ReplicaId, Progress> progress_;
     std::uint64_t term_start_ = 0;  // The first entry of the term.
-    time::MonoTime led_since_{};
     time::MonoTime heartbeat_due_{};
     time::MonoTime check_due_{};
     std::deque<std::pair<std::uint64_t, std::size_t>> uncommitted_;

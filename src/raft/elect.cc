@@ -19,13 +19,10 @@ void Core::wait_for_election() {
     if (self == nullptr) {
         return;
     }
-    // Voters with a higher priority campaign first. A witness campaigns last, but it must campaign:
-    // it may be the only one that holds the newest committed entry.
-    const bool others_first = std::ranges::any_of(membership_.voters, [&](const Member& other) {
-        return !other.witness && other.priority > self->priority;
-    });
+    // Voters with a higher priority campaign first.
+    const bool others_first = std::ranges::any_of(
+        membership_.voters, [&](const Member& other) { return other.priority > self->priority; });
     election_due_ += others_first ? timeouts.election_min : time::Duration(0);
-    election_due_ += self->witness ? 2 * timeouts.election_max : time::Duration(0);
 }
 
 void Core::set_timeouts(const time::Timeouts& timeouts) {
@@ -33,7 +30,7 @@ void Core::set_timeouts(const time::Timeouts& timeouts) {
     const time::MonoTime due = election_due_;
     wait_for_election();
     election_due_ = std::min(due, election_due_);
-    // A leading witness hands over at this check, which may have been set under longer timeouts.
+    // A leader's next check may have been set under longer timeouts.
     check_due_ = std::min(check_due_, now_ + timeouts.election_max);
 }
 
@@ -197,9 +194,7 @@ void Core::take_vote_request(const Message& m) {
 // Two replicas that campaign at once would split the vote, and over long distances that is the
 // usual case. So the one with the higher id steps back.
 void Core::give_way(ReplicaId other) {
-    const Member* const rival = membership_.find(other);
-    if (role_ == Role::kPreCandidate && other < options_.id && rival != nullptr &&
-        !rival->witness) {
+    if (role_ == Role::kPreCandidate && other < options_.id && membership_.find(other) != nullptr) {
         become_follower(hard_state_.term, kNobody);
     }
 }
@@ -236,7 +231,6 @@ void Core::take_vote_answer(const Message& m) {
 
 void Core::become_leader() {
     role_ = Role::kLeader;
-    led_since_ = now_;
     leader_ = options_.id;
     votes_.clear();
     transfer_.reset();

@@ -11,7 +11,6 @@ namespace distkv::raft {
 namespace {
 
 constexpr std::uint8_t kVersion = 1;
-constexpr std::uint8_t kWitnessFlag = 1;
 
 using Members = std::vector<Member>;
 
@@ -67,7 +66,7 @@ void encode_members(const Members& members, base::Encoder& out) {
     out.varint(members.size());
     for (const Member& member : members) {
         out.varint(member.id.value);
-        out.fixed(member.witness ? kWitnessFlag : std::uint8_t{0});
+        out.fixed(std::uint8_t{0});  // No flags are defined.
         out.varint(member.region.value);
         out.varint(member.priority);
     }
@@ -88,12 +87,10 @@ base::Result<Members> decode_members(base::Decoder& in) {
         member.region = RegionLabel{TRY(in.varint())};
         member.priority = TRY(in.varint());
         const bool ascends = members.empty() || members.back().id < member.id;
-        if (member.id == kNobody || !ascends || flags > kWitnessFlag) {
+        if (member.id == kNobody || !ascends || flags != 0) {
             return base::fail(base::Errc::kCorrupt,
-                              "members must ascend from replica 1, and "
-                              "have no flags but 1 (witness)");
+                              "members must ascend from replica 1, and have no flags");
         }
-        member.witness = flags == kWitnessFlag;
         members.push_back(member);
     }
     return members;
@@ -108,7 +105,6 @@ void append_text(std::string& out, std::string_view title, const Members& member
     for (const Member& member : members) {
         out += ' ';
         out += to_string(member.id);
-        out += member.witness ? "w" : "";
     }
 }
 

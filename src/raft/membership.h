@@ -7,7 +7,7 @@
 //
 //     byte    version, 1
 //     three lists (voters, outgoing, learners): varint count, then of each member, ids ascending:
-//             varint replica, byte flags (1: witness), varint region, varint priority
+//             varint replica, byte flags (0), varint region, varint priority
 //     varint  regions_min
 //     byte    auto_leave
 #pragma once
@@ -31,7 +31,6 @@ using RegionLabel = base::Id<struct RegionLabelTag>;
 
 struct Member {
     ReplicaId id;
-    bool witness = false;        // Votes and keeps the log, but has no state to serve.
     RegionLabel region{};        // Used by commits that must reach several regions.
     std::uint64_t priority = 1;  // The eligible voter with the highest priority leads.
 
@@ -77,7 +76,7 @@ struct Membership {
     bool operator==(const Membership&) const = default;
 };
 
-std::string to_string(const Membership& membership);  // "voters 1 2 3w, outgoing 1 2, learners 4"
+std::string to_string(const Membership& membership);  // "voters 1 2 3, outgoing 1 2, learners 4"
 
 // A requested change of the membership. Each listed member gets the listed role instead of its
 // former one. The ids in `remove` leave the group.

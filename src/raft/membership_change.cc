@@ -70,11 +70,8 @@ base::Result<Membership> leave(const Change& change, const Membership& now) {
 }
 
 base::Result<void> check_result(const Membership& next, const Membership& now) {
-    const bool serves =
-        std::ranges::any_of(next.voters, [](const Member& member) { return !member.witness; });
-    if (!serves) {
-        return base::fail(base::Errc::kInvalid,
-                          "a group needs a voter that is not a witness: none would be left");
+    if (next.voters.empty()) {
+        return base::fail(base::Errc::kInvalid, "a group needs a voter: none would be left");
     }
     if (next.everyone().size() > kMembersMax) {
         return base::fail(base::Errc::kInvalid,

@@ -47,8 +47,7 @@ TEST(MembershipChange, WhatFollows) {
         {of({1, 2, 3}, {4}), {.add_voters = members({4})}, "voters 1 2 3 4"},
         {of({1, 2, 3}), {.add_learners = members({3})}, "voters 1 2, learners 3"},
         {of({1, 2}, {3}), {.add_voters = members({4}), .remove = {{3}}}, "voters 1 2 4"},
-        {of({1}), {.add_voters = {{.id = {2}, .witness = true}}}, "voters 1 2w"},
-        {of({1, 2, 3}), {.add_voters = {{.id = {3}, .witness = true}}}, "voters 1 2 3w"},
+        {of({1}), {.add_voters = {{.id = {2}}}}, "voters 1 2"},
         // More go through a joint membership.
         {of({1, 2, 3}), {.add_voters = members({5, 4})}, "voters 1 2 3 4 5, outgoing 1 2 3"},
         {of({1, 2, 3}),
@@ -96,9 +95,8 @@ TEST(MembershipChange, WhatIsRefused) {
          "replica 2 is named twice in one change"},
         {of({1, 2}), {.remove = {{2}, {2}}}, "replica 2 is named twice in one change"},
         {of({1, 2}), {.remove = {{3}}}, "replica 3 is no member and cannot be removed"},
-        {of({1}), {.remove = {{1}}}, "a voter that is not a witness: none would be left"},
+        {of({1}), {.remove = {{1}}}, "a voter: none would be left"},
         {of({1}), {.add_learners = members({1})}, "none would be left"},
-        {of({1}), {.add_voters = {{.id = {1}, .witness = true}}}, "none would be left"},
         {of({1}, {2}), {.remove = {{1}}}, "none would be left"},
         {of({1}), {.add_learners = up_to(2, 33)}, "a group has at most 32 members"},
         {of({1, 2}, {}, {1}),
@@ -177,7 +175,7 @@ Change random_change(base::Rng& rng, const Membership& now) {
     for (std::uint64_t id = 1; id <= kMost; ++id) {
         switch (rng.below(8)) {
             case 0:
-                change.add_voters.push_back({.id = ReplicaId{id}, .witness = rng.below(4) == 0});
+                change.add_voters.push_back({.id = ReplicaId{id}});
                 break;
             case 1:
                 change.add_learners.push_back({.id = ReplicaId{id}});

@@ -141,7 +141,7 @@ TEST(Membership, ReachedAgreesWithQuorum) {
 // ---- Who is what --------------------------------------------------------------------------------
 
 Membership mixed() {
-    return {.voters = {{.id = {2}, .region = {5}}, {.id = {7}, .witness = true}},
+    return {.voters = {{.id = {2}, .region = {5}}, {.id = {7}}},
             .outgoing = {{.id = {2}, .region = {6}}, {.id = {3}}, {.id = {4}, .priority = 9}},
             .learners = {{.id = {1}}, {.id = {4}, .priority = 2}}};
 }
@@ -172,7 +172,7 @@ TEST(Membership, WhoIsWhat) {
 }
 
 TEST(Membership, ReadsWell) {
-    EXPECT_EQ(to_string(mixed()), "voters 2 7w, outgoing 2 3 4, learners 1 4");
+    EXPECT_EQ(to_string(mixed()), "voters 2 7, outgoing 2 3 4, learners 1 4");
     EXPECT_EQ(to_string(Membership{.voters = members({1, 2, 3})}), "voters 1 2 3");
     EXPECT_EQ(to_string(Membership{.voters = members({1}), .learners = members({2})}),
               "voters 1, learners 2");
@@ -189,7 +189,7 @@ TEST(Membership, GoldenBytes) {
     membership.auto_leave = false;
     const base::ByteView bytes =
         "\x01"
-        "\x02\x02\x00\x05\x01\xac\x02\x01\x00\x01"
+        "\x02\x02\x00\x05\x01\xac\x02\x00\x00\x01"
         "\x03\x02\x00\x06\x01\x03\x00\x00\x01\x04\x00\x00\x09"
         "\x02\x01\x00\x00\x01\x04\x00\x00\x02"
         "\x02"
@@ -212,8 +212,7 @@ TEST(Membership, EveryShortenedAndEveryLengthenedOneIsRefused) {
 }
 
 TEST(Membership, MalformedOnesAreCorruptAndSayWhy) {
-    constexpr std::string_view kAscend =
-        "members must ascend from replica 1, and have no flags but 1 (witness)";
+    constexpr std::string_view kAscend = "members must ascend from replica 1, and have no flags";
     const struct {
         base::ByteView bytes;
         std::string_view why;
@@ -223,6 +222,7 @@ TEST(Membership, MalformedOnesAreCorruptAndSayWhy) {
         {"\x01\x00\x00\x00\x00\x01"sv, "at least one voter"},
         {"\x01\x01\x01\x00\x00\x01\x00\x00\x00\x02"sv, "0 or 1 to auto_leave"},
         {"\x01\x01\x00\x00\x00\x01\x00\x00\x00\x01"sv, kAscend},  // Nobody.
+        {"\x01\x01\x01\x01\x00\x01\x00\x00\x00\x01"sv, kAscend},  // Flag 1 meant a witness.
         {"\x01\x01\x01\x02\x00\x01\x00\x00\x00\x01"sv, kAscend},  // An unknown flag.
         {"\x01\x02\x02\x00\x00\x01\x01\x00\x00\x01\x00\x00\x00\x01"sv, kAscend},
         {"\x01\x02\x02\x00\x00\x01\x02\x00\x00\x01\x00\x00\x00\x01"sv, kAscend},
@@ -245,7 +245,6 @@ TEST(Membership, RandomOnesComeBack) {
         Membership membership{.regions_min = rng.below(4), .auto_leave = rng.below(2) == 0};
         for (std::uint64_t id = 1; id <= 40; ++id) {
             const Member member{.id = ReplicaId{id * (1 + rng.below(3)) + 100 * id},
-                                .witness = rng.below(4) == 0,
                                 .region = RegionLabel{rng.next() >> rng.below(64)},
                                 .priority = rng.next() >> rng.below(64)};
             for (auto* list : {&membership.voters, &membership.outgoing, &membership.learners}) {

@@ -59,7 +59,7 @@ struct Message {
     time::MonoTime sent_at{};   // The leader's own clock; meaningless on other nodes.
     time::Duration lease{};     // For this long after receipt, the receiver votes for no other.
     time::Hlc ceiling{};
-    std::uint64_t held_by_all = 0;  // All members have the log up to here: a witness may cut there.
+    std::uint64_t held_by_all = 0;  // All members have the log up to here.
 
     bool operator==(const Message&) const = default;
 };

@@ -308,14 +308,6 @@ void Core::check_quorum() {
             return;
         }
     }
-    const Member* self = membership_.find(options_.id);
-    const bool has_had_its_time = now_ - led_since_ > 4 * options_.timeouts.election_max;
-    if (self != nullptr && self->witness && has_had_its_time && better_leader() == kNobody) {
-        // No voter can take over: each needs a snapshot, which a witness lacks, or is unreachable.
-        no_campaign_until_ = now_ + 5 * options_.timeouts.election_max;
-        become_follower(hard_state_.term, kNobody);
-        return;
-    }
     prefer_priority();
 }
 

@@ -15,11 +15,9 @@ base::Result<Position> Core::begin_transfer(ReplicaId to) {
     if (const auto why = refusal()) {
         return std::unexpected(*why);
     }
-    const Member* member = membership_.find(to);
-    if (to == options_.id || !membership_.is_voter(to) || member->witness) {
-        return base::fail(base::Errc::kInvalid,
-                          "leadership goes to another voter that is no witness; the group has " +
-                              to_string(membership_));
+    if (to == options_.id || !membership_.is_voter(to)) {
+        return base::fail(base::Errc::kInvalid, "leadership goes to another voter; the group has " +
+                                                    to_string(membership_));
     }
     if (asleep_) {
         wake();
@@ -43,27 +41,25 @@ void Core::continue_transfer() {
 void Core::take_transfer(const Message& m) {
     // settle_terms() has checked that the message is of our term. An older transfer is obsolete.
     const Member* self = membership_.find(options_.id);
-    if (role_ == Role::kFollower && m.from == leader_ && self != nullptr && !self->witness) {
+    if (role_ == Role::kFollower && m.from == leader_ && self != nullptr) {
         campaign(true);
     }
 }
 
-// Picks an up-to-date full voter with a higher priority, or any such voter if we are a witness. The
-// choice among equals varies by term: the first may not reach the members that a commit needs.
+// Picks an up-to-date voter with a higher priority. The choice among equals varies by term: the
+// first may not reach the members that a commit needs.
 ReplicaId Core::better_leader() const {
     const Member* self = membership_.find(options_.id);
-    // A witness may have to hand over before it can commit: only a full voter can send the
-    // snapshots that other members need.
-    if (self == nullptr || (!self->witness && !has_committed_in_term())) {
+    if (self == nullptr || !has_committed_in_term()) {
         return kNobody;
     }
     std::vector<const Member*> best;
     for (const Member& member : membership_.voters) {
         const auto found = progress_.find(member.id);
-        if (member.witness || found == progress_.end()) {
+        if (found == progress_.end()) {
             continue;
         }
-        const bool better = self->witness || member.priority > self->priority;
+        const bool better = member.priority > self->priority;
         const bool ready = found->second.pace == Pace::kReplicate &&
                            found->second.match >= hard_state_.commit &&
                            now_ - found->second.heard < options_.timeouts.election_min;

@@ -26,7 +26,7 @@ Result<std::vector<Member>> members(Words& words, std::span<const std::string_vi
         members.push_back(TRY(parse_member(words.next())));
     }
     if (members.empty()) {
-        return wrong("nobody is named", "one member or more, like 1 2 3w");
+        return wrong("nobody is named", "one member or more, like 1 2 3");
     }
     return members;
 }
@@ -49,9 +49,6 @@ Result<void> check(const Membership& membership) {
     if (ids.size() > kCoresMax) {
         return wrong(std::to_string(ids.size()) + " members are too many",
                      "1 to " + std::to_string(kCoresMax));
-    }
-    if (std::ranges::all_of(membership.voters, &Member::witness)) {
-        return wrong("nobody could lead this group", "a voter that is no witness");
     }
     return {};
 }
@@ -120,18 +117,12 @@ Lab::Done Lab::cores(Words& words) {
 }
 
 Lab::Done Lab::voters(Words& words) {
-    constexpr std::array<std::string_view, 3> kKeywords = {"learners", "witnesses", "regions-min"};
+    constexpr std::array<std::string_view, 2> kKeywords = {"learners", "regions-min"};
     Membership membership;
     take_in(membership.voters, TRY(members(words, kKeywords)));
     while (!words.done()) {
         if (words.take("learners")) {
             take_in(membership.learners, TRY(members(words, kKeywords)));
-        } else if (words.take("witnesses")) {
-            std::vector<Member> witnesses = TRY(members(words, kKeywords));
-            for (Member& member : witnesses) {
-                member.witness = true;
-            }
-            take_in(membership.voters, std::move(witnesses));
         } else {
             words.next();
             membership.regions_min = TRY(words.number("how many regions", {0, kRegionsMax}));

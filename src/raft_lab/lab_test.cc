@@ -41,7 +41,6 @@ TEST(Lab, AMistakeIsNamedWithItsLineAndWhatWouldBeRight) {
         {{"voters 1 1"}, "line 1: n1 is named twice;"},
         {{"voters 1x"}, "line 1: '1x' is no member;"},
         {{"voters 1@"}, "line 1: '1@' is no member;"},
-        {{"voters 1w"}, "line 1: nobody could lead this group;"},
         {{"voters 1 2 3 4 5 6 7 8"}, "line 1: 8 members are too many; 1 to 7"},
         {{"cores 2", "tikc n1"}, "line 2: there is no verb 'tikc'; 'tick' would be right"},
         {{"cores 2", "fly"}, "line 2: there is no verb 'fly'; a verb like"},
@@ -131,7 +130,7 @@ public:
     explicit Scribbler(std::uint64_t seed) : rng_(seed) {}
 
     std::string beginning() {
-        return "voters 1 2 " + any({"3", "3w", "3@1", "3 4 5 regions-min 2", "3^2 learners 4"});
+        return "voters 1 2 " + any({"3", "3@1", "3 4 5 regions-min 2", "3^2 learners 4"});
     }
 
     std::string line() {

@@ -47,7 +47,7 @@ std::span<const Lab::Verb> Lab::verbs() {
         {"sleep", &Lab::sleep, "sleep n1"},
         {"tick", &Lab::tick, "tick n1 [TIMES], or tick all [TIMES]"},
         {"transfer", &Lab::transfer, "transfer n1 n2"},
-        {"voters", &Lab::voters, "voters ID... [learners ID...] [witnesses ID...] [regions-min N]"},
+        {"voters", &Lab::voters, "voters ID... [learners ID...] [regions-min N]"},
         {"wait", &Lab::wait, "wait TIMES"},
         {"wake", &Lab::wake, "wake n1"},
     };

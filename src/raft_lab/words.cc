@@ -73,19 +73,14 @@ Result<raft::ReplicaId> parse_id(std::string_view word) {
 }
 
 Result<raft::Member> parse_member(std::string_view word) {
-    const std::string right =
-        "an id, perhaps with w (a witness), @REGION and ^PRIORITY, like 3 or 3w or 3@2^5,";
-    const std::size_t id_end = std::min(word.find_first_of("w@^"), word.size());
+    const std::string right = "an id, perhaps with @REGION and ^PRIORITY, like 3 or 3@2^5,";
+    const std::size_t id_end = std::min(word.find_first_of("@^"), word.size());
     const Result<raft::ReplicaId> id = parse_id(word.substr(0, id_end));
     if (!id) {
         return wrong(in_quotes(word) + " is no member", right);
     }
     raft::Member member{.id = *id};
     std::string_view rest = word.substr(id_end);
-    if (rest.starts_with('w')) {
-        member.witness = true;
-        rest.remove_prefix(1);
-    }
     while (!rest.empty()) {
         const char sign = rest.front();
         rest.remove_prefix(1);

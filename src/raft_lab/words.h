@@ -36,7 +36,7 @@ base::Result<std::uint64_t> parse_number(std::string_view word, Range range);
 // "n1" or "1".
 base::Result<raft::ReplicaId> parse_id(std::string_view word);
 
-// ID[w][@REGION][^PRIORITY]: "3", "3w" a witness, "3@2" in region 2, "3^5" with priority 5.
+// ID[@REGION][^PRIORITY]: "3", "3@2" in region 2, "3^5" with priority 5.
 base::Result<raft::Member> parse_member(std::string_view word);
 
 // From whom to whom; kNobody is everybody: "n1->n2", "n1->*".

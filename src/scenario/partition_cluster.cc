@@ -218,7 +218,6 @@ Task<Result<void>> PartitionCluster::create_groups(World& world, Host& host) {
         const directory::Partition& partition = *directory_.find(group);
         CO_TRY(co_await host.create({.group = group,
                                      .replica = directory::wanted_on(partition, world.node()),
-                                     .witness = false,
                                      .membership = directory::founding_membership(partition)}));
     }
     co_return Result<void>();

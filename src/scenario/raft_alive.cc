@@ -52,9 +52,7 @@ bool RaftCluster::can_work(GroupId id) const {
         newest_log = std::max(newest_log, log_of(node));
     }
     return std::ranges::any_of(well, [&](const auto& leader) {
-        const raft::Member* member = members.find(leader.first);
-        return member != nullptr && !member->witness && members.is_voter(leader.first) &&
-               log_of(leader.second) == newest_log &&
+        return members.is_voter(leader.first) && log_of(leader.second) == newest_log &&
                members.committed([&](ReplicaId other) -> std::uint64_t {
                    const auto found = well.find(other);
                    const bool counts = found != well.end() && (found->second == leader.second ||

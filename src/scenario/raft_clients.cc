@@ -74,7 +74,7 @@ Task<void> RaftCluster::operate(World& world, Host& host, GroupId group, bool le
     if (what < 4 && (leads || world.rng().below(20) == 0)) {
         op.kind = OpKind::kWrite;
         op.to = next_value_++;
-    } else if (what < 5 && leads && host.find(group)->machine != nullptr) {
+    } else if (what < 5 && leads) {
         const shard::Group* here = host.find(group);
         op.kind = OpKind::kCompareAndSet;
         op.from = static_cast<const RegisterMachine&>(*here->machine).get(key);
@@ -126,8 +126,7 @@ Task<Result<Op>> RaftCluster::read(World& world, Host& host, GroupId group, Op o
     const ReadKind kind = kKinds[world.rng().below(3)];
     const std::uint64_t index = CO_TRY(co_await host.read(group, kind));
     const shard::Group* here = host.find(group);
-    if (here == nullptr || here->machine == nullptr || here->loading ||
-        here->applied.at.index < index) {
+    if (here == nullptr || here->loading || here->applied.at.index < index) {
         co_return base::fail(Errc::kRetry, "the replica is gone");
     }
     op.read = static_cast<const RegisterMachine&>(*here->machine).get(op.key);

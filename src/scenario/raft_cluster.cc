@@ -82,11 +82,10 @@ void RaftCluster::settle_on(sim::Planet& planet) {
         judge_.let_disks_rot();
     }
     for (std::uint64_t g = 1; g <= groups_; ++g) {
-        shard::GroupSpec spec{.group = {g}, .replica = {}, .witness = false, .membership = {}};
+        shard::GroupSpec spec{.group = {g}, .replica = {}, .membership = {}};
         std::vector<std::pair<NodeId, raft::Member>> first;
         for (std::uint64_t node = 1; node <= run_.voters; ++node) {
-            const bool witness = run_.voters >= 3 && node > 1 && rng_.below(8) == 0;
-            raft::Member member = new_replica(spec.group, {node}, witness);
+            raft::Member member = new_replica(spec.group, {node});
             member.region = raft::RegionLabel{node % 3};
             first.emplace_back(NodeId{node}, member);
             spec.membership.voters.push_back(member);
@@ -94,17 +93,16 @@ void RaftCluster::settle_on(sim::Planet& planet) {
         spec.membership.regions_min = rng_.below(4) == 0 && run_.voters >= 3 ? 2 : 0;
         for (const auto& [node, member] : first) {
             spec.replica = member.id;
-            spec.witness = member.witness;
             orders_[node].push_back({.create = spec});
         }
     }
 }
 
-raft::Member RaftCluster::new_replica(GroupId group, NodeId node, bool witness) {
+raft::Member RaftCluster::new_replica(GroupId group, NodeId node) {
     const ReplicaId id{next_replica_++};
     const sim::TrueTime made = planet_ == nullptr ? sim::TrueTime{} : now();
-    directory_[{group, id}] = {.node = node, .witness = witness, .dead = false, .made = made};
-    return {.id = id, .witness = witness, .region = raft::RegionLabel{node.value % 3}};
+    directory_[{group, id}] = {.node = node, .dead = false, .made = made};
+    return {.id = id, .region = raft::RegionLabel{node.value % 3}};
 }
 
 shard::HostServices RaftCluster::services(World& world) {
@@ -346,7 +344,7 @@ void RaftCluster::finish() {
                     ",\"incoming\":" + (g.incoming ? "true" : "false") +
                     ",\"outgoing\":" + (g.outgoing ? "true" : "false") + ",\"tick_in_ms\":" +
                     std::to_string((g.core.next_tick() - running->world.mono_now()) / 1ms) +
-                    ",\"witness\":" + (g.witness ? "true" : "false") + ",\"timer_in_ms\":" +
+                    ",\"timer_in_ms\":" +
                     std::to_string((g.timer_at - running->world.mono_now()) / 1ms) +
                     ",\"members\":\"" + raft::to_string(g.core.membership()) + "\"" +
                     ",\"have\":" + std::to_string(g.incoming ? g.incoming->have : 0) +

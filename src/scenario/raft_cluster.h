@@ -60,7 +60,6 @@ private:
     };
     struct Known {  // In the directory.
         base::NodeId node;
-        bool witness = false;
         bool dead = false;  // It will never answer again.
         sim::TrueTime made{};
     };
@@ -96,7 +95,7 @@ private:
     [[nodiscard]] std::optional<raft::Change> add_somebody(base::Rng& rng,
                                                            const shard::Group& group);
     world::Task<void> clear_away(shard::Host& host, shard::GroupId group);
-    [[nodiscard]] raft::Member new_replica(shard::GroupId group, base::NodeId node, bool witness);
+    [[nodiscard]] raft::Member new_replica(shard::GroupId group, base::NodeId node);
 
     // raft_alive.cc
     [[nodiscard]] bool can_work(shard::GroupId group) const;

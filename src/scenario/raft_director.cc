@@ -111,7 +111,7 @@ std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::Gr
             if (now_in.voters.size() < run_.voters || now_in.voters.size() == 1) {
                 return std::nullopt;
             }
-            if (rng.below(2) == 0 && !voter.witness) {
+            if (rng.below(2) == 0) {
                 change.add_learners = {voter};
             } else {
                 change.remove = {voter.id};
@@ -142,11 +142,9 @@ std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::Gro
         return std::nullopt;
     }
     const NodeId node = free[rng.below(free.size())];
-    const Member member = new_replica(group.id, node, rng.below(8) == 0);
-    orders_[node].push_back({.create = {.group = group.id,
-                                        .replica = member.id,
-                                        .witness = member.witness,
-                                        .membership = {}}});
+    const Member member = new_replica(group.id, node);
+    orders_[node].push_back(
+        {.create = {.group = group.id, .replica = member.id, .membership = {}}});
     Change change;
     if (group.core.membership().voters.size() < run_.voters && rng.below(2) == 0) {
         change.add_voters = {member};
@@ -160,8 +158,7 @@ std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::Gro
 // it still leads, and then decides at once.
 Task<void> RaftCluster::clear_away(Host& host, GroupId id) {
     const shard::Group* group = host.find(id);
-    if (group == nullptr || group->witness ||
-        !co_await host.read(id, shard::ReadKind::kReadIndex)) {
+    if (group == nullptr || !co_await host.read(id, shard::ReadKind::kReadIndex)) {
         co_return;
     }
     group = host.find(id);
@@ -177,11 +174,9 @@ Task<void> RaftCluster::clear_away(Host& host, GroupId id) {
                            now() - known.made < kLonely;
         if (!stays) {
             known.dead = true;
-            orders_[known.node].push_back({.create = {.group = id,
-                                                      .replica = replica.second,
-                                                      .witness = known.witness,
-                                                      .membership = {}},
-                                           .destroys = true});
+            orders_[known.node].push_back(
+                {.create = {.group = id, .replica = replica.second, .membership = {}},
+                 .destroys = true});
         }
     }
 }

@@ -75,8 +75,8 @@ private:
         std::uint64_t committed_in = 0;  // The term of whoever was first.
     };
     struct OneGroup {
-        // By index. One may be missing until somebody else commits it: a witness commits, and cuts
-        // its log, in one event.
+        // By index. One may be missing until somebody else commits it: a replica may cut an entry
+        // before the judge has seen it.
         std::map<std::uint64_t, Agreed> agreed;
         std::uint64_t durable_checked = 0;
         std::map<std::uint64_t, raft::ReplicaId> leaders;  // By term.

@@ -69,7 +69,6 @@ struct Group {
 
     GroupId id;
     raft::ReplicaId replica;
-    bool witness = false;    // Never changes. A witness has no machine.
     std::uint64_t life = 0;  // Tells apart successive Group objects with the same id.
     raft::Core core;
     std::unique_ptr<Machine> machine;

@@ -71,7 +71,7 @@ struct HostServices {
     // Returns a replica's address, or nullopt if it is unknown. Messages to it are then dropped.
     std::function<std::optional<world::Address>(GroupId, raft::ReplicaId)> address_of;
 
-    // Returns an unopened machine. Not called for witnesses.
+    // Returns an unopened machine.
     std::function<std::unique_ptr<Machine>(GroupId, raft::ReplicaId)> make_machine;
 
     // Returns the geographic distance to an address.
@@ -101,7 +101,6 @@ struct HostServices {
 struct GroupSpec {
     GroupId group;
     raft::ReplicaId replica;
-    bool witness = false;
     // The group's founding members; empty for a replica that joins an existing group.
     raft::Membership membership;
 };
@@ -364,7 +363,7 @@ private:
     world::Task<base::Result<void>> close_holes(Found& found);
     world::Task<base::Result<void>> read_entries(Found& found);
     world::Task<base::Result<void>> redo(GroupId id, Found& found);
-    world::Task<base::Result<void>> forget(GroupId id, Machine* machine);
+    world::Task<base::Result<void>> forget(GroupId id, Machine& machine);
     world::Task<void> remove_snapshots(GroupId id);
     void add(Found found);
     void heed_damage();

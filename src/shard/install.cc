@@ -50,12 +50,8 @@ void Host::take(Address from, SnapshotOffer& item) {
     if (item.mark.membership.voters.empty()) {
         return;  // A replica that installed it could never vote again.
     }
-    if (item.mark.at.index <= group->core.commit() || group->witness) {
-        // We need none of its data.
-        if (group->witness) {
-            group->staged = Staged{.path = {}, .size = 0, .crc = 0, .mark = item.mark};
-        }
-        give_to_core(*group, from, item);
+    if (item.mark.at.index <= group->core.commit()) {
+        give_to_core(*group, from, item);  // We need none of its data.
         return;
     }
     if (!group->incoming && incoming_ >= kIncomingMax) {
@@ -215,7 +211,7 @@ Task<void> Host::want_more(Group& group) {
 // Logs the intent, and restarts the log after the snapshot. After a crash, the start finishes it.
 void Host::put_install(Group& group, Batch& batch) {
     const Staged& staged = *group.staged;
-    if (group.machine && !MUTANT(shard_installs_without_intent)) {
+    if (!MUTANT(shard_installs_without_intent)) {
         batch.add(note(group.id, Note::kIntent, encode_intent({.install = staged})));
     }
     batch.add(storage_log::truncate(group.id, 1));
@@ -254,19 +250,14 @@ Task<void> Host::load_staged(Group& group) {
         settle(call, group.applied.at);
     }
     touch(group);
-    if (group.machine) {
-        while (!co_await log_->write({note(group.id, Note::kIntent, {})})) {
-            co_await world_.sleep_for(kAgainAfter);
-        }
-        static_cast<void>(co_await world_.disk().remove(group.staged->path));
+    while (!co_await log_->write({note(group.id, Note::kIntent, {})})) {
+        co_await world_.sleep_for(kAgainAfter);
     }
+    static_cast<void>(co_await world_.disk().remove(group.staged->path));
     group.staged.reset();
 }
 
 Task<Result<void>> Host::load(Group& group, const Staged& staged) {
-    if (!group.machine) {
-        co_return Result<void>();
-    }
     const auto file = CO_TRY(co_await world_.disk().open(staged.path, world::OpenMode::kExisting));
     FileSource source(*file, staged.size);
     co_return co_await group.machine->load(source, staged.mark);

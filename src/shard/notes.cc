@@ -23,7 +23,7 @@ base::Bytes encode_identity(const Identity& identity) {
     Encoder out;
     out.fixed(kVersion);
     out.varint(identity.replica.value);
-    out.fixed(static_cast<std::uint8_t>(identity.witness));
+    out.fixed(std::uint8_t{0});  // No flags are defined.
     return std::move(out).take();
 }
 
@@ -32,12 +32,11 @@ Result<Identity> decode_identity(base::ByteView bytes) {
     static_cast<void>(TRY(in.version(kVersion)));
     Identity identity;
     identity.replica = raft::ReplicaId{TRY(in.varint())};
-    const auto witness = TRY(in.fixed<std::uint8_t>());
+    const auto flags = TRY(in.fixed<std::uint8_t>());
     TRY(in.finish());
-    if (identity.replica == raft::kNobody || witness > 1) {
+    if (identity.replica == raft::kNobody || flags != 0) {
         return base::fail(Errc::kCorrupt, "the identity of a replica is malformed");
     }
-    identity.witness = witness == 1;
     return identity;
 }
 

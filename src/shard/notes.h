@@ -10,12 +10,11 @@ namespace distkv::shard {
 
 struct Identity {
     raft::ReplicaId replica;
-    bool witness = false;
 
     bool operator==(const Identity&) const = default;
 };
 
-// byte version, varint replica, byte witness
+// byte version, varint replica, byte flags (0)
 base::Bytes encode_identity(const Identity& identity);
 base::Result<Identity> decode_identity(base::ByteView bytes);
 

@@ -151,14 +151,12 @@ Task<Result<Host::Found>> Host::find_state(GroupId id) {
     }
     found.identity = CO_TRY(decode_identity(*identity));
     found.start.membership = CO_TRY(decode_members(membership.value_or(base::Bytes())));
-    if (!found.identity.witness) {
-        found.machine = services_.make_machine(id, found.identity.replica);
-        Result<Mark> mark = co_await found.machine->open();
-        for (int i = 1; i < kReadAttempts && !mark; ++i) {
-            mark = co_await found.machine->open();
-        }
-        found.mark = CO_TRY(std::move(mark));
+    found.machine = services_.make_machine(id, found.identity.replica);
+    Result<Mark> mark = co_await found.machine->open();
+    for (int i = 1; i < kReadAttempts && !mark; ++i) {
+        mark = co_await found.machine->open();
     }
+    found.mark = CO_TRY(std::move(mark));
     CO_TRY(co_await redo(id, found));
     if (found.destroyed) {
         co_return found;
@@ -176,9 +174,6 @@ Task<Result<Host::Found>> Host::find_state(GroupId id) {
         found.start.hard_state.repair = promises.repair;
     }
     found.start.cut = {.index = log->cut().index, .term = log->cut().term};
-    if (found.identity.witness) {
-        found.mark = {.at = found.start.cut, .membership = found.start.membership};
-    }
     if (found.mark.at == raft::Position{}) {
         // A new machine does not know its group's members. Without them, a replica that installed
         // its next snapshot would forget all members.
@@ -193,9 +188,7 @@ Task<Result<Host::Found>> Host::find_state(GroupId id) {
                            : log_->find(id)->last() < found.mark.at.index) {
         co_return base::fail(Errc::kCorrupt, "its log ends before its state does");
     }
-    if (found.machine) {
-        found.machine->may_have_seen({log_->find(id)->last(), found.start.hard_state.term});
-    }
+    found.machine->may_have_seen({log_->find(id)->last(), found.start.hard_state.term});
     co_return found;
 }
 
@@ -208,7 +201,7 @@ Task<Result<void>> Host::redo(GroupId id, Found& found) {
     const Intent intent = CO_TRY(decode_intent(*note_of_intent));
     if (!intent.install) {
         world_.mark(world::Mark::kDestructionRedone);
-        const Result<void> forgotten = co_await forget(id, found.machine.get());
+        const Result<void> forgotten = co_await forget(id, *found.machine);
         found.destroyed = true;
         // On a full disk, the next start or destroy() finishes this. Other groups need not wait.
         co_return !forgotten && forgotten.error().code == Errc::kFull ? Result<void>() : forgotten;
@@ -309,7 +302,6 @@ void Host::add(Found found) {
                                 raft::Core(options, std::move(found.start), world_.mono_now(),
                                            base::Rng(world_.rng().next())));
     group->replica = found.identity.replica;
-    group->witness = found.identity.witness;
     group->life = ++lives_;
     group->machine = std::move(found.machine);
     group->active_at = world_.mono_now();
@@ -376,12 +368,10 @@ Task<Result<void>> Host::create(GroupSpec spec) {
                                                  "destroyed before another one can come");
     }
     const Coming coming(coming_, spec.group);
-    Found found{.id = spec.group, .identity = {spec.replica, spec.witness}};
-    if (!spec.witness) {
-        found.machine = services_.make_machine(spec.group, spec.replica);
-        CO_TRY(co_await found.machine->destroy());  // An earlier replica may have left state.
-        found.mark = CO_TRY(co_await found.machine->open());
-    }
+    Found found{.id = spec.group, .identity = {spec.replica}};
+    found.machine = services_.make_machine(spec.group, spec.replica);
+    CO_TRY(co_await found.machine->destroy());  // An earlier replica may have left state.
+    found.mark = CO_TRY(co_await found.machine->open());
     found.mark = {.at = {}, .membership = spec.membership};
     found.start.membership = spec.membership;
     CO_TRY(co_await log_->write(
@@ -417,7 +407,7 @@ Task<Result<void>> Host::destroy(GroupId id) {
     } else {
         machine = services_.make_machine(id, raft::kNobody);
     }
-    CO_TRY(co_await forget(id, machine.get()));
+    CO_TRY(co_await forget(id, *machine));
     co_await remove_snapshots(id);
     std::erase_if(lost_, [id](const LostReplica& lost) { return lost.group == id; });
     settle_damage();
@@ -436,10 +426,8 @@ Task<void> Host::remove_snapshots(GroupId id) {
     }
 }
 
-Task<Result<void>> Host::forget(GroupId id, Machine* machine) {
-    if (machine != nullptr) {
-        CO_TRY(co_await machine->destroy());
-    }
+Task<Result<void>> Host::forget(GroupId id, Machine& machine) {
+    CO_TRY(co_await machine.destroy());
     co_return co_await log_->write({storage_log::forget(id)});
 }
 

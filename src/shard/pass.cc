@@ -187,7 +187,7 @@ void Host::apply(Group& group) {
     entries.reserve(group.to_apply.size());
     bool looks = false;
     while (!group.to_apply.empty() && !looks) {
-        looks = group.machine && group.machine->ends_batch(group.to_apply.front());
+        looks = group.machine->ends_batch(group.to_apply.front());
         entries.push_back(std::move(group.to_apply.front()));
         group.to_apply.pop_front();
     }
@@ -206,17 +206,15 @@ void Host::apply(Group& group) {
     if (same_members) {
         after.membership = group.applied.membership;
     }
-    if (group.machine) {
-        const Result<void> outcome = group.machine->apply(entries, after);
-        if (!outcome) {
-            if (outcome.error().code != Errc::kRetry) {
-                fail(outcome.error());
-            }
-            group.to_apply.insert(group.to_apply.begin(), std::make_move_iterator(entries.begin()),
-                                  std::make_move_iterator(entries.end()));
-            group.apply_again = world_.mono_now() + kApplyAgainAfter;
-            return;
+    const Result<void> outcome = group.machine->apply(entries, after);
+    if (!outcome) {
+        if (outcome.error().code != Errc::kRetry) {
+            fail(outcome.error());
         }
+        group.to_apply.insert(group.to_apply.begin(), std::make_move_iterator(entries.begin()),
+                              std::make_move_iterator(entries.end()));
+        group.apply_again = world_.mono_now() + kApplyAgainAfter;
+        return;
     }
     CHECK(entries.front().index == group.applied.at.index + 1);
     group.applied = std::move(after);

@@ -17,7 +17,7 @@ world::Task<base::Result<void>> refound(world::World& world, GroupSpec spec, Mac
     CO_TRY(co_await log->write({storage_log::forget(spec.group)}));
     co_return co_await log->write(
         {storage_log::hard_state(spec.group, {.term = kCut.term, .commit = kCut.index}),
-         note(spec.group, Note::kIdentity, encode_identity({spec.replica, spec.witness})),
+         note(spec.group, Note::kIdentity, encode_identity({spec.replica})),
          note(spec.group, Note::kMembership, encode_members(spec.membership)),
          storage_log::cut(spec.group, kCut.index, kCut.term)});
 }

@@ -197,7 +197,7 @@ void Host::campaign(GroupId id) {
 
 std::optional<std::uint64_t> Host::read_now(GroupId id) {
     Group* group = at(id);
-    if (group == nullptr || group->witness || group->loading) {
+    if (group == nullptr || group->loading) {
         return std::nullopt;
     }
     tell_contacts(*group);
@@ -213,9 +213,6 @@ Task<Result<std::uint64_t>> Host::read(GroupId id, ReadKind kind) {
     Group* group = at(id);
     if (group == nullptr) {
         co_return not_here(id);
-    }
-    if (group->witness) {
-        co_return base::fail(Errc::kRedirect, "a witness has no state to read");
     }
     if (kind == ReadKind::kQuorum) {
         co_return co_await read_from_quorum(id);

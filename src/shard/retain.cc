@@ -83,7 +83,7 @@ Task<void> Host::flush_alone(Group& group, std::shared_ptr<void>) {
 }
 
 Task<Result<void>> Host::flush(Group& group) {
-    if (group.machine && !MUTANT(shard_cuts_what_is_not_flushed)) {
+    if (!MUTANT(shard_cuts_what_is_not_flushed)) {
         const Mark mark = CO_TRY(co_await group.machine->flush());
         CHECK(mark.at.index >= group.flushed);
         take_flushed(group, mark.at.index);
@@ -94,8 +94,7 @@ Task<Result<void>> Host::flush(Group& group) {
     ++counts_.flushes;
     unflushed_bytes_ = 0;
     for (const auto& [id, other] : groups_) {
-        const std::uint64_t durable =
-            other->machine ? other->machine->durable() : other->applied.at.index;
+        const std::uint64_t durable = other->machine->durable();
         if (durable > other->flushed && !other->machine_busy && !other->reopening) {
             take_flushed(*other, durable);
             if (other->log_bytes > kShortLogBytes) {
@@ -124,7 +123,7 @@ void Host::set_room(bool there_is) {
         return;
     }
     for (auto& [id, group] : groups_) {
-        if (group->machine && !group->machine_busy && !group->reopening) {
+        if (!group->machine_busy && !group->reopening) {
             cut(*group);
         }
     }
@@ -162,7 +161,7 @@ void Host::cut(Group& group) {
     const raft::Log& log = group.core.log();
     std::uint64_t index = std::min(group.flushed, group.pinned_from);
     for (const std::uint64_t held : {group.core.held_by_all(), group.kept_from}) {
-        if (held < index && (group.witness || keeps_for(group, held))) {
+        if (held < index && keeps_for(group, held)) {
             index = held;
         }
     }

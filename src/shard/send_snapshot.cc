@@ -77,9 +77,6 @@ Task<Result<void>> Host::have_outgoing(Group& group) {
     if (group.outgoing && group.outgoing->mark.at.index >= group.core.log().cut().index) {
         co_return Result<void>();
     }
-    if (group.witness) {
-        co_return base::fail(Errc::kRedirect, "a witness has no state to send");
-    }
     struct Saving {
         Group& group;
         explicit Saving(Group& its) : group(its) { group.saving = true; }
