@@ -65,6 +65,11 @@ LIBRARIES = [
 ]
 LIBRARIES = [(re.compile(header), may, may_in_header) for header, may, may_in_header in LIBRARIES]
 
+# The only headers of these modules that other modules may include.
+PUBLIC_HEADERS = {
+    "shard": {"host.h", "group_view.h", "machine.h", "blob_machine.h", "refound.h"},
+}
+
 # (file, what it may use): why this one place may. Keep it short enough to be read.
 EXEMPT = {
     ("base/mutant.cc", "static"): "a planted bug must reach pure functions, in its own build only",
@@ -205,6 +210,13 @@ def check_includes(file, allowed):
         elif module not in may_include and not file.is_test:
             yield number, (f"{file.module} may not include {module}: see layers.txt; move the code "
                            "or pass the value in")
+        elif module != file.module and is_private(ours):
+            yield number, f'"{ours}" is private to {module}: see PUBLIC_HEADERS in tools/tidy.py'
+
+
+def is_private(header):
+    module, name = header.split("/", 1)
+    return module in PUBLIC_HEADERS and name not in PUBLIC_HEADERS[module]
 
 
 def foreign_include(file, number, header):

@@ -73,8 +73,7 @@ Task<Result<base::Bytes>> Auditor::serve(base::Bytes question) const {
 
 std::optional<GroupId> Auditor::next_led(GroupId after) const {
     for (const GroupId group : host_.groups()) {
-        if (group > after && group != kDirectoryGroup &&
-            host_.find(group)->core.role() == raft::Role::kLeader) {
+        if (group > after && group != kDirectoryGroup && host_.find(group)->is_leader()) {
             return group;
         }
     }

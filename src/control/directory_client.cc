@@ -55,8 +55,8 @@ DirectoryClient::DirectoryClient(world::World& world, shard::Host& host, peer::C
 }
 
 std::uint64_t DirectoryClient::leads_in_term() const {
-    const shard::Group* group = host_.find(kDirectoryGroup);
-    return group != nullptr && group->core.role() == raft::Role::kLeader ? group->core.term() : 0;
+    const shard::GroupView* group = host_.find(kDirectoryGroup);
+    return group != nullptr && group->is_leader() ? group->core.term() : 0;
 }
 
 // ---- Asking other nodes
@@ -148,7 +148,7 @@ Task<void> DirectoryClient::keep_current() {
 }
 
 NodeId DirectoryClient::leader() const {
-    const shard::Group* group = host_.find(kDirectoryGroup);
+    const shard::GroupView* group = host_.find(kDirectoryGroup);
     if (group == nullptr || group->core.leader() == raft::kNobody) {
         return {};
     }

@@ -79,7 +79,7 @@ void Hails::note_room(NodeId node, Excuses excuses) {
 }
 
 bool Hails::has_room(GroupId id, const AddressBook& addresses) const {
-    const shard::Group* const group = host_.find(id);
+    const shard::GroupView* const group = host_.find(id);
     if (full_.empty() || group == nullptr) {
         return true;  // As always.
     }
@@ -107,7 +107,7 @@ void Hails::judge_clocks(DirectoryClient& client) {
                      .clocks = 1,
                      .patient = world_.mono_now() - began_ < kAsksFor,
                      .decides = false};
-    if (const shard::Group* const group = host_.find(kDirectoryGroup)) {
+    if (const shard::GroupView* const group = host_.find(kDirectoryGroup)) {
         const raft::Membership& members = group->core.membership();
         const std::vector<raft::ReplicaId> everyone = members.everyone();
         if (everyone == std::vector{group->replica}) {
@@ -116,7 +116,7 @@ void Hails::judge_clocks(DirectoryClient& client) {
         round.clocks = std::max(round.clocks, everyone.size());
     }
     round.decides = std::ranges::any_of(host_.groups(), [&](GroupId id) {
-        const shard::Group& group = *host_.find(id);
+        const shard::GroupView& group = *host_.find(id);
         return settles_the_time(id, group.core.membership(), group.replica, [&](auto replica) {
             const auto at = addresses.address_of(id, replica);
             return at && clocks_.offset_of(at->node);
@@ -190,8 +190,8 @@ std::vector<NodeId> Hails::hears() const {
 }
 
 NodeId Hails::leader_of(GroupId group) const {
-    const shard::Group* here = host_.find(group);
-    if (here != nullptr && here->core.role() == raft::Role::kLeader) {
+    const shard::GroupView* here = host_.find(group);
+    if (here != nullptr && here->is_leader()) {
         return world_.node();
     }
     const auto leader = last_leader(group);
@@ -221,7 +221,7 @@ std::optional<std::uint64_t> Hails::requests_per_s(GroupId group) const {
 void Hails::count(bool is_due) {
     std::map<GroupId, Rate> led;
     for (const GroupId group : host_.groups()) {
-        if (host_.find(group)->core.role() != raft::Role::kLeader) {
+        if (!host_.find(group)->is_leader()) {
             continue;
         }
         const auto before = led_here_.find(group);

@@ -21,8 +21,8 @@ constexpr time::Duration kLookAgainAfter = 20ms;
 std::map<GroupId, raft::ReplicaId> successors(const shard::Host& host, const Successor& how_far) {
     std::map<GroupId, raft::ReplicaId> all;
     for (const GroupId id : host.groups()) {
-        const shard::Group& group = *host.find(id);
-        if (group.core.role() != raft::Role::kLeader) {
+        const shard::GroupView& group = *host.find(id);
+        if (!group.is_leader()) {
             continue;
         }
         time::Duration nearest = time::Duration::max();
@@ -42,9 +42,8 @@ std::map<GroupId, raft::ReplicaId> successors(const shard::Host& host, const Suc
 }
 
 std::size_t count_led(const shard::Host& host) {
-    return static_cast<std::size_t>(std::ranges::count_if(host.groups(), [&host](GroupId id) {
-        return host.find(id)->core.role() == raft::Role::kLeader;
-    }));
+    return static_cast<std::size_t>(std::ranges::count_if(
+        host.groups(), [&host](GroupId id) { return host.find(id)->is_leader(); }));
 }
 
 Task<void> hand_over_one(shard::Host& host, GroupId id, raft::ReplicaId to) {

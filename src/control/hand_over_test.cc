@@ -47,7 +47,7 @@ Task<void> run_host(shard::Host& host) {
 }
 
 bool leads(const shard::Host& host, GroupId group) {
-    return host.find(group)->core.role() == raft::Role::kLeader;
+    return host.find(group)->is_leader();
 }
 
 struct Seen {

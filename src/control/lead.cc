@@ -22,17 +22,16 @@ constexpr time::Duration kPatience = 5s;
 
 }  // namespace
 
-const shard::Group* Steward::led(GroupId group, std::uint64_t term) const {
-    const shard::Group* here = host_.find(group);
-    const bool leads =
-        here != nullptr && here->core.role() == raft::Role::kLeader && here->core.term() == term;
+const shard::GroupView* Steward::led(GroupId group, std::uint64_t term) const {
+    const shard::GroupView* here = host_.find(group);
+    const bool leads = here != nullptr && here->is_leader() && here->core.term() == term;
     return leads ? here : nullptr;
 }
 
 void Steward::tend_all() {
     for (const GroupId group : host_.groups()) {
-        const shard::Group* here = host_.find(group);
-        if (here == nullptr || here->core.role() != raft::Role::kLeader) {
+        const shard::GroupView* here = host_.find(group);
+        if (here == nullptr || !here->is_leader()) {
             continue;
         }
         Leading& leading = leading_[group];
@@ -44,8 +43,8 @@ void Steward::tend_all() {
 }
 
 Task<void> Steward::tend(GroupId group) {
-    const shard::Group* here = host_.find(group);
-    if (here != nullptr && here->core.role() == raft::Role::kLeader) {
+    const shard::GroupView* here = host_.find(group);
+    if (here != nullptr && here->is_leader()) {
         const std::uint64_t term = here->core.term();
         const Result<void> led = co_await world::with_deadline(
             world_.scheduler(), world_.mono_now() + kPatience, lead(group, term));
@@ -59,7 +58,7 @@ Task<void> Steward::tend(GroupId group) {
 
 // Decides only from a copy of the directory that was read since this replica became leader.
 Task<Result<void>> Steward::lead(GroupId group, std::uint64_t term) {
-    const shard::Group* here = led(group, term);
+    const shard::GroupView* here = led(group, term);
     if (here == nullptr) {
         co_return Result<void>();
     }
@@ -94,7 +93,7 @@ Task<Result<void>> Steward::lead_partition(GroupId group, std::uint64_t term) {
     CO_TRY(co_await configure(group));
     CO_TRY(co_await move_home(group, term));
     CO_TRY(co_await tend_standbys(group, term));
-    const shard::Group* here = led(group, term);
+    const shard::GroupView* here = led(group, term);
     if (here == nullptr) {
         co_return Result<void>();
     }
@@ -113,7 +112,7 @@ Task<Result<void>> Steward::lead_partition(GroupId group, std::uint64_t term) {
 }
 
 Task<Result<void>> Steward::lead_directory(std::uint64_t term) {
-    const shard::Group* here = led(kDirectoryGroup, term);
+    const shard::GroupView* here = led(kDirectoryGroup, term);
     if (here == nullptr || !client_.state().exists()) {
         co_return Result<void>();
     }
@@ -196,7 +195,7 @@ Task<Result<void>> Steward::report(GroupId group, std::uint64_t term) {
         co_return Result<void>();
     }
     static_cast<void>(CO_TRY(co_await host_.read(group, shard::ReadKind::kReadIndex)));
-    const shard::Group* here = led(group, term);
+    const shard::GroupView* here = led(group, term);
     partition = client_.state().find(group);
     if (here == nullptr || partition == nullptr) {
         co_return Result<void>();
@@ -214,7 +213,7 @@ Task<Result<void>> Steward::report(GroupId group, std::uint64_t term) {
 }
 
 // A successor must be a voter that is up and has caught up. Its clock must be right, to stamp.
-bool Steward::may_take_over(const shard::Group& group, ReplicaId id) const {
+bool Steward::may_take_over(const shard::GroupView& group, ReplicaId id) const {
     const auto at = client_.addresses().address_of(group.id, id);
     return group.core.membership().is_voter(id) && group.core.has_caught_up(id) && at &&
            hails_.is_up(at->node) && !hails_.clocks().off().contains(at->node);
@@ -226,7 +225,7 @@ bool Steward::may_lead(NodeId node) const {
            !hails_.excuses_of(node).any();
 }
 
-Leadership Steward::leadership(const shard::Group& group) const {
+Leadership Steward::leadership(const shard::GroupView& group) const {
     const directory::State& state = client_.state();
     std::set<ReplicaId> wanted;
     Leadership now{.preferred = raft::kNobody,
@@ -266,7 +265,7 @@ Leadership Steward::leadership(const shard::Group& group) const {
 
 // Returns whether a transfer to another leader has begun.
 Task<Result<bool>> Steward::hand_to_better(GroupId group) {
-    const shard::Group& here = *host_.find(group);
+    const shard::GroupView& here = *host_.find(group);
     const ReplicaId better =
         here.core.membership().is_joint() ? raft::kNobody : better_leader(leadership(here));
     if (better == raft::kNobody) {

@@ -115,7 +115,7 @@ Task<Result<void>> Planner::raise_feature_level() {
 // Activates joining members that are up and whose copy of the directory has caught up.
 Task<Result<void>> Planner::activate_members() {
     std::vector<NodeId> ready;
-    const shard::Group* group = host_.find(kDirectoryGroup);
+    const shard::GroupView* group = host_.find(kDirectoryGroup);
     for (const auto& [node, member] : client_.state().contents().members) {
         if (member.state == directory::MemberState::kJoining && hails_.is_up(node) &&
             group != nullptr && group->core.has_caught_up(member.directory_replica)) {
@@ -129,7 +129,7 @@ Task<Result<void>> Planner::activate_members() {
 }
 
 bool Planner::is_directory_at_rest() const {
-    const shard::Group* group = host_.find(kDirectoryGroup);
+    const shard::GroupView* group = host_.find(kDirectoryGroup);
     return group != nullptr && !group->core.membership().is_joint() &&
            !directory::next_directory_change(client_.state(), group->core.membership(),
                                              [](raft::ReplicaId) { return true; });

@@ -66,7 +66,7 @@ Task<void> Steward::look() {
     const bool fresh = client_.is_fresh() || MUTANT(control_creates_from_a_stale_copy);
     for (const Duty& duty : directory::duties_of(client_.state(), world_.node())) {
         // A stale copy is trusted only about a replica that is here under the same id.
-        const shard::Group* here = host_.find(duty.group);
+        const shard::GroupView* here = host_.find(duty.group);
         if (!fresh && (here == nullptr || here->replica != duty.replica)) {
             continue;
         }
@@ -128,7 +128,7 @@ Task<Result<void>> Steward::create(Duty duty) {
 
 Task<Result<void>> Steward::destroy(Duty duty) {
     const GroupId group = duty.group;
-    const shard::Group* here = host_.find(group);
+    const shard::GroupView* here = host_.find(group);
     // A replica without an id (lost, or half destroyed) is this node's oldest of the group: its
     // successor is not created before it has gone.
     if (here == nullptr || here->replica == duty.replica) {
@@ -169,11 +169,11 @@ Task<Result<void>> Steward::report_lost(GroupId group) {
 
 // Destroys replicas that are no longer needed, but appear in no duty.
 Task<void> Steward::sweep() {
-    for (const GroupId group : host_.remains()) {
+    for (const GroupId group : host_.leftovers()) {
         static_cast<void>(co_await host_.destroy(group));
     }
     for (const GroupId group : host_.groups()) {
-        const shard::Group* here = host_.find(group);
+        const shard::GroupView* here = host_.find(group);
         if (here != nullptr && directory::may_destroy(client_.state(), group, here->replica)) {
             const raft::ReplicaId replica = here->replica;
             if (co_await host_.destroy(group)) {

@@ -77,10 +77,10 @@ private:
 
     world::Task<base::Result<void>> change(base::GroupId group, std::optional<raft::Change> next);
     world::Task<base::Result<void>> report(base::GroupId group, std::uint64_t term);
-    [[nodiscard]] const shard::Group* led(base::GroupId group, std::uint64_t term) const;
+    [[nodiscard]] const shard::GroupView* led(base::GroupId group, std::uint64_t term) const;
     world::Task<base::Result<bool>> hand_to_better(base::GroupId group);
-    [[nodiscard]] Leadership leadership(const shard::Group& group) const;
-    [[nodiscard]] bool may_take_over(const shard::Group& group, raft::ReplicaId id) const;
+    [[nodiscard]] Leadership leadership(const shard::GroupView& group) const;
+    [[nodiscard]] bool may_take_over(const shard::GroupView& group, raft::ReplicaId id) const;
     // Whether the node is active, and has no Excuse.
     [[nodiscard]] bool may_lead(base::NodeId node) const;
 

@@ -41,7 +41,7 @@ Task<Result<base::Bytes>> Coordinator::serve(base::Bytes bytes) {
 
 // Returns the leader as far as the local replica knows; 0 if it does not.
 NodeId Coordinator::leader_of(GroupId id) const {
-    const shard::Group* group = parts_.host.find(id);
+    const shard::GroupView* group = parts_.host.find(id);
     const directory::Partition* partition = parts_.directory().find(id);
     return group == nullptr || partition == nullptr
                ? NodeId()

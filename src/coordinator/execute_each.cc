@@ -109,7 +109,7 @@ private:
     }
 
     [[nodiscard]] bool writes_here(const Part& part) const {
-        const shard::Group* const group = owner_.parts_.host.find(part.places[0].route.group);
+        const shard::GroupView* const group = owner_.parts_.host.find(part.places[0].route.group);
         return group != nullptr && group->leads && owner_.has_level_2() &&
                context_.explanation == nullptr && context_.certificate == nullptr &&
                std::ranges::any_of(part.places, [this](const Place& one) {

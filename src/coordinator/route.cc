@@ -128,7 +128,7 @@ NodeId Coordinator::guess(GroupId group) {
 
 NodeId Coordinator::nearest(GroupId group) const {
     const directory::Partition* partition = parts_.directory().find(group);
-    const shard::Group* const here = parts_.host.find(group);
+    const shard::GroupView* const here = parts_.host.find(group);
     if ((here != nullptr && here->core.membership().is_voter(here->replica)) ||
         partition == nullptr) {
         return parts_.world.node();

@@ -181,7 +181,7 @@ Task<void> Bench::obey(std::string line) {
 
 Task<void> Bench::client(GroupId group) {
     for (;;) {
-        const shard::Group* here = host_->find(group);
+        const shard::GroupView* here = host_->find(group);
         if (!working_ || here == nullptr || here->core.role() != raft::Role::kLeader) {
             co_await world_.sleep_for(std::chrono::milliseconds(options_.poll_ms));
             continue;

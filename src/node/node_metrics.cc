@@ -24,7 +24,7 @@ void write_groups(const Running& node, MetricsText& text) {
     const shard::HostCounts& host = node.host.counts();
     std::uint64_t led = 0;
     for (const base::GroupId group : node.host.groups()) {
-        led += node.host.find(group)->core.role() == raft::Role::kLeader ? 1 : 0;
+        led += node.host.find(group)->is_leader() ? 1 : 0;
     }
     one(text, "distkv_replicas", Kind::kGauge, "Replicas of groups on this node.",
         node.host.groups().size());
@@ -92,8 +92,8 @@ void write_store(const Running& node, MetricsText& text) {
 void write_keyspaces(const Running& node, MetricsText& text) {
     std::map<model::KeyspaceId, std::int64_t> keys;
     for (const auto& [group, machine] : node.store.machines()) {
-        const shard::Group* const here = node.host.find(group);
-        if (here != nullptr && here->core.role() == raft::Role::kLeader) {
+        const shard::GroupView* const here = node.host.find(group);
+        if (here != nullptr && here->is_leader()) {
             keys[machine->now().state.keyspace] += machine->now().counts.keys;
         }
     }

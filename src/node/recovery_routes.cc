@@ -37,7 +37,7 @@ std::set<base::GroupId> whole_replicas(const Running& running) {
 // the whole log counts, as it would for a new leader.
 Task<Result<Remnant>> remnant_of(Running& running) {
     std::optional<Recovery> taken = CO_TRY(co_await load_recovery(running.world));
-    const shard::Group* const group = running.host.find(directory::kDirectoryGroup);
+    const shard::GroupView* const group = running.host.find(directory::kDirectoryGroup);
     if (group == nullptr) {
         co_return base::fail(Errc::kRetry, "this node has no replica of the directory");
     }

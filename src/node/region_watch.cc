@@ -94,8 +94,7 @@ RegionReport RegionWatch::own() const {
     for (const base::GroupId group : parts_.host.groups()) {
         const directory::Partition* const partition = directory.find(group);
         const partition::StoreMachine* const machine = parts_.store.find(group);
-        if (partition == nullptr || machine == nullptr ||
-            parts_.host.find(group)->core.role() != raft::Role::kLeader) {
+        if (partition == nullptr || machine == nullptr || !parts_.host.find(group)->is_leader()) {
             continue;
         }
         if (!partition->is_home()) {

@@ -197,7 +197,7 @@ Task<Result<StoreMachine::Copy>> Partitions::copy(GroupId id, const StoreMachine
 
 std::optional<Partitions::Freshness> Partitions::freshness_of(GroupId id) const {
     const Leading* const found = leading_.find(id);
-    const shard::Group* const group = host_.find(id);
+    const shard::GroupView* const group = host_.find(id);
     if (found == nullptr || !found->current_at || group == nullptr ||
         group->core.role() != raft::Role::kLeader || group->core.term() != found->term ||
         group->life != found->life || found->epoch != store_.find(id)->now().state.epoch) {

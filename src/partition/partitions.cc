@@ -43,7 +43,7 @@ Task<Result<Reply>> Partitions::execute(GroupId group, const Request& request) {
 }
 
 Result<Partitions::Here> Partitions::here(GroupId id) const {
-    const shard::Group* group = host_.find(id);
+    const shard::GroupView* group = host_.find(id);
     const StoreMachine* machine = store_.find(id);
     if (group == nullptr || machine == nullptr) {
         return moved("group " + to_string(id) + " has no replica here");

@@ -261,7 +261,7 @@ private:
     };
     // A replica that may answer.
     struct Here {
-        const shard::Group& group;
+        const shard::GroupView& group;
         const StoreMachine& machine;
     };
     struct Attempt;

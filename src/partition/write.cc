@@ -129,7 +129,7 @@ std::optional<Result<Partitions::Begun>> Partitions::begin_write(GroupId id,
 // Time may have passed since begin_write(), and the entry may be applied already.
 Task<Result<void>> Partitions::await_write(GroupId id, model::WriteLevel level,
                                            const Begun& begun) {
-    const shard::Group* const group = host_.find(id);
+    const shard::GroupView* const group = host_.find(id);
     if (group == nullptr || group->life != begun.life || group->reopening) {
         co_return base::fail(Errc::kUnknown, "the replica has gone");
     }

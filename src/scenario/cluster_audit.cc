@@ -183,8 +183,8 @@ void ClusterPlanet::judge_partition(const directory::State& state, GroupId group
         }
     }
     const auto leaders = std::ranges::count_if(up_, [&](const auto& at) {
-        const shard::Group* here = at.second->host.find(group);
-        return here != nullptr && here->core.role() == raft::Role::kLeader;
+        const shard::GroupView* here = at.second->host.find(group);
+        return here != nullptr && here->is_leader();
     });
     if (leaders != 1) {
         miss(name + " has " + std::to_string(leaders) + " leaders");

@@ -26,7 +26,7 @@ bool is_at_rest(const directory::State& state) {
 
 // The directory bears the loss of one, too.
 bool is_directory_at_rest(const node::Running& running) {
-    const shard::Group* const group = running.host.find(control::kDirectoryGroup);
+    const shard::GroupView* const group = running.host.find(control::kDirectoryGroup);
     return group != nullptr && !group->core.membership().is_joint() &&
            group->core.membership().voters.size() >= 3;
 }

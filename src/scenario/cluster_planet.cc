@@ -152,9 +152,9 @@ void ClusterPlanet::look() {
     look_at_clock(node);
     for (const auto& [group, machine] : node.store.machines()) {
         look_at_age(node, *machine, group);
-        const shard::Group* here = machine->now().state.is_home() ? node.host.find(group) : nullptr;
-        if (here != nullptr && here->core.role() == raft::Role::kLeader &&
-            here->applied.at.term == here->core.term()) {
+        const shard::GroupView* here =
+            machine->now().state.is_home() ? node.host.find(group) : nullptr;
+        if (here != nullptr && here->is_leader() && here->applied.at.term == here->core.term()) {
             look_at_stamps(ran->first, group, machine->now().seen.newest());
             look_at_home(node, group, machine->now().state);
         }

@@ -41,8 +41,7 @@ public:
         std::set<GroupId> led;
         if (const node::Running* its = running(place.value)) {
             for (const GroupId group : its->host.groups()) {
-                if (group != control::kDirectoryGroup &&
-                    its->host.find(group)->core.role() == raft::Role::kLeader) {
+                if (group != control::kDirectoryGroup && its->host.find(group)->is_leader()) {
                     led.insert(group);
                 }
             }

@@ -39,7 +39,7 @@ public:
             for (const GroupId group : there ? there->host.groups() : std::vector<GroupId>()) {
                 const auto* const machine = there->store.find(group);
                 if (machine != nullptr && !machine->now().state.is_home() &&
-                    there->host.find(group)->core.role() == raft::Role::kLeader) {
+                    there->host.find(group)->is_leader()) {
                     leaders[group] = node;
                 }
             }

@@ -227,10 +227,10 @@ Task<Result<void>> PartitionCluster::create_groups(World& world, Host& host) {
 Task<void> PartitionCluster::steward(Node& node) {
     for (;;) {
         for (const GroupId group : groups_) {
-            const shard::Group* here = node.host->find(group);
+            const shard::GroupView* here = node.host->find(group);
             const StoreMachine* machine = node.store.find(group);
             if (here != nullptr && machine != nullptr && !machine->now().state.is_decided() &&
-                here->core.role() == raft::Role::kLeader) {
+                here->is_leader()) {
                 static_cast<void>(co_await node.partitions->configure(group, state_of(group)));
             }
         }

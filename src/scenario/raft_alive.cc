@@ -24,10 +24,10 @@ bool RaftCluster::hears(NodeId a, NodeId b) const {
 // Somebody who may lead can talk to a quorum that owes nothing, itself included, and to as many
 // regions as a commit needs.
 bool RaftCluster::can_work(GroupId id) const {
-    const shard::Group* newest = nullptr;
+    const shard::GroupView* newest = nullptr;
     std::map<ReplicaId, NodeId> well;
     for (const auto& [node, running] : running_) {
-        const shard::Group* group = running->host.find(id);
+        const shard::GroupView* group = running->host.find(id);
         if (group == nullptr || !planet_->node(node).up()) {
             continue;
         }

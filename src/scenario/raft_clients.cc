@@ -47,11 +47,11 @@ Task<void> RaftCluster::client(World& world, Host& host, GroupId group) {
         co_await world.sleep_for(
             time::Duration(world.rng().between(0, std::chrono::nanoseconds(kPause).count()) *
                            static_cast<std::int64_t>(groups_)));
-        const shard::Group* here = host.find(group);
+        const shard::GroupView* here = host.find(group);
         if (here == nullptr) {
             continue;
         }
-        const bool leads = here->core.role() == raft::Role::kLeader;
+        const bool leads = here->is_leader();
         if (leads && world.rng().below(5) == 0) {
             host.want_ceiling(group, time::Hlc::at(world.wall_now()).ahead_by(kCeilingAhead));
         }
@@ -75,9 +75,8 @@ Task<void> RaftCluster::operate(World& world, Host& host, GroupId group, bool le
         op.kind = OpKind::kWrite;
         op.to = next_value_++;
     } else if (what < 5 && leads) {
-        const shard::Group* here = host.find(group);
         op.kind = OpKind::kCompareAndSet;
-        op.from = static_cast<const RegisterMachine&>(*here->machine).get(key);
+        op.from = static_cast<const RegisterMachine&>(*host.machine(group)).get(key);
         op.to = next_value_++;
     } else {
         op.kind = OpKind::kRead;
@@ -109,10 +108,8 @@ Task<Result<Op>> RaftCluster::write(Host& host, GroupId group, Op op) {
     const RegisterCommand command{.kind = op.kind, .key = op.key, .from = op.from, .to = op.to};
     const raft::Position at = CO_TRY(co_await host.propose(group, raft::Body(encode(command))));
     if (op.kind == OpKind::kCompareAndSet) {
-        const shard::Group* here = host.find(group);
-        const auto swapped =
-            here == nullptr ? std::nullopt
-                            : static_cast<const RegisterMachine&>(*here->machine).swapped(at.index);
+        const auto* const machine = static_cast<const RegisterMachine*>(host.machine(group));
+        const auto swapped = machine == nullptr ? std::nullopt : machine->swapped(at.index);
         if (!swapped) {
             co_return base::fail(Errc::kUnknown, "nobody knows any more whether it swapped");
         }
@@ -125,11 +122,11 @@ Task<Result<Op>> RaftCluster::read(World& world, Host& host, GroupId group, Op o
     constexpr ReadKind kKinds[] = {ReadKind::kLease, ReadKind::kReadIndex, ReadKind::kQuorum};
     const ReadKind kind = kKinds[world.rng().below(3)];
     const std::uint64_t index = CO_TRY(co_await host.read(group, kind));
-    const shard::Group* here = host.find(group);
+    const shard::GroupView* here = host.find(group);
     if (here == nullptr || here->loading || here->applied.at.index < index) {
         co_return base::fail(Errc::kRetry, "the replica is gone");
     }
-    op.read = static_cast<const RegisterMachine&>(*here->machine).get(op.key);
+    op.read = static_cast<const RegisterMachine&>(*host.machine(group)).get(op.key);
     co_return op;
 }
 

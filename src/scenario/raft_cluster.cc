@@ -234,7 +234,7 @@ Task<void> RaftCluster::steward(World& world, Host& host) {
 
 Task<bool> RaftCluster::obey(Host& host, const Order& order) {
     const GroupId group = order.create.group;
-    const shard::Group* here = host.find(group);
+    const shard::GroupView* here = host.find(group);
     const bool is_it = here != nullptr && here->replica == order.create.replica;
     if (!order.destroys) {
         if (directory_.at({group, order.create.replica}).dead) {
@@ -288,7 +288,7 @@ void RaftCluster::look() {
 
 void RaftCluster::tell(const Running& running) {
     for (const GroupId id : running.host.groups()) {
-        const shard::Group& group = *running.host.find(id);
+        const shard::GroupView& group = *running.host.find(id);
         raft::Status status = group.core.status();
         std::string line = raft::to_json(status);
         std::string& told = told_[{id, group.replica}];
@@ -334,30 +334,18 @@ void RaftCluster::finish() {
     if (run_.story) {
         for (const auto& [node, running] : running_) {
             for (const GroupId id : running->host.groups()) {
-                const shard::Group& g = *running->host.find(id);
-                run_.story(
-                    "{\"node\":" + to_string(node) + ",\"group\":" + to_string(id) +
-                    ",\"applied\":" + std::to_string(g.applied.at.index) +
-                    ",\"flushed\":" + std::to_string(g.flushed) +
-                    ",\"durable\":" + std::to_string(g.core.durable_last()) +
-                    ",\"staged\":" + (g.staged ? "true" : "false") +
-                    ",\"incoming\":" + (g.incoming ? "true" : "false") +
-                    ",\"outgoing\":" + (g.outgoing ? "true" : "false") + ",\"tick_in_ms\":" +
-                    std::to_string((g.core.next_tick() - running->world.mono_now()) / 1ms) +
-                    ",\"timer_in_ms\":" +
-                    std::to_string((g.timer_at - running->world.mono_now()) / 1ms) +
-                    ",\"members\":\"" + raft::to_string(g.core.membership()) + "\"" +
-                    ",\"have\":" + std::to_string(g.incoming ? g.incoming->have : 0) +
-                    ",\"of\":" + std::to_string(g.incoming ? g.incoming->offer.size : 0) +
-                    ",\"in\":" + std::to_string(g.incoming ? g.incoming->offer.transfer : 0) +
-                    ",\"out\":" + std::to_string(g.outgoing ? g.outgoing->transfer : 0) +
-                    ",\"saving\":" + (g.saving ? "true" : "false") +
-                    ",\"loading\":" + (g.loading ? "true" : "false") +
-                    ",\"busy\":" + (g.machine_busy ? "true" : "false") +
-                    ",\"under_way\":" + std::to_string(g.under_way) +
-                    ",\"asleep\":" + (g.core.is_asleep() ? "true" : "false") +
-                    ",\"repairing\":" + (g.core.is_repairing() ? "true" : "false") +
-                    ",\"pending\":" + (g.core.snapshot_pending() ? "true" : "false") + "}");
+                const shard::GroupView& g = *running->host.find(id);
+                run_.story("{\"node\":" + to_string(node) + ",\"group\":" + to_string(id) +
+                           ",\"applied\":" + std::to_string(g.applied.at.index) +
+
+                           ",\"durable\":" + std::to_string(g.core.durable_last()) +
+                           ",\"tick_in_ms\":" +
+                           std::to_string((g.core.next_tick() - running->world.mono_now()) / 1ms) +
+                           ",\"members\":\"" + raft::to_string(g.core.membership()) + "\"" +
+                           ",\"loading\":" + (g.loading ? "true" : "false") +
+                           ",\"asleep\":" + (g.core.is_asleep() ? "true" : "false") +
+                           ",\"repairing\":" + (g.core.is_repairing() ? "true" : "false") +
+                           ",\"pending\":" + (g.core.snapshot_pending() ? "true" : "false") + "}");
             }
         }
     }

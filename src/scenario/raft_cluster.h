@@ -91,9 +91,9 @@ private:
     world::Task<void> director(world::World& world, shard::Host& host);
     world::Task<void> direct(world::World& world, shard::Host& host, shard::GroupId group);
     [[nodiscard]] std::optional<raft::Change> choose_change(base::Rng& rng,
-                                                            const shard::Group& group);
+                                                            const shard::GroupView& group);
     [[nodiscard]] std::optional<raft::Change> add_somebody(base::Rng& rng,
-                                                           const shard::Group& group);
+                                                           const shard::GroupView& group);
     world::Task<void> clear_away(shard::Host& host, shard::GroupId group);
     [[nodiscard]] raft::Member new_replica(shard::GroupId group, base::NodeId node);
 

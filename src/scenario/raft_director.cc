@@ -35,8 +35,8 @@ Task<void> RaftCluster::director(World& world, Host& host) {
         co_await world.sleep_for(
             kEvery / 2 + time::Duration(world.rng().between(0, time::Duration(kEvery).count())));
         for (const GroupId id : host.groups()) {
-            const shard::Group* group = host.find(id);
-            if (group != nullptr && group->core.role() == raft::Role::kLeader) {
+            const shard::GroupView* group = host.find(id);
+            if (group != nullptr && group->is_leader()) {
                 co_await direct(world, host, id);
             }
         }
@@ -45,7 +45,7 @@ Task<void> RaftCluster::director(World& world, Host& host) {
 
 Task<void> RaftCluster::direct(World& world, Host& host, GroupId id) {
     const auto by = [&world] { return world.mono_now() + kPatience; };
-    const shard::Group* group = host.find(id);
+    const shard::GroupView* group = host.find(id);
     const std::vector<Member>& voters = group->core.membership().voters;
     if (world.rng().below(5) == 0 && !planet_->nemesis().healed()) {
         const ReplicaId to = voters[world.rng().below(voters.size())].id;
@@ -66,7 +66,7 @@ Task<void> RaftCluster::direct(World& world, Host& host, GroupId id) {
         co_await world::with_deadline(world.scheduler(), by(), cleared(*this, host, id)));
 }
 
-std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::Group& group) {
+std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::GroupView& group) {
     const Membership& now_in = group.core.membership();
     Change change;
     if (now_in.is_joint()) {
@@ -124,7 +124,7 @@ std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::Gr
 }
 
 // A learner on a node that has no replica of this group, or, where voters are missing, a voter.
-std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::Group& group) {
+std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::GroupView& group) {
     std::set<NodeId> taken;
     for (const auto& [replica, known] : directory_) {
         if (replica.first == group.id && !known.dead) {
@@ -157,13 +157,12 @@ std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::Gro
 // A leader that was deposed would take the newest members for strangers: so it asks first whether
 // it still leads, and then decides at once.
 Task<void> RaftCluster::clear_away(Host& host, GroupId id) {
-    const shard::Group* group = host.find(id);
+    const shard::GroupView* group = host.find(id);
     if (group == nullptr || !co_await host.read(id, shard::ReadKind::kReadIndex)) {
         co_return;
     }
     group = host.find(id);
-    if (group == nullptr || group->core.role() != raft::Role::kLeader ||
-        group->core.membership().is_joint() ||
+    if (group == nullptr || !group->is_leader() || group->core.membership().is_joint() ||
         group->core.log().change_above(group->core.membership_index())) {
         co_return;
     }

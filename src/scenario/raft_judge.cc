@@ -7,10 +7,10 @@ namespace distkv::scenario {
 using raft::Position;
 using raft::ReplicaId;
 using raft::Role;
-using shard::Group;
 using shard::GroupId;
+using shard::GroupView;
 
-void RaftJudge::look(const Group& group, const storage_log::Log& log, std::uint64_t boot) {
+void RaftJudge::look(const GroupView& group, const storage_log::Log& log, std::uint64_t boot) {
     OneGroup& all = groups_[group.id];
     Life& life = all.lives[group.replica];
     Durable& disk = all.disks[group.replica];
@@ -61,7 +61,7 @@ void RaftJudge::look(const Group& group, const storage_log::Log& log, std::uint6
 }
 
 // What a snapshot would say, and whoever takes it then believes.
-void RaftJudge::look_at_applied(const Group& group) {
+void RaftJudge::look_at_applied(const GroupView& group) {
     const raft::Log& log = group.core.log();
     const std::uint64_t index = group.applied.at.index;
     if (index < log.cut().index || group.core.snapshot_pending() || group.loading) {
@@ -74,7 +74,7 @@ void RaftJudge::look_at_applied(const Group& group) {
     }
 }
 
-void RaftJudge::look_at_durable(const Group& group, const storage_log::Log& log) {
+void RaftJudge::look_at_durable(const GroupView& group, const storage_log::Log& log) {
     const raft::Core& core = group.core;
     const std::uint64_t index = core.durable_last();
     if (index <= core.log().cut().index || core.snapshot_pending()) {
@@ -92,7 +92,7 @@ void RaftJudge::look_at_durable(const Group& group, const storage_log::Log& log)
     }
 }
 
-void RaftJudge::look_at_leader(const Group& group, OneGroup& all) {
+void RaftJudge::look_at_leader(const GroupView& group, OneGroup& all) {
     const raft::Core& core = group.core;
     const auto [leader, is_new] = all.leaders.try_emplace(core.term(), group.replica);
     if (leader->second != group.replica) {
@@ -113,7 +113,7 @@ void RaftJudge::look_at_leader(const Group& group, OneGroup& all) {
 }
 
 // A leader may have read as high as its ceiling; nobody after it may stamp there.
-void RaftJudge::look_at_ceilings(const Group& group, OneGroup& all) {
+void RaftJudge::look_at_ceilings(const GroupView& group, OneGroup& all) {
     const std::uint64_t term = group.core.term();
     time::Hlc& used = all.ceilings[term];
     const time::Hlc ceiling = group.core.ceiling();
@@ -141,7 +141,7 @@ void RaftJudge::look_at_ceilings(const Group& group, OneGroup& all) {
     }
 }
 
-void RaftJudge::look_at_commit(const Group& group, OneGroup& all, std::uint64_t before,
+void RaftJudge::look_at_commit(const GroupView& group, OneGroup& all, std::uint64_t before,
                                const raft::Membership& membership_before) {
     const raft::Core& core = group.core;
     for (std::uint64_t index = std::max(before + 1, core.log().first_index());
@@ -202,7 +202,7 @@ void RaftJudge::closed(GroupId group, time::Hlc up_to) {
     highest = std::max(highest, up_to);
 }
 
-void RaftJudge::remember(const Group& group, const storage_log::Log& log) {
+void RaftJudge::remember(const GroupView& group, const storage_log::Log& log) {
     Durable& disk = groups_[group.id].disks[group.replica];
     disk.running = false;
     disk.log = nullptr;

@@ -35,13 +35,13 @@ public:
     void let_disks_rot() { disks_rot_ = true; }
 
     // Of a replica that runs. `log`: of its host; `boot`: which start of a host this is.
-    void look(const shard::Group& group, const storage_log::Log& log, std::uint64_t boot);
+    void look(const shard::GroupView& group, const storage_log::Log& log, std::uint64_t boot);
 
     // A follower answers reads up to here.
     void closed(shard::GroupId group, time::Hlc up_to);
 
     // The host goes down, or the replica goes for good: what its disk has now, counts from now on.
-    void remember(const shard::Group& group, const storage_log::Log& log);
+    void remember(const shard::GroupView& group, const storage_log::Log& log);
 
     void applied(shard::GroupId group, const raft::Entry& entry, std::uint32_t sum);
     void loaded(shard::GroupId group, const shard::Mark& mark, std::uint32_t sum);
@@ -88,12 +88,12 @@ private:
         std::map<raft::ReplicaId, Durable> disks;
     };
 
-    void look_at_leader(const shard::Group& group, OneGroup& all);
-    void look_at_ceilings(const shard::Group& group, OneGroup& all);
-    void look_at_commit(const shard::Group& group, OneGroup& all, std::uint64_t before,
+    void look_at_leader(const shard::GroupView& group, OneGroup& all);
+    void look_at_ceilings(const shard::GroupView& group, OneGroup& all);
+    void look_at_commit(const shard::GroupView& group, OneGroup& all, std::uint64_t before,
                         const raft::Membership& membership_before);
-    void look_at_applied(const shard::Group& group);
-    void look_at_durable(const shard::Group& group, const storage_log::Log& log);
+    void look_at_applied(const shard::GroupView& group);
+    void look_at_durable(const shard::GroupView& group, const storage_log::Log& log);
     [[nodiscard]] bool has(const OneGroup& all, shard::GroupId group, raft::ReplicaId replica,
                            raft::Position at) const;
     void compare_sum(shard::GroupId group, std::uint64_t index, std::uint32_t sum);

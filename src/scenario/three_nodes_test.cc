@@ -184,7 +184,7 @@ std::size_t ThreeNodes::led_by(std::uint64_t node) {
     std::size_t led = 0;
     if (const node::Running* its = running(node)) {
         for (const base::GroupId group : its->host.groups()) {
-            led += its->host.find(group)->core.role() == raft::Role::kLeader ? 1 : 0;
+            led += its->host.find(group)->is_leader() ? 1 : 0;
         }
     }
     return led;

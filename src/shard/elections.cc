@@ -1,68 +1,59 @@
-// Logs won elections: a line for each group, or one line for all if there are many, as after the
-// death of a node that led hundreds.
-#include <algorithm>
-#include <utility>
+#include "shard/elections.h"
 
-#include "shard/host.h"
+#include <algorithm>
+
+#include "shard/group.h"
 
 namespace distkv::shard {
 
 namespace {
 
-constexpr time::Duration kTellAfter = 1s;  // Elections with one cause fall within this time.
+constexpr time::Duration kReportAfter = 1s;  // Elections with one cause fall within this time.
 constexpr std::size_t kLinesMax = 4;
 
 }  // namespace
 
-void Host::note_leader(Group& group) {
-    // The leader's address may become known later than its id.
-    const raft::ReplicaId leader = group.core.leader();
-    const Group::TimedFor& before = group.timed_for;
-    const bool is_known = leader == raft::kNobody || leader == group.replica ||
-                          (before.leader == leader && before.is_leader_found) ||
-                          services_.address_of(group.id, leader);
-    const Group::TimedFor timed_for{leader, is_known, group.core.membership_index()};
-    if (timed_for != std::exchange(group.timed_for, timed_for)) {
-        renew_timeouts(group);
+void Elections::after_step(Group& group) {
+    const bool leads = group.is_leader();
+    if (group.elections.led_term != 0 &&
+        (!leads || group.elections.led_term != group.core.term())) {
+        group.elections.led_term = 0;
+        ++host_.counts.leaderships_lost;
     }
-    const bool leads = group.core.role() == raft::Role::kLeader;
-    if (group.led_term != 0 && (!leads || group.led_term != group.core.term())) {
-        group.led_term = 0;
-        ++counts_.leaderships_lost;
-    }
-    if (leads && group.led_term == 0) {
-        const time::MonoTime now = world_.mono_now();
-        const time::Duration took = now - group.leaderless_since.value_or(now);
-        group.led_term = group.core.term();
-        ++counts_.elections_won;
-        counts_.elections_took += took;
-        elected_.push_back({.at = now, .group = group.id, .term = group.led_term, .took = took});
+    if (leads && group.elections.led_term == 0) {
+        const time::MonoTime now = host_.world.mono_now();
+        const time::Duration took = now - group.elections.leaderless_since.value_or(now);
+        group.elections.led_term = group.core.term();
+        ++host_.counts.elections_won;
+        host_.counts.elections_took += took;
+        unreported_.push_back(
+            {.at = now, .group = group.id, .term = group.elections.led_term, .took = took});
     }
     if (group.core.leader() != raft::kNobody) {
-        group.leaderless_since.reset();
-    } else if (!group.leaderless_since) {
-        group.leaderless_since = world_.mono_now();
+        group.elections.leaderless_since.reset();
+    } else if (!group.elections.leaderless_since) {
+        group.elections.leaderless_since = host_.world.mono_now();
     }
 }
 
-void Host::tell_elections() {
-    if (elected_.empty() || world_.mono_now() - elected_.front().at < kTellAfter) {
+void Elections::report() {
+    if (unreported_.empty() || host_.world.mono_now() - unreported_.front().at < kReportAfter) {
         return;
     }
-    if (elected_.size() <= kLinesMax) {
-        for (const Elected& one : elected_) {
-            world_.log().info("leader_elected", {{"group", one.group},
-                                                 {"node", world_.node()},
-                                                 {"term", one.term},
-                                                 {"took_ms", one.took / 1ms}});
+    if (unreported_.size() <= kLinesMax) {
+        for (const Won& one : unreported_) {
+            host_.world.log().info("leader_elected", {{"group", one.group},
+                                                      {"node", host_.world.node()},
+                                                      {"term", one.term},
+                                                      {"took_ms", one.took / 1ms}});
         }
     } else {
-        const auto longest = std::ranges::max_element(elected_, {}, &Elected::took);
-        world_.log().info("leaders_elected", {{"groups", elected_.size()},
-                                              {"node", world_.node()},
-                                              {"took_ms_max", longest->took / 1ms}});
+        const auto longest = std::ranges::max_element(unreported_, {}, &Won::took);
+        host_.world.log().info("leaders_elected", {{"groups", unreported_.size()},
+                                                   {"node", host_.world.node()},
+                                                   {"took_ms_max", longest->took / 1ms}});
     }
-    elected_.clear();
+    unreported_.clear();
 }
 
 }  // namespace distkv::shard

@@ -1,43 +1,16 @@
 // What people read of elections: who, in which term, after how long; and one line for many.
-#include <gtest/gtest.h>
-
-#include "shard/blob_machine.h"
-#include "shard/host.h"
+#include "shard/host_test.h"
 #include "sim/one_node.h"
 
-namespace distkv::shard {
+namespace distkv::shard::rig {
 namespace {
-
-using world::Task;
-using world::World;
-
-class Nothing : public BlobMachine {
-public:
-    using BlobMachine::BlobMachine;
-
-protected:
-    void clear() override {}
-    void apply(const raft::Entry& /*entry*/) override {}
-    [[nodiscard]] base::Bytes encode() const override { return ""; }
-    base::Result<void> decode(base::ByteView /*state*/) override { return {}; }
-};
-
-HostServices services(World& world) {
-    return {.address_of = [](GroupId, raft::ReplicaId replica) -> std::optional<world::Address> {
-                return world::Address{{replica.value}, {0}};
-            },
-            .make_machine =
-                [&world](GroupId group, raft::ReplicaId) {
-                    return std::make_unique<Nothing>(world, "groups/" + to_string(group));
-                }};
-}
 
 // The lines about elections when so many groups of one replica begin.
 std::vector<std::string> lines_of(std::uint64_t groups) {
     std::vector<std::string> lines;
     std::uint64_t won = 0;
     sim::Planet planet(sim::one_calm_node(20s), [&](World& world) -> Task<void> {
-        const auto host = (co_await Host::open(world, {}, services(world))).value();
+        const auto host = (co_await Host::open(world, {}, plain_services(world))).value();
         for (std::uint64_t group = 1; group <= groups; ++group) {
             EXPECT_TRUE(
                 (co_await host->create(
@@ -45,8 +18,7 @@ std::vector<std::string> lines_of(std::uint64_t groups) {
                     .has_value());
         }
         world::Scope tasks(world.scheduler());
-        tasks.spawn("run",
-                    [](Host& its) -> Task<void> { static_cast<void>(co_await its.run()); }(*host));
+        tasks.spawn("run", run_host(*host));
         co_await world.sleep_for(10s);
         won = host->counts().elections_won;
         co_await world.sleep_for(1h);
@@ -76,4 +48,4 @@ TEST(Elections, OfManyAreOneLine) {
 }
 
 }  // namespace
-}  // namespace distkv::shard
+}  // namespace distkv::shard::rig

@@ -37,9 +37,6 @@ using storage_log::GroupId;
 // The most groups on one host, and so in any list of groups.
 inline constexpr std::size_t kGroupsMax = base::limits::kGroupsMax;
 
-// The largest piece of a snapshot.
-inline constexpr std::size_t kChunkBytesMax = std::size_t{256} << 10;
-
 struct GroupMessage {
     GroupId group;
     raft::Message message;

@@ -1,138 +1,69 @@
-// One group's replica on this host, and what the host has to remember about it.
+// What the parts of a host share: the groups, and the context. Private to this module.
+//
+// Each part keeps what it knows about a group in a struct of its own. Only that part changes it,
+// and the others seldom read it.
 #pragma once
 
-#include <deque>
-#include <map>
 #include <memory>
-#include <optional>
-#include <set>
-#include <string>
-#include <vector>
+#include <utility>
 
-#include "raft/core.h"
-#include "shard/frame.h"
-#include "shard/machine.h"
-#include "shard/pending.h"
-#include "world/disk.h"
-#include "world/network.h"
-#include "world/scope.h"
-#include "world/signal.h"
+#include "base/id_map.h"
+#include "shard/calls.h"
+#include "shard/elections.h"
+#include "shard/host.h"
+#include "shard/loop.h"
+#include "shard/outboxes.h"
+#include "shard/replicas.h"
+#include "shard/retention.h"
+#include "shard/sleep.h"
+#include "shard/snapshots.h"
 
 namespace distkv::shard {
 
-// A fully received snapshot file that waits to be installed, or is being installed.
-struct Staged {
-    std::string path;
-    std::uint64_t size = 0;
-    std::uint32_t crc = 0;
-    Mark mark;
+struct Group : GroupView {
+    Group(world::World& world, GroupView view, std::unique_ptr<Machine> its_machine)
+        : GroupView(std::move(view)),
+          machine(std::move(its_machine)),
+          machine_idle(world.scheduler()),
+          calls(world.pending_calls(), *this),
+          snapshots(world.scheduler()),
+          tasks(world.scheduler()) {}
 
-    bool operator==(const Staged&) const = default;
-};
-
-// A snapshot that is on its way to us.
-struct Incoming {
-    world::Address from;
-    SnapshotOffer offer;
-    std::uint64_t have = 0;  // Bytes written to the file, perhaps not synced yet.
-    std::map<std::uint64_t, base::Bytes> arrived;
-    time::MonoTime offered{};       // When the sender last offered it.
-    std::shared_ptr<void> counted;  // Counts it in Host::incoming_ while it exists.
-};
-
-// A snapshot that we saved for the members that need one.
-struct Outgoing {
-    std::uint64_t transfer = 0;
-    std::string path;
-    std::uint64_t size = 0;
-    std::uint32_t crc = 0;
-    Mark mark;
-    std::shared_ptr<world::File> file;
-    time::MonoTime wanted{};                               // When a member last wanted it.
-    std::map<raft::ReplicaId, std::optional<bool>> taken;  // Each receiver's answer.
-    int offers = 0;                                        // Offers in progress.
-};
-
-// Another replica of a sleeping group, and its address.
-struct SleepingPeer {
-    world::Address at;
-    raft::ReplicaId replica;
-};
-
-struct Group {
-    Group(world::Scheduler& scheduler, GroupId group_id, raft::Core the_core)
-        : id(group_id),
-          core(std::move(the_core)),
-          machine_idle(scheduler),
-          came(scheduler),
-          tasks(scheduler) {}
-
-    GroupId id;
-    raft::ReplicaId replica;
-    std::uint64_t life = 0;  // Tells apart successive Group objects with the same id.
-    raft::Core core;
     std::unique_ptr<Machine> machine;
-
-    std::size_t under_way = 0;  // Submissions to the log that are not yet answered.
-    bool leads = false;         // As of the last pass.
-    bool reopening = false;     // Damage was found; the group is frozen until it has restarted.
-
-    bool ready = false;                               // In the host's queue.
-    time::MonoTime timer_at = time::MonoTime::max();  // Its earliest timer in the host.
-    time::MonoTime active_at{};                       // Its last request or log write.
-    time::Timeouts timeouts;
-    struct TimedFor {  // What `timeouts` was last computed for.
-        raft::ReplicaId leader;
-        bool is_leader_found = false;  // Its address is known.
-        std::uint64_t membership_index = 0;
-
-        bool operator==(const TimedFor&) const = default;
-    };
-    TimedFor timed_for;
-
-    std::uint64_t led_term = 0;  // The term in which this replica leads; 0: it does not.
-    std::optional<time::MonoTime> leaderless_since;
-
-    bool tells_damage = false;  // Its next write to the log records which entries it has lost.
-
-    // The Note::kPromises values that were last handed to the log; nullopt if they are unknown.
-    std::optional<time::Hlc> ceiling_written;
-    std::optional<raft::Position> repair_written;
-
-    Mark applied;               // How far the machine has applied.
-    std::uint64_t flushed = 0;  // How far the machine's state is durable.
-    std::deque<raft::Entry> to_apply;
-    time::MonoTime apply_again{};
-    std::size_t unflushed_bytes = 0;         // Bytes applied since the last flush.
-    std::size_t log_bytes = 0;               // Approximate bytes of the entries after the cut.
-    std::uint64_t kept_from = UINT64_MAX;    // See Host::keep_log().
-    std::uint64_t pinned_from = UINT64_MAX;  // See Host::pin_log().
-    bool machine_busy = false;               // Flushing, saving or loading.
-    bool loading = false;                    // Nothing is applied meanwhile.
+    bool machine_busy = false;  // It flushes, saves or loads: see Retention::occupy().
     world::Signal machine_idle;
+    time::Timeouts timeouts;  // The same as the core's. Sleep sets both.
 
-    std::multimap<time::Hlc, CallNumber> ceilings;  // Calls that wait for a ceiling.
-    std::map<std::uint64_t, CallNumber> changes;    // Pending calls, by ticket.
-    std::map<std::uint64_t, CallNumber> transfers;  // Pending calls, by ticket.
-    PendingProposals pending;
-    std::set<CallNumber> reads_told;  // Reads that the core has not answered yet.
-    PendingReads reads;
-
-    bool asleep = false;
-    time::MonoTime asleep_since{};
-    std::uint64_t asleep_term = 0;
-    bool asleep_leads = false;
-    std::vector<SleepingPeer>
-        sleeping_peers;  // On the leader: the other members. Else only the leader.
-
-    std::optional<Staged> staged;
-    std::optional<Incoming> incoming;
-    std::optional<Outgoing> outgoing;
-    bool saving = false;
-    bool damaged = false;  // The machine's last save() failed with kCorrupt.
-    world::Signal came;    // Woken by any progress of a snapshot.
+    Calls calls;
+    Loop::PerGroup loop;
+    Elections::PerGroup elections;
+    Sleep::PerGroup sleep;
+    Snapshots::PerGroup snapshots;
+    Retention::PerGroup retention;
+    Replicas::PerGroup replicas;
 
     world::Scope tasks;  // Declared last, so its tasks end before the members they use.
+};
+
+struct Context {
+    // Both return null if there is no such group.
+    [[nodiscard]] Group* find(GroupId id) const {
+        const auto* const found = groups.find(id);
+        return found == nullptr ? nullptr : found->get();
+    }
+    [[nodiscard]] Group* find(GroupId id, std::uint64_t life) const {
+        Group* const found = find(id);
+        return found != nullptr && found->life == life ? found : nullptr;
+    }
+
+    world::World& world;
+    const HostOptions options;
+    const HostServices services;
+    std::unique_ptr<storage_log::Log> log{};
+    base::IdMap<GroupId, std::unique_ptr<Group>> groups{};  // Only Replicas adds and removes them.
+    Outboxes outboxes{*this};
+    HostCounts counts{};
+    bool has_room = true;  // See Host::set_room().
 };
 
 }  // namespace distkv::shard

@@ -11,7 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "shard/blob_machine.h"
-#include "shard/host.h"
+#include "shard/group.h"
 #include "sim/planet.h"
 #include "world/switchboard.h"
 
@@ -28,7 +28,8 @@ inline constexpr raft::ReplicaId kThree{3};
 
 class Blob : public BlobMachine {
 public:
-    Blob(World& world, std::string path, std::function<void()> destroyed)
+    Blob(
+        World& world, std::string path, std::function<void()> destroyed = [] {})
         : BlobMachine(world, std::move(path)), destroyed_(std::move(destroyed)) {}
 
     Task<Result<void>> destroy() override {
@@ -53,6 +54,25 @@ inline raft::Membership three_voters() {
 
 inline Mark mark_at(std::uint64_t index) {
     return {.at = {index, 1}, .membership = three_voters()};
+}
+
+inline Task<void> run_host(Host& host) {
+    static_cast<void>(co_await host.run());
+}
+
+// For tests without a Rig. Replica N is on node N.
+inline HostServices plain_services(World& world) {
+    return {.address_of = [](GroupId, raft::ReplicaId replica) -> std::optional<world::Address> {
+                return world::Address{{replica.value}, {0}};
+            },
+            .make_machine =
+                [&world](GroupId group, raft::ReplicaId) {
+                    return std::make_unique<Blob>(world, "groups/" + to_string(group));
+                }};
+}
+
+inline const Group& inside(const Host& host) {
+    return static_cast<const Group&>(*host.find(kGroup));
 }
 
 class Rig {
@@ -148,8 +168,6 @@ private:
         ended_ = true;
     }
 
-    static Task<void> run_host(Host& host) { static_cast<void>(co_await host.run()); }
-
     Task<void> answer(World& world) {
         for (;;) {
             const world::Frame frame = co_await world.network().receive();
@@ -191,5 +209,40 @@ private:
 };
 
 inline constexpr world::Address kStranger{base::NodeId{2}, {}};
+
+// A leader's message with entries that follow the one at `behind`.
+inline Item append(raft::ReplicaId from, std::uint64_t term, raft::Position behind,
+                   std::vector<raft::Entry> entries, std::uint64_t commit = 0) {
+    Item item = Rig::message(raft::MessageKind::kAppend, from, term);
+    raft::Message& message = std::get<GroupMessage>(item).message;
+    message.at = behind;
+    message.entries = std::move(entries);
+    message.commit = commit;
+    return item;
+}
+
+inline std::vector<raft::Entry> proposals(std::uint64_t first, std::uint64_t last) {
+    std::vector<raft::Entry> all;
+    for (std::uint64_t index = first; index <= last; ++index) {
+        all.push_back({index, 1, raft::EntryKind::kNormal, raft::Body("v")});
+    }
+    return all;
+}
+
+inline Task<std::size_t> files_of_snapshots(World& world) {
+    const auto names = co_await world.disk().list("snapshots");
+    co_return names ? names->size() : 0;
+}
+
+inline SnapshotOffer offer_of(std::uint64_t size, std::uint32_t crc = 0) {
+    return {.group = kGroup,
+            .from = kTwo,
+            .to = kOne,
+            .term = 1,
+            .transfer = 7,
+            .size = size,
+            .crc = crc,
+            .mark = mark_at(100)};
+}
 
 }  // namespace distkv::shard::rig

@@ -25,6 +25,9 @@ base::Result<raft::Membership> decode_members(base::ByteView bytes);
 base::Bytes encode_mark(const Mark& mark);
 base::Result<Mark> decode_mark(base::ByteView bytes);
 
+// The largest piece of a snapshot.
+inline constexpr std::size_t kChunkBytesMax = std::size_t{256} << 10;
+
 // A snapshot is written to a Sink, and read from a Source, in pieces.
 class Sink {
 public:

@@ -1,12 +1,26 @@
-// The values of the notes that a group keeps in the shared log. Each begins with a version byte.
+// The notes that a group keeps in the shared log. Each value begins with a version byte.
 #pragma once
 
 #include <optional>
+#include <string>
+#include <utility>
 
 #include "raft/effects.h"
-#include "shard/group.h"
+#include "shard/machine.h"
+#include "storage_log/log.h"
 
 namespace distkv::shard {
+
+enum class Note : std::uint8_t {
+    kIdentity = 1,    // Which replica this is.
+    kPromises = 2,    // The parts of raft::HardState that the log's own hard state lacks.
+    kMembership = 3,  // As of the cut.
+    kIntent = 4,      // A snapshot is being installed, or the replica destroyed.
+};
+
+inline storage_log::Record note(storage_log::GroupId group, Note number, base::Bytes value) {
+    return storage_log::note(group, static_cast<std::uint64_t>(number), std::move(value));
+}
 
 struct Identity {
     raft::ReplicaId replica;
@@ -28,6 +42,16 @@ struct Promises {
 // byte version, 8 bytes ceiling, varint repair.index, varint repair.term
 base::Bytes encode_promises(const Promises& promises);
 base::Result<Promises> decode_promises(base::ByteView bytes);
+
+// A fully received snapshot file that waits to be installed, or is being installed.
+struct Staged {
+    std::string path;
+    std::uint64_t size = 0;
+    std::uint32_t crc = 0;
+    Mark mark;
+
+    bool operator==(const Staged&) const = default;
+};
 
 // Work that was begun and must be finished: installing a snapshot or, if `install` is empty,
 // destroying the replica.

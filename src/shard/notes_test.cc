@@ -88,7 +88,7 @@ TEST(Notes, EveryShortenedOneIsRefused) {
     const struct {
         Decode decode;
         Bytes whole;
-    } cases[] = {{checked(decode_identity), encode_identity({{300}, true})},
+    } cases[] = {{checked(decode_identity), encode_identity({{300}})},
                  {checked(decode_promises), encode_promises({{1}, {128, 300}})},
                  {checked(decode_intent), install_bytes()}};
     for (const auto& [decode, whole] : cases) {

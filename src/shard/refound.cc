@@ -1,6 +1,5 @@
 #include "shard/refound.h"
 
-#include "shard/batch.h"
 #include "shard/notes.h"
 
 namespace distkv::shard {

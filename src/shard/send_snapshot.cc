@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "shard/batch.h"
+#include "shard/group.h"
 #include "shard/snapshot_file.h"
 #include "world/deadline.h"
 
@@ -25,19 +25,23 @@ constexpr int kPatience = 5;
 // How long a snapshot file is kept after it was last wanted.
 constexpr time::Duration kKeptFor = 10s;
 
+bool has_outgoing(const Group& group, std::uint64_t transfer) {
+    return group.snapshots.outgoing && group.snapshots.outgoing->transfer == transfer;
+}
+
 }  // namespace
 
-Task<void> Host::send_snapshot(Group& group, raft::ReplicaId to) {
+Task<void> Snapshots::send(Group& group, raft::ReplicaId to) {
     raft::SnapshotSent sent{.to = to, .at = {}, .delivered = false};
-    const auto where = services_.address_of(group.id, to);
-    if (where && !services_.has_room(*where)) {
-        co_await world_.sleep_for(group.timeouts.election_max);
-        step(group, sent);
+    const auto where = host_.services.address_of(group.id, to);
+    if (where && !host_.services.has_room(*where)) {
+        co_await host_.world.sleep_for(group.timeouts.election_max);
+        loop_.step(group, sent);
         co_return;
     }
-    const Result<void> there_is_one = co_await have_outgoing(group);
-    if (there_is_one) {
-        const Outgoing& outgoing = *group.outgoing;
+    const Result<void> saved = co_await have_outgoing(group);
+    if (saved) {
+        const Outgoing& outgoing = *group.snapshots.outgoing;
         sent.at = outgoing.mark.at;
         const SnapshotOffer what{.group = group.id,
                                  .from = group.replica,
@@ -48,105 +52,95 @@ Task<void> Host::send_snapshot(Group& group, raft::ReplicaId to) {
                                  .crc = outgoing.crc,
                                  .mark = outgoing.mark};
         sent.delivered = co_await offer(group, to, what);
-    } else if (there_is_one.error().code == Errc::kUnknown) {
-        fail(there_is_one.error());
+    } else if (saved.error().code == Errc::kUnknown) {
+        loop_.fail(saved.error());
     } else {
-        world_.log().warn("snapshot_not_saved",
-                          {{"group", group.id}, {"error", there_is_one.error()}});
-        co_await world_.sleep_for(group.timeouts.election_max);  // Then the core asks again.
+        host_.world.log().warn("snapshot_not_saved",
+                               {{"group", group.id}, {"error", saved.error()}});
+        co_await host_.world.sleep_for(group.timeouts.election_max);  // Then the core asks again.
     }
-    counts_.snapshots_sent += sent.delivered ? 1 : 0;
-    step(group, sent);
+    host_.counts.snapshots_sent += sent.delivered ? 1 : 0;
+    loop_.step(group, sent);
     co_await drop_unwanted(group);
 }
 
 // Keeps the file a while for other members, then removes it: it is as large as the state.
-Task<void> Host::drop_unwanted(Group& group) {
-    co_await world_.sleep_for(kKeptFor);
-    if (group.outgoing && group.outgoing->offers == 0 &&
-        world_.mono_now() - group.outgoing->wanted >= kKeptFor) {
+Task<void> Snapshots::drop_unwanted(Group& group) {
+    co_await host_.world.sleep_for(kKeptFor);
+    const std::optional<Outgoing>& outgoing = group.snapshots.outgoing;
+    if (outgoing && outgoing->offers == 0 &&
+        host_.world.mono_now() - outgoing->wanted >= kKeptFor) {
         co_await drop_outgoing(group);
     }
 }
 
 // Reuses the saved snapshot if the log continues from it; otherwise saves a new one.
-Task<Result<void>> Host::have_outgoing(Group& group) {
-    while (group.saving) {
-        co_await group.came.wait();
+Task<Result<void>> Snapshots::have_outgoing(Group& group) {
+    PerGroup& state = group.snapshots;
+    while (state.saving) {
+        co_await state.progress.wait();
     }
-    if (group.outgoing && group.outgoing->mark.at.index >= group.core.log().cut().index) {
+    if (state.outgoing && state.outgoing->mark.at.index >= group.core.log().cut().index) {
         co_return Result<void>();
     }
-    struct Saving {
-        Group& group;
-        explicit Saving(Group& its) : group(its) { group.saving = true; }
-        ~Saving() {
-            group.saving = false;
-            group.came.wake_all();
-        }
-    };
-    const Saving saving(group);
+    state.saving = true;
+    const Guard saving = on_exit([&state] {
+        state.saving = false;
+        state.progress.wake_all();
+    });
     co_await drop_outgoing(group);
     co_return co_await save(group);
 }
 
-Task<void> Host::drop_outgoing(Group& group) {
-    if (group.outgoing) {
-        const std::string path = group.outgoing->path;
-        group.outgoing.reset();
-        group.came.wake_all();
-        static_cast<void>(co_await world_.disk().remove(path));  // Else the next start removes it.
+Task<void> Snapshots::drop_outgoing(Group& group) {
+    if (group.snapshots.outgoing) {
+        const std::string path = group.snapshots.outgoing->path;
+        group.snapshots.outgoing.reset();
+        group.snapshots.progress.wake_all();
+        // If this fails, the next start removes the file.
+        static_cast<void>(co_await host_.world.disk().remove(path));
     }
 }
 
-Task<Result<void>> Host::save(Group& group) {
+Task<Result<void>> Snapshots::save(Group& group) {
     while (group.machine_busy) {
         co_await group.machine_idle.wait();
     }
-    const Busy busy(*this, group);
+    const Guard busy = retention_.occupy(group);
     Outgoing outgoing;
-    outgoing.transfer = world_.rng().next();
-    outgoing.path = options_.snapshots + "/out-" + to_string(group.id) + "-" +
+    outgoing.transfer = host_.world.rng().next();
+    outgoing.path = host_.options.snapshots + "/out-" + to_string(group.id) + "-" +
                     std::to_string(outgoing.transfer);
-    outgoing.file = CO_TRY(co_await world_.disk().open(outgoing.path, world::OpenMode::kExclusive));
+    outgoing.file =
+        CO_TRY(co_await host_.world.disk().open(outgoing.path, world::OpenMode::kExclusive));
     FileSink sink(*outgoing.file);
     Result<Mark> mark = co_await group.machine->save(sink);
     group.damaged = !mark && mark.error().code == Errc::kCorrupt;
     if (!mark) {
-        static_cast<void>(co_await world_.disk().remove(outgoing.path));
+        static_cast<void>(co_await host_.world.disk().remove(outgoing.path));
         co_return std::unexpected(mark.error());
     }
     outgoing.mark = *std::move(mark);
     outgoing.size = sink.size();
     outgoing.crc = sink.crc();
-    group.outgoing = std::move(outgoing);
+    group.snapshots.outgoing = std::move(outgoing);
     co_return Result<void>();
 }
 
 // Repeats the offer until the receiver accepts it (true), rejects it, or stops asking for pieces.
-Task<bool> Host::offer(Group& group, raft::ReplicaId to, SnapshotOffer what) {
-    group.outgoing->taken[to].reset();
-    group.outgoing->wanted = world_.mono_now();
-    const auto still_there = [&group, &what] {
-        return group.outgoing && group.outgoing->transfer == what.transfer;
-    };
-    struct Offering {
-        Group& group;
-        std::uint64_t transfer;
-        Offering(Group& its, std::uint64_t name) : group(its), transfer(name) {
-            ++group.outgoing->offers;
+Task<bool> Snapshots::offer(Group& group, raft::ReplicaId to, SnapshotOffer what) {
+    group.snapshots.outgoing->taken[to].reset();
+    group.snapshots.outgoing->wanted = host_.world.mono_now();
+    ++group.snapshots.outgoing->offers;
+    const Guard offering = on_exit([&group, transfer = what.transfer] {
+        if (has_outgoing(group, transfer)) {
+            --group.snapshots.outgoing->offers;
         }
-        ~Offering() {
-            if (group.outgoing && group.outgoing->transfer == transfer) {
-                --group.outgoing->offers;
-            }
-        }
-    };
-    const Offering offering(group, what.transfer);
-    while (still_there() && group.core.role() == raft::Role::kLeader) {
-        const std::optional<bool> taken = group.outgoing->taken[to];
-        const time::MonoTime now = world_.mono_now();
-        const auto where = services_.address_of(group.id, to);
+    });
+    while (has_outgoing(group, what.transfer) && group.is_leader()) {
+        const std::optional<bool> taken = group.snapshots.outgoing->taken[to];
+        const time::MonoTime now = host_.world.mono_now();
+        const auto where = host_.services.address_of(group.id, to);
         if (taken && !*taken) {
             co_await drop_outgoing(group);  // It is damaged, here or there.
             co_return false;
@@ -154,67 +148,65 @@ Task<bool> Host::offer(Group& group, raft::ReplicaId to, SnapshotOffer what) {
         if (taken) {
             co_return true;
         }
-        if (!where ||
-            now - group.outgoing->wanted > kPatience * neighbour(*where).timeouts.election_max) {
+        if (!where || now - group.snapshots.outgoing->wanted >
+                          kPatience * sleep_.timeouts_to(*where).election_max) {
             break;
         }
         what.term = group.core.term();
-        send(*where, what);
-        flush_outboxes();
+        host_.outboxes.add(*where, what);
+        host_.outboxes.flush();
         const auto wait = [](Group& its) -> Task<Result<void>> {
-            co_await its.came.wait();
+            co_await its.snapshots.progress.wait();
             co_return Result<void>();
         };
         static_cast<void>(co_await world::with_deadline(
-            world_.scheduler(), now + neighbour(*where).timeouts.rpc_deadline, wait(group)));
+            host_.world.scheduler(), now + sleep_.timeouts_to(*where).rpc_deadline, wait(group)));
     }
     co_return false;
 }
 
-void Host::take(Address from, SnapshotWant& item) {
-    Group* group = at(item.group);
-    if (group == nullptr || !group->outgoing || group->outgoing->transfer != item.transfer ||
-        item.offset >= group->outgoing->size || chunks_under_way_ >= kChunksMax) {
+void Snapshots::take(Address from, SnapshotWant& item) {
+    Group* group = host_.find(item.group);
+    if (group == nullptr || !has_outgoing(*group, item.transfer) ||
+        item.offset >= group->snapshots.outgoing->size || chunks_in_flight_ >= kChunksMax) {
         return;
     }
-    group->outgoing->wanted = world_.mono_now();
+    group->snapshots.outgoing->wanted = host_.world.mono_now();
     // Count it now, not when the task begins: one frame may hold many requests.
-    ++chunks_under_way_;
-    std::shared_ptr<void> counted(&chunks_under_way_,
-                                  [](void* count) { --*static_cast<std::size_t*>(count); });
+    ++chunks_in_flight_;
+    Guard counted = on_exit([this] { --chunks_in_flight_; });
     group->tasks.spawn("send_chunk", send_chunk(*group, from, item, std::move(counted)));
 }
 
-Task<void> Host::send_chunk(Group& group, Address to, SnapshotWant want, std::shared_ptr<void>) {
-    if (!group.outgoing || group.outgoing->transfer != want.transfer) {
+Task<void> Snapshots::send_chunk(Group& group, Address to, SnapshotWant want, Guard) {
+    if (!has_outgoing(group, want.transfer)) {
         co_return;  // The snapshot was dropped before the task began.
     }
     // Shared, so that it stays open while another snapshot takes its place.
-    const std::shared_ptr<world::File> file = group.outgoing->file;
-    const std::uint64_t left = group.outgoing->size - want.offset;
+    const std::shared_ptr<world::File> file = group.snapshots.outgoing->file;
+    const std::uint64_t left = group.snapshots.outgoing->size - want.offset;
     auto bytes =
-        co_await file->read(want.offset, std::min<std::uint64_t>(left, options_.chunk_bytes));
+        co_await file->read(want.offset, std::min<std::uint64_t>(left, host_.options.chunk_bytes));
     if (!bytes) {
         co_await drop_outgoing(group);
         co_return;
     }
-    ++counts_.chunks_sent;
-    send(to, SnapshotChunk{.group = want.group,
-                           .transfer = want.transfer,
-                           .offset = want.offset,
-                           .bytes = *std::move(bytes)});
-    flush_outboxes();
+    host_.outboxes.add(to, SnapshotChunk{.group = want.group,
+                                         .transfer = want.transfer,
+                                         .offset = want.offset,
+                                         .bytes = *std::move(bytes)});
+    host_.outboxes.flush();
 }
 
-void Host::take(Address, SnapshotTaken& item) {
-    Group* group = at(item.group);
-    if (group == nullptr || !group->outgoing || group->outgoing->transfer != item.transfer) {
+void Snapshots::take(Address, SnapshotTaken& item) {
+    Group* group = host_.find(item.group);
+    if (group == nullptr || !has_outgoing(*group, item.transfer)) {
         return;
     }
-    const auto asked = group->outgoing->taken.find(item.replica);
-    if (asked != group->outgoing->taken.end()) {
+    const auto asked = group->snapshots.outgoing->taken.find(item.replica);
+    if (asked != group->snapshots.outgoing->taken.end()) {
         asked->second = item.taken;
-        group->came.wake_all();
+        group->snapshots.progress.wake_all();
     }
 }
 

@@ -163,7 +163,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
 // Returns the entries after the asking branch's position, as many as fit.
 Task<Result<Part>> Relay::passed_on(const Lacking& lacking, GroupId mine, std::size_t bytes_max) {
     const partition::StoreMachine* const machine = parts_.store.find(mine);
-    const shard::Group* const group = parts_.host.find(mine);
+    const shard::GroupView* const group = parts_.host.find(mine);
     if (machine == nullptr || group == nullptr ||
         machine->now().followed.source != lacking.source) {
         co_return base::fail(Errc::kNotFound, "nothing of that is here");
@@ -187,7 +187,7 @@ Task<Result<Part>> Relay::passed_on(const Lacking& lacking, GroupId mine, std::s
 // Finds the entry of the branch's log that continues after this position of the home's log. It uses
 // binary search: positions ascend along the log.
 Task<Result<std::uint64_t>> Relay::find(GroupId mine, GroupId source, std::uint64_t after) {
-    const shard::Group* const group = parts_.host.find(mine);
+    const shard::GroupView* const group = parts_.host.find(mine);
     for (const auto& [asks, place] : places_) {
         if (group != nullptr && place.life == group->life && place.source == source &&
             place.after == after && place.index > 0) {
@@ -235,11 +235,10 @@ std::map<NodeId, std::vector<Lacking>> Relay::silent_ones() {
     const directory::State& directory = parts_.directory();
     for (const GroupId group : parts_.host.groups()) {
         const partition::StoreMachine* const machine = parts_.store.find(group);
-        const shard::Group* const here = parts_.host.find(group);
+        const shard::GroupView* const here = parts_.host.find(group);
         const directory::Partition* const partition = directory.find(group);
-        if (machine == nullptr || here->core.role() != raft::Role::kLeader ||
-            machine->now().state.is_home() || !machine->now().is_whole() || partition == nullptr ||
-            directory.is_paused(*partition)) {
+        if (machine == nullptr || !here->is_leader() || machine->now().state.is_home() ||
+            !machine->now().is_whole() || partition == nullptr || directory.is_paused(*partition)) {
             continue;
         }
         // A branch that heard more from another one than from the home goes on asking it.

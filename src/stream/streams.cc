@@ -92,7 +92,7 @@ Task<Result<Standing>> Streams::take_part(Part part, Moment echo) {
 
 // Names the branch's leader, as far as the local replica knows.
 NotTaken Streams::not_taken(GroupId id) const {
-    const shard::Group* const group = parts_.host.find(id);
+    const shard::GroupView* const group = parts_.host.find(id);
     const directory::Partition* const partition = parts_.directory().find(id);
     return group == nullptr || partition == nullptr
                ? NotTaken()
@@ -135,9 +135,9 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
     std::map<GroupId, Feed> feeds;
     const directory::State& directory = parts_.directory();
     for (const GroupId source : parts_.host.groups()) {
-        const shard::Group* const group = parts_.host.find(source);
+        const shard::GroupView* const group = parts_.host.find(source);
         const auto& followers = directory.followers_of(source);
-        if (followers.empty() || group == nullptr || group->core.role() != raft::Role::kLeader ||
+        if (followers.empty() || group == nullptr || !group->is_leader() ||
             parts_.store.find(source) == nullptr) {
             continue;
         }
@@ -295,7 +295,7 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
     const std::uint64_t round = feed.round;
     part.what.after = after;
     part.what.until = after;
-    const shard::Group* source = parts_.host.find(feed.source);
+    const shard::GroupView* source = parts_.host.find(feed.source);
     if (source == nullptr) {
         co_return std::nullopt;
     }
@@ -466,7 +466,7 @@ void Streams::keep_logs() {
 
 std::optional<partition::Progress> Streams::progress_of(GroupId follower) const {
     const auto found = feeds_.find(follower);
-    const shard::Group* const source =
+    const shard::GroupView* const source =
         found == feeds_.end() ? nullptr : parts_.host.find(found->second.source);
     if (source == nullptr) {
         return std::nullopt;

@@ -1,10 +1,10 @@
-// Startup: finishes the intents, then reads each group's log. The replica is then whole, or knows
-// which entries it has lost, or must not come back under its id.
+#include "shard/replicas.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
-#include "shard/batch.h"
+#include "shard/group.h"
 #include "shard/notes.h"
 #include "shard/snapshot_file.h"
 
@@ -26,7 +26,7 @@ constexpr time::Duration kReopenPoll = 5ms;
 
 }  // namespace
 
-struct Host::Found {
+struct Replicas::Found {
     GroupId id;
     Identity identity;
     std::unique_ptr<Machine> machine;
@@ -36,64 +36,38 @@ struct Host::Found {
     bool destroyed = false;  // A destruction begun before the crash is now finished.
 };
 
-Task<Result<void>> Host::start_groups() {
-    const bool unnamed = log_->recovery().anyone_may_have_lost();
-    for (const GroupId id : log_->groups()) {
+Task<Result<void>> Replicas::start_all() {
+    const bool unnamed = host_.log->recovery().anyone_may_have_lost();
+    for (const GroupId id : host_.log->groups()) {
         if (unnamed) {
             lose(id, "the log is damaged where nobody can tell what was lost");
             continue;
         }
-        CO_TRY(co_await start_group(id));
+        CO_TRY(co_await start(id));
     }
     settle_damage();
-    co_return co_await find_parts();
+    co_return co_await snapshots_.sort_out_files();
 }
 
 // The log may forget its damage only when every later start can tell without it what was lost. The
 // groups may not know of all damage: the log also finds it when it moves entries.
-void Host::settle_damage() {
-    if (damaged_ > 0 || !lost_.empty() || log_->recovery().damage.empty()) {
+void Replicas::settle_damage() {
+    if (unrecorded_ > 0 || !lost_.empty() || host_.log->recovery().damage.empty()) {
         return;
     }
-    for (const GroupId id : log_->groups()) {
-        const Group* group = at(id);
-        const bool knows = group != nullptr && !group->tells_damage && group->core.is_repairing();
-        if (!knows && !log_->find(id)->is_whole()) {
+    for (const GroupId id : host_.log->groups()) {
+        const Group* group = host_.find(id);
+        const bool knows = group != nullptr && !group->replicas.has_unrecorded_damage &&
+                           group->core.is_repairing();
+        if (!knows && !host_.log->find(id)->is_whole()) {
             return;
         }
     }
-    log_->damage_is_settled();
+    host_.log->damage_is_settled();
     damage_seen_ = 0;
 }
 
-// Sorts out old snapshot files: outgoing ones are removed, partly received ones may be resumed.
-// Call it only after all begun installations are finished, and need their files no more.
-Task<Result<void>> Host::find_parts() {
-    const auto names = co_await world_.disk().list(options_.snapshots);
-    if (!names) {
-        if (names.error().code == Errc::kNotFound) {
-            co_return Result<void>();
-        }
-        co_return std::unexpected(names.error());
-    }
-    for (const std::string& name : *names) {
-        const std::string path = options_.snapshots + "/" + name;
-        std::uint64_t group = 0;
-        const bool is_part = name.starts_with("in-");
-        for (std::size_t i = 3; is_part && i < name.size() && name[i] >= '0' && name[i] <= '9';
-             ++i) {
-            group = group * 10 + static_cast<std::uint64_t>(name[i] - '0');
-        }
-        if (!is_part || at(GroupId{group}) == nullptr || parts_.contains(GroupId{group})) {
-            static_cast<void>(co_await world_.disk().remove(path));
-        } else {
-            parts_[GroupId{group}] = path;
-        }
-    }
-    co_return Result<void>();
-}
-
-Task<Result<void>> Host::start_group(GroupId id) {
+Task<Result<void>> Replicas::start(GroupId id) {
     Result<Found> found = co_await find_state(id);
     if (found && found->destroyed) {
         co_return Result<void>();
@@ -110,36 +84,44 @@ Task<Result<void>> Host::start_group(GroupId id) {
     co_return Result<void>();
 }
 
-// Restarts the groups in which the log found damage while it moved entries. A group may not read
-// there for a long time, and the log keeps everything from there on until it is repaired.
-void Host::heed_damage() {
-    const std::size_t found = log_->recovery().damage.size();
+// The log finds damage when it moves entries. A group may not read there for a long time, and the
+// log keeps everything from there on until it is repaired.
+void Replicas::restart_damaged() {
+    const std::size_t found = host_.log->recovery().damage.size();
     if (std::exchange(damage_seen_, found) == found) {
         return;
     }
-    for (const auto& [id, group] : groups_) {
+    for (const auto& [id, group] : host_.groups) {
         const bool knows = group->reopening || group->core.is_repairing();
-        if (!knows && !log_->find(id)->holes().empty()) {
-            begin_anew(*group);
+        if (!knows && !host_.log->find(id)->holes().empty()) {
+            restart(*group);
         }
     }
 }
 
-void Host::begin_anew(Group& group) {
+void Replicas::restart(Group& group) {
     group.reopening = true;
     tasks_.spawn("reopen", reopen(group.id, group.life));
 }
 
-void Host::lose(GroupId id, std::string why) {
-    world_.log().error("replica_lost", {{"group", id}, {"why", why}});
-    world_.mark(world::Mark::kReplicaLost);
+void Replicas::after_write(Group& group) {
+    if (std::exchange(group.replicas.has_unrecorded_damage, false)) {
+        CHECK(unrecorded_ > 0);
+        --unrecorded_;
+        settle_damage();
+    }
+}
+
+void Replicas::lose(GroupId id, std::string why) {
+    host_.world.log().error("replica_lost", {{"group", id}, {"why", why}});
+    host_.world.mark(world::Mark::kReplicaLost);
     lost_.push_back({id, std::move(why)});
 }
 
 // kCorrupt, kInvalid: the replica is lost.
-Task<Result<Host::Found>> Host::find_state(GroupId id) {
+Task<Result<Replicas::Found>> Replicas::find_state(GroupId id) {
     Found found{.id = id};
-    const storage_log::GroupLog* log = log_->find(id);
+    const storage_log::GroupLog* log = host_.log->find(id);
     CHECK(log != nullptr);
     if (log->promises_lost()) {
         co_return base::fail(Errc::kCorrupt, "what it has promised is damaged");
@@ -151,17 +133,17 @@ Task<Result<Host::Found>> Host::find_state(GroupId id) {
     }
     found.identity = CO_TRY(decode_identity(*identity));
     found.start.membership = CO_TRY(decode_members(membership.value_or(base::Bytes())));
-    found.machine = services_.make_machine(id, found.identity.replica);
+    found.machine = host_.services.make_machine(id, found.identity.replica);
     Result<Mark> mark = co_await found.machine->open();
     for (int i = 1; i < kReadAttempts && !mark; ++i) {
         mark = co_await found.machine->open();
     }
     found.mark = CO_TRY(std::move(mark));
-    CO_TRY(co_await redo(id, found));
+    CO_TRY(co_await finish_intent(id, found));
     if (found.destroyed) {
         co_return found;
     }
-    log = log_->find(id);
+    log = host_.log->find(id);
     const storage_log::HardState& state = log->hard_state();
     found.start.hard_state = {.term = state.term,
                               .vote = raft::ReplicaId{state.vote},
@@ -183,33 +165,34 @@ Task<Result<Host::Found>> Host::find_state(GroupId id) {
         co_return base::fail(Errc::kCorrupt, "its state is older than its log begins");
     }
     CO_TRY(co_await close_holes(found));
-    CO_TRY(co_await read_entries(found));
+    CO_TRY(co_await load_entries(found));
     if (found.start.damage ? found.start.damage->first <= found.mark.at.index
-                           : log_->find(id)->last() < found.mark.at.index) {
+                           : host_.log->find(id)->last() < found.mark.at.index) {
         co_return base::fail(Errc::kCorrupt, "its log ends before its state does");
     }
-    found.machine->may_have_seen({log_->find(id)->last(), found.start.hard_state.term});
+    found.machine->may_have_seen({host_.log->find(id)->last(), found.start.hard_state.term});
     co_return found;
 }
 
 // Finishes the intent that a crash interrupted.
-Task<Result<void>> Host::redo(GroupId id, Found& found) {
-    const auto note_of_intent = log_->find(id)->note(static_cast<std::uint64_t>(Note::kIntent));
+Task<Result<void>> Replicas::finish_intent(GroupId id, Found& found) {
+    const auto note_of_intent =
+        host_.log->find(id)->note(static_cast<std::uint64_t>(Note::kIntent));
     if (!note_of_intent || note_of_intent->empty()) {
         co_return Result<void>();
     }
     const Intent intent = CO_TRY(decode_intent(*note_of_intent));
     if (!intent.install) {
-        world_.mark(world::Mark::kDestructionRedone);
+        host_.world.mark(world::Mark::kDestructionRedone);
         const Result<void> forgotten = co_await forget(id, *found.machine);
         found.destroyed = true;
         // On a full disk, the next start or destroy() finishes this. Other groups need not wait.
         co_return !forgotten && forgotten.error().code == Errc::kFull ? Result<void>() : forgotten;
     }
-    world_.mark(world::Mark::kInstallRedone);
+    host_.world.mark(world::Mark::kInstallRedone);
     const Staged& staged = *intent.install;
     if (found.mark.at.index < staged.mark.at.index) {
-        const auto file = co_await world_.disk().open(staged.path, world::OpenMode::kExisting);
+        const auto file = co_await host_.world.disk().open(staged.path, world::OpenMode::kExisting);
         if (!file && file.error().code == Errc::kNotFound) {
             co_return base::fail(Errc::kCorrupt, "the snapshot that it was to be is gone");
         }
@@ -222,53 +205,55 @@ Task<Result<void>> Host::redo(GroupId id, Found& found) {
         found.mark = staged.mark;
     }
     // The state is durable. If a full disk keeps the intent, the next start sees that it is done.
-    const Result<void> cleared = co_await log_->write({note(id, Note::kIntent, {})});
+    const Result<void> cleared = co_await host_.log->write({note(id, Note::kIntent, {})});
     if (!cleared && cleared.error().code != Errc::kFull) {
         co_return cleared;
     }
-    static_cast<void>(co_await world_.disk().remove(staged.path));
+    static_cast<void>(co_await host_.world.disk().remove(staged.path));
     co_return Result<void>();
 }
 
 // If the machine has already applied the damaged entries, the log is cut after them. The core
 // repairs any later damage.
-Task<Result<void>> Host::close_holes(Found& found) {
-    const storage_log::GroupLog* log = log_->find(found.id);
+Task<Result<void>> Replicas::close_holes(Found& found) {
+    const storage_log::GroupLog* log = host_.log->find(found.id);
     std::vector<storage_log::IndexRange> holes = log->holes();
     if (holes.empty()) {
         co_return Result<void>();
     }
-    world_.mark(world::Mark::kLogHoleFound);
+    host_.world.mark(world::Mark::kLogHoleFound);
     if (holes.front().first <= found.mark.at.index) {
         found.start.cut = found.mark.at;
         found.start.membership = found.mark.membership;
-        CO_TRY(co_await log_->write(
+        CO_TRY(co_await host_.log->write(
             {note(found.id, Note::kMembership, encode_members(found.mark.membership)),
              storage_log::cut(found.id, found.mark.at.index, found.mark.at.term)}));
     }
-    holes = log_->find(found.id)->holes();
+    holes = host_.log->find(found.id)->holes();
     if (!holes.empty()) {
-        found.start.damage =
-            raft::Start::Damage{.first = holes.front().first, .last = log_->find(found.id)->last()};
+        found.start.damage = raft::Start::Damage{.first = holes.front().first,
+                                                 .last = host_.log->find(found.id)->last()};
     }
     co_return Result<void>();
 }
 
 // Reads up to the first hole. Applied normal entries lose their bodies, which are not needed.
-Task<Result<void>> Host::read_entries(Found& found) {
+Task<Result<void>> Replicas::load_entries(Found& found) {
     raft::Start& start = found.start;
     start.applied = found.mark.at.index;
-    const std::uint64_t end = start.damage ? start.damage->first - 1 : log_->find(found.id)->last();
+    const std::uint64_t end =
+        start.damage ? start.damage->first - 1 : host_.log->find(found.id)->last();
     std::uint64_t next = start.cut.index + 1;
     int attempts = 0;
     while (next <= end) {
         const auto records =
-            co_await log_->read(found.id, {.first = next, .last = end}, kReadBytes);
+            co_await host_.log->read(found.id, {.first = next, .last = end}, kReadBytes);
         if (!records && records.error().code == Errc::kCorrupt) {
-            if (++attempts < kReadAttempts && log_->find(found.id)->holes().empty()) {
+            if (++attempts < kReadAttempts && host_.log->find(found.id)->holes().empty()) {
                 continue;
             }
-            start.damage = raft::Start::Damage{.first = next, .last = log_->find(found.id)->last()};
+            start.damage =
+                raft::Start::Damage{.first = next, .last = host_.log->find(found.id)->last()};
             break;
         }
         if (!records) {
@@ -288,8 +273,8 @@ Task<Result<void>> Host::read_entries(Found& found) {
     co_return Result<void>();
 }
 
-void Host::add(Found found) {
-    raft::Options options = options_.raft;
+void Replicas::add(Found found) {
+    raft::Options options = host_.options.raft;
     options.id = found.identity.replica;
     options.timeouts = time::suggest_timeouts({});
     options.tells_commit_late = true;
@@ -297,84 +282,75 @@ void Host::add(Found found) {
     options.cache_bytes_max = std::min(options.cache_bytes_max, std::size_t{256} << 10);
     const raft::HardState state = found.start.hard_state;
     const bool damaged = found.start.damage.has_value();
-    auto group =
-        std::make_unique<Group>(world_.scheduler(), found.id,
-                                raft::Core(options, std::move(found.start), world_.mono_now(),
-                                           base::Rng(world_.rng().next())));
-    group->replica = found.identity.replica;
-    group->life = ++lives_;
-    group->machine = std::move(found.machine);
-    group->active_at = world_.mono_now();
-    group->tells_damage = damaged;
-    damaged_ += damaged ? 1 : 0;
-    group->ceiling_written = state.ceiling;
-    group->repair_written = state.repair;
-    group->flushed = found.mark.at.index;
-    group->applied = std::move(found.mark);
-    group->log_bytes = found.log_bytes;
-    group->timeouts = timeouts_of(*group);
-    group->core.set_timeouts(group->timeouts);
-    Group& added = *group;
-    groups_[found.id] = std::move(group);
-    touch(added);
+    CHECK(!host_.groups.contains(found.id));
+    host_.groups[found.id] = std::make_unique<Group>(
+        host_.world,
+        GroupView{.id = found.id,
+                  .replica = found.identity.replica,
+                  .life = ++lives_,
+                  .core = raft::Core(options, std::move(found.start), host_.world.mono_now(),
+                                     base::Rng(host_.world.rng().next())),
+                  .applied = std::move(found.mark)},
+        std::move(found.machine));
+    Group& group = *host_.find(found.id);
+    group.replicas.has_unrecorded_damage = damaged;
+    unrecorded_ += damaged ? 1 : 0;
+    Retention::after_load(group);
+    Retention::after_append(group, found.log_bytes);
+    sleep_.add(group);
+    loop_.add(group, state);
 }
 
-// Restarts a running replica from its log after damage was found, so that it knows what it has
-// lost. Its callers get the same errors as at a crash.
-Task<void> Host::reopen(GroupId id, std::uint64_t life) {
-    for (Group* group = at(id, life);
-         group != nullptr && (group->under_way > 0 || coming_.contains(id)); group = at(id, life)) {
-        co_await world_.sleep_for(kReopenPoll);
+void Replicas::remove(Group& group, const std::string& why) {
+    unrecorded_ -= group.replicas.has_unrecorded_damage ? 1 : 0;
+    group.calls.abandon(why);
+    sleep_.unlist(group);
+    host_.groups.erase(group.id);
+}
+
+// The replica's callers get the same errors as at a crash.
+Task<void> Replicas::reopen(GroupId id, std::uint64_t life) {
+    for (Group* group = host_.find(id, life);
+         group != nullptr && (group->loop.writes_in_flight > 0 || in_transition_.contains(id));
+         group = host_.find(id, life)) {
+        co_await host_.world.sleep_for(kReopenPoll);
     }
-    Group* group = at(id, life);
+    Group* group = host_.find(id, life);
     if (group == nullptr) {
         co_return;
     }
-    abandon(*group, "the replica starts anew");
-    unlist_sleeper(*group);
-    damaged_ -= group->tells_damage ? 1 : 0;
-    groups_.erase(id);
-    coming_.insert(id);
+    remove(*group, "the replica starts anew");
+    in_transition_.insert(id);
     // Let its earlier writes that were not awaited, such as a cut, finish first.
-    static_cast<void>(co_await log_->write({}));
-    const Result<void> started = co_await start_group(id);
-    coming_.erase(id);
+    static_cast<void>(co_await host_.log->write({}));
+    const Result<void> started = co_await start(id);
+    in_transition_.erase(id);
     if (!started) {
-        fail(started.error());
+        loop_.fail(started.error());
     }
 }
 
-// ---- coming and going
+// ---- creation and destruction
 
-struct Host::Coming {
-    Coming(std::set<GroupId>& all, GroupId its_id) : groups(all), id(its_id) {}
-    ~Coming() { groups.erase(id); }
-    Coming(const Coming&) = delete;
-    Coming& operator=(const Coming&) = delete;
-
-    std::set<GroupId>& groups;
-    GroupId id;
-};
-
-Task<Result<void>> Host::create(GroupSpec spec) {
-    if (groups_.size() + coming_.size() >= kGroupsMax) {
+Task<Result<void>> Replicas::create(GroupSpec spec) {
+    if (host_.groups.size() + in_transition_.size() >= kGroupsMax) {
         co_return base::fail(Errc::kInvalid, "this host has " + std::to_string(kGroupsMax) +
                                                  " groups, and no list of them may be longer");
     }
-    if (log_->find(spec.group) != nullptr || groups_.contains(spec.group) ||
-        !coming_.insert(spec.group).second) {
+    if (host_.log->find(spec.group) != nullptr || host_.groups.contains(spec.group) ||
+        !in_transition_.insert(spec.group).second) {
         co_return base::fail(Errc::kInvalid, "group " + to_string(spec.group) +
                                                  " has a replica here already; it must be "
                                                  "destroyed before another one can come");
     }
-    const Coming coming(coming_, spec.group);
+    const Guard creating = on_exit([this, id = spec.group] { in_transition_.erase(id); });
     Found found{.id = spec.group, .identity = {spec.replica}};
-    found.machine = services_.make_machine(spec.group, spec.replica);
+    found.machine = host_.services.make_machine(spec.group, spec.replica);
     CO_TRY(co_await found.machine->destroy());  // An earlier replica may have left state.
     found.mark = CO_TRY(co_await found.machine->open());
     found.mark = {.at = {}, .membership = spec.membership};
     found.start.membership = spec.membership;
-    CO_TRY(co_await log_->write(
+    CO_TRY(co_await host_.log->write(
         {storage_log::hard_state(spec.group, {}),
          note(spec.group, Note::kIdentity, encode_identity(found.identity)),
          note(spec.group, Note::kMembership, encode_members(spec.membership))}));
@@ -382,53 +358,47 @@ Task<Result<void>> Host::create(GroupSpec spec) {
     co_return Result<void>();
 }
 
-Task<Result<void>> Host::destroy(GroupId id) {
-    if (coming_.contains(id)) {
+Task<Result<void>> Replicas::destroy(GroupId id) {
+    if (in_transition_.contains(id)) {
         co_return base::fail(Errc::kRetry,
                              "group " + to_string(id) + " is coming or going just now");
     }
     // Ask the log: only it knows a replica whose destruction failed half-way.
-    if (log_->find(id) == nullptr) {
-        co_return base::fail(Errc::kNotFound, "group " + to_string(id) + " has no replica here");
+    if (host_.log->find(id) == nullptr) {
+        co_return not_here(id);
     }
-    coming_.insert(id);
-    const Coming going(coming_, id);
-    CO_TRY(co_await log_->write({note(id, Note::kIntent, encode_intent({}))}));
+    in_transition_.insert(id);
+    const Guard destroying = on_exit([this, id] { in_transition_.erase(id); });
+    CO_TRY(co_await host_.log->write({note(id, Note::kIntent, encode_intent({}))}));
     std::unique_ptr<Machine> machine;
-    if (Group* const here = at(id)) {
-        Group& group = *here;
-        damaged_ -= group.tells_damage ? 1 : 0;
-        abandon(group, "the replica was destroyed");
-        machine = std::move(group.machine);
-        unlist_sleeper(group);
-        groups_.erase(id);
+    if (Group* const group = host_.find(id)) {
+        machine = std::move(group->machine);
+        remove(*group, "the replica was destroyed");
         // Log the intent again: an installation may have overwritten it meanwhile.
-        CO_TRY(co_await log_->write({note(id, Note::kIntent, encode_intent({}))}));
+        CO_TRY(co_await host_.log->write({note(id, Note::kIntent, encode_intent({}))}));
     } else {
-        machine = services_.make_machine(id, raft::kNobody);
+        machine = host_.services.make_machine(id, raft::kNobody);
     }
     CO_TRY(co_await forget(id, *machine));
-    co_await remove_snapshots(id);
+    co_await snapshots_.remove_files(id);
     std::erase_if(lost_, [id](const LostReplica& lost) { return lost.group == id; });
     settle_damage();
     co_return Result<void>();
 }
 
-// Ignores errors: the next start removes the remaining files.
-Task<void> Host::remove_snapshots(GroupId id) {
-    parts_.erase(id);
-    const auto names = co_await world_.disk().list(options_.snapshots);
-    for (const std::string& name : names ? *names : std::vector<std::string>()) {
-        if (name.starts_with("in-" + to_string(id) + "-") ||
-            name.starts_with("out-" + to_string(id) + "-")) {
-            static_cast<void>(co_await world_.disk().remove(options_.snapshots + "/" + name));
-        }
-    }
+Task<Result<void>> Replicas::forget(GroupId id, Machine& machine) {
+    CO_TRY(co_await machine.destroy());
+    co_return co_await host_.log->write({storage_log::forget(id)});
 }
 
-Task<Result<void>> Host::forget(GroupId id, Machine& machine) {
-    CO_TRY(co_await machine.destroy());
-    co_return co_await log_->write({storage_log::forget(id)});
+std::vector<GroupId> Replicas::leftovers() const {
+    std::vector<GroupId> all = host_.log->groups();
+    std::erase_if(all, [this](GroupId id) {
+        return host_.groups.contains(id) || in_transition_.contains(id) ||
+               std::ranges::any_of(lost_,
+                                   [id](const LostReplica& lost) { return lost.group == id; });
+    });
+    return all;
 }
 
 }  // namespace distkv::shard

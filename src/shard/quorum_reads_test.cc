@@ -1,34 +1,28 @@
-// A start numbers its questions otherwise than the one before: an answer that was late must not fit
-// a question of the next life. (The simulator found a stale read in that way, at the 822nd seed.)
+// Reads that ask a majority themselves.
 #include <set>
 
-#include <gtest/gtest.h>
-
 #include "base/mutant.h"
-#include "shard/blob_machine.h"
-#include "shard/host.h"
-#include "sim/planet.h"
-#include "world/switchboard.h"
+#include "shard/host_test.h"
 
-namespace distkv::shard::test {
+namespace distkv::shard::rig {
 namespace {
 
-using base::Result;
-using world::Task;
-using world::World;
-
-constexpr GroupId kGroup{1};
-
-class Nothing : public BlobMachine {
-public:
-    using BlobMachine::BlobMachine;
-
-protected:
-    void clear() override {}
-    void apply(const raft::Entry&) override {}
-    [[nodiscard]] base::Bytes encode() const override { return {}; }
-    Result<void> decode(base::ByteView) override { return {}; }
-};
+TEST(QuorumReads, AQuorumReadDoesNotWaitForWhatIsNeverCommitted) {
+    Rig rig;
+    rig.addresses = {{kTwo, kStranger}};
+    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+        std::optional<Result<std::uint64_t>> outcome;
+        const auto read = [](Host& of, std::optional<Result<std::uint64_t>>& out) -> Task<void> {
+            out = co_await of.read(kGroup, ReadKind::kQuorum);
+        };
+        its.says_of_itself = 1000;
+        world::Scope scope(world.scheduler());
+        scope.spawn("read", read(host, outcome));
+        co_await world.sleep_for(5s);
+        EXPECT_TRUE(outcome.has_value());
+        EXPECT_TRUE(outcome && !*outcome && outcome->error().code == base::Errc::kRetry);
+    });
+}
 
 raft::Membership both() {
     return {.voters = {{.id = {1}}, {.id = {2}}}};
@@ -36,24 +30,13 @@ raft::Membership both() {
 
 // Asks the other one what it has, and is never answered.
 Task<void> ask(World& world) {
-    const auto host =
-        (co_await Host::open(
-             world, {},
-             {.address_of = [](GroupId, raft::ReplicaId id) -> std::optional<world::Address> {
-                  return world::Address{{id.value}, {0}};
-              },
-              .make_machine =
-                  [&world](GroupId, raft::ReplicaId) {
-                      return std::make_unique<Nothing>(world, "groups/1");
-                  }}))
-            .value();
+    const auto host = (co_await Host::open(world, {}, plain_services(world))).value();
     if (host->find(kGroup) == nullptr) {
         EXPECT_TRUE((co_await host->create({.group = kGroup, .replica = {1}, .membership = both()}))
                         .has_value());
     }
     world::Scope tasks(world.scheduler());
-    tasks.spawn("run",
-                [](Host& its) -> Task<void> { static_cast<void>(co_await its.run()); }(*host));
+    tasks.spawn("run", run_host(*host));
     static_cast<void>(co_await host->read(kGroup, ReadKind::kQuorum));
 }
 
@@ -86,16 +69,18 @@ std::set<std::uint64_t> numbers_of_two_lives() {
     return numbers;
 }
 
-TEST(Host, NoStartNumbersItsQuestionsLikeTheOneBefore) {
+// A late answer must not fit a question of the next life. (The simulator found a stale read in that
+// way, at the 822nd seed.)
+TEST(QuorumReads, NoStartNumbersItsQuestionsLikeTheOneBefore) {
     EXPECT_EQ(numbers_of_two_lives().size(), 2U);
 }
 
 #if DISTKV_MUTANTS
-TEST(HostMutants, NumbersThatBeginAnewAreNoticed) {
+TEST(QuorumReadsMutants, NumbersThatBeginAnewAreNoticed) {
     const base::PlantedBug bug("shard_numbers_begin_anew");
     EXPECT_EQ(numbers_of_two_lives().size(), 1U);
 }
 #endif
 
 }  // namespace
-}  // namespace distkv::shard::test
+}  // namespace distkv::shard::rig
