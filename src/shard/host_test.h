@@ -38,6 +38,16 @@ public:
         co_return done;
     }
 
+    Task<Result<Mark>> flush() override {
+        if (flushes_to_refuse > 0) {
+            --flushes_to_refuse;
+            co_return base::fail(base::Errc::kFull, "the disk is full");
+        }
+        co_return co_await BlobMachine::flush();
+    }
+
+    int flushes_to_refuse = 0;
+
 protected:
     void clear() override {}
     void apply(const raft::Entry&) override {}

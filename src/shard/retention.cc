@@ -117,6 +117,9 @@ Group* Retention::next_to_flush() const {
 
 Task<void> Retention::run() {
     for (;;) {
+        if (std::exchange(last_flush_failed_, false)) {
+            co_await host_.world.sleep_for(kFlushAgainAfter);
+        }
         Group* group = next_to_flush();
         if (group == nullptr || flushing_) {
             co_await changed_.wait();
@@ -130,9 +133,6 @@ Task<void> Retention::run() {
             changed_.wake_all();
         });
         group->tasks.spawn("flush", flush_in_turn(*group, std::move(turn)));
-        if (std::exchange(last_flush_failed_, false)) {
-            co_await host_.world.sleep_for(kFlushAgainAfter);
-        }
     }
 }
 

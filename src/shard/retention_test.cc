@@ -69,5 +69,19 @@ TEST(Retention, WithoutRoomMachinesAreFlushedSoThatTheLogCanBeCut) {
     });
 }
 
+TEST(Retention, AFailedFlushIsRepeatedOnlyAfterAPause) {
+    Rig rig;
+    rig.addresses = {{kTwo, kStranger}};
+    rig.options.flush_bytes = 1;
+    rig.run([](Rig& its, World& world, Host& host) -> Task<void> {
+        static_cast<Blob&>(*inside(host).machine).flushes_to_refuse = 1;
+        its.say(append(kTwo, 1, {}, proposals(1, 1), 1));
+        co_await world.sleep_for(900ms);
+        EXPECT_EQ(host.counts().flushes, 0);
+        co_await world.sleep_for(200ms);
+        EXPECT_EQ(host.counts().flushes, 1);
+    });
+}
+
 }  // namespace
 }  // namespace distkv::shard::rig
