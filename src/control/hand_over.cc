@@ -21,14 +21,14 @@ constexpr time::Duration kLookAgainAfter = 20ms;
 std::map<GroupId, raft::ReplicaId> successors(const shard::Host& host, const Successor& how_far) {
     std::map<GroupId, raft::ReplicaId> all;
     for (const GroupId id : host.groups()) {
-        const shard::Group& group = *host.find(id);
-        if (group.core.role() != raft::Role::kLeader) {
+        const shard::GroupView& group = *host.find(id);
+        if (!group.is_leader()) {
             continue;
         }
         time::Duration nearest = time::Duration::max();
         for (const raft::Member& voter : group.core.membership().voters) {
             const auto distance = how_far(id, voter.id);
-            if (voter.id == group.replica || voter.witness || !distance) {
+            if (voter.id == group.replica || !distance) {
                 continue;
             }
             const auto place = all.try_emplace(id, raft::kNobody).first;
@@ -42,9 +42,8 @@ std::map<GroupId, raft::ReplicaId> successors(const shard::Host& host, const Suc
 }
 
 std::size_t count_led(const shard::Host& host) {
-    return static_cast<std::size_t>(std::ranges::count_if(host.groups(), [&host](GroupId id) {
-        return host.find(id)->core.role() == raft::Role::kLeader;
-    }));
+    return static_cast<std::size_t>(std::ranges::count_if(
+        host.groups(), [&host](GroupId id) { return host.find(id)->is_leader(); }));
 }
 
 Task<void> hand_over_one(shard::Host& host, GroupId id, raft::ReplicaId to) {

@@ -218,7 +218,6 @@ Task<Result<void>> PartitionCluster::create_groups(World& world, Host& host) {
         const directory::Partition& partition = *directory_.find(group);
         CO_TRY(co_await host.create({.group = group,
                                      .replica = directory::wanted_on(partition, world.node()),
-                                     .witness = false,
                                      .membership = directory::founding_membership(partition)}));
     }
     co_return Result<void>();
@@ -228,10 +227,10 @@ Task<Result<void>> PartitionCluster::create_groups(World& world, Host& host) {
 Task<void> PartitionCluster::steward(Node& node) {
     for (;;) {
         for (const GroupId group : groups_) {
-            const shard::Group* here = node.host->find(group);
+            const shard::GroupView* here = node.host->find(group);
             const StoreMachine* machine = node.store.find(group);
             if (here != nullptr && machine != nullptr && !machine->now().state.is_decided() &&
-                here->core.role() == raft::Role::kLeader) {
+                here->is_leader()) {
                 static_cast<void>(co_await node.partitions->configure(group, state_of(group)));
             }
         }

@@ -25,10 +25,10 @@ bool RaftCluster::hears(NodeId a, NodeId b) const {
 // Returns whether a possible leader reaches enough replicas, in enough regions, to commit. Replicas
 // under repair do not count.
 bool RaftCluster::can_work(GroupId id) const {
-    const shard::Group* newest = nullptr;
+    const shard::GroupView* newest = nullptr;
     std::map<ReplicaId, NodeId> well;
     for (const auto& [node, running] : running_) {
-        const shard::Group* group = running->host.find(id);
+        const shard::GroupView* group = running->host.find(id);
         if (group == nullptr || !planet_->node(node).up()) {
             continue;
         }
@@ -54,9 +54,7 @@ bool RaftCluster::can_work(GroupId id) const {
         newest_log = std::max(newest_log, log_of(node));
     }
     return std::ranges::any_of(well, [&](const auto& leader) {
-        const raft::Member* member = members.find(leader.first);
-        return member != nullptr && !member->witness && members.is_voter(leader.first) &&
-               log_of(leader.second) == newest_log &&
+        return members.is_voter(leader.first) && log_of(leader.second) == newest_log &&
                members.committed([&](ReplicaId other) -> std::uint64_t {
                    const auto found = well.find(other);
                    const bool counts = found != well.end() && (found->second == leader.second ||

@@ -60,7 +60,6 @@ private:
     };
     struct Known {  // A replica's entry in the directory.
         base::NodeId node;
-        bool witness = false;
         bool dead = false;  // It will never answer again.
         sim::TrueTime made{};
     };
@@ -92,11 +91,11 @@ private:
     world::Task<void> director(world::World& world, shard::Host& host);
     world::Task<void> direct(world::World& world, shard::Host& host, shard::GroupId group);
     [[nodiscard]] std::optional<raft::Change> choose_change(base::Rng& rng,
-                                                            const shard::Group& group);
+                                                            const shard::GroupView& group);
     [[nodiscard]] std::optional<raft::Change> add_somebody(base::Rng& rng,
-                                                           const shard::Group& group);
+                                                           const shard::GroupView& group);
     world::Task<void> clear_away(shard::Host& host, shard::GroupId group);
-    [[nodiscard]] raft::Member new_replica(shard::GroupId group, base::NodeId node, bool witness);
+    [[nodiscard]] raft::Member new_replica(shard::GroupId group, base::NodeId node);
 
     // raft_alive.cc
     [[nodiscard]] bool can_work(shard::GroupId group) const;

@@ -35,8 +35,8 @@ Task<void> RaftCluster::director(World& world, Host& host) {
         co_await world.sleep_for(
             kEvery / 2 + time::Duration(world.rng().between(0, time::Duration(kEvery).count())));
         for (const GroupId id : host.groups()) {
-            const shard::Group* group = host.find(id);
-            if (group != nullptr && group->core.role() == raft::Role::kLeader) {
+            const shard::GroupView* group = host.find(id);
+            if (group != nullptr && group->is_leader()) {
                 co_await direct(world, host, id);
             }
         }
@@ -45,7 +45,7 @@ Task<void> RaftCluster::director(World& world, Host& host) {
 
 Task<void> RaftCluster::direct(World& world, Host& host, GroupId id) {
     const auto by = [&world] { return world.mono_now() + kPatience; };
-    const shard::Group* group = host.find(id);
+    const shard::GroupView* group = host.find(id);
     const std::vector<Member>& voters = group->core.membership().voters;
     if (world.rng().below(5) == 0 && !planet_->nemesis().healed()) {
         const ReplicaId to = voters[world.rng().below(voters.size())].id;
@@ -66,7 +66,7 @@ Task<void> RaftCluster::direct(World& world, Host& host, GroupId id) {
         co_await world::with_deadline(world.scheduler(), by(), cleared(*this, host, id)));
 }
 
-std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::Group& group) {
+std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::GroupView& group) {
     const Membership& now_in = group.core.membership();
     Change change;
     if (now_in.is_joint()) {
@@ -111,7 +111,7 @@ std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::Gr
             if (now_in.voters.size() < run_.voters || now_in.voters.size() == 1) {
                 return std::nullopt;
             }
-            if (rng.below(2) == 0 && !voter.witness) {
+            if (rng.below(2) == 0) {
                 change.add_learners = {voter};
             } else {
                 change.remove = {voter.id};
@@ -125,7 +125,7 @@ std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::Gr
 
 // Adds a replica on a node that has none of this group. It is a learner, or may be a voter if
 // voters are missing.
-std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::Group& group) {
+std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::GroupView& group) {
     std::set<NodeId> taken;
     for (const auto& [replica, known] : directory_) {
         if (replica.first == group.id && !known.dead) {
@@ -143,11 +143,9 @@ std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::Gro
         return std::nullopt;
     }
     const NodeId node = free[rng.below(free.size())];
-    const Member member = new_replica(group.id, node, rng.below(8) == 0);
-    orders_[node].push_back({.create = {.group = group.id,
-                                        .replica = member.id,
-                                        .witness = member.witness,
-                                        .membership = {}}});
+    const Member member = new_replica(group.id, node);
+    orders_[node].push_back(
+        {.create = {.group = group.id, .replica = member.id, .membership = {}}});
     Change change;
     if (group.core.membership().voters.size() < run_.voters && rng.below(2) == 0) {
         change.add_voters = {member};
@@ -160,14 +158,12 @@ std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::Gro
 // A deposed leader would not know the newest members, and would destroy them. So the leader first
 // confirms that it still leads, and then decides without waiting.
 Task<void> RaftCluster::clear_away(Host& host, GroupId id) {
-    const shard::Group* group = host.find(id);
-    if (group == nullptr || group->witness ||
-        !co_await host.read(id, shard::ReadKind::kReadIndex)) {
+    const shard::GroupView* group = host.find(id);
+    if (group == nullptr || !co_await host.read(id, shard::ReadKind::kReadIndex)) {
         co_return;
     }
     group = host.find(id);
-    if (group == nullptr || group->core.role() != raft::Role::kLeader ||
-        group->core.membership().is_joint() ||
+    if (group == nullptr || !group->is_leader() || group->core.membership().is_joint() ||
         group->core.log().change_above(group->core.membership_index())) {
         co_return;
     }
@@ -178,11 +174,9 @@ Task<void> RaftCluster::clear_away(Host& host, GroupId id) {
                            now() - known.made < kLonely;
         if (!stays) {
             known.dead = true;
-            orders_[known.node].push_back({.create = {.group = id,
-                                                      .replica = replica.second,
-                                                      .witness = known.witness,
-                                                      .membership = {}},
-                                           .destroys = true});
+            orders_[known.node].push_back(
+                {.create = {.group = id, .replica = replica.second, .membership = {}},
+                 .destroys = true});
         }
     }
 }

@@ -34,14 +34,14 @@ public:
     void let_disks_rot() { disks_rot_ = true; }
 
     // Checks a running replica. `log` is its host's log, and `boot` identifies that host's start.
-    void look(const shard::Group& group, const storage_log::Log& log, std::uint64_t boot);
+    void look(const shard::GroupView& group, const storage_log::Log& log, std::uint64_t boot);
 
     // Records that a follower answers reads up to this stamp.
     void closed(shard::GroupId group, time::Hlc up_to);
 
     // Saves what the replica has on disk. Call it before the host stops or the replica is
     // destroyed.
-    void remember(const shard::Group& group, const storage_log::Log& log);
+    void remember(const shard::GroupView& group, const storage_log::Log& log);
 
     void applied(shard::GroupId group, const raft::Entry& entry, std::uint32_t sum);
     void loaded(shard::GroupId group, const shard::Mark& mark, std::uint32_t sum);
@@ -75,8 +75,8 @@ private:
         std::uint64_t committed_in = 0;  // The term of the first replica that committed it.
     };
     struct OneGroup {
-        // By index. One may be missing until somebody else commits it: a witness commits, and cuts
-        // its log, in one event.
+        // By index. One may be missing until somebody else commits it: a replica may cut an entry
+        // before the judge has seen it.
         std::map<std::uint64_t, Agreed> agreed;
         std::uint64_t durable_checked = 0;
         std::map<std::uint64_t, raft::ReplicaId> leaders;  // By term.
@@ -88,12 +88,12 @@ private:
         std::map<raft::ReplicaId, Durable> disks;
     };
 
-    void look_at_leader(const shard::Group& group, OneGroup& all);
-    void look_at_ceilings(const shard::Group& group, OneGroup& all);
-    void look_at_commit(const shard::Group& group, OneGroup& all, std::uint64_t before,
+    void look_at_leader(const shard::GroupView& group, OneGroup& all);
+    void look_at_ceilings(const shard::GroupView& group, OneGroup& all);
+    void look_at_commit(const shard::GroupView& group, OneGroup& all, std::uint64_t before,
                         const raft::Membership& membership_before);
-    void look_at_applied(const shard::Group& group);
-    void look_at_durable(const shard::Group& group, const storage_log::Log& log);
+    void look_at_applied(const shard::GroupView& group);
+    void look_at_durable(const shard::GroupView& group, const storage_log::Log& log);
     [[nodiscard]] bool has(const OneGroup& all, shard::GroupId group, raft::ReplicaId replica,
                            raft::Position at) const;
     void compare_sum(shard::GroupId group, std::uint64_t index, std::uint32_t sum);
