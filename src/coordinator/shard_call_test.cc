@@ -35,6 +35,24 @@ TEST(ShardCall, GoldenBytes) {
     EXPECT_EQ(decode_shard_answer(encode(elsewhere)).value(), elsewhere);
 }
 
+TEST(ShardCall, GoldenBytesOfThePastOfEventsAndOfExplanations) {
+    const std::pair<ShardQuestion, Bytes> questions[] = {
+        {{{5}, model::PastQuery{}}, "\1\5\3" + model::encode(model::PastQuery{})},
+        {{{5}, model::EventQuery{}}, "\1\5\4" + model::encode(model::EventQuery{})}};
+    for (const auto& [question, bytes] : questions) {
+        EXPECT_EQ(encode(question), bytes);
+        EXPECT_EQ(decode_shard_question(bytes).value(), question);
+    }
+    const std::pair<ShardAnswer, Bytes> answers[] = {
+        {model::PastPage{}, "\1\4" + model::encode(model::PastPage{})},
+        {Explained{}, Bytes("\1\5\2\1\0", 5) + model::encode(model::Reply{})},
+        {model::EventPage{}, "\1\6" + model::encode(model::EventPage{})}};
+    for (const auto& [answer, bytes] : answers) {
+        EXPECT_EQ(encode(answer), bytes);
+        EXPECT_EQ(decode_shard_answer(bytes).value(), answer);
+    }
+}
+
 TEST(ShardCall, WhatIsDamagedIsRefused) {
     const Bytes elsewhere = encode(ShardAnswer(Elsewhere{{3}, "why"}));
     for (std::size_t size = 0; size < elsewhere.size(); ++size) {

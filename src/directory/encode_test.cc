@@ -167,6 +167,24 @@ TEST(DirectoryBytes, WhatCameWithAFeatureLevelIsWrittenFromThenOn) {
     EXPECT_FALSE(decode_command(encode(with_history), 1).has_value());
 }
 
+TEST(DirectoryBytes, OfFailoversAndBranches) {
+    Contents contents;
+    contents.cluster.feature_level = 2;
+    contents.keyspaces[KeyspaceId{1}].failovers = {
+        {3, FailoverCause::kPlanned, {4}, {5}, 6, {7}, {8}, 9, 10, 11, {12}, true}};
+    Partition& branch = contents.partitions[GroupId{2}];
+    branch.region = {3};
+    branch.follows = {4};
+    branch.after = {5};
+    branch.cut = {6};
+    branch.standbys = {7, {GroupId{8}}, {GroupId{9}}};
+    branch.deposed = Deposed::kAtAnyCost;
+    const std::string bytes = hex(contents.encode());
+    EXPECT_TRUE(
+        bytes.contains("01030204050607000000000000000800000000000000090a0b0c0000000000000001"));
+    EXPECT_TRUE(bytes.ends_with("03040506070108010902000000"));
+}
+
 TEST(DirectoryBytes, CutOrChangedTheyAreRefusedOrSomethingElse) {
     const Contents contents = full_contents();
     const base::Bytes bytes = contents.encode();

@@ -50,6 +50,11 @@ TEST(Reply, GoldenBytes) {
     const Reply changed{.watched_changed = true, .answers = {}, .at = {3}};
     EXPECT_EQ(encode(changed), text("\x01\x01\x03\x00\x00\x00\x00\x00\x00\x00\x00", 11));
     EXPECT_EQ(decode_reply(encode(changed)).value(), changed);
+    for (const auto& [reply, front] :
+         {std::pair(Reply{.age_us = 5}, "\2\5"), std::pair(Reply{.replicated_to = 6}, "\3\6")}) {
+        EXPECT_EQ(encode(reply), front + Bytes(10, '\0'));
+        EXPECT_EQ(decode_reply(encode(reply)).value(), reply);
+    }
 }
 
 TEST(Reply, EveryTruncationIsRefused) {

@@ -62,6 +62,9 @@ std::vector<Golden> golden_actions() {
          text("\x0c\x03\x02\x05", 4)},
         {Reap{}, text("\x0d", 1)},
         {GetTimeLeft{}, text("\x0e", 1)},
+        {Call{.words = {"x", "yz"}, .writes = true, .is_wide = true},
+         text("\x0f\1\0\1\0\2\1x\2yz", 11)},
+        {Call{.writes = true, .needs_room = true}, text("\x0f\1\1\0\0\0", 6)},
     };
 }
 
@@ -82,6 +85,23 @@ TEST(Request, GoldenBytesOfItsHead) {
     const Bytes golden = head() + "\x02\x01w" + dot_bytes() + Bytes(11, '\0') + Bytes(2, '\0');
     EXPECT_EQ(encode(request), golden);
     EXPECT_EQ(decode_request(golden).value(), request);
+}
+
+TEST(Request, GoldenBytesOfLevels) {
+    Explanation explanation;
+    const Context bounded{.keyspace = {1},
+                          .level = Level::kBounded,
+                          .age_max_ms = 9,
+                          .write_level = WriteLevel::kStrong};
+    const Context session{
+        .keyspace = {1}, .level = Level::kSession, .seen = {5}, .explanation = &explanation};
+    for (const auto& [context, front] :
+         {std::pair(bounded, text("\2\1\0\2\x09\0\0\0\4", 9)),
+          std::pair(session, text("\2\1\0\3\5\0\0\0\0\0\0\0\0\0\0\1", 16))}) {
+        const Request request{.context = context};
+        EXPECT_EQ(encode(request), front + Bytes(7, '\0'));
+        EXPECT_EQ(decode_request(encode(request), &explanation).value(), request);
+    }
 }
 
 TEST(Request, GoldenBytesOfEveryAction) {

@@ -106,8 +106,16 @@ TEST(Recovery, IsReadAsItWasWritten) {
     remnant.taken = recovery_of_the_west();
     remnant.whole = {kWestBranch};
     remnant.hears = {base::NodeId{3}};
-    EXPECT_TRUE(encode(*remnant.taken).starts_with("\x01\x07\x02\x14"));
-    EXPECT_TRUE(encode(remnant).starts_with("\x01\x02\x02\x14"));
+    const auto sized = [](const base::Bytes& bytes) {
+        base::Encoder out;
+        out.bytes(bytes);
+        return std::move(out).take();
+    };
+    const base::Bytes taken = "\x01\x07\x02\x14" + sized(remnant.taken->directory.encode());
+    EXPECT_EQ(encode(*remnant.taken), taken);
+    EXPECT_EQ(encode(remnant), "\x01\x02\x02\x14" + sized(remnant.members.encode()) +
+                                   sized(remnant.directory.encode()) + sized(taken) + "\1\3\1" +
+                                   static_cast<char>(kWestBranch.value));
     EXPECT_EQ(decode_remnant(encode(remnant)).value(), remnant);
 }
 

@@ -31,5 +31,28 @@ TEST(Orphan, KeepsItsBytesAndItsId) {
     EXPECT_FALSE(decode_orphan("\1\7" + bytes.substr(2)).has_value());
 }
 
+TEST(Orphan, GoldenBytesOfEveryField) {
+    using Life = model::Lifetime::Kind;
+    const Orphan orphan{
+        .kind = Kind::kDelete,
+        .slot = {2},
+        .value_bytes = 3,
+        .by = -1,
+        .lifetime = {Life::kFor, 5},
+        .key_existed = true,
+        .write = {{6, 7, 8}, 9, {10}, {11}},
+        .number = 12,
+        .client = {"", {13}},
+        .never_acknowledged = true,
+        .state = State::kResolving,
+        .repair = {{14, 15, 16}, Kind::kExpire, 17, {Life::kUntil, 18}, {{19}, {{20}, 21}}, {22}},
+        .repaired_at = {23}};
+    const base::Bytes bytes = "\1\1\2\3" + base::Bytes(9, '\xff') +
+                              "\1\2\5\1\6\7\x08\x09\x0a\x0b\x0c\x0d\1\0\1"
+                              "\x0e\x0f\x10\3\x11\3\x12\x13\x14\x15\x16\x17\0\0\0\0"s;
+    EXPECT_EQ(encode(orphan), bytes);
+    EXPECT_EQ(decode_orphan(bytes).value(), orphan);
+}
+
 }  // namespace
 }  // namespace distkv::orphans

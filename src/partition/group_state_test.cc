@@ -71,6 +71,10 @@ TEST(GroupState, GoldenBytes) {
     limited.limit = {300, model::Eviction::kAllkeysLru};
     EXPECT_EQ(encoded(limited), "\x04" + encoded(taken_over()).substr(1) + "\xac\x02\x04");
     EXPECT_EQ(decoded(encoded(limited)).value(), limited);
+    GroupState guarded = taken_over();
+    guarded.needs_standby = true;
+    EXPECT_EQ(encoded(guarded), encoded(taken_over()).replace(19, 1, "\x05"));
+    EXPECT_EQ(decoded(encoded(guarded)).value(), guarded);
 }
 
 TEST(GroupState, WhatNoGroupIsInIsRefused) {

@@ -65,6 +65,12 @@ TEST(Loss, RetriesAndHintsKeepTheirBytes) {
                                         static_cast<char>(crdt::encode_summary({}).size()) +
                                         crdt::encode_summary({})));
     EXPECT_EQ(decode_entry(encode(entry), {1}).value(), entry);
+
+    const Outcome published{.hints = {.is_strong = true},
+                            .messages = {{model::Event::Kind::kPublished, "n", "t"}}};
+    const Entry strong{.header = {.feature_level = 2}, .what = Changes{{published}}};
+    EXPECT_TRUE(encode(strong).ends_with("\6\0\0\1\2\1n\1t"s));
+    EXPECT_EQ(decode_entry(encode(strong), {1}).value(), strong);
 }
 
 TEST(Loss, CutsKeepTheirBytes) {

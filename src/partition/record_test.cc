@@ -59,6 +59,17 @@ TEST(Record, GoldenBytes) {
     EXPECT_EQ(decode_record(encode(mixed)).value(), mixed);
 }
 
+TEST(Record, GoldenBytesAfterTheHomeHasMoved) {
+    Record record = of_a_branch(9);
+    const Bytes moved = encode(record).substr(1) + Bytes("\2\0\0\0\3\x0a\x0b", 7);
+    record.reigns.add({3, {10}, {11}});
+    EXPECT_EQ(encode(record), "\4" + moved);
+    EXPECT_EQ(decode_record(encode(record)).value(), record);
+    record.retries.add({1, 2, 7}, record.reigns.last());
+    EXPECT_EQ(encode(record), "\5" + moved + Bytes("\0\1\3\1\7\1\2", 7));
+    EXPECT_EQ(decode_record(encode(record)).value(), record);
+}
+
 TEST(Record, TruncationsAndTailsAreCorrupt) {
     const Bytes whole = encode(example());
     for (std::size_t size = 0; size < whole.size(); ++size) {
