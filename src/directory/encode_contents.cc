@@ -12,143 +12,100 @@ std::uint64_t format_of(const Cluster& cluster) {
     return std::clamp<std::uint64_t>(cluster.feature_level, 1, model::kFeatureLevelKnown);
 }
 
-template <class Fields, Like<Region> T>
-void fields(Fields& f, T& region) {
-    f.text(region.name, kNameBytesMax);
-    f.since(2, region.incarnation, 1, kNumber);
-    f.since(2, region.at, {}, [](auto& f, auto& at) { f.text(at, kNameBytesMax); });
+}  // namespace
+
+void fields(auto& f, Like<Region> auto& region) {
+    f.bytes(region.name, kNameBytesMax);
+    f.since(2, region.incarnation, 1);
+    f.since(2, region.at, {}, base::BytesUpTo{kNameBytesMax});
 }
 
-template <class Fields, Like<Cluster> T>
-void fields(Fields& f, T& cluster) {
-    f.id(cluster.id);
-    f.text(cluster.name, kNameBytesMax);
-    f.number(cluster.feature_level);
-    f.stamp(cluster.created);
-    f.raw(cluster.join_secret);
-    f.table(cluster.regions, kRegionsMax, [](auto& f, auto& region) { fields(f, region); });
-    f.id(cluster.next_node);
-    f.id(cluster.next_group);
-    f.id(cluster.next_replica);
-    f.id(cluster.next_keyspace);
-    f.number(cluster.revision);
+void fields(auto& f, Like<Cluster> auto& cluster) {
+    f(cluster.id);
+    f.bytes(cluster.name, kNameBytesMax);
+    f(cluster.feature_level, cluster.created, cluster.join_secret);
+    f.table(cluster.regions, kRegionsMax, "region");
+    f(cluster.next_node, cluster.next_group, cluster.next_replica, cluster.next_keyspace);
+    f(cluster.revision);
 }
 
-template <class Fields, Like<Member> T>
-void fields(Fields& f, T& member) {
-    f.raw(member.incarnation.bytes);
-    f.id(member.region);
-    fields(f, member.info);
+void fields(auto& f, Like<Member> auto& member) {
+    f(member.incarnation.bytes, member.region, member.info);
     f.choice(member.state, MemberState::kJoining, MemberState::kRemoved);
-    f.stamp(member.said);
-    f.id(member.directory_replica);
-    f.flag(member.directory_voter);
+    f(member.said, member.directory_replica, member.directory_voter);
 }
 
-template <class Fields, Like<Failover> T>
-void fields(Fields& f, T& failover) {
-    f.number(failover.id);
+void fields(auto& f, Like<Failover> auto& failover) {
+    f(failover.id);
     f.choice(failover.cause, FailoverCause::kSilence, FailoverCause::kPlanned);
-    f.id(failover.from);
-    f.id(failover.to);
-    f.number(failover.silent_ms);
-    f.stamp(failover.decided);
-    f.stamp(failover.finished);
-    f.number(failover.partitions);
-    f.number(failover.settled);
-    f.number(failover.lossy);
-    f.stamp(failover.kept_until);
-    f.flag(failover.is_cut);
+    f(failover.from, failover.to, failover.silent_ms, failover.decided, failover.finished);
+    f(failover.partitions, failover.settled, failover.lossy, failover.kept_until, failover.is_cut);
 }
 
-template <class Fields, Like<Keyspace> T>
-void fields(Fields& f, T& keyspace) {
-    f.text(keyspace.name, kNameBytesMax);
-    f.number(keyspace.partitions);
-    f.number(keyspace.replication_factor);
-    f.number(keyspace.policy_version);
-    f.stamp(keyspace.created);
+void fields(auto& f, Like<Keyspace> auto& keyspace) {
+    f.bytes(keyspace.name, kNameBytesMax);
+    f(keyspace.partitions, keyspace.replication_factor, keyspace.policy_version, keyspace.created);
     f.choice(keyspace.state, KeyspaceState::kActive, KeyspaceState::kDropping);
-    f.since(2, keyspace.history_ms, 0, kNumber);
-    f.since(2, keyspace.regions, {},
-            [](auto& f, auto& regions) { f.list(regions, kRegionsMax, kEachId); });
+    f.since(2, keyspace.history_ms, 0);
+    f.since(2, keyspace.regions, {}, kRegions);
     f.since(2, keyspace.level, model::Level::kStrong, kLevel);
-    f.since(2, keyspace.paused, {},
-            [](auto& f, auto& regions) { f.list(regions, kRegionsMax, kEachId); });
-    f.since(2, keyspace.protection, {}, kProtection);
-    f.since(2, keyspace.failovers, {}, [](auto& f, auto& failovers) {
-        f.list(failovers, kFailoversMax, [](auto& f, auto& one) { fields(f, one); });
-    });
+    f.since(2, keyspace.paused, {}, kRegions);
+    f.since(2, keyspace.protection, {});
+    f.since(2, keyspace.failovers, {},
+            [](auto& f, auto& failovers) { f.list(failovers, kFailoversMax, "failover"); });
     f.since(2, keyspace.limit, {}, kLimit);
 }
 
-template <class Fields, Like<Replica> T>
-void fields(Fields& f, T& replica) {
-    f.id(replica.node);
+void fields(auto& f, Like<Replica> auto& replica) {
+    f(replica.node);
     f.choice(replica.wanted, Wanted::kVoter, Wanted::kGone);
-    f.number(replica.since);
+    f(replica.since);
     f.choice(replica.role, Role::kNone, Role::kOutgoing);
-    f.flag(replica.lost);
-    f.flag(replica.destroyed);
+    f(replica.lost, replica.destroyed);
 }
 
-template <class Fields, Like<Standbys> T>
-void fields(Fields& f, T& standbys) {
-    f.number(standbys.version);
-    f.list(standbys.wanted, kRegionsMax, kEachId);
-    f.list(standbys.confirmed, kRegionsMax, kEachId);
+void fields(auto& f, Like<Standbys> auto& standbys) {
+    f(standbys.version);
+    f.list(standbys.wanted, kRegionsMax, "standby");
+    f.list(standbys.confirmed, kRegionsMax, "standby");
 }
 
-template <class Fields, Like<Partition> T>
-void fields(Fields& f, T& partition) {
-    f.id(partition.keyspace);
-    f.id(partition.slots.from);
-    f.id(partition.slots.until);
-    f.number(partition.epoch);
-    f.number(partition.change);
-    f.number(partition.reported_change);
-    f.number(partition.reported_index);
-    f.table(partition.replicas, kReplicasMax, [](auto& f, auto& replica) { fields(f, replica); });
-    f.list(partition.initial, kReplicationFactorMax, kEachId);
-    f.id(partition.preferred_leader);
-    f.since(2, partition.region, {}, kEachId);
-    f.since(2, partition.follows, {}, kEachId);
-    f.since(2, partition.after.word, 0, kNumber);
-    f.since(2, partition.cut.word, 0, kNumber);
-    f.since(2, partition.standbys, {}, [](auto& f, auto& standbys) { fields(f, standbys); });
+void fields(auto& f, Like<Partition> auto& partition) {
+    f(partition.keyspace, partition.slots.from, partition.slots.until, partition.epoch);
+    f(partition.change, partition.reported_change, partition.reported_index);
+    f.table(partition.replicas, kReplicasMax, "replica");
+    f.list(partition.initial, kReplicationFactorMax, "replica");
+    f(partition.preferred_leader);
+    f.since(2, partition.region, {});
+    f.since(2, partition.follows, {});
+    f.since(2, partition.after.word, 0);
+    f.since(2, partition.cut.word, 0);
+    f.since(2, partition.standbys, {});
     f.since(2, partition.deposed, Deposed::kNo,
             [](auto& f, auto& deposed) { f.choice(deposed, Deposed::kNo, Deposed::kAtAnyCost); });
 }
 
-template <class Fields, Like<Contents> T>
-void fields(Fields& f, T& contents) {
-    const auto each = [](auto& f, auto& value) { fields(f, value); };
-    fields(f, contents.cluster);
-    f.table(contents.members, kNodesMax + kTombstonesMax, each);
-    f.table(contents.keyspaces, kPartitionsMax, each);
-    f.table(contents.partitions, kPartitionsMax, each);
+void fields(auto& f, Like<Contents> auto& contents, std::uint64_t level) {
+    f.version(static_cast<std::uint8_t>(level));
+    f(contents.cluster);
+    f.table(contents.members, kNodesMax + kTombstonesMax, "member");
+    f.table(contents.keyspaces, kPartitionsMax, "keyspace");
+    f.table(contents.partitions, kPartitionsMax, "partition");
     f.since(2, contents.settings, {}, [](auto& f, auto& settings) {
-        f.table(settings.texts, model::kSharedSettingsMax, kSharedText, kSharedText);
-        f.number(settings.version);
+        f.table(settings.texts, model::kSharedSettingsMax, "setting", kSharedText, kSharedText);
+        f(settings.version);
     });
     f.since(2, contents.settings_changed_by, {},
-            [](auto& f, auto& ids) { f.list(ids, kSettingsCommandsMax, kNumber); });
+            [](auto& f, auto& ids) { f.list(ids, kSettingsCommandsMax, "command"); });
 }
 
-}  // namespace
-
 base::Bytes Contents::encode() const {
-    ToBytes f(format_of(cluster));
-    fields(f, *this);
-    return std::move(f.out()).take();
+    return base::to_bytes(*this, base::fields_with(format_of(cluster)));
 }
 
 base::Result<Contents> Contents::decode(base::ByteView bytes, std::uint64_t level_known) {
-    FromBytes f(bytes);
-    const std::uint64_t format = TRY(f.begin(level_known));
-    Contents contents;
-    fields(f, contents);
-    TRY(f.finish());
+    const std::uint64_t format = TRY(format_level(bytes, level_known));
+    Contents contents = TRY(base::from_bytes<Contents>(bytes, {}, base::fields_with(format)));
     if (format != format_of(contents.cluster)) {
         return base::fail(base::Errc::kCorrupt, "a directory at feature level " +
                                                     std::to_string(contents.cluster.feature_level) +
