@@ -2,18 +2,10 @@
 
 #include <utility>
 
-#include "base/limits.h"
-#include "model/fields.h"
+#include "base/fields.h"
 #include "time/duration_text.h"
 
 namespace distkv::model {
-
-namespace {
-
-constexpr std::uint8_t kVersion = 1;
-constexpr std::size_t kTextBytesMax = 1024;
-
-}  // namespace
 
 void Explanation::add(const Explanation& others) {
     for (const Step& step : others.steps_) {
@@ -31,33 +23,27 @@ std::string to_string(const Explanation::Step& step) {
            time::to_text(std::chrono::microseconds(step.took_us)) + ")";
 }
 
+void fields(auto& f, base::Like<std::vector<Explanation::Step>> auto& steps) {
+    constexpr std::size_t kTextBytesMax = 1024;
+    f.version(1);
+    f.list(steps, Explanation::kStepsMax, "step", [](auto& f, auto& step) {
+        f.clipped(step.layer, kTextBytesMax, "layer");
+        f.clipped(step.what, kTextBytesMax, "what");
+        f.field(step.took_us, "microseconds");
+        f.field(step.at, "stamp");
+    });
+}
+
 base::Bytes encode(const Explanation& explanation) {
-    base::Encoder out;
-    out.fixed(kVersion);
-    out.varint(explanation.steps().size());
-    for (const Explanation::Step& step : explanation.steps()) {
-        out.bytes(base::ByteView(step.layer).substr(0, kTextBytesMax));
-        out.bytes(base::ByteView(step.what).substr(0, kTextBytesMax));
-        out.varint(step.took_us);
-        step.at.encode(out);
-    }
-    return std::move(out).take();
+    return base::to_bytes(explanation.steps());
 }
 
 base::Result<Explanation> decode_explanation(base::ByteView bytes) {
-    base::Decoder decoder(bytes);
-    static_cast<void>(TRY(decoder.version(kVersion)));
-    Fields in(decoder);
+    auto steps = TRY(base::from_bytes<std::vector<Explanation::Step>>(bytes));
     Explanation explanation;
-    const std::uint64_t count = TRY(in.count("steps", Explanation::kStepsMax));
-    for (std::uint64_t i = 0; i < count; ++i) {
-        Explanation::Step step{.layer = TRY(in.bytes("layer", kTextBytesMax)),
-                               .what = TRY(in.bytes("what", kTextBytesMax))};
-        step.took_us = TRY(in.varint("microseconds"));
-        step.at = TRY(in.stamp("stamp"));
+    for (Explanation::Step& step : steps) {
         explanation.add(std::move(step));
     }
-    TRY(decoder.finish());
     return explanation;
 }
 

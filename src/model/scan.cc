@@ -1,19 +1,14 @@
 #include "model/scan.h"
 
-#include <utility>
-
+#include "base/fields.h"
 #include "base/limits.h"
-#include "model/fields.h"
 
 namespace distkv::model {
 
-using base::Errc;
+using base::Like;
 using base::Result;
 
 namespace {
-
-constexpr std::uint8_t kVersion = 1;
-constexpr std::uint8_t kPageVersion = 2;
 
 // A page ends with the key that exceeds a limit.
 constexpr std::size_t kKeysInPageMax = kScanKeysMax + 1;
@@ -30,75 +25,45 @@ std::uint64_t scan_hash(base::ByteView key) {
     return hash == 0 ? 1 : hash;
 }
 
+void fields(auto& f, Like<Scan> auto& scan) {
+    f.version(1);
+    f.field(scan.keyspace, "keyspace");
+    f.field(scan.policy_version, "policy version");
+    f.field(scan.from.word, "place");
+    f.field(scan.keys_min, "keys");
+}
+
+void fields(auto& f, Like<ScanPage> auto& page) {
+    const std::uint8_t version = f.version(page.at != time::Hlc{} ? 2 : 1, 2);
+    f.field(page.keys_there, "keys there");
+    f.maybe(page.next, "goes on", [](auto& f, auto& next) { f.field(next.word, "place"); });
+    f.list(page.keys, kKeysInPageMax, "key", [](auto& f, auto& each) {
+        f.bytes(each.key, base::limits::kKeyBytesMax);
+        f.field(each.type, "type");
+    });
+    if (version >= 2) {
+        f.field(page.at, "at");
+        f.check(page.at != time::Hlc{}, "at: a page that does not say it has version 1");
+        f.field(page.usage.expiring, "expiring");
+        f.field(page.usage.bytes, "bytes");
+        f.field(page.usage.evicted, "evicted");
+    }
+}
+
 base::Bytes encode(const Scan& scan) {
-    base::Encoder out;
-    out.fixed(kVersion);
-    out.varint(scan.keyspace.value);
-    out.varint(scan.policy_version);
-    out.varint(scan.from.word);
-    out.varint(scan.keys_min);
-    return std::move(out).take();
+    return base::to_bytes(scan);
 }
 
 Result<Scan> decode_scan(base::ByteView bytes) {
-    base::Decoder decoder(bytes);
-    static_cast<void>(TRY(decoder.version(kVersion)));
-    Fields in(decoder);
-    const Scan scan{.keyspace = {TRY(in.varint("keyspace"))},
-                    .policy_version = TRY(in.varint("policy version")),
-                    .from = {TRY(in.varint("place"))},
-                    .keys_min = TRY(in.varint("keys"))};
-    TRY(decoder.finish());
-    return scan;
+    return base::from_bytes<Scan>(bytes);
 }
 
 base::Bytes encode(const ScanPage& page) {
-    const bool says_when = page.at != time::Hlc{};
-    base::Encoder out;
-    out.fixed(says_when ? kPageVersion : kVersion);
-    out.varint(page.keys_there);
-    out.fixed(static_cast<std::uint8_t>(page.next ? 1 : 0));
-    if (page.next) {
-        out.varint(page.next->word);
-    }
-    out.varint(page.keys.size());
-    for (const ScannedKey& each : page.keys) {
-        out.bytes(each.key);
-        out.fixed(each.type);
-    }
-    if (says_when) {
-        page.at.encode(out);
-        out.varint(page.usage.expiring);
-        out.varint(page.usage.bytes);
-        out.varint(page.usage.evicted);
-    }
-    return std::move(out).take();
+    return base::to_bytes(page);
 }
 
 Result<ScanPage> decode_scan_page(base::ByteView bytes) {
-    base::Decoder decoder(bytes);
-    const std::uint8_t version = TRY(decoder.version(kPageVersion));
-    Fields in(decoder);
-    ScanPage page{.keys_there = TRY(in.varint("keys there")), .next = {}, .keys = {}, .at = {}};
-    if (TRY(in.flag("goes on"))) {
-        page.next = ScanPlace{TRY(in.varint("place"))};
-    }
-    const std::uint64_t count = TRY(in.count("keys", kKeysInPageMax));
-    for (std::uint64_t i = 0; i < count; ++i) {
-        base::Bytes key = TRY(in.bytes("key", base::limits::kKeyBytesMax));
-        page.keys.push_back({.key = std::move(key), .type = TRY(in.byte("type", 0xff))});
-    }
-    if (version >= kPageVersion) {
-        page.at = TRY(in.stamp("at"));
-        if (page.at == time::Hlc{}) {
-            return base::fail(Errc::kCorrupt, "at: a page that does not say it has version 1");
-        }
-        page.usage.expiring = TRY(in.varint("expiring"));
-        page.usage.bytes = TRY(in.varint("bytes"));
-        page.usage.evicted = TRY(in.varint("evicted"));
-    }
-    TRY(decoder.finish());
-    return page;
+    return base::from_bytes<ScanPage>(bytes);
 }
 
 }  // namespace distkv::model

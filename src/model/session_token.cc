@@ -6,7 +6,6 @@
 
 #include "base/codec.h"
 #include "base/crc32c.h"
-#include "model/fields.h"
 
 namespace distkv::model {
 
@@ -72,17 +71,19 @@ struct Token {
 
 // `bytes` starts after the version, and excludes the checksum.
 Result<Token> decode(ByteView bytes) {
-    base::Decoder decoder(bytes);
-    Fields in(decoder);
-    Token token{.cluster = TRY(decoder.fixed<std::uint32_t>()), .seen = {}};
-    const std::uint64_t sources = TRY(in.count("sources", kTokenSourcesMax));
-    for (std::uint64_t i = 0; i < sources; ++i) {
-        static_cast<void>(TRY(in.varint("region")));
-        const std::uint64_t epoch = TRY(in.varint("epoch"));
-        token.checked = i == 0 ? epoch : std::min(token.checked, epoch);
-        token.seen = std::max(token.seen, TRY(in.stamp("seen")));
+    base::Decoder in(bytes);
+    Token token{.cluster = TRY(in.fixed<std::uint32_t>()), .seen = {}};
+    const std::uint64_t sources = TRY(in.varint());
+    if (sources > kTokenSourcesMax) {
+        return base::fail(Errc::kCorrupt, "a token has too many sources");
     }
-    TRY(decoder.finish());
+    for (std::uint64_t i = 0; i < sources; ++i) {
+        static_cast<void>(TRY(in.varint()));  // The region.
+        const std::uint64_t epoch = TRY(in.varint());
+        token.checked = i == 0 ? epoch : std::min(token.checked, epoch);
+        token.seen = std::max(token.seen, TRY(Hlc::decode(in)));
+    }
+    TRY(in.finish());
     return token;
 }
 
