@@ -2,12 +2,13 @@
 
 #include <string>
 
-#include "base/codec.h"
+#include "base/fields.h"
 #include "world/switchboard.h"
 
 namespace distkv::peer {
 
 using base::Errc;
+using base::Like;
 using base::Result;
 
 namespace {
@@ -48,34 +49,16 @@ Result<Errc> code_of(std::uint8_t number) {
     return kCodes[number - 1];
 }
 
-base::Encoder begin(Kind kind, std::uint64_t number) {
+base::Encoder begin(Kind kind) {
     base::Encoder out;
     out.fixed(static_cast<std::uint8_t>(world::FrameFormat::kCalls));
     out.fixed(kVersion);
     out.fixed(static_cast<std::uint8_t>(kind));
-    out.varint(number);
     return out;
 }
 
-Result<Service> decode_service(base::Decoder& in) {
-    const std::uint8_t service = TRY(in.fixed<std::uint8_t>());
-    if (service == 0 || service >= kServices) {
-        return base::fail(Errc::kCorrupt, "no service has the number " + std::to_string(service));
-    }
-    return static_cast<Service>(service);
-}
-
-Result<CallFrame> decode_question(base::Decoder& in) {
-    Question question;
-    question.number = TRY(in.varint());
-    question.service = TRY(decode_service(in));
-    const std::uint64_t micros = TRY(in.varint());
-    if (micros > kPatienceMicrosMax) {
-        return base::fail(Errc::kCorrupt, "nobody waits longer than a day for an answer");
-    }
-    question.patience = std::chrono::microseconds(micros);
-    question.body = base::Bytes(in.rest());
-    return question;
+void service_field(auto& f, auto& service) {
+    f.choice(service, Service{1}, Service{kServices - 1}, "service");
 }
 
 Result<CallFrame> decode_answer(base::Decoder& in) {
@@ -93,16 +76,32 @@ Result<CallFrame> decode_answer(base::Decoder& in) {
 
 }  // namespace
 
+void fields(auto& f, Like<Question> auto& question) {
+    f(question.number);
+    service_field(f, question.service);
+    auto patience = std::chrono::duration_cast<std::chrono::microseconds>(question.patience);
+    f.number(patience, kPatienceMicrosMax, "patience");
+    f.derive(question.patience, patience);
+    f.rest(question.body);
+}
+
+void fields(auto& f, Like<Errand> auto& errand) {
+    f(errand.other.node, errand.other.reactor);
+    service_field(f, errand.service);
+    f.check(errand.service != Service::kPassOn && errand.service != Service::kForAnother,
+            "a question goes round by one node, not by several");
+    f.rest(errand.body);
+}
+
 base::Bytes encode(const Question& question) {
-    base::Encoder out = begin(Kind::kQuestion, question.number);
-    out.fixed(static_cast<std::uint8_t>(question.service));
-    out.varint(static_cast<std::uint64_t>(question.patience / std::chrono::microseconds(1)));
-    out.raw(question.body);
+    base::Encoder out = begin(Kind::kQuestion);
+    base::write_fields(out, question);
     return std::move(out).take();
 }
 
 base::Bytes encode(const Answer& answer) {
-    base::Encoder out = begin(Kind::kAnswer, answer.number);
+    base::Encoder out = begin(Kind::kAnswer);
+    out.varint(answer.number);
     if (answer.outcome) {
         out.fixed(std::uint8_t{0});
         out.raw(*answer.outcome);
@@ -114,25 +113,11 @@ base::Bytes encode(const Answer& answer) {
 }
 
 base::Bytes encode(const Errand& errand) {
-    base::Encoder out;
-    out.varint(errand.other.node.value);
-    out.varint(errand.other.reactor.value);
-    out.fixed(static_cast<std::uint8_t>(errand.service));
-    out.raw(errand.body);
-    return std::move(out).take();
+    return base::to_bytes(errand);
 }
 
 Result<Errand> decode_errand(base::ByteView body) {
-    base::Decoder in(body);
-    Errand errand;
-    errand.other.node.value = TRY(in.varint());
-    errand.other.reactor.value = TRY(in.varint());
-    errand.service = TRY(decode_service(in));
-    if (errand.service == Service::kPassOn || errand.service == Service::kForAnother) {
-        return base::fail(Errc::kCorrupt, "a question goes round by one node, not by several");
-    }
-    errand.body = base::Bytes(in.rest());
-    return errand;
+    return base::from_bytes<Errand>(body);
 }
 
 Result<CallFrame> decode_call(base::ByteView frame) {
@@ -146,7 +131,7 @@ Result<CallFrame> decode_call(base::ByteView frame) {
     const std::uint8_t kind = TRY(in.fixed<std::uint8_t>());
     switch (static_cast<Kind>(kind)) {
         case Kind::kQuestion:
-            return decode_question(in);
+            return TRY(base::read_fields<Question>(in));
         case Kind::kAnswer:
             return decode_answer(in);
     }

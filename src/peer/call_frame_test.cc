@@ -50,12 +50,11 @@ TEST(CallFrame, WhatIsWrongIsNamed) {
     EXPECT_EQ(why(frame), "no call has frames of kind 3");
     frame = encode(kQuestion);
     frame[5] = 99;
-    EXPECT_EQ(why(frame), "no service has the number 99");
+    EXPECT_EQ(why(frame), "service: 99 is above 12");
     frame = encode(Answer{7, base::fail(Errc::kRetry, "")});
     frame[4] = 8;
     EXPECT_EQ(why(frame), "no error has the number 8");
-    EXPECT_EQ(why(encode(Question{.patience = 25h})),
-              "nobody waits longer than a day for an answer");
+    EXPECT_EQ(why(encode(Question{.patience = 25h})), "patience: 90000000000 is above 86400000000");
     for (std::size_t size = 0; size < 5; ++size) {
         EXPECT_FALSE(decode_call(encode(kQuestion).substr(0, size)).has_value()) << size;
     }

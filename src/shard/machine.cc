@@ -1,15 +1,8 @@
 #include "shard/machine.h"
 
-#include "base/codec.h"
+#include "base/fields.h"
 
 namespace distkv::shard {
-
-namespace {
-
-constexpr std::uint8_t kVersion = 1;
-constexpr std::size_t kMembershipBytesMax = std::size_t{64} << 10;
-
-}  // namespace
 
 base::Bytes encode_members(const raft::Membership& membership) {
     return membership.voters.empty() ? base::Bytes() : membership.encode();
@@ -22,25 +15,19 @@ base::Result<raft::Membership> decode_members(base::ByteView bytes) {
     return raft::Membership::decode(bytes);
 }
 
-// byte version, varint index, varint term, bytes membership (none: no bytes)
+constexpr auto kMarkFields = [](auto& f, auto& mark) {
+    constexpr std::size_t kMembershipBytesMax = std::size_t{64} << 10;
+    f.version(1);
+    f(mark.at.index, mark.at.term);
+    f.nested(mark.membership, kMembershipBytesMax, decode_members, encode_members);
+};
+
 base::Bytes encode_mark(const Mark& mark) {
-    base::Encoder out;
-    out.fixed(kVersion);
-    out.varint(mark.at.index);
-    out.varint(mark.at.term);
-    out.bytes(encode_members(mark.membership));
-    return std::move(out).take();
+    return base::to_bytes(mark, kMarkFields);
 }
 
 base::Result<Mark> decode_mark(base::ByteView bytes) {
-    base::Decoder in(bytes);
-    static_cast<void>(TRY(in.version(kVersion)));
-    Mark mark;
-    mark.at.index = TRY(in.varint());
-    mark.at.term = TRY(in.varint());
-    mark.membership = TRY(decode_members(TRY(in.bytes(kMembershipBytesMax))));
-    TRY(in.finish());
-    return mark;
+    return base::from_bytes<Mark>(bytes, {}, kMarkFields);
 }
 
 }  // namespace distkv::shard

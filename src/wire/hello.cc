@@ -1,6 +1,6 @@
 #include "wire/hello.h"
 
-#include "base/codec.h"
+#include "base/fields.h"
 
 namespace distkv::wire {
 namespace {
@@ -8,28 +8,26 @@ namespace {
 constexpr base::ByteView kMagic = "DKVP";
 constexpr std::uint64_t kAside = std::uint64_t{1} << 32;
 
-base::Result<Party> decode_party(base::Decoder& in) {
-    const base::NodeId node{TRY(in.fixed<std::uint64_t>())};
-    const base::ReactorId reactor{TRY(in.fixed<std::uint64_t>())};
-    return Party{node, reactor};
-}
-
 std::string name_of(const Party& party) {
     return to_string(party.node) + "." + to_string(party.reactor);
 }
 
 }  // namespace
 
+// All that follows the magic and the version.
+void fields(auto& f, base::Like<Hello> auto& hello) {
+    std::uint64_t reactor = hello.from.reactor.value | (hello.is_aside ? kAside : 0);
+    f.fixed(hello.cluster, hello.from.node, reactor, hello.incarnation);
+    f.fixed(hello.to.node, hello.to.reactor);
+    f.derive(hello.from.reactor.value, reactor & ~kAside);
+    f.derive(hello.is_aside, (reactor & kAside) != 0);
+}
+
 base::Bytes encode_hello(const Hello& hello) {
     base::Encoder out;
     out.raw(kMagic);
     out.fixed(kPeerProtocolVersion);
-    out.fixed(hello.cluster.value);
-    out.fixed(hello.from.node.value);
-    out.fixed(hello.from.reactor.value | (hello.is_aside ? kAside : 0));
-    out.fixed(hello.incarnation);
-    out.fixed(hello.to.node.value);
-    out.fixed(hello.to.reactor.value);
+    base::write_fields(out, hello);
     return std::move(out).take();
 }
 
@@ -44,15 +42,7 @@ base::Result<Hello> decode_hello(base::ByteView payload) {
                                                     std::to_string(version) + ", we speak " +
                                                     std::to_string(kPeerProtocolVersion));
     }
-    Hello hello;
-    hello.cluster.value = TRY(in.fixed<std::uint64_t>());
-    hello.from = TRY(decode_party(in));
-    hello.is_aside = (hello.from.reactor.value & kAside) != 0;
-    hello.from.reactor.value &= ~kAside;
-    hello.incarnation = TRY(in.fixed<std::uint64_t>());
-    hello.to = TRY(decode_party(in));
-    TRY(in.finish());
-    return hello;
+    return base::from_bytes<Hello>(in.rest());
 }
 
 base::Result<void> check_hello(const Hello& theirs, base::ClusterId cluster, Party me) {
