@@ -2,7 +2,7 @@
 
 #include <cmath>
 
-#include "base/codec.h"
+#include "base/fields.h"
 #include "base/limits.h"
 #include "commands/real.h"
 #include "commands/words.h"
@@ -24,25 +24,19 @@ base::Result<Wait> wait_of_seconds(base::ByteView timeout) {
     return Wait{.timeout_ms = static_cast<std::uint64_t>(ms)};
 }
 
+void fields(auto& f, base::Like<Blocked> auto& blocked) {
+    f(blocked.wait.timeout_ms);
+    f.list(blocked.wait.words, base::kUnbounded, "word",
+           base::BytesUpTo{base::limits::kValueBytesMax});
+    f.rest(blocked.reply);
+}
+
 base::Bytes encode(const Blocked& blocked) {
-    base::Encoder out;
-    out.varint(blocked.wait.timeout_ms);
-    out.varint(blocked.wait.words.size());
-    for (const base::Bytes& word : blocked.wait.words) {
-        out.bytes(word);
-    }
-    return std::move(out).take().append(blocked.reply);
+    return base::to_bytes(blocked);
 }
 
 base::Result<Blocked> decode_blocked(base::ByteView answer) {
-    base::Decoder in(answer);
-    Blocked blocked;
-    blocked.wait.timeout_ms = TRY(in.varint());
-    for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
-        blocked.wait.words.emplace_back(TRY(in.bytes(base::limits::kValueBytesMax)));
-    }
-    blocked.reply = in.rest();
-    return blocked;
+    return base::from_bytes<Blocked>(answer);
 }
 
 }  // namespace distkv::commands

@@ -2,12 +2,10 @@
 
 #include <bit>
 
-#include "base/codec.h"
+#include "base/fields.h"
 
 namespace distkv::crdt {
 
-using base::Errc;
-using base::fail;
 using base::Result;
 
 namespace {
@@ -36,61 +34,47 @@ std::uint8_t bits_of(const Cell& cell) {
     return bits;
 }
 
-void encode_amount(base::Encoder& out, const Amount& amount, bool reals) {
-    out.signed_varint(amount.whole);
-    if (reals) {
-        out.fixed(std::bit_cast<std::uint64_t>(amount.real));
+void amount_fields(auto& f, auto& amount, bool has_real) {
+    f(amount.whole);
+    if (has_real) {
+        f.fixed(amount.real);
     }
-}
-
-Result<Amount> decode_amount(base::Decoder& in, bool reals) {
-    Amount amount{.whole = TRY(in.signed_varint())};
-    if (reals) {
-        amount.real = std::bit_cast<double>(TRY(in.fixed<std::uint64_t>()));
-    }
-    return amount;
-}
-
-Result<Absorptions> decode_absorptions(base::Decoder& in, bool reals) {
-    Absorptions absorptions;
-    const std::uint64_t count = TRY(in.varint());
-    for (std::uint64_t i = 0; i < count; ++i) {
-        const model::Origin origin = TRY(model::Origin::decode(in));
-        if (!absorptions.empty() && absorptions.rbegin()->first >= origin) {
-            return fail(Errc::kCorrupt, "absorptions of a cell whose origins do not ascend");
-        }
-        const time::Hlc at = TRY(time::Hlc::decode(in));
-        const Amount amount = TRY(decode_amount(in, reals));
-        absorptions.emplace_hint(absorptions.end(), origin, Absorbed{at, amount});
-    }
-    return absorptions;
 }
 
 }  // namespace
 
-void encode_cell(const Cell& cell, base::Encoder& out) {
-    const std::uint8_t bits = bits_of(cell);
+// The dot is not among them: it is in the name of the row.
+void fields(auto& f, base::Like<Cell> auto& cell) {
+    f.version(kVersion);
+    std::uint8_t bits = bits_of(cell);
+    f.choice(bits, kKnownBits, "flags");
+    const auto kind = static_cast<Kind>(bits & kKindMask);
     const bool reals = (bits & kHasReals) != 0;
-    out.fixed(kVersion);
-    out.fixed(bits);
-    if (!cell.clears.empty()) {
-        cell.clears.encode(out);
+    f.check(kind <= Kind::kAmount, "it is of an unknown kind");
+    f.derive(cell.kind, kind);
+    if ((bits & kHasClears) != 0) {
+        f(cell.clears);
     }
-    if (cell.kind == Kind::kAmount) {
-        cell.began.encode(out);
-        encode_amount(out, cell.amount, reals);
+    if (kind == Kind::kAmount) {
+        f(cell.began);
+        amount_fields(f, cell.amount, reals);
     }
-    if (!cell.absorbed.empty()) {
-        out.varint(cell.absorbed.size());
-        for (const auto& [origin, absorbed] : cell.absorbed) {
-            origin.encode(out);
-            absorbed.at.encode(out);
-            encode_amount(out, absorbed.amount, reals);
-        }
+    if ((bits & kHasAbsorbed) != 0) {
+        f.table(cell.absorbed, base::kUnbounded, "absorption", [reals](auto& f, auto& absorbed) {
+            f(absorbed.at);
+            amount_fields(f, absorbed.amount, reals);
+        });
     }
-    if (cell.kind == Kind::kValue) {
-        out.raw(cell.value);
+    if (f.is_reading()) {
+        f.check(bits == bits_of(cell), "it announces what it does not have");
     }
+    if (kind == Kind::kValue) {
+        f.rest(cell.value);
+    }
+}
+
+void encode_cell(const Cell& cell, base::Encoder& out) {
+    base::write_fields(out, cell);
 }
 
 base::Bytes encode_cell(const Cell& cell) {
@@ -100,35 +84,10 @@ base::Bytes encode_cell(const Cell& cell) {
 }
 
 Result<Cell> decode_cell(base::ByteView bytes, const model::Dot& dot) {
-    base::Decoder in(bytes);
-    Cell cell{.dot = dot};
-    static_cast<void>(TRY(in.version(kVersion)));
-    const std::uint8_t bits = TRY(in.fixed<std::uint8_t>());
-    const std::uint8_t kind = bits & kKindMask;
-    if (kind > static_cast<std::uint8_t>(Kind::kAmount) || (bits & ~kKnownBits) != 0) {
-        return fail(Errc::kCorrupt, "a cell of an unknown kind: " + std::to_string(bits));
-    }
-    cell.kind = static_cast<Kind>(kind);
-    if ((bits & kHasClears) != 0) {
-        cell.clears = TRY(model::VersionVector::decode(in));
-    }
-    const bool reals = (bits & kHasReals) != 0;
-    if (cell.kind == Kind::kAmount) {
-        cell.began = TRY(time::Hlc::decode(in));
-        cell.amount = TRY(decode_amount(in, reals));
-    }
-    if ((bits & kHasAbsorbed) != 0) {
-        cell.absorbed = TRY(decode_absorptions(in, reals));
-    }
-    if (bits != bits_of(cell)) {
-        return fail(Errc::kCorrupt, "a cell that announces what it does not have");
-    }
-    if (cell.kind == Kind::kValue) {
-        cell.value = base::Bytes(in.rest());
-        return cell;
-    }
-    TRY(in.finish());
-    return cell;
+    return base::from_bytes<Cell>(bytes, "a cell", [&dot](auto& f, Cell& cell) {
+        cell.dot = dot;
+        fields(f, cell);
+    });
 }
 
 std::optional<base::ByteView> plain_value(base::ByteView bytes) {

@@ -3,49 +3,14 @@
 #include <algorithm>
 #include <limits>
 
-#include "base/codec.h"
+#include "base/fields.h"
 
 namespace distkv::crdt {
 
-using base::Errc;
-using base::fail;
 using base::Result;
 using Limits = std::numeric_limits<std::int64_t>;
 
 namespace {
-
-constexpr std::uint8_t kVersion = 1;
-
-void encode_shares(base::Encoder& out, const Shares& shares) {
-    out.varint(shares.size());
-    for (const auto& [origin, amount] : shares) {
-        origin.encode(out);
-        out.varint(static_cast<std::uint64_t>(amount));
-    }
-}
-
-Result<std::int64_t> decode_amount(base::Decoder& in) {
-    const std::uint64_t amount = TRY(in.varint());
-    if (amount > static_cast<std::uint64_t>(Limits::max())) {
-        return fail(Errc::kCorrupt, "a row of a bounded counter with a number beyond 63 bits");
-    }
-    return static_cast<std::int64_t>(amount);
-}
-
-Result<Shares> decode_shares(base::Decoder& in) {
-    Shares shares;
-    const std::uint64_t count = TRY(in.varint());
-    for (std::uint64_t i = 0; i < count; ++i) {
-        const model::Origin origin = TRY(model::Origin::decode(in));
-        const std::int64_t amount = TRY(decode_amount(in));
-        if (amount == 0 || (!shares.empty() && origin <= shares.rbegin()->first)) {
-            return fail(Errc::kCorrupt,
-                        "a row of a bounded counter whose origins do not ascend, or with a zero");
-        }
-        shares.emplace_hint(shares.end(), origin, amount);
-    }
-    return shares;
-}
 
 std::int64_t share_of(const Shares& shares, const model::Origin& origin) {
     const auto found = shares.find(origin);
@@ -54,24 +19,24 @@ std::int64_t share_of(const Shares& shares, const model::Origin& origin) {
 
 }  // namespace
 
+void fields(auto& f, base::Like<EscrowRow> auto& row) {
+    const auto each_share = [](auto& f, auto& amount) {
+        f.number(amount, Limits::max());
+        f.check(amount != 0, "it is zero");
+    };
+    f.version(1);
+    f.number(row.granted, Limits::max(), "granted");
+    f.number(row.spent, Limits::max(), "spent");
+    f.table(row.given, base::kUnbounded, "given share", each_share);
+    f.table(row.taken, base::kUnbounded, "taken share", each_share);
+}
+
 base::Bytes encode_row(const EscrowRow& row) {
-    base::Encoder out;
-    out.fixed(kVersion);
-    out.varint(static_cast<std::uint64_t>(row.granted));
-    out.varint(static_cast<std::uint64_t>(row.spent));
-    encode_shares(out, row.given);
-    encode_shares(out, row.taken);
-    return std::move(out).take();
+    return base::to_bytes(row);
 }
 
 Result<EscrowRow> decode_row(base::ByteView bytes) {
-    base::Decoder in(bytes);
-    static_cast<void>(TRY(in.version(kVersion)));
-    EscrowRow row{.granted = TRY(decode_amount(in)), .spent = TRY(decode_amount(in))};
-    row.given = TRY(decode_shares(in));
-    row.taken = TRY(decode_shares(in));
-    TRY(in.finish());
-    return row;
+    return base::from_bytes<EscrowRow>(bytes, "a row of a bounded counter");
 }
 
 std::int64_t narrow(Wide sum) {

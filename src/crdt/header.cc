@@ -6,52 +6,33 @@
 #include <vector>
 
 #include "base/check.h"
-#include "base/codec.h"
+#include "base/fields.h"
 
 namespace distkv::crdt {
 
 using Setting = ExpirySetting;
 
-namespace {
-constexpr std::uint8_t kVersion = 1;
+// All fields but `seen`.
+constexpr auto kOwnFields = [](auto& f, auto& setting) {
+    f.version(1);
+    f.choice(setting.kind, Setting::Kind::kPersists, "kind of expiry");
+    f(setting.set);
+    if (setting.kind == Setting::Kind::kExpires) {
+        f.fixed(setting.at_ms);
+    }
+};
+
+void fields(auto& f, base::Like<Setting> auto& setting) {
+    kOwnFields(f, setting);
+    f(setting.seen);
 }
 
 base::Bytes encode_setting(const Setting& setting) {
-    base::Encoder out;
-    out.fixed(kVersion);
-    out.fixed(static_cast<std::uint8_t>(setting.kind));
-    setting.set.encode(out);
-    if (setting.kind == Setting::Kind::kExpires) {
-        out.fixed(setting.at_ms);
-    }
-    setting.seen.encode(out);
-    return std::move(out).take();
+    return base::to_bytes(setting);
 }
-
-namespace {
-
-// Decodes all fields but `seen`.
-base::Result<Setting> decode_own_part(base::Decoder& in) {
-    static_cast<void>(TRY(in.version(kVersion)));
-    const std::uint8_t kind = TRY(in.fixed<std::uint8_t>());
-    if (kind > static_cast<std::uint8_t>(Setting::Kind::kPersists)) {
-        return base::fail(base::Errc::kCorrupt, "an expiry of an unknown kind");
-    }
-    Setting setting{.kind = static_cast<Setting::Kind>(kind), .set = TRY(time::Hlc::decode(in))};
-    if (setting.kind == Setting::Kind::kExpires) {
-        setting.at_ms = TRY(in.fixed<std::uint64_t>());
-    }
-    return setting;
-}
-
-}  // namespace
 
 base::Result<Setting> decode_setting(base::ByteView bytes) {
-    base::Decoder in(bytes);
-    Setting setting = TRY(decode_own_part(in));
-    setting.seen = TRY(model::VersionVector::decode(in));
-    TRY(in.finish());
-    return setting;
+    return base::from_bytes<Setting>(bytes);
 }
 
 namespace {
@@ -105,7 +86,8 @@ Header header_of(const KeyState& state) {
         header.cleared = cells[0].cell.clears;
         if (!cells[0].cell.value.empty()) {
             base::Decoder in(cells[0].cell.value);
-            const Made only{cells[0].field.owner, checked(decode_own_part(in))};
+            const Made only{cells[0].field.owner,
+                            checked(base::read_fields<Setting>(in, {}, kOwnFields))};
             join_expiry(header, {&only, 1});
         }
         return header;

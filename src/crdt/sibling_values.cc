@@ -3,50 +3,34 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/codec.h"
+#include "base/fields.h"
 #include "base/limits.h"
 
 namespace distkv::crdt {
 
-using base::Errc;
-using base::fail;
 using base::Result;
 using Group = KeyState::Group;
 
-namespace {
-constexpr std::uint8_t kVersion = 1;
+// All values have the origin of their cell, and the last one has its stamp.
+void fields(auto& f, base::Like<SiblingValues> auto& values, model::Dot cell) {
+    time::Hlc last;
+    f.version(1);
+    f.list(values, base::kUnbounded, "sibling", [&](auto& f, auto& sibling) {
+        f(sibling.dot.hlc);
+        f.check(sibling.dot.hlc > last, "it is out of order");
+        f.derive(sibling.dot.origin, cell.origin);
+        f.bytes(sibling.value, base::limits::kValueBytesMax);
+        last = sibling.dot.hlc;
+    });
+    f.check(last == cell.hlc, "siblings of which none has the stamp of the cell");
 }
 
 base::Bytes encode_siblings(const SiblingValues& values) {
-    base::Encoder out;
-    out.fixed(kVersion);
-    out.varint(values.size());
-    for (const SiblingValue& sibling : values) {
-        sibling.dot.hlc.encode(out);
-        out.bytes(sibling.value);
-    }
-    return std::move(out).take();
+    return base::to_bytes(values, base::fields_with(model::Dot{}));
 }
 
 Result<SiblingValues> decode_siblings(const Cell& cell) {
-    base::Decoder in(cell.value);
-    static_cast<void>(TRY(in.version(kVersion)));
-    const std::uint64_t count = TRY(in.varint());
-    SiblingValues values;
-    time::Hlc last;
-    for (std::uint64_t i = 0; i < count; ++i) {
-        const time::Hlc stamp = TRY(time::Hlc::decode(in));
-        if (stamp <= last) {
-            return fail(Errc::kCorrupt, "siblings whose stamps do not ascend");
-        }
-        values.push_back({{stamp, cell.dot.origin}, TRY(in.bytes(base::limits::kValueBytesMax))});
-        last = stamp;
-    }
-    TRY(in.finish());
-    if (last != cell.dot.hlc) {
-        return fail(Errc::kCorrupt, "siblings of which none has the stamp of the cell");
-    }
-    return values;
+    return base::from_bytes<SiblingValues>(cell.value, {}, base::fields_with(cell.dot));
 }
 
 namespace {

@@ -4,112 +4,89 @@
 #include <iterator>
 #include <utility>
 
-#include "base/codec.h"
+#include "base/fields.h"
 #include "base/limits.h"
 #include "storage/version_key.h"
 
 namespace distkv::storage {
 
 using base::Bytes;
-using base::Errc;
-using base::fail;
+using base::kUnbounded;
+using base::Like;
 using base::Result;
 namespace limits = base::limits;
 
 namespace {
 
-constexpr std::uint64_t kReservedMax = 16;  // For a count that is not checked yet.
-
 enum class SummaryChange : std::uint8_t { kNone = 0, kPut = 1, kGone = 2 };
 
-void encode_row_name(base::Encoder& out, const crdt::Field& field, const model::Dot& dot) {
-    out.fixed(static_cast<std::uint8_t>(field.tag));
-    out.bytes(field.element);
-    dot.encode(out);
+void row_name_fields(auto& f, auto& field, auto& dot) {
+    f.fixed(field.tag);
+    f.bytes(field.element, limits::kElementBytesMax);
+    f(dot);
+    if (f.is_reading()) {
+        f.check(crdt::is_known(field.tag) && field.tag != crdt::Tag::kSummary &&
+                    (crdt::has_element(field.tag) || field.element.empty()),
+                "a change of a cell that cannot be");
+    }
+    f.derive(field.owner, crdt::is_shared(field.tag) ? model::Origin() : dot.origin);
 }
 
-// These decode in place: to move a cell costs as much as to decode it.
-Result<void> decode_row_name(base::Decoder& in, crdt::Field& field, model::Dot& dot) {
-    field.tag = static_cast<crdt::Tag>(TRY(in.fixed<std::uint8_t>()));
-    field.element = TRY(in.bytes(limits::kElementBytesMax));
-    dot = TRY(model::Dot::decode(in));
-    if (!crdt::is_known(field.tag) || field.tag == crdt::Tag::kSummary ||
-        (!crdt::has_element(field.tag) && !field.element.empty())) {
-        return fail(Errc::kCorrupt, "a change of a cell that cannot be");
+void effect_fields(auto& f, auto& effect) {
+    row_name_fields(f, effect.field, effect.cell.dot);
+    f.nested(
+        effect.cell, limits::kFrameBytesMax,
+        [&](base::ByteView bytes) { return crdt::decode_cell(bytes, effect.cell.dot); },
+        [](const crdt::Cell& cell, base::Encoder& out) { crdt::encode_cell(cell, out); });
+    if (f.is_reading()) {
+        f.check(crdt::check_cell(effect.field, effect.cell));
     }
-    field.owner = crdt::is_shared(field.tag) ? model::Origin() : dot.origin;
-    return {};
 }
 
-Result<void> decode_effect(base::Decoder& in, crdt::Effect& effect) {
-    model::Dot dot;
-    TRY(decode_row_name(in, effect.field, dot));
-    effect.cell = TRY(crdt::decode_cell(TRY(in.bytes(limits::kFrameBytesMax)), dot));
-    return crdt::check_cell(effect.field, effect.cell);
+void summary_fields(auto& f, auto& summary) {
+    auto change = !summary                     ? SummaryChange::kNone
+                  : summary == crdt::Summary{} ? SummaryChange::kGone
+                                               : SummaryChange::kPut;
+    f.choice(change, SummaryChange::kGone, "change of a summary");
+    if (change == SummaryChange::kPut) {
+        f.nested(f.present(summary), limits::kFrameBytesMax, crdt::decode_summary,
+                 crdt::encode_summary);
+        f.check(summary != crdt::Summary{}, "an empty summary is written as one that goes");
+    } else if (change == SummaryChange::kGone) {
+        f.derive(summary, crdt::Summary{});
+    }
 }
 
-Result<void> decode_key(base::Decoder& in, std::uint8_t version, model::SpaceId space,
-                        KeyChange& change) {
-    change.name.space = version == 1 ? model::SpaceId{TRY(in.varint())} : space;
-    change.name.slot.value = TRY(in.varint());
-    if (change.name.space != space || change.name.slot.value >= model::kSlots) {
-        return fail(Errc::kCorrupt, "a change of keys that are not in this partition");
-    }
-    change.name.key = Bytes(TRY(in.bytes(limits::kKeyBytesMax)));
-    const std::uint8_t summary = TRY(in.fixed<std::uint8_t>());
-    if (summary > static_cast<std::uint8_t>(SummaryChange::kGone)) {
-        return fail(Errc::kCorrupt, "a change of a summary of an unknown kind");
-    }
-    if (summary == static_cast<std::uint8_t>(SummaryChange::kPut)) {
-        change.summary = TRY(crdt::decode_summary(TRY(in.bytes(limits::kFrameBytesMax))));
-        if (change.summary == crdt::Summary{}) {
-            return fail(Errc::kCorrupt, "an empty summary is written as one that goes");
-        }
-    } else if (summary == static_cast<std::uint8_t>(SummaryChange::kGone)) {
-        change.summary = crdt::Summary{};
-    }
-    const std::uint64_t cells = TRY(in.varint());
-    change.effects.reserve(std::min(cells, kReservedMax));
-    for (std::uint64_t i = 0; i < cells; ++i) {
-        TRY(decode_effect(in, change.effects.emplace_back()));
-    }
-    const std::uint64_t superseded = TRY(in.varint());
-    change.superseded.reserve(std::min(superseded, kReservedMax));
-    for (std::uint64_t i = 0; i < superseded; ++i) {
-        RowName& row = change.superseded.emplace_back();
-        TRY(decode_row_name(in, row.field, row.dot));
-    }
-    return {};
+void slot_and_key_fields(auto& f, auto& name) {
+    f.number(name.slot, model::kSlots - 1, "slot");
+    f.bytes(name.key, limits::kKeyBytesMax);
 }
 
 }  // namespace
 
-void encode_change_set(const ChangeSet& changes, base::Encoder& out, std::uint8_t version) {
-    out.fixed(version);
-    out.varint(changes.keys.size());
-    for (const KeyChange& change : changes.keys) {
+void fields(auto& f, Like<RowName> auto& row) {
+    row_name_fields(f, row.field, row.dot);
+}
+
+// The reader gives `space` to the keys.
+void fields(auto& f, Like<ChangeSet> auto& changes, std::uint8_t written, model::SpaceId space) {
+    const std::uint8_t version = f.version(written, kChangeSetVersion);
+    f.list(changes.keys, kUnbounded, "key", [&](auto& f, auto& change) {
+        f.derive(change.name.space, space);
         if (version == 1) {
-            out.varint(change.name.space.value);
+            f(change.name.space);
+            f.check(change.name.space == space, "it is not in this partition");
         }
-        out.varint(change.name.slot.value);
-        out.bytes(change.name.key);
-        const bool gone = change.summary == crdt::Summary{};
-        out.fixed(static_cast<std::uint8_t>(!change.summary ? SummaryChange::kNone
-                                            : gone          ? SummaryChange::kGone
-                                                            : SummaryChange::kPut));
-        if (change.summary && !gone) {
-            out.bytes(crdt::encode_summary(*change.summary));
-        }
-        out.varint(change.effects.size());
-        for (const crdt::Effect& effect : change.effects) {
-            encode_row_name(out, effect.field, effect.cell.dot);
-            out.nested([&] { crdt::encode_cell(effect.cell, out); });
-        }
-        out.varint(change.superseded.size());
-        for (const RowName& row : change.superseded) {
-            encode_row_name(out, row.field, row.dot);
-        }
-    }
+        slot_and_key_fields(f, change.name);
+        summary_fields(f, change.summary);
+        f.list(change.effects, kUnbounded, "cell",
+               [](auto& f, auto& effect) { effect_fields(f, effect); });
+        f.list(change.superseded, kUnbounded, "superseded version");
+    });
+}
+
+void encode_change_set(const ChangeSet& changes, base::Encoder& out, std::uint8_t version) {
+    base::write_fields(out, changes, base::fields_with(version, model::SpaceId{}));
 }
 
 Bytes encode_change_set(const ChangeSet& changes, std::uint8_t version) {
@@ -119,16 +96,8 @@ Bytes encode_change_set(const ChangeSet& changes, std::uint8_t version) {
 }
 
 Result<ChangeSet> decode_change_set(base::ByteView bytes, model::SpaceId space) {
-    base::Decoder in(bytes);
-    const std::uint8_t version = TRY(in.version(kChangeSetVersion));
-    ChangeSet changes;
-    const std::uint64_t keys = TRY(in.varint());
-    changes.keys.reserve(std::min(keys, kReservedMax));
-    for (std::uint64_t i = 0; i < keys; ++i) {
-        TRY(decode_key(in, version, space, changes.keys.emplace_back()));
-    }
-    TRY(in.finish());
-    return changes;
+    return base::from_bytes<ChangeSet>(bytes, "a change set",
+                                       base::fields_with(kChangeSetVersion, space));
 }
 
 KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects,
@@ -219,36 +188,32 @@ void add_present_to(Batch& batch, const KeyChange& change) {
 }
 
 void encode_superseded(const ChangeSet& changes, base::Encoder& out) {
+    base::ToBytes f(out);
     for (const KeyChange& change : changes.keys) {
-        if (change.superseded.empty()) {
-            continue;
-        }
-        out.varint(change.name.slot.value);
-        out.bytes(change.name.key);
-        out.varint(change.superseded.size());
-        for (const RowName& row : change.superseded) {
-            encode_row_name(out, row.field, row.dot);
+        if (!change.superseded.empty()) {
+            slot_and_key_fields(f, change.name);
+            f.list(change.superseded, kUnbounded, "superseded version");
         }
     }
 }
 
+// Reads one row at a time, so that it builds no list.
 Result<void> remove_superseded(base::ByteView names, model::SpaceId space, Batch& batch) {
     base::Decoder in(names);
+    base::FromBytes f(in);
     model::KeyName name{.space = space};
     RowName row;
     while (!in.rest().empty()) {
-        name.slot.value = TRY(in.varint());
-        name.key = TRY(in.bytes(limits::kKeyBytesMax));
-        if (name.slot.value >= model::kSlots) {
-            return fail(Errc::kCorrupt, "a superseded version in a slot that cannot be");
-        }
-        const std::uint64_t rows = TRY(in.varint());
-        for (std::uint64_t i = 0; i < rows; ++i) {
-            TRY(decode_row_name(in, row.field, row.dot));
-            remove_version(batch, name, row);
+        std::uint64_t rows = 0;
+        slot_and_key_fields(f, name);
+        for (f(rows); rows > 0 && f.ok(); --rows) {
+            f(row);
+            if (f.ok()) {
+                remove_version(batch, name, row);
+            }
         }
     }
-    return {};
+    return f.ok() ? Result<void>() : std::move(f).error();
 }
 
 Batch to_batch(const ChangeSet& changes) {

@@ -5,13 +5,13 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "base/fields.h"
 #include "base/limits.h"
 
 namespace distkv::storage_log {
 
 using base::Bytes;
 using base::ByteView;
-using base::Decoder;
 using base::Encoder;
 
 namespace {
@@ -39,39 +39,24 @@ std::uint32_t placed_crc(ByteView bytes, std::uint64_t log_id, Place at) {
     return base::crc32c(bytes, base::crc32c({reinterpret_cast<const char*>(place), sizeof place}));
 }
 
-void encode_summary(Encoder& out, const Summary& summary) {
-    out.varint(summary.of.segment);
-    out.varint(summary.of.offset);
-    out.varint(summary.lines.size());
-    for (const SummaryLine& line : summary.lines) {
-        out.fixed(static_cast<std::uint8_t>(line.kind));
-        out.varint(line.group.value);
-        out.varint(line.first);
-        out.varint(line.last - line.first);
-    }
-}
-
-base::Result<Summary> decode_summary(ByteView bytes) {
-    Decoder in(bytes);
-    Summary summary;
-    summary.of.segment = TRY(in.varint());
-    summary.of.offset = TRY(in.varint());
-    const std::uint64_t count = TRY(in.varint());
-    for (std::uint64_t i = 0; i < count; ++i) {
-        const auto kind = TRY(in.fixed<std::uint8_t>());
-        const std::uint64_t group = TRY(in.varint());
-        const std::uint64_t first = TRY(in.varint());
-        const std::uint64_t more = TRY(in.varint());
-        if (kind < 1 || kind > kRecordKindMax || more > UINT64_MAX - first) {
-            return base::fail(base::Errc::kCorrupt, "a line of a summary that nobody writes");
-        }
-        summary.lines.push_back({static_cast<RecordKind>(kind), {group}, first, first + more});
-    }
-    TRY(in.finish());
-    return summary;
-}
-
 }  // namespace
+
+void fields(auto& f, base::Like<Summary> auto& summary) {
+    f(summary.of.segment, summary.of.offset);
+    f.list(summary.lines, base::kUnbounded, "line", [](auto& f, auto& line) {
+        f.choice(line.kind, RecordKind{1}, RecordKind{kRecordKindMax}, "kind");
+        f(line.group, line.first);
+        std::uint64_t more = line.last - line.first;
+        f.number(more, UINT64_MAX - line.first, "length");
+        f.derive(line.last, line.first + more);
+    });
+}
+
+// The term is in the header of the record.
+void fields(auto& f, base::Like<HardState> auto& state) {
+    f.version(1);
+    f(state.vote, state.commit);
+}
 
 std::string_view name_of(RecordKind kind) {
     constexpr std::string_view kNames[] = {"?",   "entry",      "copy", "truncate",
@@ -134,7 +119,7 @@ void summarise(std::vector<SummaryLine>& lines, const Record& record) {
 BlockBuilder::BlockBuilder(std::uint64_t log_id, Place at, const Summary& about_the_block_before)
     : log_id_(log_id), at_(at) {
     Encoder said;
-    encode_summary(said, about_the_block_before);
+    base::write_fields(said, about_the_block_before);
     bytes_.resize(kBlockHeaderBytes);
     put(bytes_.data() + 4, kBlockMagic);
     put(bytes_.data() + 8, log_id_);
@@ -188,7 +173,7 @@ std::optional<BlockHeader> parse_block(ByteView bytes, Place at) {
     if (get<std::uint32_t>(bytes, 0) != base::crc32c(summed)) {
         return std::nullopt;
     }
-    auto summary = decode_summary(bytes.substr(kBlockHeaderBytes, said));
+    auto summary = base::from_bytes<Summary>(bytes.substr(kBlockHeaderBytes, said));
     if (!summary) {
         return std::nullopt;
     }
@@ -228,20 +213,12 @@ ParsedRecord parse_record(ByteView bytes, std::uint64_t log_id, Place at) {
 }
 
 Bytes encode_hard_state(const HardState& state) {
-    Encoder out;
-    out.fixed(std::uint8_t{1});  // Version.
-    out.varint(state.vote);
-    out.varint(state.commit);
-    return std::move(out).take();
+    return base::to_bytes(state);
 }
 
 base::Result<HardState> decode_hard_state(const Record& record) {
-    Decoder in(record.body);
-    static_cast<void>(TRY(in.version(1)));
-    HardState state{.term = record.term};
-    state.vote = TRY(in.varint());
-    state.commit = TRY(in.varint());
-    TRY(in.finish());
+    HardState state = TRY(base::from_bytes<HardState>(record.body));
+    state.term = record.term;
     return state;
 }
 
