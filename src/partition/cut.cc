@@ -4,6 +4,7 @@
 #include <ranges>
 #include <utility>
 
+#include "base/fields.h"
 #include "base/mutant.h"
 #include "partition/attempt.h"
 #include "partition/staged.h"
@@ -49,28 +50,18 @@ bool Cuts::took_back(std::uint64_t epoch, time::Hlc at) const {
                        [at](const auto& cut) { return at > cut.second; });
 }
 
+void fields(auto& f, base::Like<Cuts> auto& cuts) {
+    f(cuts.firm.word, cuts.last_closed.word);
+    f.table(cuts.made, base::kUnbounded, "cut", [](auto& f, auto& at) { f(at.word); });
+    f.check(cuts != Cuts{}, "the cuts of a branch are empty");
+}
+
 void Cuts::encode(base::Encoder& out) const {
-    out.varint(firm.word);
-    out.varint(last_closed.word);
-    out.varint(made.size());
-    for (const auto& [epoch, at] : made) {
-        out.varint(epoch);
-        out.varint(at.word);
-    }
+    base::write_fields(out, *this);
 }
 
 Result<Cuts> Cuts::decode(base::Decoder& in) {
-    Cuts cuts{.firm = {TRY(in.varint())}, .last_closed = {TRY(in.varint())}};
-    bool ascends = true;
-    for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
-        const std::uint64_t epoch = TRY(in.varint());
-        ascends = ascends && (cuts.made.empty() || cuts.made.rbegin()->first < epoch);
-        cuts.made[epoch].word = TRY(in.varint());
-    }
-    if (!ascends || cuts == Cuts{}) {
-        return base::fail(Errc::kCorrupt, "the cuts of a branch are empty, or not in order");
-    }
-    return cuts;
+    return base::read_fields<Cuts>(in);
 }
 
 // ---- At every replica

@@ -1,16 +1,21 @@
 #include "partition/entry.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
 #include <utility>
 
 #include "base/check.h"
+#include "base/fields.h"
 #include "base/limits.h"
 
 namespace distkv::partition {
 
 using base::Errc;
+using base::kUnbounded;
+using base::Like;
 using base::Result;
+using base::limits::kFrameBytesMax;
 
 namespace {
 
@@ -29,48 +34,28 @@ enum class Kind : std::uint8_t {
 };
 
 constexpr std::uint8_t kFailure = 0;  // In place of a reply's version byte.
-constexpr std::uint8_t kSkipsStandbys = 1;
-constexpr std::uint8_t kIsStrong = 2;
-constexpr std::uint8_t kHasMessages = 4;
-constexpr std::size_t kTextBytesMax = 4096;
 
-void put_kind(base::Encoder& out, Kind kind) {
-    out.fixed(static_cast<std::uint8_t>(kind));
-}
-
-void encode(const Outcome& outcome, base::Encoder& out) {
-    out.varint(outcome.request.coordinator);
-    out.varint(outcome.request.incarnation);
-    out.varint(outcome.request.sequence);
-    out.varint(outcome.needs_from);
-    out.bytes(outcome.client.name);
-    out.varint(outcome.client.region.value);
-    out.bytes(outcome.answer);
-    outcome.adds.encode(out);
-    outcome.adds.encode_size(out);
-    out.nested([&] { storage::encode_change_set(outcome.set, out); });
-}
+constexpr auto kFailureFields = [](auto& f, auto& error) {
+    constexpr std::size_t kTextBytesMax = 4096;
+    f.marker(kFailure, true);
+    f.choice(error.code, Errc::kFull, "code of a failure");
+    f.clipped(error.detail, kTextBytesMax);
+};
 
 // Each feature level has its own version of change sets.
-Result<storage::ChangeSet> decode_set(base::ByteView bytes, std::uint8_t version,
-                                      model::SpaceId space) {
-    if (!bytes.starts_with(static_cast<char>(version))) {
-        return base::fail(Errc::kCorrupt, "a change set of another feature level");
-    }
-    return storage::decode_change_set(bytes, space);
+auto set_reader(std::uint8_t version, model::SpaceId space) {
+    return [=](base::ByteView bytes) -> Result<storage::ChangeSet> {
+        if (!bytes.starts_with(static_cast<char>(version))) {
+            return base::fail(Errc::kCorrupt, "a change set of another feature level");
+        }
+        return storage::decode_change_set(bytes, space);
+    };
 }
 
-Result<void> decode_outcome(base::Decoder& in, model::SpaceId space, Outcome& outcome) {
-    outcome.request = {TRY(in.varint()), TRY(in.varint()), TRY(in.varint())};
-    outcome.needs_from = TRY(in.varint());
-    outcome.client.name = base::Bytes(TRY(in.bytes(model::kClientNameBytesMax)));
-    outcome.client.region.value = TRY(in.varint());
-    outcome.answer = base::Bytes(TRY(in.bytes(base::limits::kFrameBytesMax)));
-    outcome.adds = TRY(KeyCounts::decode(in));
-    TRY(outcome.adds.decode_size(in));
-    outcome.set = TRY(
-        decode_set(TRY(in.bytes(base::limits::kFrameBytesMax)), storage::kChangeSetVersion, space));
-    return {};
+auto set_writer(std::uint8_t version) {
+    return [=](const storage::ChangeSet& set, base::Encoder& out) {
+        storage::encode_change_set(set, out, version);
+    };
 }
 
 bool has_hints(const Changes& changes) {
@@ -79,201 +64,11 @@ bool has_hints(const Changes& changes) {
     });
 }
 
-void encode_hints(const Changes& changes, base::Encoder& out) {
-    for (const Outcome& outcome : changes.outcomes) {
-        out.fixed(static_cast<std::uint8_t>((outcome.hints.skips_standbys ? kSkipsStandbys : 0) |
-                                            (outcome.hints.is_strong ? kIsStrong : 0) |
-                                            (outcome.messages.empty() ? 0 : kHasMessages)));
-        out.varint(outcome.hints.increments.size());
-        for (const Hints::Increment& increment : outcome.hints.increments) {
-            out.varint(increment.place);
-            out.signed_varint(increment.by);
-            out.signed_varint(increment.sum);
-        }
-        out.varint(outcome.hints.summaries.size());
-        for (const crdt::Summary& summary : outcome.hints.summaries) {
-            out.bytes(crdt::encode_summary(summary));
-        }
-        if (!outcome.messages.empty()) {
-            model::encode(outcome.messages, out);
-        }
-    }
-}
-
-Result<void> decode_hints(base::Decoder& in, Changes& changes) {
-    for (Outcome& outcome : changes.outcomes) {
-        const auto flags = TRY(in.fixed<std::uint8_t>());
-        if (flags > (kSkipsStandbys | kIsStrong | kHasMessages)) {
-            return base::fail(Errc::kCorrupt, "a request has unknown hints");
-        }
-        outcome.hints.skips_standbys = (flags & kSkipsStandbys) != 0;
-        outcome.hints.is_strong = (flags & kIsStrong) != 0;
-        for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
-            outcome.hints.increments.push_back(
-                {TRY(in.varint()), TRY(in.signed_varint()), TRY(in.signed_varint())});
-        }
-        for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
-            outcome.hints.summaries.push_back(
-                TRY(crdt::decode_summary(TRY(in.bytes(base::limits::kFrameBytesMax)))));
-        }
-        if ((flags & kHasMessages) != 0) {
-            outcome.messages = TRY(model::decode_events(in));
-            if (outcome.messages.empty()) {
-                return base::fail(Errc::kCorrupt, "a request has messages, but none follow");
-            }
-        }
-    }
-    return has_hints(changes) ? Result<void>()
-                              : base::fail(Errc::kCorrupt, "an entry ends with empty hints");
-}
-
-void encode(const Changes& changes, base::Encoder& out) {
-    put_kind(out, Kind::kChanges);
-    out.varint(changes.outcomes.size());
-    for (const Outcome& outcome : changes.outcomes) {
-        encode(outcome, out);
-    }
-    if (has_hints(changes)) {
-        encode_hints(changes, out);
-    }
-}
-
-Result<Changes> decode_changes(base::Decoder& in, model::SpaceId space) {
-    const std::uint64_t count = TRY(in.varint());
-    if (count == 0) {
-        return base::fail(Errc::kCorrupt, "an entry with the changes of no request");
-    }
-    Changes changes;
-    for (std::uint64_t i = 0; i < count; ++i) {
-        TRY(decode_outcome(in, space, changes.outcomes.emplace_back()));
-    }
-    if (!in.rest().empty()) {
-        TRY(decode_hints(in, changes));
-    }
-    TRY(in.finish());
-    return changes;
-}
-
-void encode(const Configure& configure, base::Encoder& out) {
-    put_kind(out, Kind::kConfigure);
-    configure.state.encode(out);
-}
-
-void encode(const Joined& joined, base::Encoder& out) {
-    put_kind(out, Kind::kJoined);
-    joined.encode(out);
-}
-
-void encode(const Clear& clear, base::Encoder& out) {
-    put_kind(out, Kind::kClear);
-    out.varint(clear.needs_from);
-    out.bytes(clear.answer);
-}
-
-void encode(const Audit& /*audit*/, base::Encoder& out) {
-    put_kind(out, Kind::kAudit);
-}
-
-void encode(const Followed& followed, base::Encoder& out) {
-    put_kind(out, Kind::kFollowed);
-    out.varint(followed.source.value);
-    out.varint(followed.after);
-    out.varint(followed.until);
-    out.varint(followed.entries.size());
-    for (const base::Bytes& entry : followed.entries) {
-        out.bytes(entry);
-    }
-}
-
-Result<Followed> decode_followed(base::Decoder& in) {
-    Followed followed;
-    followed.source.value = TRY(in.varint());
-    followed.after = TRY(in.varint());
-    followed.until = TRY(in.varint());
-    const std::uint64_t count = TRY(in.varint());
-    if (followed.until <= followed.after || count != followed.until - followed.after) {
-        return base::fail(Errc::kCorrupt, "not as many entries of another branch as its log has");
-    }
-    for (std::uint64_t i = 0; i < count; ++i) {
-        followed.entries.emplace_back(TRY(in.bytes(base::limits::kFrameBytesMax)));
-    }
-    TRY(in.finish());
-    return followed;
-}
-
-void encode(const Copied& copied, base::Encoder& out) {
-    put_kind(out, Kind::kCopied);
-    out.varint(copied.source.value);
-    out.varint(copied.index);
-    out.varint(copied.number);
-    out.varint(copied.rows.size());
-    for (const Copied::Row& row : copied.rows) {
-        out.fixed(static_cast<std::uint8_t>(row.is_past));
-        out.bytes(row.name);
-        out.bytes(row.value);
-    }
-    out.bytes(copied.record);
-    out.varint(copied.past_from.word);
-    out.varint(copied.attempt);
-}
-
-Result<Copied> decode_copied(base::Decoder& in) {
-    Copied copied{.source = {TRY(in.varint())}};
-    copied.index = TRY(in.varint());
-    copied.number = TRY(in.varint());
-    for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
-        const std::uint8_t is_past = TRY(in.fixed<std::uint8_t>());
-        if (is_past > 1) {
-            return base::fail(Errc::kCorrupt, "a row is of the past or not");
-        }
-        Copied::Row row{.is_past = is_past == 1, .name = {}, .value = {}};
-        row.name = base::Bytes(TRY(in.bytes(base::limits::kFrameBytesMax)));
-        row.value = base::Bytes(TRY(in.bytes(base::limits::kFrameBytesMax)));
-        copied.rows.push_back(std::move(row));
-    }
-    copied.record = base::Bytes(TRY(in.bytes(base::limits::kFrameBytesMax)));
-    copied.past_from.word = TRY(in.varint());
-    copied.attempt = TRY(in.varint());
-    TRY(in.finish());
-    return copied;
-}
-
-void encode(const Closed& closed, base::Encoder& out) {
-    put_kind(out, Kind::kClosed);
-    out.varint(closed.until.word);
-    out.fixed(static_cast<std::uint8_t>(closed.is_last));
-}
-
-Result<Closed> decode_closed(base::Decoder& in) {
-    const time::Hlc until{TRY(in.varint())};
-    const auto is_last = TRY(in.fixed<std::uint8_t>());
-    TRY(in.finish());
-    if (is_last > 1) {
-        return base::fail(Errc::kCorrupt, "a flag of a closed time is neither 0 nor 1");
-    }
-    return Closed{until, is_last == 1};
-}
-
-void encode(const TakenBack& back, base::Encoder& out) {
-    put_kind(out, Kind::kTakenBack);
-    for (const base::Bytes& entry : back.entries) {
-        out.bytes(entry);
-    }
-}
-
-Result<TakenBack> decode_taken_back(base::Decoder& in) {
-    TakenBack back;
-    while (!in.rest().empty()) {
-        back.entries.emplace_back(TRY(in.bytes(base::limits::kFrameBytesMax)));
-    }
-    return back;
-}
-
 Result<void> unbundle_into(base::ByteView bytes, std::vector<base::ByteView>& all) {
     static_assert(kBundleHead.back() == static_cast<char>(Kind::kBundle));
     if (bytes.starts_with(kBundleHead)) {
         for (base::Decoder in(bytes.substr(kBundleHead.size())); !in.rest().empty();) {
-            all.push_back(TRY(in.bytes(base::limits::kFrameBytesMax)));
+            all.push_back(TRY(in.bytes(kFrameBytesMax)));
         }
     } else if (!bytes.empty()) {
         all.push_back(bytes);
@@ -281,52 +76,126 @@ Result<void> unbundle_into(base::ByteView bytes, std::vector<base::ByteView>& al
     return {};
 }
 
-// At feature level 1, the id of the request is in the header.
-void encode_one_request(model::EntryHeader header, const Changes& changes, base::Encoder& out) {
-    CHECK(changes.outcomes.size() == 1, "feature level 1 has one request an entry");
-    const Outcome& outcome = changes.outcomes.front();
-    header.proposal = outcome.request;
-    header.encode(out);
-    put_kind(out, Kind::kOneRequest);
-    out.varint(outcome.needs_from);
-    out.bytes(outcome.answer);
-    outcome.adds.encode(out);
-    storage::encode_change_set(outcome.set, out, 1);
-}
-
-Result<Entry> decode_one_request(Entry entry, base::Decoder& in, model::SpaceId space) {
-    Outcome outcome{.request = std::exchange(entry.header.proposal, {}),
-                    .needs_from = TRY(in.varint()),
-                    .client = {},
-                    .answer = {},
-                    .adds = {},
-                    .set = {}};
-    outcome.answer = base::Bytes(TRY(in.bytes(base::limits::kFrameBytesMax)));
-    outcome.adds = TRY(KeyCounts::decode(in));
-    outcome.set = TRY(decode_set(in.rest(), 1, space));
-    Changes changes;
-    changes.outcomes.push_back(std::move(outcome));
-    entry.what = std::move(changes);
-    return entry;
-}
-
 }  // namespace
 
+void fields(auto& f, Like<Outcome> auto& outcome, model::SpaceId space) {
+    f(outcome.request.coordinator, outcome.request.incarnation, outcome.request.sequence);
+    f(outcome.needs_from);
+    f.bytes(outcome.client.name, model::kClientNameBytesMax);
+    f(outcome.client.region);
+    f.bytes(outcome.answer, kFrameBytesMax);
+    f(outcome.adds.keys, outcome.adds.expiring, outcome.adds.bytes, outcome.adds.evicted);
+    f.nested(outcome.set, kFrameBytesMax, set_reader(storage::kChangeSetVersion, space),
+             set_writer(storage::kChangeSetVersion));
+}
+
+void hint_fields(auto& f, Like<Outcome> auto& outcome) {
+    bool has_messages = !outcome.messages.empty();
+    f.bits(outcome.hints.skips_standbys, outcome.hints.is_strong, has_messages);
+    f.list(outcome.hints.increments, kUnbounded, "increment",
+           [](auto& f, auto& increment) { f(increment.place, increment.by, increment.sum); });
+    f.list(outcome.hints.summaries, kUnbounded, "summary", [](auto& f, auto& summary) {
+        f.nested(summary, kFrameBytesMax, crdt::decode_summary, crdt::encode_summary);
+    });
+    if (has_messages) {
+        f.embedded(outcome.messages, model::decode_events);
+        f.check(!outcome.messages.empty(), "a request has messages, but none follow");
+    }
+}
+
+void fields(auto& f, Like<Changes> auto& changes, model::SpaceId space) {
+    f.list(changes.outcomes, kUnbounded, "request", base::fields_with(space));
+    f.check(!changes.outcomes.empty(), "an entry with the changes of no request");
+    if (f.goes_on(has_hints(changes))) {
+        for (auto& outcome : changes.outcomes) {
+            hint_fields(f, outcome);
+        }
+        f.check(has_hints(changes), "an entry ends with empty hints");
+    }
+}
+
+// At feature level 1, the id of the request is in the header.
+void one_request_fields(auto& f, Like<Changes> auto& changes, model::SpaceId space) {
+    f.items(changes.outcomes, 1, "request", [space](auto& f, auto& outcome) {
+        f(outcome.needs_from);
+        f.bytes(outcome.answer, kFrameBytesMax);
+        f(outcome.adds.keys, outcome.adds.expiring);
+        f.tail(outcome.set, set_reader(1, space), set_writer(1));
+    });
+}
+
+void fields(auto& f, Like<Configure> auto& configure) {
+    f(configure.state);
+}
+
+void fields(auto& f, Like<Clear> auto& clear) {
+    f(clear.needs_from);
+    f.bytes(clear.answer, kFrameBytesMax);
+}
+
+void fields(auto& f, Like<Followed> auto& followed) {
+    f(followed.source, followed.after, followed.until);
+    f.list(followed.entries, kUnbounded, "entry", base::BytesUpTo{kFrameBytesMax});
+    f.check(followed.after < followed.until &&
+                followed.entries.size() == followed.until - followed.after,
+            "not as many entries of another branch as its log has");
+}
+
+void fields(auto& f, Like<Copied> auto& copied) {
+    f(copied.source, copied.index, copied.number);
+    f.list(copied.rows, kUnbounded, "row", [](auto& f, auto& row) {
+        f(row.is_past);
+        f.bytes(row.name, kFrameBytesMax);
+        f.bytes(row.value, kFrameBytesMax);
+    });
+    f.bytes(copied.record, kFrameBytesMax);
+    f(copied.past_from.word, copied.attempt);
+}
+
+void fields(auto& f, Like<Joined> auto& joined) {
+    f(joined.source, joined.since, joined.reigns, joined.has_standbys);
+}
+
+void fields(auto& f, Like<Closed> auto& closed) {
+    f(closed.until.word, closed.is_last);
+}
+
+void fields(auto& f, Like<TakenBack> auto& back) {
+    f.until_end(back.entries, base::BytesUpTo{kFrameBytesMax});
+}
+
+// All that follows the header.
+void fields(auto& f, Like<Entry> auto& entry, model::SpaceId space) {
+    using enum Kind;
+    const std::uint64_t level = entry.header.feature_level;
+    const Kind changes = level < 2 ? kOneRequest : kChanges;
+    // In the order of the variant.
+    const std::array kinds = {changes, kConfigure, kClear,  kAudit,    kFollowed,
+                              kCopied, kJoined,    kClosed, kTakenBack};
+    static_assert(kinds.size() == std::variant_size_v<decltype(Entry::what)>);
+    Kind kind = kinds[entry.what.index()];
+    f.fixed(kind);
+    f.check(kind != kBundle, "a bundle stands where a single entry should");
+    const std::size_t index = std::ranges::find(kinds, kind) - kinds.begin();
+    if (index == kinds.size()) {
+        f.refuse("no entry of feature level " + std::to_string(level) + " is of kind " +
+                 std::to_string(static_cast<int>(kind)));
+    }
+    f.alternative(entry.what, index, [&]<class T>(auto& f, T& what) {
+        if constexpr (Like<T, Changes>) {
+            kind == kChanges ? fields(f, what, space) : one_request_fields(f, what, space);
+        } else {
+            f(what);
+        }
+    });
+}
+
 void Joined::encode(base::Encoder& out) const {
-    out.varint(source.value);
-    out.varint(since);
-    reigns.encode(out);
-    out.fixed(static_cast<std::uint8_t>(has_standbys));
+    base::write_fields(out, *this);
 }
 
 Result<Joined> Joined::decode(base::Decoder& in) {
-    Joined joined{{TRY(in.varint())}, TRY(in.varint()), TRY(Reigns::decode(in))};
-    const std::uint8_t flag = TRY(in.fixed<std::uint8_t>());
-    if (flag > 1) {
-        return base::fail(Errc::kCorrupt, "a home has standbys or not");
-    }
-    joined.has_standbys = flag == 1;
-    return joined;
+    return base::read_fields<Joined>(in);
 }
 
 bool Entry::is_firm() const {
@@ -339,11 +208,14 @@ bool Entry::is_firm() const {
 void encode(const Entry& entry, base::Encoder& out) {
     const auto* const changes = std::get_if<Changes>(&entry.what);
     if (changes != nullptr && entry.header.feature_level < 2) {
-        encode_one_request(entry.header, *changes, out);
-        return;
+        CHECK(changes->outcomes.size() == 1, "feature level 1 has one request an entry");
+        model::EntryHeader header = entry.header;
+        header.proposal = changes->outcomes.front().request;
+        header.encode(out);
+    } else {
+        entry.header.encode(out);
     }
-    entry.header.encode(out);
-    std::visit([&](const auto& what) { encode(what, out); }, entry.what);
+    base::write_fields(out, entry, base::fields_with(model::SpaceId{}));
 }
 
 base::Bytes encode(const Entry& entry) {
@@ -376,55 +248,16 @@ Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
                                               std::to_string(model::kFeatureLevelKnown) +
                                               ": it is too old for this cluster");
     }
-    const std::uint8_t kind = TRY(in.fixed<std::uint8_t>());
-    switch (static_cast<Kind>(kind)) {
-        case Kind::kOneRequest:
-            if (level < 2) {
-                return decode_one_request(std::move(entry), in, space);
-            }
-            break;
-        case Kind::kChanges:
-            if (level >= 2) {
-                entry.what = TRY(decode_changes(in, space));
-                return entry;
-            }
-            break;
-        case Kind::kConfigure:
-            entry.what = Configure{TRY(GroupState::decode(in))};
-            TRY(in.finish());
-            return entry;
-        case Kind::kJoined:
-            entry.what = TRY(Joined::decode(in));
-            TRY(in.finish());
-            return entry;
-        case Kind::kClear: {
-            Clear clear{.needs_from = TRY(in.varint()), .answer = {}};
-            clear.answer = base::Bytes(TRY(in.bytes(base::limits::kFrameBytesMax)));
-            TRY(in.finish());
-            entry.what = std::move(clear);
-            return entry;
-        }
-        case Kind::kAudit:
-            TRY(in.finish());
-            entry.what = Audit{};
-            return entry;
-        case Kind::kFollowed:
-            entry.what = TRY(decode_followed(in));
-            return entry;
-        case Kind::kClosed:
-            entry.what = TRY(decode_closed(in));
-            return entry;
-        case Kind::kTakenBack:
-            entry.what = TRY(decode_taken_back(in));
-            return entry;
-        case Kind::kCopied:
-            entry.what = TRY(decode_copied(in));
-            return entry;
-        case Kind::kBundle:
-            return base::fail(Errc::kCorrupt, "a bundle stands where a single entry should");
+    base::FromBytes f(in);
+    fields(f, entry, space);
+    f.end();
+    if (!f.ok()) {
+        return std::move(f).error();
     }
-    return base::fail(Errc::kCorrupt, "no entry of feature level " + std::to_string(level) +
-                                          " is of kind " + std::to_string(kind));
+    if (auto* const changes = std::get_if<Changes>(&entry.what); changes != nullptr && level < 2) {
+        changes->outcomes.front().request = std::exchange(entry.header.proposal, {});
+    }
+    return entry;
 }
 
 Result<std::optional<Followed>> followed_in(const raft::Entry& entry,
@@ -437,33 +270,19 @@ Result<std::optional<Followed>> followed_in(const raft::Entry& entry,
     if (TRY(in.fixed<std::uint8_t>()) != static_cast<std::uint8_t>(Kind::kFollowed)) {
         return std::nullopt;
     }
-    Followed followed = TRY(decode_followed(in));
+    Followed followed = TRY(base::from_bytes<Followed>(in.rest()));
     return !source || followed.source == source ? std::optional(std::move(followed)) : std::nullopt;
 }
 
 base::Bytes encode_answer(const Result<model::Reply>& answer) {
-    if (answer) {
-        return model::encode(*answer);
-    }
-    base::Encoder out;
-    out.fixed(kFailure);
-    out.fixed(static_cast<std::uint8_t>(answer.error().code));
-    out.bytes(base::ByteView(answer.error().detail).substr(0, kTextBytesMax));
-    return std::move(out).take();
+    return answer ? model::encode(*answer) : base::to_bytes(answer.error(), kFailureFields);
 }
 
 Result<model::Reply> decode_answer(base::ByteView bytes) {
-    if (bytes.empty() || bytes.front() != kFailure) {
+    if (!is_failure(bytes)) {
         return model::decode_reply(bytes);
     }
-    base::Decoder in(bytes.substr(1));
-    const std::uint8_t code = TRY(in.fixed<std::uint8_t>());
-    const base::ByteView text = TRY(in.bytes(kTextBytesMax));
-    TRY(in.finish());
-    if (code > static_cast<std::uint8_t>(Errc::kFull)) {
-        return base::fail(Errc::kCorrupt, "no failure has code " + std::to_string(code));
-    }
-    return base::fail(static_cast<Errc>(code), std::string(text));
+    return std::unexpected(TRY(base::from_bytes<base::Error>(bytes, {}, kFailureFields)));
 }
 
 bool is_failure(base::ByteView answer) {

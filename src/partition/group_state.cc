@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "base/fields.h"
+
 namespace distkv::partition {
 
 using base::Errc;
@@ -9,10 +11,12 @@ using base::Result;
 
 namespace {
 
-constexpr std::uint8_t kVersion = 4;
-constexpr std::uint8_t kHasBranches = 1;
-constexpr std::uint8_t kHasStandbys = 2;
-constexpr std::uint8_t kNeedsStandby = 4;
+std::uint8_t state_version(const GroupState& state) {
+    return state.limit != model::MemoryLimit{} ? 4
+           : state.knows_other_homes()         ? 3
+           : state.says_more()                 ? 2
+                                               : 1;
+}
 
 }  // namespace
 
@@ -60,92 +64,37 @@ bool GroupState::says_more() const {
            history_ms != plain.history_ms || follows != plain.follows || knows_other_homes();
 }
 
-void GroupState::encode(base::Encoder& out) const {
-    const std::uint8_t version = limit != model::MemoryLimit{} ? kVersion
-                                 : knows_other_homes()         ? 3
-                                 : says_more()                 ? 2
-                                                               : 1;
-    out.fixed(version);
-    out.varint(keyspace.value);
-    out.varint(policy_version);
-    out.varint(lineage);
-    out.varint(epoch);
-    out.varint(slots.from.value);
-    out.varint(slots.until.value);
-    out.fixed(static_cast<std::uint8_t>(sealed ? 1 : 0));
+void fields(auto& f, base::Like<GroupState> auto& state) {
+    const std::uint8_t version = f.version(state_version(state), 4);
+    f.number(state.keyspace, model::kKeyspaceIdMax, "keyspace");
+    f(state.policy_version, state.lineage, state.epoch);
+    f(state.slots.from, state.slots.until);
+    f.check(state.slots.from <= state.slots.until && state.slots.until.value <= model::kSlots,
+            "no group has such slots");
+    f(state.sealed);
     if (version >= 2) {
-        out.varint(own_space.value);
-        origin.encode(out);
-        out.varint(history_ms);
-        out.varint(follows.value);
+        f.number(state.own_space, model::kSpaceIdMax, "space");
+        f(state.origin, state.history_ms, state.follows);
     }
     if (version >= 3) {
-        out.varint(after.word);
-        out.varint(home_since);
-        out.fixed(static_cast<std::uint8_t>((has_branches ? kHasBranches : 0) |
-                                            (has_standbys ? kHasStandbys : 0) |
-                                            (needs_standby ? kNeedsStandby : 0)));
-        out.varint(standbys_version);
-        out.varint(standbys.size());
-        for (const base::GroupId standby : standbys) {
-            out.varint(standby.value);
-        }
+        f(state.after.word, state.home_since);
+        f.bits(state.has_branches, state.has_standbys, state.needs_standby);
+        f(state.standbys_version);
+        f.list(state.standbys, base::kUnbounded, "standby");
     }
     if (version >= 4) {
-        out.varint(limit.bytes);
-        out.fixed(static_cast<std::uint8_t>(limit.eviction));
+        f(state.limit.bytes);
+        f.choice(state.limit.eviction, model::Eviction::kNone, "eviction");
     }
+    f.check(version == state_version(state), "a group's state has the wrong version");
+}
+
+void GroupState::encode(base::Encoder& out) const {
+    base::write_fields(out, *this);
 }
 
 Result<GroupState> GroupState::decode(base::Decoder& in) {
-    const std::uint8_t version = TRY(in.version(kVersion));
-    GroupState state;
-    state.keyspace.value = TRY(in.varint());
-    state.policy_version = TRY(in.varint());
-    state.lineage = TRY(in.varint());
-    state.epoch = TRY(in.varint());
-    state.slots.from.value = TRY(in.varint());
-    state.slots.until.value = TRY(in.varint());
-    const std::uint8_t sealed = TRY(in.fixed<std::uint8_t>());
-    if (sealed > 1 || state.keyspace.value > model::kKeyspaceIdMax ||
-        state.slots.until.value > model::kSlots || state.slots.from > state.slots.until) {
-        return base::fail(Errc::kCorrupt, "no group is in such a state");
-    }
-    state.sealed = sealed == 1;
-    if (version >= 2) {
-        state.own_space.value = TRY(in.varint());
-        state.origin = TRY(model::Origin::decode(in));
-        state.history_ms = TRY(in.varint());
-        state.follows.value = TRY(in.varint());
-        if (state.own_space.value > model::kSpaceIdMax || (version == 2 && !state.says_more())) {
-            return base::fail(Errc::kCorrupt, "no group has its rows there");
-        }
-    }
-    if (version >= 3) {
-        state.after.word = TRY(in.varint());
-        state.home_since = TRY(in.varint());
-        const std::uint8_t flags = TRY(in.fixed<std::uint8_t>());
-        state.has_branches = (flags & kHasBranches) != 0;
-        state.has_standbys = (flags & kHasStandbys) != 0;
-        state.needs_standby = (flags & kNeedsStandby) != 0;
-        state.standbys_version = TRY(in.varint());
-        for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
-            state.standbys.push_back({TRY(in.varint())});
-        }
-        if (flags > (kHasBranches | kHasStandbys | kNeedsStandby) ||
-            (version == 3 && !state.knows_other_homes())) {
-            return base::fail(Errc::kCorrupt,
-                              "a group's state has unknown flags, or the wrong version");
-        }
-    }
-    if (version >= 4) {
-        state.limit.bytes = TRY(in.varint());
-        state.limit.eviction = static_cast<model::Eviction>(TRY(in.fixed<std::uint8_t>()));
-        if (state.limit.eviction > model::Eviction::kNone || state.limit == model::MemoryLimit{}) {
-            return base::fail(Errc::kCorrupt, "a group's state has no proper memory limit");
-        }
-    }
-    return state;
+    return base::read_fields<GroupState>(in);
 }
 
 }  // namespace distkv::partition

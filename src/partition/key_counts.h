@@ -4,12 +4,14 @@
 //
 // An expired key counts until it has been reaped, as in Redis.
 // Entries of feature level 1 count no bytes, so `bytes` is too low by what they wrote.
+//
+//     the counts: signed varint keys, signed varint expiring
+//     the size:   signed varint bytes, signed varint evicted; from feature level 2 on
 #pragma once
 
 #include <cstdint>
 
-#include "base/codec.h"
-#include "base/result.h"
+#include "base/bytes.h"
 #include "crdt/key_state.h"
 
 namespace distkv::partition {
@@ -40,13 +42,6 @@ struct KeyCounts {
         return bytes < 0 ? 0 : static_cast<std::uint64_t>(bytes);
     }
     [[nodiscard]] bool is_possible() const { return expiring >= 0 && keys >= 0; }
-
-    //     signed varint keys, signed varint expiring
-    void encode(base::Encoder& out) const;
-    static base::Result<KeyCounts> decode(base::Decoder& in);
-    //     signed varint bytes, signed varint evicted: from feature level 2 on
-    void encode_size(base::Encoder& out) const;
-    base::Result<void> decode_size(base::Decoder& in);
     [[nodiscard]] bool has_size() const { return bytes != 0 || evicted != 0; }
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/fields.h"
 #include "base/mutant.h"
 
 namespace distkv::partition {
@@ -36,27 +37,19 @@ bool Reigns::may_join(time::Hlc newest, const Reigns& home) const {
            (newest == inherited || MUTANT(partition_joins_past_the_cutoff));
 }
 
+void fields(auto& f, base::Like<std::vector<Reign>> auto& reigns) {
+    f.list(reigns, Reigns::kReignsMax, "reign",
+           [](auto& f, auto& reign) { f(reign.epoch, reign.inherited.word, reign.above.word); });
+    f.check(!reigns.empty(), "a branch has had no reign");
+}
+
 void Reigns::encode(base::Encoder& out) const {
-    out.varint(reigns_.size());
-    for (const Reign& reign : reigns_) {
-        out.varint(reign.epoch);
-        out.varint(reign.inherited.word);
-        out.varint(reign.above.word);
-    }
+    base::write_fields(out, reigns_);
 }
 
 base::Result<Reigns> Reigns::decode(base::Decoder& in) {
-    const std::uint64_t count = TRY(in.varint());
-    if (count == 0 || count > kReignsMax) {
-        return base::fail(base::Errc::kCorrupt, "a branch has had no reign, or too many");
-    }
     Reigns all;
-    all.reigns_.resize(count);
-    for (Reign& reign : all.reigns_) {
-        reign.epoch = TRY(in.varint());
-        reign.inherited.word = TRY(in.varint());
-        reign.above.word = TRY(in.varint());
-    }
+    all.reigns_ = TRY(base::read_fields<std::vector<Reign>>(in));
     return all;
 }
 

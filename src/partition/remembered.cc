@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/fields.h"
 #include "base/limits.h"
 #include "base/mutant.h"
 
@@ -12,12 +13,6 @@ namespace distkv::partition {
 
 using base::Errc;
 using base::Result;
-
-namespace {
-
-constexpr std::uint8_t kVersion = 1;
-
-}  // namespace
 
 Result<std::optional<base::Bytes>> Remembered::find(const model::ProposalId& id) const {
     if (id.sequence == 0 || MUTANT(partition_forgets_proposals)) {
@@ -130,54 +125,36 @@ std::size_t Remembered::answers() const {
     return sum;
 }
 
+void remembered_fields(auto& f, auto& lives, auto& forgotten) {
+    const auto each_name = [](auto& f, auto& name) { f(name.coordinator, name.incarnation); };
+    const auto each_life = [](auto& f, auto& life) {
+        f(life.gone, life.last);
+        f.table(life.answers, base::kUnbounded, "request",
+                base::BytesUpTo{base::limits::kFrameBytesMax});
+        f.check(life.answers.empty() || life.answers.begin()->first > life.gone,
+                "it has an answer that was dropped");
+    };
+    f.version(1);
+    f.table(lives, base::kUnbounded, "remembered coordinator", each_life, each_name);
+    f(forgotten);
+}
+
 void Remembered::encode(base::Encoder& out) const {
-    out.fixed(kVersion);
-    out.varint(lives_.size());
-    for (const auto& [name, life] : lives_) {
-        out.varint(name.coordinator);
-        out.varint(name.incarnation);
-        out.varint(life.gone);
-        life.last.encode(out);
-        out.varint(life.answers.size());
-        for (const auto& [sequence, answer] : life.answers) {
-            out.varint(sequence);
-            out.bytes(answer);
-        }
-    }
-    out.varint(forgotten_);
+    base::ToBytes f(out);
+    remembered_fields(f, lives_, forgotten_);
 }
 
 Result<Remembered> Remembered::decode(base::Decoder& in, RememberedLimits limits) {
-    static_cast<void>(TRY(in.version(kVersion)));
-    Remembered all(limits);
-    const std::uint64_t lives = TRY(in.varint());
-    for (std::uint64_t i = 0; i < lives; ++i) {
-        Name name;
-        name.coordinator = TRY(in.varint());
-        name.incarnation = TRY(in.varint());
-        Life life;
-        life.gone = TRY(in.varint());
-        life.last = TRY(time::Hlc::decode(in));
-        const std::uint64_t answers = TRY(in.varint());
-        std::uint64_t last = life.gone;
-        for (std::uint64_t k = 0; k < answers; ++k) {
-            const std::uint64_t sequence = TRY(in.varint());
-            const base::ByteView answer = TRY(in.bytes(base::limits::kFrameBytesMax));
-            if (sequence <= last) {
-                return base::fail(Errc::kCorrupt, "remembered requests are not in order");
+    return base::read_fields<Remembered>(in, {}, [&limits](auto& f, Remembered& all) {
+        all.limits_ = limits;
+        remembered_fields(f, all.lives_, all.forgotten_);
+        for (auto& [name, life] : all.lives_) {
+            for (const auto& [sequence, answer] : life.answers) {
+                life.bytes += answer.size();
             }
-            last = sequence;
-            life.bytes += answer.size();
-            all.bytes_ += answer.size();
-            life.answers.emplace_hint(life.answers.end(), sequence, answer);
+            all.bytes_ += life.bytes;
         }
-        if (!all.lives_.empty() && name <= all.lives_.rbegin()->first) {
-            return base::fail(Errc::kCorrupt, "remembered coordinators are not in order");
-        }
-        all.lives_.emplace_hint(all.lives_.end(), name, std::move(life));
-    }
-    all.forgotten_ = TRY(in.varint());
-    return all;
+    });
 }
 
 }  // namespace distkv::partition

@@ -183,11 +183,12 @@ TEST(Remembered, DisorderIsCorrupt) {
     const Bytes life("\0\0\0\0\0\0\0\0\0\0", 10);  // Gone, stamp, answers: nothing of each.
     EXPECT_EQ(why("\x01\x02\x01\x01" + life + "\x01\x02" + life + Bytes(1, '\0')), "");
     EXPECT_EQ(why("\x01\x02\x01\x02" + life + "\x01\x02" + life + Bytes(1, '\0')),
-              "remembered coordinators are not in order");
+              "remembered coordinator 1: it is out of order");
     const Bytes stamp(8, '\0');
-    const Bytes out_of_order = "remembered requests are not in order";
-    EXPECT_EQ(why("\x01\x01\x01\x01\x03" + stamp + Bytes("\x01\x03\0\0", 4)), out_of_order);
-    EXPECT_EQ(why("\x01\x01\x01\x01\x03" + stamp + Bytes("\x02\x05\0\x04\0\0", 6)), out_of_order);
+    EXPECT_EQ(why("\x01\x01\x01\x01\x03" + stamp + Bytes("\x01\x03\0\0", 4)),
+              "remembered coordinator 0: it has an answer that was dropped");
+    EXPECT_EQ(why("\x01\x01\x01\x01\x03" + stamp + Bytes("\x02\x05\0\x04\0\0", 6)),
+              "remembered coordinator 0: request 1: it is out of order");
     EXPECT_EQ(why("\x01\x01\x01\x01\x03" + stamp + Bytes("\x01\x04\0\0", 4)), "");
     EXPECT_TRUE(why("\x02").contains("version 2"));
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/fields.h"
 #include "base/mutant.h"
 
 namespace distkv::partition {
@@ -41,38 +42,21 @@ bool Retries::covers(const model::ProposalId& id, const Reign& reign) const {
             name_of(id) <= *names->second.rbegin());
 }
 
+void retry_fields(auto& f, auto& dropped, auto& reigns) {
+    f(dropped);
+    f.table(reigns, base::kUnbounded, "reign",
+            [](auto& f, auto& names) { f.set(names, base::kUnbounded, "retried request"); });
+    f.check(!reigns.empty(), "retried requests are missing");
+}
+
 void Retries::encode(base::Encoder& out) const {
-    out.varint(dropped_);
-    out.varint(reigns_.size());
-    for (const auto& [epoch, names] : reigns_) {
-        out.varint(epoch);
-        out.varint(names.size());
-        for (const Name& name : names) {
-            for (const std::uint64_t number : name) {
-                out.varint(number);
-            }
-        }
-    }
+    base::ToBytes f(out);
+    retry_fields(f, dropped_, reigns_);
 }
 
 base::Result<Retries> Retries::decode(base::Decoder& in) {
-    Retries all;
-    all.dropped_ = TRY(in.varint());
-    bool ascends = true;
-    for (std::uint64_t reigns = TRY(in.varint()); reigns > 0; --reigns) {
-        const std::uint64_t epoch = TRY(in.varint());
-        ascends = ascends && (all.empty() || all.reigns_.rbegin()->first < epoch);
-        std::set<Name>& names = all.reigns_[epoch];
-        for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
-            const Name name{TRY(in.varint()), TRY(in.varint()), TRY(in.varint())};
-            ascends = ascends && (names.empty() || *names.rbegin() < name);
-            names.insert(name);
-        }
-    }
-    if (!ascends || all.empty()) {
-        return base::fail(base::Errc::kCorrupt, "retried requests are missing, or not in order");
-    }
-    return all;
+    return base::read_fields<Retries>(
+        in, {}, [](auto& f, Retries& all) { retry_fields(f, all.dropped_, all.reigns_); });
 }
 
 }  // namespace distkv::partition

@@ -1,12 +1,11 @@
 #include "partition/sum.h"
 
-#include "base/codec.h"
+#include "base/fields.h"
 
 namespace distkv::partition {
 
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kCellsAtOnce = 500;
 constexpr std::size_t kBringBytes = std::size_t{256} << 10;
 
@@ -35,27 +34,19 @@ world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState sta
     }
 }
 
+void fields(auto& f, base::Like<Sum> auto& sum) {
+    f.version(1);
+    f(sum.index);
+    f.fixed(sum.of.high, sum.of.low);
+    f(sum.of.keys, sum.keys_counted);
+}
+
 base::Bytes encode(const Sum& sum) {
-    base::Encoder out;
-    out.fixed(kVersion);
-    out.varint(sum.index);
-    out.fixed(sum.of.high);
-    out.fixed(sum.of.low);
-    out.varint(sum.of.keys);
-    out.varint(sum.keys_counted);
-    return std::move(out).take();
+    return base::to_bytes(sum);
 }
 
 base::Result<Sum> decode_sum(base::ByteView bytes) {
-    base::Decoder in(bytes);
-    static_cast<void>(TRY(in.version(kVersion)));
-    Sum sum{.index = TRY(in.varint()), .of = {}, .keys_counted = 0};
-    sum.of.high = TRY(in.fixed<std::uint64_t>());
-    sum.of.low = TRY(in.fixed<std::uint64_t>());
-    sum.of.keys = TRY(in.varint());
-    sum.keys_counted = TRY(in.varint());
-    TRY(in.finish());
-    return sum;
+    return base::from_bytes<Sum>(bytes);
 }
 
 }  // namespace distkv::partition
