@@ -29,7 +29,7 @@ TEST(News, WhatIsWrongIsNamed) {
     EXPECT_EQ(decode_news(Bytes("\x01\0\0\0\x02\x07\x07\0", 8)).error().detail,
               "nodes are out of order");
     EXPECT_EQ(decode_news(Bytes("\x01\0\0\0\x7f", 5)).error().detail,
-              "127 nodes, at most 64 are allowed");
+              "node count: 127 is above 64");
 }
 
 }  // namespace

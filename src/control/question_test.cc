@@ -41,7 +41,7 @@ TEST(ControlQuestion, GoldenBytesOfAnotherTime) {
     EXPECT_EQ(encode(reply), told);
     EXPECT_EQ(decode_reply(told).value(), reply);
     told.back() = 3;
-    EXPECT_EQ(decode_reply(told).error().detail, "no clock stands at 3");
+    EXPECT_EQ(decode_reply(told).error().detail, "standing of the clock: 3 is above 2");
 }
 
 TEST(ControlQuestion, RoundTrip) {
@@ -53,13 +53,12 @@ TEST(ControlQuestion, RoundTrip) {
 
 TEST(ControlQuestion, WhatIsWrongIsNamed) {
     const auto why = [](const Bytes& question) { return decode_question(question).error().detail; };
-    EXPECT_EQ(why(Bytes("\x01\x03", 2)), "no question has the number 3");
+    EXPECT_EQ(why(Bytes("\x01\x03", 2)), "kind of question: 3 is above 2");
     EXPECT_EQ(why(Bytes("\x01\x02\x00\x02\x07\x00\x07\x00", 8)), "groups are out of order");
-    EXPECT_EQ(why(Bytes("\x01\x02\x00\xff\xff\x7f", 6)),
-              "2097151 groups, at most 16384 are allowed");
+    EXPECT_EQ(why(Bytes("\x01\x02\x00\xff\xff\x7f", 6)), "group count: 2097151 is above 16384");
     Bytes reply = encode(kReply);
     reply[2] = 2;
-    EXPECT_EQ(decode_reply(reply).error().detail, "a flag is 2");
+    EXPECT_EQ(decode_reply(reply).error().detail, "a flag: 2 is above 1");
     for (const Bytes& whole : {encode(kSubmit), encode(kHail), encode(kExcused)}) {
         for (std::size_t size = 0; size < whole.size(); ++size) {
             EXPECT_FALSE(decode_question(whole.substr(0, size))) << size;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/fields.h"
 #include "base/mutant.h"
 #include "control/directory_copy.h"
 #include "control/standbys.h"
@@ -15,8 +16,6 @@ using partition::Survivor;
 using namespace std::chrono_literals;
 
 namespace {
-
-constexpr std::uint8_t kSurvivorsVersion = 1;
 
 // Far more than two steady clocks drift apart during a permission.
 constexpr time::Duration kDriftMargin = 20ms;
@@ -63,42 +62,25 @@ time::Hlc closed_of(const directory::State& state, const directory::MoveHome& mo
     return closed;
 }
 
+constexpr auto kSurvivorFields = [](auto& f, auto& survivors) {
+    f.version(1);
+    f.table(survivors, base::kUnbounded, "survivor", [](auto& f, auto& one) {
+        f(one.epoch, one.tip.reign, one.tip.newest.word, one.closed.word, one.firm.word);
+        f.number(one.silence);
+        f.number(one.permitted);
+        f.number(one.unheard);
+        f(one.was_told);
+    });
+};
+
 }  // namespace
 
 base::Bytes encode(const Survivors& survivors) {
-    base::Encoder out;
-    out.fixed(kSurvivorsVersion);
-    out.varint(survivors.size());
-    for (const auto& [group, one] : survivors) {
-        for (const std::uint64_t number : {group.value, one.epoch, one.tip.reign,
-                                           one.tip.newest.word, one.closed.word, one.firm.word}) {
-            out.varint(number);
-        }
-        for (const time::Duration span : {one.silence, one.permitted, one.unheard}) {
-            out.varint(static_cast<std::uint64_t>(span.count()));
-        }
-        out.varint(one.was_told ? 1 : 0);
-    }
-    return std::move(out).take();
+    return base::to_bytes(survivors, kSurvivorFields);
 }
 
 base::Result<Survivors> decode_survivors(base::ByteView bytes) {
-    base::Decoder in(bytes);
-    static_cast<void>(TRY(in.version(kSurvivorsVersion)));
-    Survivors survivors;
-    for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
-        Survivor& one = survivors[GroupId{TRY(in.varint())}];
-        for (std::uint64_t* number :
-             {&one.epoch, &one.tip.reign, &one.tip.newest.word, &one.closed.word, &one.firm.word}) {
-            *number = TRY(in.varint());
-        }
-        for (time::Duration* span : {&one.silence, &one.permitted, &one.unheard}) {
-            *span = time::Duration(static_cast<std::int64_t>(TRY(in.varint())));
-        }
-        one.was_told = TRY(in.varint()) != 0;
-    }
-    TRY(in.finish());
-    return survivors;
+    return base::from_bytes<Survivors>(bytes, {}, kSurvivorFields);
 }
 
 bool may_depose(const directory::State& state, GroupId home, const Survivors& survivors) {

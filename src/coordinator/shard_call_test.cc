@@ -60,7 +60,7 @@ TEST(ShardCall, WhatIsDamagedIsRefused) {
     }
     EXPECT_FALSE(decode_shard_answer(elsewhere + "x"));
     EXPECT_EQ(decode_shard_answer(Bytes("\x01\x09", 2)).error().detail,
-              "no answer of a shard is of kind 9");
+              "kind of answer: 9 is above 6");
     EXPECT_FALSE(decode_shard_question(Bytes("\x01\x05\x03", 3)));
 }
 

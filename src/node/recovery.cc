@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/codec.h"
+#include "base/fields.h"
 #include "directory/recover.h"
 #include "shard/machine.h"
 
@@ -16,39 +16,22 @@ using base::Result;
 
 namespace {
 
-constexpr std::uint8_t kRecoveryVersion = 1;
-
-base::Encoder recovery_head(std::uint64_t id, LogEnd end) {
-    base::Encoder out;
-    out.fixed(kRecoveryVersion);
-    for (const std::uint64_t number : {id, end.term, end.index}) {
-        out.varint(number);
-    }
-    return out;
+void directory_field(auto& f, auto& contents) {
+    f.nested(
+        contents, kRecoveryBytesMax,
+        [](base::ByteView bytes) { return directory::Contents::decode(bytes); },
+        [](const directory::Contents& all) { return all.encode(); });
 }
 
-Result<void> read_recovery_head(base::Decoder& in, std::uint64_t& id, LogEnd& end) {
-    static_cast<void>(TRY(in.version(kRecoveryVersion)));
-    for (std::uint64_t* number : {&id, &end.term, &end.index}) {
-        *number = TRY(in.varint());
-    }
-    return {};
+base::Bytes encode_taken(const std::optional<Recovery>& taken) {
+    return taken ? encode(*taken) : "";
 }
 
-template <class Id>
-void write_ids(base::Encoder& out, const std::set<Id>& ids) {
-    out.varint(ids.size());
-    for (const Id id : ids) {
-        out.varint(id.value);
+Result<std::optional<Recovery>> decode_taken(base::ByteView bytes) {
+    if (bytes.empty()) {
+        return std::nullopt;
     }
-}
-
-template <class Id>
-Result<void> read_ids(base::Decoder& in, std::set<Id>& ids) {
-    for (std::uint64_t left = TRY(in.varint()); left > 0; --left) {
-        ids.insert(Id{TRY(in.varint())});
-    }
-    return {};
+    return TRY(decode_recovery(bytes));
 }
 
 bool is_unfinished(const Recovery& recovery, const std::vector<Remnant>& remnants) {
@@ -72,47 +55,38 @@ bool Recovery::keeps(NodeId node) const {
     return found != directory.members.end() && !found->second.is_removed();
 }
 
+void fields(auto& f, base::Like<Recovery> auto& recovery) {
+    f.version(1);
+    f(recovery.from, recovery.end.term, recovery.end.index);
+    directory_field(f, recovery.directory);
+    f.check(recovery.from != recovery.directory.cluster.id,
+            "a recovery must give the cluster another id");
+}
+
+void fields(auto& f, base::Like<Remnant> auto& remnant) {
+    f.version(1);
+    f(remnant.node, remnant.end.term, remnant.end.index);
+    f.nested(remnant.members, kRecoveryBytesMax, shard::decode_members, shard::encode_members);
+    directory_field(f, remnant.directory);
+    f.nested(remnant.taken, kRecoveryBytesMax, decode_taken, encode_taken);
+    f.set(remnant.hears, base::kUnbounded, "node");
+    f.set(remnant.whole, base::kUnbounded, "group");
+}
+
 base::Bytes encode(const Recovery& recovery) {
-    base::Encoder out = recovery_head(recovery.from.value, recovery.end);
-    out.bytes(recovery.directory.encode());
-    return std::move(out).take();
+    return base::to_bytes(recovery);
 }
 
 Result<Recovery> decode_recovery(base::ByteView bytes) {
-    base::Decoder in(bytes);
-    Recovery recovery;
-    TRY(read_recovery_head(in, recovery.from.value, recovery.end));
-    recovery.directory = TRY(directory::Contents::decode(TRY(in.bytes(kRecoveryBytesMax))));
-    TRY(in.finish());
-    if (recovery.from == recovery.directory.cluster.id) {
-        return fail(Errc::kCorrupt, "a recovery must give the cluster another id");
-    }
-    return recovery;
+    return base::from_bytes<Recovery>(bytes);
 }
 
 base::Bytes encode(const Remnant& remnant) {
-    base::Encoder out = recovery_head(remnant.node.value, remnant.end);
-    out.bytes(shard::encode_members(remnant.members));
-    out.bytes(remnant.directory.encode());
-    out.bytes(remnant.taken ? encode(*remnant.taken) : "");
-    write_ids(out, remnant.hears);
-    write_ids(out, remnant.whole);
-    return std::move(out).take();
+    return base::to_bytes(remnant);
 }
 
 Result<Remnant> decode_remnant(base::ByteView bytes) {
-    base::Decoder in(bytes);
-    Remnant remnant;
-    TRY(read_recovery_head(in, remnant.node.value, remnant.end));
-    remnant.members = TRY(shard::decode_members(TRY(in.bytes(kRecoveryBytesMax))));
-    remnant.directory = TRY(directory::Contents::decode(TRY(in.bytes(kRecoveryBytesMax))));
-    if (const base::ByteView taken = TRY(in.bytes(kRecoveryBytesMax)); !taken.empty()) {
-        remnant.taken = TRY(decode_recovery(taken));
-    }
-    TRY(read_ids(in, remnant.hears));
-    TRY(read_ids(in, remnant.whole));
-    TRY(in.finish());
-    return remnant;
+    return base::from_bytes<Remnant>(bytes);
 }
 
 Result<Recovery> plan_recovery(std::vector<Remnant> remnants, base::ClusterId id, time::Hlc now) {

@@ -32,10 +32,10 @@ TEST(RegionReport, WhatIsWrongIsNamed) {
     }
     EXPECT_FALSE(decode_region_report(whole + "x"));
     EXPECT_EQ(decode_region_report(Bytes("\x01\x02\x07\x01\x07\x01\0\0", 8)).error().detail,
-              "ids are out of order");
+              "round trip 1: it is out of order");
     EXPECT_EQ(decode_region_report(Bytes("\x01\0\x01\x04\x02\x01\0", 7)).error().detail,
-              "a flag is 2");
-    EXPECT_TRUE(decode_region_report("\x01\xff\xff\x7f").error().detail.contains("at most"));
+              "branch 0: a flag: 2 is above 1");
+    EXPECT_TRUE(decode_region_report("\x01\xff\xff\x7f").error().detail.contains("is above"));
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
 #include "orphans/orphan.h"
 
-#include <tuple>
-
+#include "base/fields.h"
 #include "base/limits.h"
 #include "wire/digest.h"
 
@@ -9,20 +8,11 @@ namespace distkv::orphans {
 
 namespace {
 
-constexpr std::uint8_t kOrphanVersion = 1;
 constexpr std::size_t kIdBytes = 10;
 
-auto numbers_of(auto& one) {
-    auto& write = one.write;
-    auto& repair = one.repair;
-    return std::tie(one.kind, one.slot.value, one.value_bytes, one.by, one.lifetime.kind,
-                    one.lifetime.ms, one.key_existed, write.request.coordinator,
-                    write.request.incarnation, write.request.sequence, write.reign, write.at.word,
-                    write.cutoff.word, one.number, one.client.region.value, one.never_acknowledged,
-                    one.unsure, one.state, repair.id.coordinator, repair.id.incarnation,
-                    repair.id.sequence, repair.kind, repair.by, repair.lifetime.kind,
-                    repair.lifetime.ms, repair.watched.hlc.word, repair.watched.origin.region.value,
-                    repair.watched.origin.incarnation, repair.source.word, one.repaired_at.word);
+void lifetime_fields(auto& f, auto& lifetime) {
+    f.choice(lifetime.kind, model::Lifetime::Kind::kUntil, "kind of lifetime");
+    f.number(lifetime.ms);
 }
 
 }  // namespace
@@ -44,38 +34,40 @@ std::string Orphan::id() const {
     return text;
 }
 
-base::Bytes encode(const Orphan& orphan) {
-    base::Encoder out;
-    out.fixed(kOrphanVersion);
-    std::apply([&out](auto... each) { (out.varint(static_cast<std::uint64_t>(each)), ...); },
-               numbers_of(orphan));
-    for (const auto* text : {&orphan.key, &orphan.value, &orphan.client.name, &orphan.note}) {
-        out.bytes(*text);
+void fields(auto& f, base::Like<Repair> auto& repair) {
+    f(repair.id.coordinator, repair.id.incarnation, repair.id.sequence);
+    f.choice(repair.kind, Kind::kExpire, "kind of repair");
+    f.number(repair.by);
+    lifetime_fields(f, repair.lifetime);
+    f(repair.watched.hlc.word, repair.watched.origin.region, repair.watched.origin.incarnation);
+    f(repair.source.word);
+}
+
+void fields(auto& f, base::Like<Orphan> auto& orphan) {
+    auto& write = orphan.write;
+    f.version(1);
+    f.choice(orphan.kind, Kind::kElements, "kind");
+    f.number(orphan.slot, model::kSlots - 1, "slot");
+    f(orphan.value_bytes);
+    f.number(orphan.by);
+    lifetime_fields(f, orphan.lifetime);
+    f(orphan.key_existed);
+    f(write.request.coordinator, write.request.incarnation, write.request.sequence);
+    f(write.reign, write.at.word, write.cutoff.word);
+    f(orphan.number, orphan.client.region, orphan.never_acknowledged, orphan.unsure);
+    f.choice(orphan.state, State::kDiscarded, "state");
+    f(orphan.repair, orphan.repaired_at.word);
+    for (auto* text : {&orphan.key, &orphan.value, &orphan.client.name, &orphan.note}) {
+        f.bytes(*text, base::limits::kValueBytesMax);
     }
-    return std::move(out).take();
+}
+
+base::Bytes encode(const Orphan& orphan) {
+    return base::to_bytes(orphan);
 }
 
 base::Result<Orphan> decode_orphan(base::ByteView bytes) {
-    base::Decoder in(bytes);
-    static_cast<void>(TRY(in.version(kOrphanVersion)));
-    Orphan orphan;
-    const auto read = [&in]<class T>(T& into) {
-        const auto number = in.varint();
-        into = static_cast<T>(number.value_or(0));
-        return number && *number == static_cast<std::uint64_t>(into);
-    };
-    if (!std::apply([&read](auto&... each) { return (read(each) && ...); }, numbers_of(orphan)) ||
-        orphan.kind > Kind::kElements || orphan.repair.kind > Kind::kExpire ||
-        orphan.state > State::kDiscarded || orphan.slot.value >= model::kSlots ||
-        std::max(orphan.lifetime.kind, orphan.repair.lifetime.kind) >
-            model::Lifetime::Kind::kUntil) {
-        return base::fail(base::Errc::kCorrupt, "a number of an orphan is missing or too large");
-    }
-    for (auto* text : {&orphan.key, &orphan.value, &orphan.client.name, &orphan.note}) {
-        *text = TRY(in.bytes(base::limits::kValueBytesMax));
-    }
-    TRY(in.finish());
-    return orphan;
+    return base::from_bytes<Orphan>(bytes);
 }
 
 }  // namespace distkv::orphans

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/fields.h"
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "world/deadline.h"
@@ -19,21 +20,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
 constexpr time::Duration kEvery = 250ms;
 constexpr time::Duration kSilent = 1s;  // A home counts as silent after this long.
 constexpr time::Duration kGoesOn = 5s;  // Keep asking this long after a relay had newer data.
 constexpr time::Duration kPatience = 5s;
 constexpr time::Duration kKeep = 30s;                       // This much of a branch's log stays.
 constexpr std::size_t kAnswerBytes = std::size_t{1} << 20;  // Unless one entry is larger.
-
-Result<std::uint64_t> take_count(base::Decoder& in) {
-    const std::uint64_t count = TRY(in.varint());
-    if (count > base::limits::kGroupsMax) {
-        return base::fail(Errc::kCorrupt, "more branches than a node has");
-    }
-    return count;
-}
 
 // Adds to `to` the home's entries that these entries of a branch's log contain, up to bytes_max but
 // at least one. Returns the index in the branch's log at which to continue.
@@ -63,59 +55,34 @@ Result<std::uint64_t> add_followed(const std::vector<raft::Entry>& entries, std:
 
 }  // namespace
 
+void fields(auto& f, base::Like<std::vector<Lacking>> auto& lacking) {
+    f.version(1);
+    f.list(lacking, base::limits::kGroupsMax, "branch",
+           [](auto& f, auto& one) { f(one.group, one.source, one.after); });
+}
+
+void fields(auto& f, base::Like<Relayed> auto& relayed) {
+    f.version(1);
+    f.list(relayed.ages, base::limits::kGroupsMax, "age",
+           [](auto& f, auto& age) { f.number(age, INT64_MAX); });
+    f.tail(relayed.parcel, decode_parcel);
+    f.check(relayed.parcel.parts.size() == relayed.ages.size(), "each part has an age");
+}
+
 base::Bytes encode(const std::vector<Lacking>& lacking) {
-    base::Encoder out;
-    out.fixed(kVersion);
-    out.varint(lacking.size());
-    for (const Lacking& one : lacking) {
-        out.varint(one.group.value);
-        out.varint(one.source.value);
-        out.varint(one.after);
-    }
-    return std::move(out).take();
+    return base::to_bytes(lacking);
 }
 
 Result<std::vector<Lacking>> decode_lacking(base::ByteView bytes) {
-    base::Decoder in(bytes);
-    static_cast<void>(TRY(in.version(kVersion)));
-    std::vector<Lacking> lacking;
-    for (std::uint64_t left = TRY(take_count(in)); left > 0; --left) {
-        Lacking one{.group = {TRY(in.varint())}};
-        one.source.value = TRY(in.varint());
-        one.after = TRY(in.varint());
-        lacking.push_back(one);
-    }
-    TRY(in.finish());
-    return lacking;
+    return base::from_bytes<std::vector<Lacking>>(bytes);
 }
 
 base::Bytes encode(const Relayed& relayed) {
-    base::Encoder out;
-    out.fixed(kVersion);
-    out.varint(relayed.ages.size());
-    for (const time::Duration age : relayed.ages) {
-        out.varint(static_cast<std::uint64_t>(age.count()));
-    }
-    out.raw(encode(relayed.parcel));
-    return std::move(out).take();
+    return base::to_bytes(relayed);
 }
 
 Result<Relayed> decode_relayed(base::ByteView bytes) {
-    base::Decoder in(bytes);
-    static_cast<void>(TRY(in.version(kVersion)));
-    Relayed relayed;
-    for (std::uint64_t left = TRY(take_count(in)); left > 0; --left) {
-        const std::uint64_t nanos = TRY(in.varint());
-        if (nanos > INT64_MAX) {
-            return base::fail(Errc::kCorrupt, "nothing is as old as that");
-        }
-        relayed.ages.emplace_back(static_cast<std::int64_t>(nanos));
-    }
-    relayed.parcel = TRY(decode_parcel(in.rest()));
-    if (relayed.parcel.parts.size() != relayed.ages.size()) {
-        return base::fail(Errc::kCorrupt, "each part has an age");
-    }
-    return relayed;
+    return base::from_bytes<Relayed>(bytes);
 }
 
 Relay::Relay(Parts parts) : parts_(std::move(parts)), under_way_(parts_.world.scheduler()) {
