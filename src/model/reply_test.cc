@@ -50,6 +50,11 @@ TEST(Reply, GoldenBytes) {
     const Reply changed{.watched_changed = true, .answers = {}, .at = {3}};
     EXPECT_EQ(encode(changed), text("\x01\x01\x03\x00\x00\x00\x00\x00\x00\x00\x00", 11));
     EXPECT_EQ(decode_reply(encode(changed)).value(), changed);
+    for (const auto& [reply, front] :
+         {std::pair(Reply{.age_us = 5}, "\2\5"), std::pair(Reply{.replicated_to = 6}, "\3\6")}) {
+        EXPECT_EQ(encode(reply), front + Bytes(10, '\0'));
+        EXPECT_EQ(decode_reply(encode(reply)).value(), reply);
+    }
 }
 
 TEST(Reply, EveryTruncationIsRefused) {
@@ -64,7 +69,7 @@ TEST(Reply, AnErrorNamesWhatIsWrong) {
     const std::vector<std::pair<Bytes, std::string_view>> table{
         {text("\x00", 1), "a reply: version 0 of an encoding"},
         {text("\x01\x02", 2), "a reply: watched changed: 2 is above 1"},
-        {text("\x01\x00", 2) + at + "\x81\x80\x01", "a reply: answers: 16385 is above 16384"},
+        {text("\x01\x00", 2) + at + "\x81\x80\x01", "a reply: answer count: 16385 is above 16384"},
         {text("\x01\x01", 2) + at + text("\x01\x00", 2) + dot_bytes() + text("\x00", 1),
          "a reply: answers although a watched key changed"},
         {text("\x01\x00", 2) + at + "\x01\x05", "a reply: answer 0: kind: 5 is above 4"},

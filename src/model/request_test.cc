@@ -62,6 +62,9 @@ std::vector<Golden> golden_actions() {
          text("\x0c\x03\x02\x05", 4)},
         {Reap{}, text("\x0d", 1)},
         {GetTimeLeft{}, text("\x0e", 1)},
+        {Call{.words = {"x", "yz"}, .writes = true, .is_wide = true},
+         text("\x0f\1\0\1\0\2\1x\2yz", 11)},
+        {Call{.writes = true, .needs_room = true}, text("\x0f\1\1\0\0\0", 6)},
     };
 }
 
@@ -82,6 +85,23 @@ TEST(Request, GoldenBytesOfItsHead) {
     const Bytes golden = head() + "\x02\x01w" + dot_bytes() + Bytes(11, '\0') + Bytes(2, '\0');
     EXPECT_EQ(encode(request), golden);
     EXPECT_EQ(decode_request(golden).value(), request);
+}
+
+TEST(Request, GoldenBytesOfLevels) {
+    Explanation explanation;
+    const Context bounded{.keyspace = {1},
+                          .level = Level::kBounded,
+                          .age_max_ms = 9,
+                          .write_level = WriteLevel::kStrong};
+    const Context session{
+        .keyspace = {1}, .level = Level::kSession, .seen = {5}, .explanation = &explanation};
+    for (const auto& [context, front] :
+         {std::pair(bounded, text("\2\1\0\2\x09\0\0\0\4", 9)),
+          std::pair(session, text("\2\1\0\3\5\0\0\0\0\0\0\0\0\0\0\1", 16))}) {
+        const Request request{.context = context};
+        EXPECT_EQ(encode(request), front + Bytes(7, '\0'));
+        EXPECT_EQ(decode_request(encode(request), &explanation).value(), request);
+    }
 }
 
 TEST(Request, GoldenBytesOfEveryAction) {
@@ -131,9 +151,9 @@ TEST(Request, AnErrorNamesWhatIsWrong) {
         {text("\x01\x80\x80\x80\x80\x10\x00\x00\x00\x00\x00\x00\x00\x00", 14),
          "a request: keyspace 4294967296 cannot be"},
         {text("\x01\x01\x00\x04", 4), "a request: level: 4 is above 3"},
-        {head() + "\x81\x80\x01", "a request: watched keys: 16385 is above 16384"},
+        {head() + "\x81\x80\x01", "a request: watched count: 16385 is above 16384"},
         {head() + "\x01\x03wat", "a request: watched 0: version: the input ends early"},
-        {front + "\x81\x80\x01", "a request: operations: 16385 is above 16384"},
+        {front + "\x81\x80\x01", "a request: operation count: 16385 is above 16384"},
         {front + text("\x02\x01k\x00\x01k\x10", 7),
          "a request: operation 1: action: 16 is above 15"},
         {front + "\x01\x81\x80\x04", "a request: operation 0: key: a byte string of 65537 bytes"},
