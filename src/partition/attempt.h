@@ -1,13 +1,13 @@
-// The result of trying a request in one step, without waiting. Private to the module.
+// The result of trying a request in one step, without waiting.
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <optional>
 #include <variant>
+#include <vector>
 
 #include "model/request.h"
-#include "partition/partitions.h"
+#include "raft/entry.h"
+#include "storage/engine.h"
 
 namespace distkv::partition {
 
@@ -30,10 +30,13 @@ struct Answered {
     model::Reply reply;
 };
 struct Scanned {};  // The page is complete.
-// The request is answered when the entry is applied.
-struct Appended {
-    raft::Position at;
+
+// The write is evaluated and appended. The reply holds once Writes::await_write() has succeeded.
+struct PendingWrite {
     model::Reply reply;
+    raft::Position at;  // Index 0: it needs no entry.
+    std::uint64_t life = 0;
+    std::uint64_t epoch = 0;
 };
 
 // The request is answered when the standbys have the writes up to the stamp of the reply.
@@ -41,9 +44,9 @@ struct HeldBack {
     model::Reply reply;
 };
 
-struct Partitions::Attempt {
-    std::variant<BringIn, AwaitApplied, AwaitCeiling, AwaitClock, GoOn, Answered, Scanned, Appended,
-                 HeldBack>
+struct Attempt {
+    std::variant<BringIn, AwaitApplied, AwaitCeiling, AwaitClock, GoOn, Answered, Scanned,
+                 PendingWrite, HeldBack>
         came_to;
 };
 

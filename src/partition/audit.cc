@@ -1,7 +1,7 @@
 // Sums of what a partition has, for the comparison of its replicas.
 #include <utility>
 
-#include "partition/attempt.h"
+#include "partition/upkeep.h"
 
 namespace distkv::partition {
 
@@ -18,18 +18,17 @@ constexpr time::Duration kBreath = 2ms;  // The pause between two steps; audits 
 
 }  // namespace
 
-Task<Result<std::uint64_t>> Partitions::begin_audit(GroupId id) {
-    static_cast<void>(CO_TRY(lead_now(id)));
+Task<Result<std::uint64_t>> Upkeep::begin_audit(GroupId id) {
+    static_cast<void>(CO_TRY(replicas_.lead_now(id)));
     if (!store_.find(id)->now().state.is_decided()) {
         co_return base::fail(Errc::kRetry, "the group does not know yet what it holds");
     }
-    const Entry entry{.header = {.feature_level = options_.feature_level()}, .what = Audit{}};
-    const raft::Position at = CO_TRY(host_.append(id, raft::Body(encode(entry))));
+    const raft::Position at = CO_TRY(replicas_.append_control(id, Audit{}));
     CO_TRY(co_await host_.outcome(id, at));
     co_return at.index;
 }
 
-Result<Sum> Partitions::sum_at(GroupId id, std::uint64_t index) const {
+Result<Sum> Upkeep::sum_at(GroupId id, std::uint64_t index) const {
     StoreMachine* const machine = store_.find(id);
     if (machine == nullptr || machine->audited().index > index) {
         return base::fail(Errc::kNotFound, "no sum of that state is here any more");
@@ -45,7 +44,7 @@ Result<Sum> Partitions::sum_at(GroupId id, std::uint64_t index) const {
     return Sum{.index = index, .of = *audited.sum, .keys_counted = audited.keys_counted};
 }
 
-Task<void> Partitions::sum_up() {
+Task<void> Upkeep::sum_up() {
     for (;;) {
         co_await world_.sleep_for(kEvery);
         for (const GroupId group : host_.groups()) {
@@ -55,7 +54,7 @@ Task<void> Partitions::sum_up() {
 }
 
 // The machine may be destroyed, or get another audit, while this task waits.
-Task<void> Partitions::sum_up(GroupId id) {
+Task<void> Upkeep::sum_up(GroupId id) {
     StoreMachine* machine = store_.find(id);
     if (machine == nullptr || !machine->audited().snapshot) {
         co_return;

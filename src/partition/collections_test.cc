@@ -17,7 +17,7 @@ wire::RespValue value_of(const Result<Reply>& reply) {
 }
 
 Task<wire::RespValue> say(Leader& leader, std::string line) {
-    co_return value_of(co_await leader.partitions.execute(kGroup, request_of({op_of(line)})));
+    co_return value_of(co_await run(leader.partitions, request_of({op_of(line)})));
 }
 
 std::string many_fields(int count, const std::string& value = "value") {
@@ -70,7 +70,7 @@ std::size_t left_after_a_sweep() {
         EXPECT_EQ((co_await say(leader, many_fields(3000))).integer, 3000);
         EXPECT_EQ((co_await say(leader, "DEL h")).integer, 1);
         EXPECT_EQ((co_await say(leader, many_fields(1000))).integer, 1000);
-        scope.spawn("reap", leader.partitions.reap());
+        scope.spawn("reap", leader.partitions.upkeep.reap());
         co_await leader.world.sleep_for(10s);
         left = (co_await say(leader, "HGETALL h")).items.size() / 2;
     });
@@ -126,7 +126,7 @@ TEST(Collections, AScriptThatWaitsForTheDiskTakesEffectOnce) {
         });
         const auto again = [&](Leader& leader) -> Task<void> {
             const model::Op op = commands::call_of({.code = kCode}, 0, wire::RespVersion::k2);
-            const auto reply = co_await leader.partitions.execute(kGroup, request_of({op}));
+            const auto reply = co_await run(leader.partitions, request_of({op}));
             EXPECT_EQ(to_string(value_of(reply)), "[1, 1]");
         };
         co_await lead(world, again, {.would_block_ppm = 1'000'000}, std::size_t{10} << 20);
@@ -142,7 +142,7 @@ TEST(Collections, TheKeysOfAScriptComeFromTheDiskTogether) {
             model::Explanation how;
             Request request = request_of({op});
             request.context.explanation = &how;
-            EXPECT_EQ(value_of(co_await leader.partitions.execute(kGroup, request)).integer, 50);
+            EXPECT_EQ(value_of(co_await run(leader.partitions, request)).integer, 50);
             EXPECT_LT(how.steps().size(), 20U);  // One for each attempt.
         };
     };
@@ -161,8 +161,8 @@ TEST(Collections, ADeletedOrExpiredOneGivesAllItsRoomBack) {
     for (const char* const ending : {"DEL h", "PEXPIRE h 500", "SET h text PX 500"}) {
         on_a_leader([&](Leader& leader) -> Task<void> {
             world::Scope scope(leader.world.scheduler());
-            scope.spawn("reap", leader.partitions.reap());
-            scope.spawn("trim", leader.partitions.trim());
+            scope.spawn("reap", leader.partitions.upkeep.reap());
+            scope.spawn("trim", leader.partitions.upkeep.trim());
             static_cast<void>(co_await say(leader, many_fields(3000)));
             static_cast<void>(co_await say(leader, ending));
             co_await leader.world.sleep_for(30s);
@@ -189,8 +189,9 @@ TEST(Collections, TheSizeIsThatOfKeysAndValues) {
 
 TEST(Collections, AnOperationThatIsRefusedLeavesTheOthersOfItsRequest) {
     on_a_leader([](Leader& leader) -> Task<void> {
-        const auto reply = co_await leader.partitions.execute(
-            kGroup, request_of({op_of("SET s text"), op_of("HSET s f v"), op_of("HSET h f v")}));
+        const auto reply = co_await run(
+            leader.partitions,
+            request_of({op_of("SET s text"), op_of("HSET s f v"), op_of("HSET h f v")}));
         EXPECT_TRUE(std::holds_alternative<base::Error>(reply->answers.at(1).answer));
         EXPECT_EQ((co_await say(leader, "GET s")).text, "text");
         EXPECT_EQ((co_await say(leader, "HGETALL h")).items.size(), 2U);

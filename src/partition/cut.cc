@@ -4,9 +4,10 @@
 #include <ranges>
 #include <utility>
 
+#include "base/check.h"
 #include "base/fields.h"
 #include "base/mutant.h"
-#include "partition/attempt.h"
+#include "partition/follower.h"
 #include "partition/staged.h"
 
 namespace distkv::partition {
@@ -93,26 +94,26 @@ Result<void> StoreMachine::stage(const TakenBack& back, std::uint64_t index, Sta
 
 // Closed time goes into the log only when the home falls silent, and when it makes the last write
 // firm. So a branch that gets no writes makes no entries.
-Result<void> Partitions::note_closed(GroupId id) {
-    const Record& record = TRY(here(id)).machine.now();
+Result<void> Follower::note_closed(GroupId id) {
+    const Record& record = TRY(replicas_.here(id)).machine.now();
     if (record.state.is_home()) {
         return {};
     }
-    Leading& leading = *TRY(lead_now(id));
+    Leading& leading = *TRY(replicas_.lead_now(id));
     const time::Hlc newest = record.seen.newest();
-    const Closed closed{.until = std::max(leading.closed, record.cuts.last_closed),
-                        .is_last = age_of(id).value_or(kHomeSilentAfter) >= kHomeSilentAfter};
+    const Closed closed{
+        .until = std::max(leading.closed, record.cuts.last_closed),
+        .is_last = replicas_.age_of(id).value_or(kHomeSilentAfter) >= kHomeSilentAfter};
     const bool is_news = record.cuts.last_closed != (closed.is_last ? closed.until : time::Hlc{}) ||
                          (record.cuts.firm < newest && record.cuts.firm_at(closed.until) >= newest);
     if (is_news && !leading.state_proposed && leading.closed_index <= record.mark.at.index) {
-        const Entry entry{.header = {.feature_level = options_.feature_level()}, .what = closed};
-        leading.closed_index = TRY(host_.append(id, raft::Body(encode(entry)))).index;
+        leading.closed_index = TRY(replicas_.append_control(id, closed)).index;
     }
     return {};
 }
 
-Result<void> Partitions::check_cut(GroupId id, time::Hlc cut) {
-    Leading& leading = *TRY(lead_now(id));
+Result<void> Follower::check_cut(GroupId id, time::Hlc cut) {
+    Leading& leading = *TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();
     if (leading.last_index > record.mark.at.index) {
         return base::fail(Errc::kRetry, "the branch has not applied everything yet");
@@ -122,14 +123,14 @@ Result<void> Partitions::check_cut(GroupId id, time::Hlc cut) {
 }
 
 // Reads the log backwards from `index`, and updates `index`. Each write names the one before it.
-Task<Result<TakenBack>> Partitions::latest_writes(GroupId id, Loss& loss, std::uint64_t& index) {
+Task<Result<TakenBack>> Follower::latest_writes(GroupId id, Loss& loss, std::uint64_t& index) {
     TakenBack back;
     for (std::size_t bytes = 0; index > 0; --index) {
         const auto entries = CO_TRY(co_await host_.committed(id, index - 1, 1));
         if (entries.empty()) {
             continue;
         }
-        const Record& record = CO_TRY(here(id)).machine.now();
+        const Record& record = CO_TRY(replicas_.here(id)).machine.now();
         const Followed followed = CO_TRY(followed_in(entries.front())).value_or(Followed());
         const std::vector<base::ByteView> writes = CO_TRY(followed.unbundled());
         for (const base::ByteView write : std::views::reverse(writes)) {
@@ -155,8 +156,8 @@ Task<Result<TakenBack>> Partitions::latest_writes(GroupId id, Loss& loss, std::u
     co_return base::fail(Errc::kNotFound, "the log does not have the latest writes");
 }
 
-Task<Result<void>> Partitions::take_back(GroupId id, Loss& loss) {
-    const Record& began = CO_TRY(here(id)).machine.now();
+Task<Result<void>> Follower::take_back(GroupId id, Loss& loss) {
+    const Record& began = CO_TRY(replicas_.here(id)).machine.now();
     if (began.cuts.firm >= loss.tip.newest) {
         co_return base::fail(Errc::kNotFound, "the latest write is firm");
     }
@@ -164,18 +165,17 @@ Task<Result<void>> Partitions::take_back(GroupId id, Loss& loss) {
     for (std::uint64_t index = began.mark.at.index; loss.tip.newest > loss.cutoff;) {
         Loss next = loss;
         TakenBack back = CO_TRY(co_await latest_writes(id, next, index));
-        Leading& leading = *CO_TRY(lead_now(id));
+        CHECK(!back.entries.empty());
+        Leading& leading = *CO_TRY(replicas_.lead_now(id));
         if (leading.state_proposed || leading.epoch != epoch || !leading.loss ||
             leading.loss->cutoff != loss.cutoff || store_.find(id)->now().tip() != loss.tip) {
             co_return base::fail(Errc::kRetry, "the branch has changed meanwhile");
         }
-        const Entry entry{.header = {.feature_level = options_.feature_level()},
-                          .what = std::move(back)};
-        const raft::Position at = CO_TRY(host_.append(id, raft::Body(encode(entry))));
+        const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(back)));
         leading.last_index = at.index;
         leading.current_at.reset();
         CO_TRY(co_await host_.outcome(id, at));
-        Leading& still = *CO_TRY(lead_now(id));
+        Leading& still = *CO_TRY(replicas_.lead_now(id));
         if (still.epoch != epoch || store_.find(id)->now().tip() != next.tip) {
             co_return base::fail(Errc::kRetry, "the branch has changed meanwhile");
         }

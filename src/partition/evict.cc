@@ -4,10 +4,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "crdt/liveness.h"
-#include "partition/attempt.h"
 #include "partition/evaluation.h"
+#include "partition/writes.h"
 
 namespace distkv::partition {
 
@@ -43,10 +44,9 @@ bool may_go(const commands::OpenKey& key, time::Hlc sampled, const model::Memory
 }  // namespace
 
 // Returns nullopt if there is room, else what to wait for.
-Result<std::optional<Partitions::Attempt>> Partitions::make_room(GroupId id, Leading& leading,
-                                                                 const Here& here,
-                                                                 const GroupState& state,
-                                                                 const model::Request& request) {
+Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading, const Here& here,
+                                                 const GroupState& state,
+                                                 const model::Request& request) {
     const model::MemoryLimit& limit = state.limit;
     const KeyCounts counts = counts_ahead(leading.cache, here.machine.now());
     leading.cache.note_limit(limit.bytes, counts.size());
@@ -65,41 +65,22 @@ Result<std::optional<Partitions::Attempt>> Partitions::make_room(GroupId id, Lea
     if (auto waits = TRY(sample(leading, state))) {
         return waits;
     }
+    CHECK(leading.cache.has_candidates());
     const std::uint64_t excess = counts.size() - limit.bytes + (limit.bytes / kSpareShare);
     Attempt evicted = TRY(evict(id, leading, here, state, excess));
-    const auto* const appended = std::get_if<Appended>(&evicted.came_to);
+    const auto* const appended = std::get_if<PendingWrite>(&evicted.came_to);
     if (appended == nullptr) {
         return evicted;
     }
+    CHECK(appended->at.index > 0);  // evict() finishes only requests that change something.
     const std::uint64_t size = counts_ahead(leading.cache, here.machine.now()).size();
     leading.cache.note_freed(counts.size() - size);
     return has_room(size) ? std::nullopt : std::optional(Attempt{AwaitApplied{appended->at}});
 }
 
-// One writer reads the disk. The others wait for it, and then try again.
-Task<Result<void>> Partitions::bring_in_once(GroupId id, std::vector<storage::Range> rows) {
-    if (!bringing_.insert(id).second) {
-        while (bringing_.contains(id)) {
-            co_await brought_.wait();
-        }
-        co_return Result<void>();
-    }
-    struct End {
-        Partitions& all;
-        GroupId id;
-        ~End() {
-            all.bringing_.erase(id);
-            all.brought_.wake_all();
-        }
-    };
-    const End end{*this, id};
-    co_return co_await store_.bring_in(std::move(rows));
-}
-
 // Cycles through the keys. They are ordered by slot, which is as good as a random order. Returns
 // nullopt if there are candidates.
-Result<std::optional<Partitions::Attempt>> Partitions::sample(Leading& leading,
-                                                              const GroupState& state) {
+Result<std::optional<Attempt>> Writes::sample(Leading& leading, const GroupState& state) {
     Cache& cache = leading.cache;
     for (int n = 0; n < kPagesAtOnce && cache.wants_samples(); ++n) {
         storage::Range rows = storage::slots(state.space(), state.slots);
@@ -108,8 +89,8 @@ Result<std::optional<Partitions::Attempt>> Partitions::sample(Leading& leading,
         } else {
             rows.from = cache.cursor;
         }
-        auto page =
-            TRY(storage::scan_keys(store_.engine(), rows, time_of(leading), kPage, nullptr));
+        auto page = TRY(
+            storage::scan_keys(store_.engine(), rows, replicas_.time_of(leading), kPage, nullptr));
         for (storage::ScannedKey& key : page.items) {
             if (key.type != crdt::Type::kNone &&
                 state.limit.may_evict(key.expires_ms.has_value()) &&
@@ -134,9 +115,10 @@ Result<std::optional<Partitions::Attempt>> Partitions::sample(Leading& leading,
 }
 
 // A key stays if it was written since it was sampled. One that has expired is reaped instead.
-Result<Partitions::Attempt> Partitions::evict(GroupId id, Leading& leading, const Here& here,
-                                              const GroupState& state, std::uint64_t bytes) {
-    const auto chosen = leading.cache.choose(bytes, state.limit.eviction, time_of(leading));
+Result<Attempt> Writes::evict(GroupId id, Leading& leading, const Here& here,
+                              const GroupState& state, std::uint64_t bytes) {
+    const auto chosen =
+        leading.cache.choose(bytes, state.limit.eviction, replicas_.time_of(leading));
     model::Request request{.context = {.keyspace = state.keyspace}};
     for (const Cache::Candidate& each : chosen) {
         request.ops.push_back({.key = each.key.name.key, .action = model::Reap{}});
@@ -171,42 +153,10 @@ Result<Partitions::Attempt> Partitions::evict(GroupId id, Leading& leading, cons
                   std::move(reply));
 }
 
-// A limit may be lowered while no client writes. A request without operations only makes room.
-Task<void> Partitions::shrink(GroupId id) {
-    const StoreMachine* const machine = store_.find(id);
-    if (machine == nullptr) {
-        co_return;
-    }
-    const Record& record = machine->now();
-    if (record.state.limit.is_set() && record.counts.size() > record.state.limit.bytes) {
-        const model::Request request{.context = {.keyspace = record.state.keyspace},
-                                     .policy_version = record.state.policy_version};
-        static_cast<void>(co_await write(id, request));
-    }
-}
-
-void Partitions::note_read(Leading& leading, const Record& record, base::ByteView key) {
-    const model::Eviction by = record.state.limit.eviction;
-    if (model::goes_by_use(by)) {
-        leading.cache.uses.note(key, by, time_of(leading), record.counts.keys);
-    }
-}
-
-// The stamp of a key says when it was written, so only LFU needs a place in the table for that.
-void Partitions::note_read(Leading& leading, const Record& record, Evaluation& evaluation) {
-    const bool counts_writes = model::goes_by_frequency(record.state.limit.eviction);
-    for (const auto& [name, key] : evaluation.workspace().keys()) {
-        if ((counts_writes || !key.changed) &&
-            crdt::type_at(key.core, key.header, {}) != crdt::Type::kNone) {
-            note_read(leading, record, name);
-        }
-    }
-}
-
-void Partitions::note_written(Leading& leading, const Record& record, Evaluation& evaluation) {
+void Writes::note_written(Leading& leading, const Record& record, Evaluation& evaluation) {
     leading.cache.note_applied(record.mark.at.index);
     leading.cache.note_appended(leading.last_index, evaluation.adds());
-    note_read(leading, record, evaluation);
+    replicas_.note_read(leading, record, evaluation);
 }
 
 }  // namespace distkv::partition

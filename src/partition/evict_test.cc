@@ -18,12 +18,12 @@ const KeyCounts& counts_of(const Leader& leader) {
 Task<void> set_limit(Leader& leader, model::MemoryLimit limit) {
     GroupState state = leader.store.find(kGroup)->now().state;
     state.limit = limit;
-    EXPECT_TRUE(co_await leader.partitions.configure(kGroup, state));
+    EXPECT_TRUE(co_await leader.partitions.writes.configure(kGroup, state));
 }
 
 // Returns the error, or "".
 Task<std::string> write(Leader& leader, std::string line) {
-    const auto reply = co_await leader.partitions.execute(kGroup, request_of({op_of(line)}));
+    const auto reply = co_await run(leader.partitions, request_of({op_of(line)}));
     co_return reply ? "" : reply.error().detail;
 }
 
@@ -44,8 +44,8 @@ Task<int> fill(Leader& leader, std::string prefix, int keys, std::string options
 Task<int> found(Leader& leader, std::string prefix, int keys) {
     int there = 0;
     for (int i = 0; i < keys; ++i) {
-        const auto reply = co_await leader.partitions.execute(
-            kGroup, request_of({{prefix + std::to_string(i), Get{}}}));
+        const auto reply =
+            co_await run(leader.partitions, request_of({{prefix + std::to_string(i), Get{}}}));
         there += std::get<MaybeBytes>(reply.value().answers.at(0).answer) ? 1 : 0;
     }
     co_return there;
@@ -56,8 +56,8 @@ void on_a_cache(Eviction by, const std::function<Task<void>(Leader&)>& story,
     const auto with_limit = [&](Leader& leader) -> Task<void> {
         co_await set_limit(leader, {kFit * kKeyBytes, by});
         world::Scope scope(leader.world.scheduler());
-        scope.spawn("reap", leader.partitions.reap());
-        scope.spawn("trim", leader.partitions.trim());
+        scope.spawn("reap", leader.partitions.upkeep.reap());
+        scope.spawn("trim", leader.partitions.upkeep.trim());
         co_await story(leader);
     };
     on_one_node([&](World& world) -> Task<void> { co_await lead(world, with_limit, engine); });

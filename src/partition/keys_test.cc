@@ -12,14 +12,15 @@ using base::Bytes;
 using model::ScanPlace;
 
 Task<void> set(Leader& leader, Bytes key, model::Lifetime lifetime = {}) {
-    const auto done = co_await leader.partitions.execute(
-        kGroup, request_of({{.key = std::move(key),
-                             .action = model::Set{.value = "v", .lifetime = lifetime}}}));
+    const auto done = co_await run(
+        leader.partitions,
+        request_of(
+            {{.key = std::move(key), .action = model::Set{.value = "v", .lifetime = lifetime}}}));
     EXPECT_TRUE(done.has_value());
 }
 
 Task<model::ScanPage> page(Leader& leader, ScanPlace from, std::uint64_t keys_min) {
-    const auto found = co_await leader.partitions.scan(
+    const auto found = co_await leader.partitions.reads.scan(
         kGroup, {.keyspace = {1}, .policy_version = 1, .from = from, .keys_min = keys_min});
     EXPECT_TRUE(found.has_value()) << (found ? "" : found.error().detail);
     co_return found.value_or(model::ScanPage());
@@ -53,7 +54,7 @@ TEST(Keys, HaveLessAndLessTimeLeft) {
         for (const model::Level level : {model::Level::kStrong, model::Level::kEventual}) {
             Request request = request_of({{.key = "k", .action = model::GetTimeLeft{}}});
             request.context.level = level;
-            const auto reply = co_await leader.partitions.execute(kGroup, request);
+            const auto reply = co_await run(leader.partitions, request);
             const auto left = std::get<std::int64_t>(reply->answers.at(0).answer);
             EXPECT_GT(left, 80'000);
             EXPECT_LE(left, 88'000);
@@ -72,10 +73,10 @@ TEST(Keys, AreCountedAndShownInPages) {
         const auto seen = co_await walk(leader, 10, nothing);
         EXPECT_EQ(seen.size(), 300U);
         EXPECT_TRUE(std::ranges::all_of(seen, [](const auto& each) { return each.second == 1; }));
-        static_cast<void>(co_await leader.partitions.execute(
-            kGroup, request_of({{.key = "k1", .action = model::Remove{}},
-                                {.key = "k1", .action = model::Remove{}},
-                                {.key = "k2", .action = model::Remove{}}})));
+        static_cast<void>(co_await run(leader.partitions,
+                                       request_of({{.key = "k1", .action = model::Remove{}},
+                                                   {.key = "k1", .action = model::Remove{}},
+                                                   {.key = "k2", .action = model::Remove{}}})));
         EXPECT_EQ((co_await page(leader, {}, 0)).keys_there, 298U);
     });
 }
@@ -101,7 +102,7 @@ TEST(Keys, HaveAPastUpToTheLastWriteAlsoAheadOfTheClock) {
         co_await ask(leader, write, replies);
         const time::Hlc written = replies.at(0)->at;
         EXPECT_GT(written, write.context.seen);
-        const auto past = co_await leader.partitions.versions(
+        const auto past = co_await leader.partitions.reads.versions(
             kGroup,
             {.keyspace = {1}, .policy_version = 1, .key = "k", .until = {}, .versions_max = 9});
         EXPECT_EQ(past->versions.size(), 1U);
@@ -123,7 +124,7 @@ TEST(Keys, OfOneSlotAreCutBehindAKey) {
             for (int k = i; k < i + 1000; ++k) {
                 ops.push_back({.key = key(k), .action = model::Set{.value = "v"}});
             }
-            EXPECT_TRUE((co_await leader.partitions.execute(kGroup, request_of(ops))).has_value());
+            EXPECT_TRUE((co_await run(leader.partitions, request_of(ops))).has_value());
         }
         EXPECT_EQ((co_await walk(leader, 10, nothing)).size(), std::size_t{kKeys});
         // Each page's last key is removed before the next page is asked for.
@@ -138,8 +139,8 @@ TEST(Keys, OfOneSlotAreCutBehindAKey) {
             next = found.next;
             if (!found.keys.empty() && removed.size() < 3) {
                 removed.insert(found.keys.back().key);
-                static_cast<void>(co_await leader.partitions.execute(
-                    kGroup,
+                static_cast<void>(co_await run(
+                    leader.partitions,
                     request_of({{.key = found.keys.back().key, .action = model::Remove{}}})));
             }
         }
@@ -169,7 +170,7 @@ TEST(Keys, AreClearedTogetherAndOnce) {
         EXPECT_EQ(std::get<std::int64_t>(replies.at(1)->answers.at(0).answer), 5);
         EXPECT_EQ((co_await page(leader, {}, 10)).keys_there, 1U);
         // A retry of the clear removes nothing more.
-        EXPECT_TRUE((co_await leader.partitions.execute(kGroup, clear)).has_value());
+        EXPECT_TRUE((co_await run(leader.partitions, clear)).has_value());
         EXPECT_EQ((co_await page(leader, {}, 10)).keys.size(), 1U);
     });
 }
@@ -177,8 +178,8 @@ TEST(Keys, AreClearedTogetherAndOnce) {
 TEST(Keys, AreTakenAwayWhenTheirTimeHasCome) {
     on_a_leader([](Leader& leader) -> Task<void> {
         world::Scope scope(leader.world.scheduler());
-        scope.spawn("reap", leader.partitions.reap());
-        scope.spawn("trim", leader.partitions.trim());
+        scope.spawn("reap", leader.partitions.upkeep.reap());
+        scope.spawn("trim", leader.partitions.upkeep.trim());
         co_await set(leader, "stays");
         co_await set(leader, "late", {model::Lifetime::Kind::kFor, 40'000});
         for (int i = 0; i < 250; ++i) {
@@ -203,11 +204,11 @@ TEST(Keys, StayGoneWhenASnapshotWasSentBeforeTheyWent) {
         co_await set(leader, "k");
         Pieces pieces;
         EXPECT_TRUE((co_await leader.store.find(kGroup)->save(pieces)).has_value());
-        EXPECT_TRUE((co_await leader.partitions.execute(
-                         kGroup, request_of({{.key = "k", .action = model::Remove{}}}, 9)))
+        EXPECT_TRUE((co_await run(leader.partitions,
+                                  request_of({{.key = "k", .action = model::Remove{}}}, 9)))
                         .has_value());
         world::Scope scope(leader.world.scheduler());
-        scope.spawn("trim", leader.partitions.trim());
+        scope.spawn("trim", leader.partitions.upkeep.trim());
         for (int i = 0; i < 100; ++i) {
             co_await leader.world.sleep_for(100ms);
             EXPECT_TRUE((co_await page(leader, {}, 10)).keys.empty()) << i;

@@ -41,16 +41,18 @@ TEST(Partitions, TheRequestsOfOnePassShareAnEntryAndEachHasItsOwnOutcome) {
         const std::vector<Request> requests{request_of({op_of("INCR n")}, 1),
                                             request_of({op_of("LPUSH n wrong-type")}, 2),
                                             request_of({op_of("INCR n")}, 3)};
-        std::vector<Partitions::Begun> begun;
+        std::vector<PendingWrite> begun;
         for (const Request& request : requests) {
-            begun.push_back(leader.partitions.begin_write(kGroup, request).value().value());
+            Attempt attempt = leader.partitions.writes.try_write(kGroup, request).value();
+            begun.push_back(std::get<PendingWrite>(std::move(attempt.came_to)));
         }
         Request misled = requests[0];
         misled.policy_version = 2;
-        EXPECT_FALSE(leader.partitions.begin_write(kGroup, misled).value().has_value());
+        EXPECT_FALSE(leader.partitions.writes.try_write(kGroup, misled).has_value());
         std::vector<Result<Reply>> repeated;
         for (std::size_t i = 0; i < requests.size(); ++i) {
-            EXPECT_TRUE((co_await leader.partitions.await_write(kGroup, {}, begun[i])).has_value());
+            EXPECT_TRUE(
+                (co_await leader.partitions.writes.await_write(kGroup, {}, begun[i])).has_value());
             co_await ask(leader, requests[i], repeated);
             EXPECT_EQ(repeated.back().value(), begun[i].reply);
         }
@@ -264,12 +266,12 @@ TEST(Partitions, WithoutRoomKeysCanStillBeReadAndRemoved) {
         std::vector<Result<Reply>> replies;
         const Set set{.value = "v"};
         co_await ask(leader, request_of({{.key = "k", .action = set}}, 1), replies);
-        leader.partitions.set_room([](GroupId) { return false; });
+        leader.partitions.writes.set_room([](GroupId) { return false; });
         co_await ask(leader, request_of({{.key = "k", .action = set}}, 2), replies);
         co_await ask(leader, request_of({{.key = "n", .action = Increment{1}}}, 3), replies);
         co_await ask(leader, request_of({{.key = "k", .action = Get{}}}), replies);
         co_await ask(leader, request_of({{.key = "k", .action = model::Remove{}}}, 4), replies);
-        leader.partitions.set_room([](GroupId) { return true; });
+        leader.partitions.writes.set_room([](GroupId) { return true; });
         co_await ask(leader, request_of({{.key = "k", .action = set}}, 5), replies);
         std::vector<std::optional<Errc>> came_to;
         for (const Result<Reply>& reply : replies) {
@@ -347,7 +349,7 @@ TEST(Partitions, AGroupThatHasDecidedNothingCannotBeCopied) {
                 co_await leader.world.sleep_for(10ms);
             }
             co_await leader.world.sleep_for(1s);
-            const auto copied = co_await leader.partitions.copy(
+            const auto copied = co_await leader.partitions.replicas.copy(
                 kGroup, [](Copied::Row) -> Task<Result<void>> { co_return Result<void>(); });
             EXPECT_EQ(copied.error().code, Errc::kRetry);
             EXPECT_TRUE(copied.error().detail.contains("not yet")) << copied.error().detail;

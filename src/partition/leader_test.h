@@ -107,7 +107,8 @@ inline Task<void> lead(World& world, std::function<Task<void>(Leader&)> story,
         Result<void> decided = base::fail(Errc::kRetry, "");
         for (int n = 0; n < 1000 && !decided; ++n) {
             co_await leader.world.sleep_for(10ms);
-            decided = co_await leader.partitions.configure(kGroup, state_of(0, model::kSlots));
+            decided =
+                co_await leader.partitions.writes.configure(kGroup, state_of(0, model::kSlots));
         }
         EXPECT_TRUE(decided.has_value());
         co_await story(leader);
@@ -127,6 +128,11 @@ inline Request request_of(std::vector<model::Op> ops, std::uint64_t sequence = 0
             .ops = std::move(ops)};
 }
 
+inline Task<Result<Reply>> run(Partitions& partitions, const Request& request) {
+    return request.writes() ? partitions.writes.write(kGroup, request)
+                            : partitions.reads.read(kGroup, request);
+}
+
 // Parses a command as a person would type it.
 inline model::Op op_of(const std::string& line) {
     std::vector<base::ByteView> words;
@@ -138,7 +144,7 @@ inline model::Op op_of(const std::string& line) {
 }
 
 inline Task<void> ask(Leader& leader, Request request, std::vector<Result<Reply>>& replies) {
-    replies.push_back(co_await leader.partitions.execute(kGroup, request));
+    replies.push_back(co_await run(leader.partitions, request));
 }
 
 }  // namespace distkv::partition::test

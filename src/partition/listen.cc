@@ -1,7 +1,8 @@
 // Events: replicas keep them as entries are applied, and the leader serves them to listeners.
 #include <algorithm>
 
-#include "partition/attempt.h"
+#include "partition/reads.h"
+#include "partition/route.h"
 #include "partition/staged.h"
 #include "world/deadline.h"
 
@@ -61,7 +62,7 @@ void StoreMachine::note_events(Staged& staged) {
     }
 }
 
-void Partitions::forget_old_events() {
+void Reads::forget_old_events() {
     const time::MonoTime now = world_.mono_now();
     for (auto& [group, events] : store_.events()) {
         events.messages.forget_old(now);
@@ -73,45 +74,47 @@ void Partitions::forget_old_events() {
 }
 
 // An empty page must mean that nothing happened, so only a leader known to be recent answers.
-Task<Result<void>> Partitions::check_recent(GroupId id, const model::EventQuery& query) {
+Task<Result<void>> Reads::check_recent(GroupId id, const model::EventQuery& query) {
     static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
-    const Here replica = CO_TRY(here(id));
+    const Here replica = CO_TRY(replicas_.here(id));
     const Record& record = replica.machine.now();
     CO_TRY(check_route(record.state, query.keyspace, query.policy_version));
     CO_TRY(check_slot(record.state, query.slot));
     if (record.state.is_home()) {
-        co_return check_permission(id, replica);
+        co_return standbys_.check_permission(id, replica);
     }
-    if (!record.is_whole() || age_of(id).value_or(time::Duration::max()) > kListenedAgeMax) {
+    if (!record.is_whole() ||
+        replicas_.age_of(id).value_or(time::Duration::max()) > kListenedAgeMax) {
         co_return base::fail(Errc::kRedirect, "the branch here lags");
     }
     co_return Result<void>();
 }
 
 // Like a read, it shows nothing that the standbys lack.
-Task<Result<model::EventPage>> Partitions::listen(GroupId id, model::EventQuery query) {
+Task<Result<model::EventPage>> Reads::listen(GroupId id, model::EventQuery query) {
     const time::MonoTime due = world_.mono_now() + kListenFor;
     CO_TRY(co_await check_recent(id, query));
     GroupEvents& all = store_.events_of(id);
     const bool is_changes = query.topic == model::Topic::kChanges;
     RecentEvents& events = is_changes ? all.changes : all.messages;
-    all.stands_at(CO_TRY(here(id)).machine.now().seen.newest());
+    all.stands_at(CO_TRY(replicas_.here(id)).machine.now().seen.newest());
     if (is_changes && !std::exchange(all.changes_asked, world_.mono_now())) {
         events.forget_until(all.newest);
     }
     if (query.after != time::Hlc{} &&
         co_await world::with_deadline(world_.scheduler(), due,
                                       wait_for_event(events, query.after)) &&
-        CO_TRY(here(id)).machine.now().state.has_standbys) {
+        CO_TRY(replicas_.here(id)).machine.now().state.has_standbys) {
         static_cast<void>(co_await world::with_deadline(
-            world_.scheduler(), due, await_standbys(id, events.next(query.after))));
+            world_.scheduler(), due, standbys_.await_standbys(id, events.next(query.after))));
     }
-    Leading& leading = *CO_TRY(lead_now(id));
+    Leading& leading = *CO_TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();
     all.stands_at(record.seen.newest());
     model::EventPage page = events.page(
-        query.after, record.state.has_standbys ? std::min(acknowledged(leading, record), all.newest)
-                                               : all.newest);
+        query.after, record.state.has_standbys
+                         ? std::min(StandbyGate::acknowledged(leading, record), all.newest)
+                         : all.newest);
     if (!is_changes && !record.state.is_home() && page.has_gap && query.after != time::Hlc{}) {
         co_return base::fail(Errc::kRedirect, "the branch here lacks messages; the home may not");
     }

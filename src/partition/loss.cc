@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/mutant.h"
-#include "partition/attempt.h"
+#include "partition/follower.h"
+#include "partition/route.h"
+#include "partition/writes.h"
 
 namespace distkv::partition {
 
@@ -42,11 +44,11 @@ Fate fate_of(const LostWrite& write, const Record& home) {
 
 // ---- At the branch. A new leader lists everything again, which changes nothing.
 
-Result<void> Partitions::check_listed(Leading& leading, const Record& record, const Reigns& home) {
+Result<void> Follower::check_listed(Leading& leading, const Record& record, const Reigns& home) {
     return check_listed(leading, {record.tip(), record.reigns.cutoff(record.seen.newest(), home)});
 }
 
-Result<void> Partitions::check_listed(Leading& leading, const Loss& loss) {
+Result<void> Follower::check_listed(Leading& leading, const Loss& loss) {
     if (loss.cutoff >= loss.tip.newest || leading.listed == loss ||
         MUTANT(partition_copies_before_listing)) {
         return {};
@@ -55,27 +57,27 @@ Result<void> Partitions::check_listed(Leading& leading, const Loss& loss) {
     return base::fail(Errc::kRetry, "the branch has not listed its orphans yet");
 }
 
-std::optional<Loss> Partitions::unlisted(GroupId id) {
-    const Leading* const known = leading_.find(id);
+std::optional<Loss> Follower::unlisted(GroupId id) {
+    const Leading* const known = replicas_.last_led(id);
     if (known == nullptr || known->loss == known->listed) {
         return std::nullopt;
     }
-    const Result<Leading*> leading = lead_now(id);
+    const Result<Leading*> leading = replicas_.lead_now(id);
     return leading ? (*leading)->loss : std::nullopt;
 }
 
-void Partitions::note_listed(GroupId id, const Loss& loss) {
+void Follower::note_listed(GroupId id, const Loss& loss) {
     if (unlisted(id) == loss) {
-        leading_[id].listed = loss;
+        replicas_.last_led(id)->listed = loss;
     }
 }
 
 // ---- At the home
 
 // It does not wait for standbys: the only one may be the branch that asks.
-Task<Result<std::vector<Fate>>> Partitions::judge(GroupId id, std::vector<LostWrite> writes) {
-    const Here replica = CO_TRY(here(id));
-    Leading& leading = *CO_TRY(lead(id, replica));
+Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite> writes) {
+    const Here replica = CO_TRY(replicas_.here(id));
+    Leading& leading = *CO_TRY(replicas_.lead(id, replica));
     const Record& record = replica.machine.now();
     CO_TRY(check_takes_writes(record.state));
     if (leading.state_proposed || !options_.directory_permits(id, record.state.epoch)) {

@@ -274,6 +274,9 @@ void StoreMachine::note_keys(const Staged& staged) {
 }
 
 Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mark& after) {
+    CHECK(entries.empty() || entries.front().index > now_.mark.at.index,
+          "an entry is applied once");
+    CHECK(entries.empty() || entries.back().index <= after.at.index);
     Staged staged;
     staged.counts = now_.counts;
     staged.seen = now_.seen;

@@ -5,6 +5,7 @@
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "storage/packed_state.h"
 
@@ -31,6 +32,7 @@ struct Overlay::Tables {
     };
 
     void put(std::uint64_t index, ByteView prefix, const auto& cells) {
+        CHECK(parts.empty() || parts.back().index <= index);
         packed.raw(prefix);
         storage::pack(cells, packed);
         if (const auto found = newest.find(prefix); found != newest.end()) {
@@ -75,6 +77,7 @@ void Overlay::put(std::uint64_t index, const model::ProposalId& id) {
     if (id.sequence == 0) {
         return;  // The request has no id, so its retries cannot be recognized.
     }
+    CHECK(tables_->requests.empty() || tables_->requests.back().first <= index);
     tables_->indexes[id] = index;
     tables_->requests.emplace_back(index, id);
 }

@@ -2,11 +2,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "crdt/header.h"
 #include "model/layer.h"
-#include "partition/attempt.h"
 #include "partition/evaluation.h"
+#include "partition/reads.h"
+#include "partition/route.h"
 #include "world/deadline.h"
 
 namespace distkv::partition {
@@ -28,14 +30,24 @@ bool shows_the_home(const GroupState& state, const model::Context& context, bool
     return state.is_home() && (strong || context.level == model::Level::kEventual);
 }
 
+// A replica that answers without the leader may lag, but must show a state that once existed. A
+// learner has never had everything, and after a crash there may be parts of later states.
+Result<void> check_alone(const Here& here) {
+    const bool votes = here.group.core.membership().is_voter(here.group.replica);
+    if ((votes && here.machine.is_exact()) || MUTANT(partition_answers_too_early)) {
+        return {};
+    }
+    return base::fail(Errc::kRedirect, "the replica here has not caught up yet");
+}
+
 }  // namespace
 
 // Makes the checks of read_now() and try_read(), each once. A string without a lifetime stays as it
 // is until the next write, so the time does not matter.
-std::optional<model::ValueView> Partitions::get_now(GroupId id, std::uint64_t policy_version,
-                                                    const model::Context& context,
-                                                    model::SlotId slot, base::ByteView key) {
-    const Result<Here> replica = here(id);
+std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_version,
+                                               const model::Context& context, model::SlotId slot,
+                                               base::ByteView key) {
+    const Result<Here> replica = replicas_.here(id);
     if (!replica || context.as_of) {
         return std::nullopt;
     }
@@ -45,32 +57,33 @@ std::optional<model::ValueView> Partitions::get_now(GroupId id, std::uint64_t po
         return std::nullopt;
     }
     const bool strong = context.level != model::Level::kEventual && state.is_home() &&
-                        check_permission(id, *replica);
+                        standbys_.check_permission(id, *replica);
     if (strong ? !host_.read_now(id) && !MUTANT(partition_gets_without_lease)
                : context.level == model::Level::kStrong) {
         return std::nullopt;
     }
-    const Result<Leading*> leading = lead(id, *replica);
+    const Result<Leading*> leading = replicas_.lead(id, *replica);
     if ((!leading && !strong && !check_alone(*replica)) ||
         !check_branch(id, *replica, context, strong)) {
         return std::nullopt;
     }
-    if (holds_reads_back(state, context) &&
-        (!leading || replica->machine.last_written(key) > acknowledged(**leading, record))) {
+    if (StandbyGate::holds_reads_back(state, context) &&
+        (!leading ||
+         replica->machine.last_written(key) > StandbyGate::acknowledged(**leading, record))) {
         return std::nullopt;
     }
     const auto value = store_.tier().find_lone_value(state.space(), slot, key);
     if (value && leading) {
         ++(*leading)->requests;
         if (state.limit.is_set()) {
-            note_read(**leading, record, key);
+            replicas_.note_read(**leading, record, key);
         }
     }
     return value;
 }
 
-std::optional<Result<Reply>> Partitions::read_now(GroupId id, const Request& request) {
-    const Result<Here> replica = here(id);
+std::optional<Result<Reply>> Reads::read_now(GroupId id, const Request& request) {
+    const Result<Here> replica = replicas_.here(id);
     if (!replica || request.context.as_of) {
         return std::nullopt;
     }
@@ -90,95 +103,77 @@ std::optional<Result<Reply>> Partitions::read_now(GroupId id, const Request& req
     return std::nullopt;
 }
 
-Task<Result<Reply>> Partitions::read(GroupId id, const Request& request) {
+Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
+    if (request.context.as_of) {
+        CO_TRY(model::check(request));
+        static_cast<void>(CO_TRY(co_await close_past(id, *request.context.as_of)));
+        co_return co_await read_closed(id, request);
+    }
+    CHECK(!request.writes());
     const std::uint64_t seed = next_seed_++;
     for (int n = 0; n < kAttemptsMax; ++n) {
-        const bool strong = is_strong(id, CO_TRY(here(id)), request);
+        const bool strong = is_strong(id, CO_TRY(replicas_.here(id)), request);
         const time::MonoTime began = world_.mono_now();
         if (strong) {
             static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
-            explain(id, request, began, "was sure to lead still");
+            replicas_.explain(id, request.context, began, "was sure to lead still");
         } else if (request.context.level == model::Level::kSession) {
             CO_TRY(co_await await_session(id, request));
-            explain(id, request, began, "had what the client has seen");
+            replicas_.explain(id, request.context, began, "had what the client has seen");
         }
-        Attempt attempt = CO_TRY(try_read(id, CO_TRY(here(id)), request, strong, seed));
+        Attempt attempt = CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, strong, seed));
         if (auto* answered = std::get_if<Answered>(&attempt.came_to)) {
-            explain(id, request, began, "read what is applied here", answered->reply.at);
+            replicas_.explain(id, request.context, began, "read what is applied here",
+                              answered->reply.at);
             co_return std::move(answered->reply);
         }
-        const time::MonoTime waited_from = world_.mono_now();
         if (auto* held = std::get_if<HeldBack>(&attempt.came_to)) {
+            const time::MonoTime waited_from = world_.mono_now();
             const time::Duration patience = strong ? kStandbyPermission : kStandbyPatience;
             if (!co_await world::with_deadline(world_.scheduler(), waited_from + patience,
-                                               await_standbys(id, held->reply.at))) {
+                                               standbys_.await_standbys(id, held->reply.at))) {
                 co_return base::fail(
                     Errc::kRedirect,
                     "the last write to the key is not known to be in the standby region");
             }
-            explain(id, request, waited_from, "waited for the standby to have it", held->reply.at);
+            replicas_.explain(id, request.context, waited_from, "waited for the standby to have it",
+                              held->reply.at);
             co_return std::move(held->reply);
         }
-        const char* const what = name_of(attempt);
-        CO_TRY(co_await wait(id, attempt));
-        explain(id, request, waited_from, what);
+        CO_TRY(co_await replicas_.wait(id, attempt, request.context));
     }
     co_return base::fail(Errc::kRetry, "the keys do not stay in memory long enough to be read");
 }
 
-// Returns the time by which the keys of a group expire. It follows the leader's wall clock, but
-// never falls behind the time that earlier leaders promised not to look beyond. While it is ahead
-// of the wall clock, it runs a tenth slower than the monotonic clock. So a wall clock that was
-// briefly an hour ahead does not stop it for an hour, and the lead that each change of the leader
-// adds does not accumulate.
-time::Hlc Partitions::time_of(Leading& leading) {
-    const time::Hlc wall = time::Hlc::at(clock_.stamping_wall());
-    const time::MonoTime now = world_.mono_now();
-    const time::Duration elapsed = now - leading.lived_at;
-    const time::Duration lost =
-        MUTANT(partition_time_stays_ahead) ? time::Duration::zero() : elapsed / 10;
-    const time::Hlc slowed = leading.lived_by.ahead_by(elapsed - lost);
-    if (wall >= slowed) {
-        leading.lived_by = wall;
-        leading.lived_at = now;
-    }
-    return std::max({wall, slowed, leading.looked});
-}
-
-bool Partitions::is_strong(GroupId id, const Here& here, const Request& request) {
+bool Reads::is_strong(GroupId id, const Here& here, const Request& request) {
     return request.context.level == model::Level::kStrong ||
            (request.context.level != model::Level::kEventual &&
-            here.machine.now().state.is_home() && check_permission(id, here));
+            here.machine.now().state.is_home() && standbys_.check_permission(id, here));
 }
 
 // The stamps of a group ascend along its log, so a replica that has one has all earlier ones.
-bool Partitions::has_seen(GroupId id, const Here& here, time::Hlc seen) const {
-    const Leading* const leading = leading_.find(id);
+bool Reads::has_seen(GroupId id, const Here& here, time::Hlc seen) const {
+    const Leading* const leading = replicas_.last_led(id);
     const time::Hlc closed = leading == nullptr ? time::Hlc{} : leading->closed;
     return std::max(here.machine.now().seen.newest(), closed) >= seen;
 }
 
 // Waits briefly: a write that the client has just made at the home is already on its way here.
-Task<Result<void>> Partitions::await_session(GroupId id, const Request& request) {
+Task<Result<void>> Reads::await_session(GroupId id, const Request& request) {
     const time::MonoTime due = world_.mono_now() + kSessionPatience;
-    while (!has_seen(id, CO_TRY(here(id)), request.context.seen)) {
+    while (!has_seen(id, CO_TRY(replicas_.here(id)), request.context.seen)) {
         if (store_.find(id)->now().state.is_home() ||
-            !co_await world::with_deadline(world_.scheduler(), due, wait_followed())) {
+            !co_await world::with_deadline(world_.scheduler(), due, follower_.wait_followed())) {
             co_return base::fail(Errc::kRedirect, "what the client has seen has not come here yet");
         }
     }
     co_return Result<void>();
 }
 
-Task<Result<void>> Partitions::wait_followed() {
-    co_await followed_.wait();
-    co_return Result<void>();
-}
-
 // A branch's answer must be as recent as the client asked, and only its leader knows its age. A
 // home without permission is like a branch of unknown age.
-Result<void> Partitions::check_branch(GroupId id, const Here& here, const model::Context& context,
-                                      bool strong) {
+Result<void> Reads::check_branch(GroupId id, const Here& here, const model::Context& context,
+                                 bool strong) {
     if (shows_the_home(here.machine.now().state, context, strong)) {
         return {};
     }
@@ -201,44 +196,19 @@ Result<void> Partitions::check_branch(GroupId id, const Here& here, const model:
 }
 
 // Returns Reply::age_us for a read that is answered here.
-std::optional<std::uint64_t> Partitions::age_us_of(GroupId id, const Here& here,
-                                                   const model::Context& context, bool strong) {
+std::optional<std::uint64_t> Reads::age_us_of(GroupId id, const Here& here,
+                                              const model::Context& context, bool strong) {
     if (shows_the_home(here.machine.now().state, context, strong)) {
         const bool is_current = context.level != model::Level::kStrong &&
                                 options_.feature_level() >= 2 && host_.is_current(id) &&
-                                (strong || check_permission(id, here));
+                                (strong || standbys_.check_permission(id, here));
         return is_current ? std::optional<std::uint64_t>(0) : std::nullopt;
     }
-    const auto age = age_of(id);
+    const auto age = replicas_.age_of(id);
     if (!age) {
         return std::nullopt;
     }
     return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::microseconds>(*age).count());
-}
-
-// A replica that answers without the leader may lag, but must show a state that once existed. A
-// learner has never had everything, and after a crash there may be parts of later states.
-Result<void> Partitions::check_alone(const Here& here) {
-    const bool votes = here.group.core.membership().is_voter(here.group.replica);
-    if ((votes && here.machine.is_exact()) || MUTANT(partition_answers_too_early)) {
-        return {};
-    }
-    return base::fail(Errc::kRedirect, "the replica here has not caught up yet");
-}
-
-// Returns whether every later leader will find the key expired too: none falls behind the ceiling.
-// More keys may expire soon, so this requests the next ceiling before reads need it.
-bool Partitions::stays_gone(GroupId id, const Here& here, Leading& leading, time::Hlc since) {
-    const time::Hlc ceiling = here.group.core.ceiling();
-    if (since > ceiling) {
-        return false;
-    }
-    if (since.ahead_by(options_.ceiling_window / 4) > std::max(ceiling, leading.ceiling_wanted)) {
-        leading.ceiling_wanted = ceiling_for(since);
-        host_.want_ceiling(id, leading.ceiling_wanted);
-    }
-    leading.looked = std::max(leading.looked, since);
-    return true;
 }
 
 namespace {
@@ -254,16 +224,15 @@ void explain_layer(const Request& request, base::NodeId node, bool was_in_memory
 
 }  // namespace
 
-// Keys expire by time, and the clocks of replicas differ. So only the leader reports a key as
-// expired, and only if every later leader will agree. A key found alive needs no such care.
-Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
-                                                 const Request& request, bool strong,
-                                                 std::uint64_t seed) {
+// Keys expire by time, and the clocks of replicas differ. So in a strong read only the leader
+// reports a key as expired, and only if every later leader will agree.
+Result<Attempt> Reads::try_read(GroupId id, const Here& here, const Request& request, bool strong,
+                                std::uint64_t seed) {
     TRY(check_route(here.machine.now().state, request));
     if (strong) {
-        TRY(check_permission(id, here));
+        TRY(standbys_.check_permission(id, here));
     }
-    const Result<Leading*> leading = lead(id, here);
+    const Result<Leading*> leading = replicas_.lead(id, here);
     if (leading) {
         ++(*leading)->requests;
     } else if (!strong) {
@@ -279,7 +248,8 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
         reply.at = MUTANT(partition_claims_to_be_recent) ? time::Hlc::at(clock_.stamping_wall())
                                                          : std::max(reply.at, host_.closed(id));
     }
-    const time::Hlc now = leading ? time_of(**leading) : time::Hlc::at(clock_.stamping_wall());
+    const time::Hlc now =
+        leading ? replicas_.time_of(**leading) : time::Hlc::at(clock_.stamping_wall());
     if (!leading && !request.watched.empty()) {
         return std::unexpected(leading.error());  // Only a leader knows of keys that are gone.
     }
@@ -297,16 +267,18 @@ Result<Partitions::Attempt> Partitions::try_read(GroupId id, const Here& here,
             return std::unexpected(leading.error());
         }
     }
+    CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
     const time::Hlc gone = evaluation.gone_since();
+    CHECK(!strong || gone == time::Hlc{} || leading.has_value());
     if (strong && gone != time::Hlc{} && !MUTANT(partition_expires_beyond_ceiling) &&
-        !stays_gone(id, here, **leading, gone)) {
+        !replicas_.stays_gone(id, here, **leading, gone)) {
         return Attempt{AwaitCeiling{gone}};
     }
     if (state.limit.is_set() && leading) {
-        note_read(**leading, here.machine.now(), evaluation);
+        replicas_.note_read(**leading, here.machine.now(), evaluation);
     }
     explain_layer(request, world_.node(), store_.tier().counts().misses == misses);
-    return show(id, here, request, std::move(reply));
+    return standbys_.show(id, here, request, std::move(reply));
 }
 
 }  // namespace distkv::partition

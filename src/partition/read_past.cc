@@ -6,7 +6,8 @@
 #include "base/mutant.h"
 #include "commands/workspace.h"
 #include "model/slot.h"
-#include "partition/attempt.h"
+#include "partition/reads.h"
+#include "partition/route.h"
 
 namespace distkv::partition {
 
@@ -20,9 +21,9 @@ using world::Task;
 // Closes the past up to `as_of` (0: now), and returns that moment. Afterwards no leader stamps at
 // or below it, and all writes up to it are applied here. Stamps may be ahead of the clock, and
 // their writes exist all the same, so "now" is never before the newest stamp.
-Task<Result<time::Hlc>> Partitions::close_past(GroupId id, time::Hlc as_of) {
+Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
     static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
-    const time::Hlc newest = CO_TRY(here(id)).machine.now().seen.newest();
+    const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
     const time::Hlc now = std::max(time::Hlc::at(clock_.stamping_wall()), newest).end_of_micro();
     as_of = as_of == time::Hlc{} ? now : as_of.end_of_micro();
     if (as_of > now) {
@@ -30,16 +31,16 @@ Task<Result<time::Hlc>> Partitions::close_past(GroupId id, time::Hlc as_of) {
                                                  " has not come yet; here it is " +
                                                  to_string(now.physical()));
     }
-    Leading* leading = CO_TRY(lead_now(id));
+    Leading* leading = CO_TRY(replicas_.lead_now(id));
     if (as_of > host_.find(id)->core.ceiling()) {
         Attempt ceiling{AwaitCeiling{as_of}};
-        CO_TRY(co_await wait(id, ceiling));
-        leading = CO_TRY(lead_now(id));
+        CO_TRY(co_await replicas_.wait(id, ceiling, {}));
+        leading = CO_TRY(replicas_.lead_now(id));
         if (as_of > host_.find(id)->core.ceiling()) {
             co_return base::fail(Errc::kRetry, "the leader has changed meanwhile");
         }
     }
-    CO_TRY(check_permission(id, CO_TRY(here(id))));
+    CO_TRY(standbys_.check_permission(id, CO_TRY(replicas_.here(id))));
     if (MUTANT(partition_past_stays_open)) {
         co_return as_of;
     }
@@ -47,29 +48,23 @@ Task<Result<time::Hlc>> Partitions::close_past(GroupId id, time::Hlc as_of) {
     if (leading->last_index > store_.find(id)->now().mark.at.index) {
         CO_TRY(co_await host_.outcome(id, {leading->last_index, leading->term}));
     }
-    CO_TRY(co_await await_standbys(id, as_of));
+    CO_TRY(co_await standbys_.await_standbys(id, as_of));
     co_return as_of;
 }
 
-Task<Result<Reply>> Partitions::read_past(GroupId id, const Request& request) {
-    CO_TRY(model::check(request));
-    static_cast<void>(CO_TRY(co_await close_past(id, *request.context.as_of)));
-    co_return co_await read_closed(id, request);
-}
-
-Task<Result<Reply>> Partitions::read_closed(GroupId id, const Request& request) {
+Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
     for (int n = 0; n < kAttemptsMax; ++n) {
         Attempt attempt = CO_TRY(try_read_past(id, request));
         if (auto* answered = std::get_if<Answered>(&attempt.came_to)) {
             co_return std::move(answered->reply);
         }
-        CO_TRY(co_await wait(id, attempt));
+        CO_TRY(co_await replicas_.wait(id, attempt, {}));
     }
     co_return base::fail(Errc::kRetry, "the keys do not stay in memory long enough to be read");
 }
 
-Result<Partitions::Attempt> Partitions::try_read_past(GroupId id, const Request& request) {
-    const Here replica = TRY(here(id));
+Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
+    const Here replica = TRY(replicas_.here(id));
     const Record& record = replica.machine.now();
     const time::Hlc as_of = request.context.as_of->end_of_micro();
     TRY(check_route(record.state, request));

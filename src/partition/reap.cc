@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "partition/attempt.h"
+#include "partition/upkeep.h"
 #include "storage/scan.h"
 
 namespace distkv::partition {
@@ -28,12 +28,13 @@ std::uint64_t millis_of(time::Hlc now) {
 
 }  // namespace
 
-Task<void> Partitions::reap() {
+Task<void> Upkeep::reap() {
     for (;;) {
         co_await world_.sleep_for(kEvery);
         for (const GroupId group : host_.groups()) {
             const bool is_done = (co_await reap(group)).has_value();
-            if (Leading* const leading = leading_.find(group); leading != nullptr && !is_done) {
+            if (Leading* const leading = replicas_.last_led(group);
+                leading != nullptr && !is_done) {
                 leading->next_expiry_ms = 0;  // The next walk finds it again.
             }
             co_await shrink(group);
@@ -41,26 +42,23 @@ Task<void> Partitions::reap() {
     }
 }
 
-Result<Partitions::Leading*> Partitions::lead_now(GroupId id) {
-    return lead(id, TRY(here(id)));
-}
-
-Task<Result<void>> Partitions::reap(GroupId id) {
-    Leading* leading = CO_TRY(lead_now(id));
+Task<Result<void>> Upkeep::reap(GroupId id) {
+    Leading* leading = CO_TRY(replicas_.lead_now(id));
     const GroupState state = store_.find(id)->now().state;
     const std::uint64_t term = leading->term;
     const time::MonoTime began = world_.mono_now();
     if (!state.is_decided() || !state.is_home() || store_.find(id)->now().counts.expiring == 0 ||
-        leading->next_expiry_ms > millis_of(time_of(*leading)) || began < leading->reap_again) {
+        leading->next_expiry_ms > millis_of(replicas_.time_of(*leading)) ||
+        began < leading->reap_again) {
         co_return Result<void>();
     }
     leading->next_expiry_ms = UINT64_MAX;  // From now on, each write with an expiry lowers it.
     std::uint64_t next_expiry_ms = UINT64_MAX;
     storage::Range rows = storage::slots(state.space(), state.slots);
     for (bool ended = false; !ended;) {
-        leading = CO_TRY(lead_now(id));
-        auto found = CO_TRY(
-            storage::scan_keys(store_.engine(), rows, time_of(*leading), kLookAtOnce, nullptr));
+        leading = CO_TRY(replicas_.lead_now(id));
+        auto found = CO_TRY(storage::scan_keys(store_.engine(), rows, replicas_.time_of(*leading),
+                                               kLookAtOnce, nullptr));
         std::vector<base::Bytes> gone;
         for (storage::ScannedKey& key : found.items) {
             if (key.expired || key.has_debris) {
@@ -78,7 +76,7 @@ Task<Result<void>> Partitions::reap(GroupId id) {
         ended = !found.next;
         rows.from = std::move(found.next).value_or(base::Bytes());
     }
-    leading = CO_TRY(lead_now(id));
+    leading = CO_TRY(replicas_.lead_now(id));
     if (leading->term == term) {
         leading->next_expiry_ms = std::min(leading->next_expiry_ms, next_expiry_ms);
         const time::MonoTime now = world_.mono_now();
@@ -87,8 +85,7 @@ Task<Result<void>> Partitions::reap(GroupId id) {
     co_return Result<void>();
 }
 
-Task<Result<void>> Partitions::take_away(GroupId id, GroupState state,
-                                         std::vector<base::Bytes> keys) {
+Task<Result<void>> Upkeep::take_away(GroupId id, GroupState state, std::vector<base::Bytes> keys) {
     std::size_t at_once = kAtOnce;
     while (!keys.empty()) {
         model::Request request{.context = {.keyspace = state.keyspace},
@@ -99,7 +96,7 @@ Task<Result<void>> Partitions::take_away(GroupId id, GroupState state,
         for (; !keys.empty() && request.ops.size() < at_once; keys.pop_back()) {
             request.ops.push_back({.key = std::move(keys.back()), .action = model::Reap{}});
         }
-        const Result<model::Reply> reply = co_await write(id, request);
+        const Result<model::Reply> reply = co_await write_for_upkeep(id, request);
         // Collections with long members may be too much for one entry together.
         if (!reply &&
             (reply.error().code != base::Errc::kInvalid || std::exchange(at_once, 1) == 1)) {
@@ -112,6 +109,28 @@ Task<Result<void>> Partitions::take_away(GroupId id, GroupState state,
         }
     }
     co_return Result<void>();
+}
+
+// No client hears of this write, so it does not wait for the standbys.
+Task<Result<model::Reply>> Upkeep::write_for_upkeep(GroupId id, const model::Request& request) {
+    PendingWrite pending = CO_TRY(co_await writes_.begin_write(id, request));
+    const model::Context context{.write_level = model::WriteLevel::kQuorum};
+    CO_TRY(co_await writes_.await_write(id, context, pending));
+    co_return std::move(pending.reply);
+}
+
+// A limit may be lowered while no client writes. A request without operations only makes room.
+Task<void> Upkeep::shrink(GroupId id) {
+    const StoreMachine* const machine = store_.find(id);
+    if (machine == nullptr) {
+        co_return;
+    }
+    const Record& record = machine->now();
+    if (record.state.limit.is_set() && record.counts.size() > record.state.limit.bytes) {
+        const model::Request request{.context = {.keyspace = record.state.keyspace},
+                                     .policy_version = record.state.policy_version};
+        static_cast<void>(co_await write_for_upkeep(id, request));
+    }
 }
 
 }  // namespace distkv::partition

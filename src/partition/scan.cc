@@ -1,7 +1,8 @@
 // Pages of keys, at the leader.
 #include <utility>
 
-#include "partition/attempt.h"
+#include "partition/reads.h"
+#include "partition/route.h"
 #include "partition/scan_walk.h"
 
 namespace distkv::partition {
@@ -18,30 +19,29 @@ constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
 
 // Once the read is confirmed, every write acknowledged before the scan is here, and the state only
 // gets newer. Only a leader may report a key as expired.
-Task<Result<model::ScanPage>> Partitions::scan(GroupId id, model::Scan scan) {
+Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
     static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
     ScanWalk walk(scan);
     for (int n = 0; n < kAttemptsMax; ++n) {
         Attempt attempt = CO_TRY(try_scan(id, scan, walk));
         if (std::holds_alternative<Scanned>(attempt.came_to)) {
             if (store_.find(id)->now().state.is_home()) {
-                CO_TRY(co_await await_standbys(id, walk.page.at));
+                CO_TRY(co_await standbys_.await_standbys(id, walk.page.at));
             }
             co_return std::move(walk.page);
         }
-        CO_TRY(co_await wait(id, attempt));
+        CO_TRY(co_await replicas_.wait(id, attempt, {}));
     }
     co_return base::fail(base::Errc::kRetry, "the page does not come together");
 }
 
-Result<Partitions::Attempt> Partitions::try_scan(GroupId id, const model::Scan& scan,
-                                                 ScanWalk& walk) {
-    const Here replica = TRY(here(id));
-    Leading* const leading = TRY(lead(id, replica));
+Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, ScanWalk& walk) {
+    const Here replica = TRY(replicas_.here(id));
+    Leading* const leading = TRY(replicas_.lead(id, replica));
     const Record& record = replica.machine.now();
     TRY(check_route(record.state, scan.keyspace, scan.policy_version));
     if (scan.keys_min > 0 || record.state.is_home()) {
-        TRY(check_permission(id, replica));
+        TRY(standbys_.check_permission(id, replica));
     }
     TRY(check_slot(record.state, scan.from.slot()));
     if (!record.is_whole()) {
@@ -58,9 +58,9 @@ Result<Partitions::Attempt> Partitions::try_scan(GroupId id, const model::Scan& 
         return Attempt{Scanned{}};
     }
     if (walk.as_of == time::Hlc{}) {
-        walk.as_of = time_of(*leading);
+        walk.as_of = replicas_.time_of(*leading);
     }
-    if (record.counts.expiring > 0 && !stays_gone(id, replica, *leading, walk.as_of)) {
+    if (record.counts.expiring > 0 && !replicas_.stays_gone(id, replica, *leading, walk.as_of)) {
         return Attempt{AwaitCeiling{walk.as_of}};
     }
     storage::Range rows =

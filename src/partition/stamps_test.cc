@@ -13,9 +13,9 @@ bool closes_before_what_is_on_its_way() {
     on_a_leader([&](Leader& leader) -> Task<void> {
         std::vector<Result<Reply>> replies;
         co_await ask(leader, request_of({{.key = "a", .action = Set{.value = "1"}}}, 1), replies);
-        const time::Hlc first = leader.partitions.close(test::kGroup);
+        const time::Hlc first = leader.partitions.writes.close(test::kGroup);
         co_await leader.world.sleep_for(100ms);  // There is a ceiling now.
-        EXPECT_GT(leader.partitions.close(test::kGroup), first)
+        EXPECT_GT(leader.partitions.writes.close(test::kGroup), first)
             << "time goes on where nobody writes";
 
         leader.held_up = true;
@@ -23,7 +23,7 @@ bool closes_before_what_is_on_its_way() {
         scope.spawn("write", ask(leader, request_of({{.key = "b", .action = Set{.value = "1"}}}, 2),
                                  replies));
         co_await leader.world.sleep_for(10ms);
-        const time::Hlc closed = leader.partitions.close(test::kGroup);
+        const time::Hlc closed = leader.partitions.writes.close(test::kGroup);
         leader.held_up = false;
         co_await scope.join();
         before = closed < replies.at(1)->at;
@@ -63,11 +63,11 @@ bool stamps_above_the_former_home() {
         GroupState state = state_of(0, model::kSlots);
         state.epoch += 1;
         state.follows = {9};
-        EXPECT_TRUE((co_await leader.partitions.configure(test::kGroup, state)).has_value());
+        EXPECT_TRUE((co_await leader.partitions.writes.configure(test::kGroup, state)).has_value());
         state.epoch += 1;
         state.follows = {};
         state.after = promised;
-        EXPECT_TRUE((co_await leader.partitions.configure(test::kGroup, state)).has_value());
+        EXPECT_TRUE((co_await leader.partitions.writes.configure(test::kGroup, state)).has_value());
         std::vector<Result<Reply>> replies;
         co_await ask(leader, request_of({{.key = "a", .action = Set{.value = "1"}}}, 1), replies);
         above = replies.at(0)->at > promised;
@@ -81,15 +81,16 @@ TEST(Stamps, OfANewHomeLieAboveThoseOfTheFormerOne) {
 
 TEST(Stamps, ASealedHomeTakesAndPromisesNothingMore) {
     on_a_leader([](Leader& leader) -> Task<void> {
-        EXPECT_FALSE(leader.partitions.promised(test::kGroup).has_value()) << "it takes writes";
+        EXPECT_FALSE(leader.partitions.writes.promised(test::kGroup).has_value())
+            << "it takes writes";
         std::vector<Result<Reply>> replies;
         const Set set{.value = "1"};
         co_await ask(leader, request_of({{.key = "a", .action = set}}, 1), replies);
-        const time::Hlc closed = leader.partitions.close(test::kGroup);
+        const time::Hlc closed = leader.partitions.writes.close(test::kGroup);
         GroupState state = state_of(0, model::kSlots);
         state.sealed = true;
-        EXPECT_TRUE((co_await leader.partitions.configure(test::kGroup, state)).has_value());
-        EXPECT_GE(*leader.partitions.promised(test::kGroup), closed);
+        EXPECT_TRUE((co_await leader.partitions.writes.configure(test::kGroup, state)).has_value());
+        EXPECT_GE(*leader.partitions.writes.promised(test::kGroup), closed);
 
         Request past = request_of({{.key = "a", .action = Get{}}});
         past.context.as_of = time::Hlc::at(leader.world.wall_now());
@@ -104,7 +105,7 @@ TEST(Stamps, ASealedHomeTakesAndPromisesNothingMore) {
         }
         EXPECT_TRUE(replies.at(4).has_value());
         const model::Scan scan{.keyspace = {1}, .policy_version = 1, .keys_min = 1};
-        EXPECT_FALSE((co_await leader.partitions.scan(test::kGroup, scan)).has_value());
+        EXPECT_FALSE((co_await leader.partitions.reads.scan(test::kGroup, scan)).has_value());
     });
 }
 

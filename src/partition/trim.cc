@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/mutant.h"
-#include "partition/attempt.h"
+#include "partition/upkeep.h"
 
 namespace distkv::partition {
 
@@ -119,22 +119,22 @@ void StoreMachine::past_was_written() {
     past_.forget();
 }
 
-Task<void> Partitions::trim() {
+Task<void> Upkeep::trim() {
     for (;;) {
         co_await world_.sleep_for(kEvery);
-        forget_old_events();
+        reads_.forget_old_events();
         for (const GroupId group : host_.groups()) {
             // Errors are ignored: the next round resumes where this one stopped.
-            static_cast<void>(note_closed(group));
+            static_cast<void>(follower_.note_closed(group));
             static_cast<void>(co_await trim(group));
         }
     }
 }
 
 // Does nothing while the log is replayed: what a later entry supersedes is still current then.
-Task<Result<void>> Partitions::trim(GroupId id) {
+Task<Result<void>> Upkeep::trim(GroupId id) {
     for (;;) {
-        static_cast<void>(CO_TRY(here(id)));
+        static_cast<void>(CO_TRY(replicas_.here(id)));
         StoreMachine* const machine = store_.find(id);
         if (!machine->is_exact() || !machine->now().is_whole()) {
             co_return Result<void>();

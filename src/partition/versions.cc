@@ -5,7 +5,8 @@
 #include "base/limits.h"
 #include "commands/evaluate.h"
 #include "model/slot.h"
-#include "partition/attempt.h"
+#include "partition/reads.h"
+#include "partition/route.h"
 #include "storage/scan.h"
 
 namespace distkv::partition {
@@ -24,12 +25,12 @@ constexpr storage::PageLimit kRowsAtOnce{.items = 1000, .looked_at = 1000};
 
 // Returns when any cell of the key was written, newest first: at most `most` moments, and the one
 // before. Writes within one microsecond belong to one request, and count as one moment.
-Task<Result<std::vector<time::Hlc>>> Partitions::moments_of(GroupId id, const model::KeyName& name,
-                                                            time::Hlc until, std::size_t most) {
+Task<Result<std::vector<time::Hlc>>> Reads::moments_of(GroupId id, const model::KeyName& name,
+                                                       time::Hlc until, std::size_t most) {
     std::set<time::Hlc> moments;
     base::Bytes from;
     for (bool ended = false; !ended;) {
-        const Here replica = CO_TRY(here(id));
+        const Here replica = CO_TRY(replicas_.here(id));
         const time::Hlc kept_from = replica.machine.past_kept_from();
         auto rows = CO_TRY(storage::history(store_.engine(), name, from, kRowsAtOnce, nullptr));
         for (const crdt::Effect& row : rows.items) {
@@ -55,9 +56,9 @@ Task<Result<std::vector<time::Hlc>>> Partitions::moments_of(GroupId id, const mo
     co_return std::vector<time::Hlc>(moments.rbegin(), moments.rend());
 }
 
-Task<Result<PastPage>> Partitions::versions(GroupId id, PastQuery query) {
+Task<Result<PastPage>> Reads::versions(GroupId id, PastQuery query) {
     const time::Hlc until = CO_TRY(co_await close_past(id, query.until));
-    const GroupState state = CO_TRY(here(id)).machine.now().state;
+    const GroupState state = CO_TRY(replicas_.here(id)).machine.now().state;
     CO_TRY(check_route(state, query.keyspace, query.policy_version));
     const model::SlotId slot = model::slot_of(query.key);
     CO_TRY(check_slot(state, slot));
@@ -66,7 +67,7 @@ Task<Result<PastPage>> Partitions::versions(GroupId id, PastQuery query) {
     PastPage page;
     std::size_t bytes = 0;
     for (const time::Hlc at : moments) {
-        page.kept_from = CO_TRY(here(id)).machine.past_kept_from();
+        page.kept_from = CO_TRY(replicas_.here(id)).machine.past_kept_from();
         page.goes_on =
             page.versions.size() == query.versions_max || bytes > base::limits::kValueBytesMax;
         if (page.goes_on) {

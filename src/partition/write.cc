@@ -5,8 +5,9 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "crdt/header.h"
-#include "partition/attempt.h"
 #include "partition/evaluation.h"
+#include "partition/route.h"
+#include "partition/writes.h"
 #include "time/skew_guard.h"
 
 namespace distkv::partition {
@@ -54,6 +55,13 @@ std::size_t stamps_for(const Request& request) {
     return count;
 }
 
+Attempt pending(const Leading& leading, std::uint64_t index, Reply reply) {
+    return {PendingWrite{.reply = std::move(reply),
+                         .at = {index, leading.term},
+                         .life = leading.life,
+                         .epoch = leading.epoch}};
+}
+
 Entry entry_of(model::EntryHeader header, const GroupState& state, const Request& request,
                const Reply& reply, commands::Written written, const KeyCounts& adds) {
     Entry entry{.header = std::move(header), .what = {}};
@@ -82,130 +90,60 @@ Entry entry_of(model::EntryHeader header, const GroupState& state, const Request
 
 }  // namespace
 
-Task<Result<Reply>> Partitions::write(GroupId id, const Request& request) {
-    const time::MonoTime began = world_.mono_now();
+Task<Result<Reply>> Writes::write(GroupId id, const Request& request) {
+    PendingWrite pending = CO_TRY(co_await begin_write(id, request));
+    CO_TRY(co_await await_write(id, request.context, pending));
+    co_return std::move(pending.reply);
+}
+
+Task<Result<PendingWrite>> Writes::begin_write(GroupId id, const Request& request) {
     for (int n = 0; n < kAttemptsMax; ++n) {
         Attempt attempt = CO_TRY(try_write(id, request));
-        if (auto* answered = std::get_if<Answered>(&attempt.came_to)) {
-            co_return std::move(answered->reply);
+        if (auto* pending = std::get_if<PendingWrite>(&attempt.came_to)) {
+            co_return std::move(*pending);
         }
-        if (auto* appended = std::get_if<Appended>(&attempt.came_to)) {
-            CO_TRY(co_await host_.outcome(id, appended->at));
-            if (request.context.explanation != nullptr) {
-                explain(id, request, began,
-                        "wrote entry " + std::to_string(appended->at.index) + " of term " +
-                            std::to_string(appended->at.term) + "; a majority has it on disk",
-                        appended->reply.at);
-            }
-            co_return std::move(appended->reply);
-        }
-        const time::MonoTime waited_from = world_.mono_now();
-        const char* const what = name_of(attempt);
-        CO_TRY(co_await wait(id, attempt));
-        explain(id, request, waited_from, what);
+        CO_TRY(co_await replicas_.wait(id, attempt, request.context));
     }
     co_return base::fail(Errc::kRetry, "what the request needs does not come together");
 }
 
-std::optional<Result<Partitions::Begun>> Partitions::begin_write(GroupId id,
-                                                                 const Request& request) {
-    Result<Attempt> attempt = try_write(id, request);
-    if (!attempt) {
-        return std::unexpected(std::move(attempt).error());
-    }
-    const Leading& leading = *leading_.find(id);
-    Begun begun{.life = leading.life, .epoch = leading.epoch};
-    if (auto* appended = std::get_if<Appended>(&attempt->came_to)) {
-        begun.at = appended->at;
-        begun.reply = std::move(appended->reply);
-    } else if (auto* answered = std::get_if<Answered>(&attempt->came_to)) {
-        begun.reply = std::move(answered->reply);
-    } else {
-        return std::nullopt;
-    }
-    return begun;
-}
-
-// Time may have passed since begin_write(), and the entry may be applied already.
-Task<Result<void>> Partitions::await_write(GroupId id, model::WriteLevel level,
-                                           const Begun& begun) {
+// Time may have passed since the write began, and its entry may be applied already.
+Task<Result<void>> Writes::await_write(GroupId id, const model::Context& context,
+                                       PendingWrite& pending) {
     const shard::GroupView* const group = host_.find(id);
-    if (group == nullptr || group->life != begun.life || group->reopening) {
+    if (group == nullptr || group->life != pending.life || group->reopening) {
         co_return base::fail(Errc::kUnknown, "the replica has gone");
     }
-    const raft::Core& core = group->core;
-    const bool is_applied = group->applied.at.index >= begun.at.index;
-    if (is_applied ? begun.at.index > 0 && !core.log().holds(begun.at)
-                   : core.term() != begun.at.term || core.role() != raft::Role::kLeader) {
+    const raft::Position at = pending.at;
+    const bool is_applied = group->applied.at.index >= at.index;
+    if (is_applied ? at.index > 0 && !group->core.log().holds(at)
+                   : group->core.term() != at.term || !group->is_leader()) {
         co_return base::fail(Errc::kUnknown, "the leader has changed");
     }
     if (!is_applied) {
-        CO_TRY(co_await host_.outcome(id, begun.at));
+        const bool explains = context.explanation != nullptr;
+        const time::MonoTime began = explains ? world_.mono_now() : time::MonoTime{};
+        CO_TRY(co_await host_.outcome(id, at));
+        if (explains) {
+            replicas_.explain(id, context, began,
+                              "wrote entry " + std::to_string(at.index) + " of term " +
+                                  std::to_string(at.term) + "; a majority has it on disk",
+                              pending.reply.at);
+        }
     }
-    const Result<Here> replica = here(id);
-    if (!replica || replica->machine.now().state.epoch != begun.epoch) {
+    const Result<Here> replica = replicas_.here(id);
+    if (!replica || replica->machine.now().state.epoch != pending.epoch) {
         co_return base::fail(Errc::kUnknown, "the home of the partition has changed");
     }
-    if (replica->machine.now().state.has_branches) {
-        static_cast<void>(CO_TRY(co_await acknowledge(id, level, begun.reply.at)));
+    if (const GroupState& state = replica->machine.now().state; state.has_branches) {
+        CO_TRY(co_await standbys_.acknowledge(id, state, context, pending.reply));
     }
-    co_return Result<void>();
-}
-
-const char* Partitions::name_of(const Attempt& waits) {
-    const auto& for_what = waits.came_to;
-    return std::holds_alternative<BringIn>(for_what)        ? "waited for keys from the disk"
-           : std::holds_alternative<AwaitApplied>(for_what) ? "waited for an earlier write"
-           : std::holds_alternative<AwaitCeiling>(for_what) ? "waited for a promise of time"
-           : std::holds_alternative<AwaitClock>(for_what)   ? "waited for the clock of the node"
-                                                            : "let others go first";
-}
-
-// Adds a step to the explanation, if the client asked for one.
-void Partitions::explain(GroupId id, const Request& request, time::MonoTime began,
-                         std::string_view what, time::Hlc at) const {
-    if (request.context.explanation != nullptr) {
-        request.context.explanation->add({.layer = "partition",
-                                          .what = "node " + to_string(world_.node()) + ", group " +
-                                                  to_string(id) + ": " + std::string(what),
-                                          .took_us = model::micros_since(began, world_.mono_now()),
-                                          .at = at});
-    }
-}
-
-// The ceiling is ahead of the wall clock, so that other reads need not wait. No window is added to
-// `moment`: it may be ahead through a former leader's ceiling, and would grow with each leader.
-time::Hlc Partitions::ceiling_for(time::Hlc moment) {
-    return std::max(time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.ceiling_window),
-                    moment);
-}
-
-Task<Result<void>> Partitions::wait(GroupId id, Attempt& attempt) {
-    if (auto* bring_in = std::get_if<BringIn>(&attempt.came_to)) {
-        co_return co_await (bring_in->is_for_all ? bring_in_once(id, std::move(bring_in->rows))
-                                                 : store_.bring_in(std::move(bring_in->rows)));
-    }
-    if (const auto* applied = std::get_if<AwaitApplied>(&attempt.came_to)) {
-        // The outcome is ignored: the next attempt sees it.
-        static_cast<void>(co_await host_.outcome(id, applied->at));
-        co_return Result<void>();
-    }
-    if (const auto* ceiling = std::get_if<AwaitCeiling>(&attempt.came_to)) {
-        host_.want_ceiling(id, ceiling_for(ceiling->moment));
-        co_return co_await host_.ceiling_reaches(id, ceiling->moment);
-    }
-    if (std::holds_alternative<GoOn>(attempt.came_to)) {
-        co_await world_.yield();
-        co_return Result<void>();
-    }
-    CHECK(std::holds_alternative<AwaitClock>(attempt.came_to));
-    co_await clock_.ceiling_raised();
     co_return Result<void>();
 }
 
 // A request is remembered by the stamp in its id, so that must not be too far ahead. If the group's
 // own stamps are ahead, the id may be as late as they are.
-Result<void> Partitions::check_name(const Leading& leading, const Request& request) const {
+Result<void> Writes::check_name(const Leading& leading, const Request& request) const {
     const time::Hlc named{request.id.sequence};
     const base::NodeId node{request.id.coordinator};
     const time::Hlc seen = leading.seen.newest();
@@ -219,9 +157,9 @@ Result<void> Partitions::check_name(const Leading& leading, const Request& reque
 
 // A client's write is stamped above all that the client has seen, in other partitions too. So a
 // session that sees this write also sees those earlier ones, wherever it reads.
-Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& request) {
-    const Here replica = TRY(here(id));
-    Leading* leading = TRY(lead(id, replica));
+Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
+    const Here replica = TRY(replicas_.here(id));
+    Leading* leading = TRY(replicas_.lead(id, replica));
     const GroupState& state =
         leading->state_proposed ? *leading->state_proposed : replica.machine.now().state;
     TRY(check_route(state, request));
@@ -229,7 +167,7 @@ Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& req
     if (leading->state_proposed && leading->state_proposed->epoch != leading->epoch) {
         return Attempt{AwaitApplied{{leading->state_index, leading->term}}};
     }
-    TRY(check_permission(id, replica));
+    TRY(standbys_.check_permission(id, replica));
     if (options_.feature_level() < 2 && request.has_call()) {
         return base::fail(Errc::kRetry, "the leader has not yet heard of feature level 2");
     }
@@ -248,7 +186,7 @@ Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& req
         if (answer->empty()) {
             return base::fail(Errc::kUnknown, "it has happened; the answer was not remembered");
         }
-        return Attempt{Answered{TRY(decode_answer(*answer))}};
+        return pending(*leading, 0, TRY(decode_answer(*answer)));
     }
     TRY(check_name(*leading, request));
     if (!has_room_(id) && needs_room(request)) {
@@ -272,8 +210,8 @@ Result<Partitions::Attempt> Partitions::try_write(GroupId id, const Request& req
 
 // All pending entries come before the Clear, and nothing is evaluated until it is applied. So the
 // leader need not know which keys will exist by then.
-Result<Partitions::Attempt> Partitions::clear(GroupId id, Leading& leading, const Here& here,
-                                              const Request& request) {
+Result<Attempt> Writes::clear(GroupId id, Leading& leading, const Here& here,
+                              const Request& request) {
     Reply reply;
     if (auto first = TRY(take_stamps(leading, here, 1, reply.at))) {
         return *std::move(first);
@@ -284,12 +222,12 @@ Result<Partitions::Attempt> Partitions::clear(GroupId id, Leading& leading, cons
     entry.header.proposal = request.id;
     leading.clear_index = TRY(append(id, leading, entry, request));
     leading.gone.add_all(reply.at);
-    return Attempt{Appended{{leading.clear_index, leading.term}, std::move(reply)}};
+    return pending(leading, leading.clear_index, std::move(reply));
 }
 
 // Each write names the one before it, so a branch can tell whether its log has all its orphans.
-model::EntryHeader Partitions::header_of(const Leading& leading, const GroupState& state,
-                                         time::Hlc at) const {
+model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& state,
+                                     time::Hlc at) const {
     return {.feature_level = options_.feature_level(),
             .proposal = {},
             .hlc = at,
@@ -303,8 +241,11 @@ model::EntryHeader Partitions::header_of(const Leading& leading, const GroupStat
 
 // Returns the index of the entry, which the request shares with the others of this pass. From now
 // on the request counts as pending.
-Result<std::uint64_t> Partitions::append(GroupId id, Leading& leading, const Entry& entry,
-                                         const Request& request) {
+Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& entry,
+                                     const Request& request) {
+    CHECK(entry.header.hlc > leading.seen.newest() || MUTANT(partition_stamps_go_back),
+          "stamps ascend along the log");
+    CHECK(entry.header.epoch == leading.epoch);
     encoded_.clear();
     const bool is_bundled = entry.header.feature_level >= 2;
     if (is_bundled) {
@@ -328,6 +269,8 @@ Result<std::uint64_t> Partitions::append(GroupId id, Leading& leading, const Ent
                   is_bundled ? body.size() : kBundleBytesMax};
     }
     const raft::Position at = bundle.at;
+    CHECK(at.term == leading.term);
+    CHECK(at.index >= leading.last_index);
     leading.seen.raise({entry.header.hlc, entry.header.origin});
     leading.overlay.put(at.index, request.id);
     leading.last_index = at.index;
@@ -339,10 +282,8 @@ Result<std::uint64_t> Partitions::append(GroupId id, Leading& leading, const Ent
 // ceiling: a later leader either has the entry and begins above it, or the entry was never seen. If
 // the group is ahead of the clock, the clock does not follow, because it would pull all other
 // groups along.
-Result<std::optional<Partitions::Attempt>> Partitions::take_stamps(Leading& leading,
-                                                                   const Here& here,
-                                                                   std::size_t count,
-                                                                   time::Hlc& first) {
+Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Here& here,
+                                                   std::size_t count, time::Hlc& first) {
     const time::Hlc above =
         MUTANT(partition_stamps_go_back)
             ? time::Hlc{}
@@ -351,7 +292,7 @@ Result<std::optional<Partitions::Attempt>> Partitions::take_stamps(Leading& lead
     if (!stamp && stamp.error().code == Errc::kRetry) {
         return Attempt{AwaitClock{}};
     }
-    leading.looked = time_of(leading);
+    leading.looked = replicas_.time_of(leading);
     first = std::max(TRY(stamp), time::Hlc{above.word + 1});
     if (!MUTANT(partition_gone_keys_return)) {
         first = std::max(first, leading.looked);
@@ -364,10 +305,12 @@ Result<std::optional<Partitions::Attempt>> Partitions::take_stamps(Leading& lead
 }
 
 // Nothing waits between the first stamp and the append, so no other request comes in between.
-Result<Partitions::Attempt> Partitions::evaluate(GroupId id, Leading& leading, const Here& here,
-                                                 const Request& request) {
+Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const Here& here,
+                                 const Request& request) {
     const GroupState& state =
         leading.state_proposed ? *leading.state_proposed : here.machine.now().state;
+    CHECK(state.is_home());
+    CHECK(leading.clear_index <= here.machine.now().mark.at.index);
     if (!state.limit.is_set() && options_.notified().empty() &&
         plain_sets_.take(request, state, leading.overlay, store_.tier())) {
         return append_plain_sets(id, leading, here, state, request);
@@ -386,18 +329,19 @@ Result<Partitions::Attempt> Partitions::evaluate(GroupId id, Leading& leading, c
     if (!TRY(evaluation.run(request, leading.gone, reply))) {
         return Attempt{BringIn{evaluation.missing()}};
     }
+    CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
     return finish(id, leading, header_of(leading, state, {}), request, evaluation,
                   std::move(reply));
 }
 
-Result<Partitions::Attempt> Partitions::append_plain_sets(GroupId id, Leading& leading,
-                                                          const Here& here, const GroupState& state,
-                                                          const Request& request) {
+Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const Here& here,
+                                          const GroupState& state, const Request& request) {
     time::Hlc first;
     if (auto waits = TRY(take_stamps(leading, here, request.ops.size(), first))) {
         return *std::move(waits);
     }
     Reply reply = plain_sets_.stamp({first, state.origin});
+    CHECK(reply.answers.size() == request.ops.size());
     Entry entry = entry_of(header_of(leading, state, reply.at), here.machine.now().state, request,
                            reply, {}, plain_sets_.adds());
     // The entry borrows the changes, so that the next request finds their buffers again.
@@ -406,15 +350,14 @@ Result<Partitions::Attempt> Partitions::append_plain_sets(GroupId id, Leading& l
     const Result<std::uint64_t> index = append(id, leading, entry, request);
     std::swap(borrowed, plain_sets_.changes());
     plain_sets_.note_pending(TRY(index), leading.overlay);
-    return Attempt{Appended{{*index, leading.term}, std::move(reply)}};
+    return pending(leading, *index, std::move(reply));
 }
 
 // A request that changed nothing is answered at once if a read would be: it depends on no pending
 // write and on no expiry that a later leader may not know of, and this node is certainly the
 // leader. Otherwise it goes into the log like any other.
-Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
-                                               model::EntryHeader header, const Request& request,
-                                               Evaluation& evaluation, Reply reply) {
+Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader header,
+                               const Request& request, Evaluation& evaluation, Reply reply) {
     commands::Written written = TRY(evaluation.workspace().finish());
     header.hlc = reply.at = evaluation.workspace().writer().dot.hlc;
     const Record& record = store_.find(id)->now();
@@ -428,7 +371,7 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
         !is_strong && evaluation.gone_since() <= host_.find(id)->core.ceiling() &&
         host_.read_now(id)) {
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
-        return Attempt{Answered{std::move(reply)}};
+        return pending(leading, 0, std::move(reply));
     }
     const Entry entry = entry_of(std::move(header), record.state, request, reply,
                                  std::move(written), evaluation.adds());
@@ -437,10 +380,10 @@ Result<Partitions::Attempt> Partitions::finish(GroupId id, Leading& leading,
         note_written(leading, record, evaluation);
     }
     note_pending(leading, index, evaluation);
-    return Attempt{Appended{{index, leading.term}, std::move(reply)}};
+    return pending(leading, index, std::move(reply));
 }
 
-void Partitions::note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation) {
+void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation) {
     for (auto& [name, key] : evaluation.workspace().keys()) {
         if (!key.changed) {
             continue;

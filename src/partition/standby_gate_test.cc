@@ -12,7 +12,7 @@ bool reads_strongly_when_sealed() {
     on_a_leader([&](Leader& leader) -> Task<void> {
         GroupState state = state_of(0, model::kSlots);
         state.sealed = true;
-        EXPECT_TRUE(co_await leader.partitions.configure(test::kGroup, state));
+        EXPECT_TRUE(co_await leader.partitions.writes.configure(test::kGroup, state));
         co_await ask(leader, request_of({{"a", Get{}}}), replies);
     });
     return replies.at(0).has_value();
@@ -24,7 +24,7 @@ Result<Reply> outlast_the_permission() {
     on_a_leader([&](Leader& leader) -> Task<void> {
         GroupState state = state_of(0, model::kSlots);
         state.has_branches = true;
-        EXPECT_TRUE(co_await leader.partitions.configure(test::kGroup, state));
+        EXPECT_TRUE(co_await leader.partitions.writes.configure(test::kGroup, state));
         leader.held_up = true;
         world::Scope writer(leader.world.scheduler());
         writer.spawn("write", ask(leader, request_of({{"a", Increment{1}}}, 1), replies));

@@ -1,15 +1,11 @@
-// What must hold before a client is answered, where another region could take over.
-//
-// Permission: no other branch is the home yet. The directory gives it for some seconds, and so does
-// each standby with its receipts. A successor waits until one of the two has run out.
-//
-// Acknowledgement: every standby has the writes that the answer shows, so a successor has them too.
-// Writes are applied as soon as their region has committed them; only answers are held back.
+#include "partition/standby_gate.h"
+
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
-#include "partition/attempt.h"
+#include "partition/route.h"
 
 namespace distkv::partition {
 
@@ -22,9 +18,9 @@ using model::WriteLevel;
 using world::Task;
 
 // An answer's place among those that wait for standbys.
-class Partitions::Waiting {
+class StandbyGate::Waiting {
 public:
-    Waiting(Partitions& owner, GroupId group, time::Hlc stamp)
+    Waiting(StandbyGate& owner, GroupId group, time::Hlc stamp)
         : owner_(owner),
           woken_(owner.world_.scheduler()),
           place_(owner.waiting_.emplace(std::pair(group, stamp), &woken_)) {}
@@ -35,12 +31,12 @@ public:
     world::Signal::Wait wait() { return woken_.wait(); }
 
 private:
-    Partitions& owner_;
+    StandbyGate& owner_;
     world::Signal woken_;
-    decltype(Partitions::waiting_)::iterator place_;
+    decltype(StandbyGate::waiting_)::iterator place_;
 };
 
-void Partitions::wake_answers(GroupId id, time::Hlc until) {
+void StandbyGate::wake_answers(GroupId id, time::Hlc until) {
     const auto end = waiting_.upper_bound({id, until});
     for (auto each = waiting_.lower_bound({id, time::Hlc{}}); each != end; ++each) {
         each->second->wake_all();
@@ -49,13 +45,13 @@ void Partitions::wake_answers(GroupId id, time::Hlc until) {
 
 // ---- Permission
 
-Result<void> Partitions::check_permission(GroupId id, const Here& here) {
+Result<void> StandbyGate::check_permission(GroupId id, const Here& here) {
     const GroupState& state = here.machine.now().state;
     TRY(check_takes_writes(state));
     if (!state.has_branches || MUTANT(partition_needs_no_permission)) {
         return {};
     }
-    const Leading& leading = *TRY(lead(id, here));
+    const Leading& leading = *TRY(replicas_.lead(id, here));
     if (!options_.directory_permits(id, state.epoch)) {
         return base::fail(
             Errc::kRetry,
@@ -74,14 +70,14 @@ Result<void> Partitions::check_permission(GroupId id, const Here& here) {
     return {};
 }
 
-bool Partitions::has_permission(GroupId id) {
-    const Result<Here> replica = here(id);
+bool StandbyGate::has_permission(GroupId id) {
+    const Result<Here> replica = replicas_.here(id);
     return replica && check_permission(id, *replica);
 }
 
 // ---- What the standbys have
 
-time::Hlc Partitions::held_by_standbys(const Leading& leading, const Record& record, GroupId but) {
+time::Hlc StandbyGate::held_by_standbys(const Leading& leading, const Record& record, GroupId but) {
     time::Hlc held = record.seen.newest();
     for (const GroupId standby : record.state.standbys) {
         const auto receipt = leading.receipts.find(standby);
@@ -94,7 +90,7 @@ time::Hlc Partitions::held_by_standbys(const Leading& leading, const Record& rec
 }
 
 // Never decreases: a branch that becomes a standby later is confirmed only when it has all this.
-time::Hlc Partitions::acknowledged(Leading& leading, const Record& record) {
+time::Hlc StandbyGate::acknowledged(Leading& leading, const Record& record) {
     if (record.state.is_home()) {
         leading.acknowledged = held_by_standbys(leading, record);
     }
@@ -102,7 +98,7 @@ time::Hlc Partitions::acknowledged(Leading& leading, const Record& record) {
 }
 
 // Returns the stamp up to which writes are acknowledged, and also in at least one other region.
-time::Hlc Partitions::held_elsewhere(Leading& leading, const Record& record) {
+time::Hlc StandbyGate::held_elsewhere(Leading& leading, const Record& record) {
     time::Hlc foremost;
     for (const auto& [follower, receipt] : leading.receipts) {
         foremost = std::max(foremost, receipt.newest);
@@ -110,8 +106,8 @@ time::Hlc Partitions::held_elsewhere(Leading& leading, const Record& record) {
     return std::min(foremost, acknowledged(leading, record));
 }
 
-void Partitions::take_receipt(GroupId id, const Receipt& receipt) {
-    const Result<Leading*> leading = lead_now(id);
+void StandbyGate::take_receipt(GroupId id, const Receipt& receipt) {
+    const Result<Leading*> leading = replicas_.lead_now(id);
     if (!leading || (*leading)->epoch != receipt.epoch) {
         return;
     }
@@ -121,8 +117,8 @@ void Partitions::take_receipt(GroupId id, const Receipt& receipt) {
     wake_answers(id, held_elsewhere(**leading, store_.find(id)->now()));
 }
 
-std::optional<time::Hlc> Partitions::acknowledged_for(GroupId id, GroupId follower) {
-    const Result<Leading*> leading = lead_now(id);
+std::optional<time::Hlc> StandbyGate::acknowledged_for(GroupId id, GroupId follower) {
+    const Result<Leading*> leading = replicas_.lead_now(id);
     if (!leading || !options_.directory_permits(id, (*leading)->epoch)) {
         return std::nullopt;
     }
@@ -131,19 +127,19 @@ std::optional<time::Hlc> Partitions::acknowledged_for(GroupId id, GroupId follow
 
 // ---- Answers
 
-bool Partitions::holds_reads_back(const GroupState& state, const model::Context& context) {
+bool StandbyGate::holds_reads_back(const GroupState& state, const model::Context& context) {
     return state.has_standbys && context.level != model::Level::kEventual &&
            !MUTANT(partition_shows_unacknowledged);
 }
 
 // Ends a read. It is held back only if a key that it may have read has an unacknowledged write.
-Result<Partitions::Attempt> Partitions::show(GroupId id, const Here& here, const Request& request,
-                                             Reply reply) {
+Result<Attempt> StandbyGate::show(GroupId id, const Here& here, const Request& request,
+                                  Reply reply) {
     const Record& record = here.machine.now();
     if (!holds_reads_back(record.state, request.context)) {
         return Attempt{Answered{std::move(reply)}};
     }
-    const time::Hlc safe = acknowledged(*TRY(lead(id, here)), record);
+    const time::Hlc safe = acknowledged(*TRY(replicas_.lead(id, here)), record);
     if (safe < reply.at && std::ranges::none_of(request.ops, model::is_wide)) {
         reply.at = safe;
         for (const model::Op& op : request.ops) {
@@ -159,15 +155,15 @@ Result<Partitions::Attempt> Partitions::show(GroupId id, const Here& here, const
 
 // Waits until the standbys have what is applied here up to that stamp. Fails if another home or a
 // copy comes first: the same stamp may stand for other writes then.
-Task<Result<void>> Partitions::await_standbys(GroupId id, time::Hlc stamp, WriteLevel level) {
-    const Record* record = &CO_TRY(here(id)).machine.now();
+Task<Result<void>> StandbyGate::await_standbys(GroupId id, time::Hlc stamp, WriteLevel level) {
+    const Record* record = &CO_TRY(replicas_.here(id)).machine.now();
     if (record->state.is_home() && record->state.standbys.empty() && level != WriteLevel::kStrong) {
         co_return Result<void>();
     }
     const auto history = std::pair(record->state.epoch, record->tip().reign);
     stamp = std::min(stamp, record->seen.newest());
     for (Waiting waiting(*this, id, stamp);; co_await waiting.wait()) {
-        Leading& leading = *CO_TRY(lead_now(id));
+        Leading& leading = *CO_TRY(replicas_.lead_now(id));
         record = &store_.find(id)->now();
         if (history != std::pair(record->state.epoch, record->tip().reign)) {
             co_return base::fail(Errc::kRedirect, "the home of the partition has changed");
@@ -179,47 +175,34 @@ Task<Result<void>> Partitions::await_standbys(GroupId id, time::Hlc stamp, Write
     }
 }
 
-// Waits until a write that is applied here may be answered. Returns whether other regions had to
-// have it first.
-Task<Result<bool>> Partitions::acknowledge(GroupId id, WriteLevel level, time::Hlc stamp) {
+// Waits until a write that is applied here may be answered, and notes which regions have it.
+Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
+                                            const model::Context& context, Reply& reply) {
     const auto unknown = [](const std::string& why) {
         return base::fail(Errc::kUnknown, "the write is not acknowledged: " + why);
     };
-    const Result<Here> replica = here(id);
-    if (!replica) {
-        co_return unknown(replica.error().detail);
-    }
-    const GroupState& state = replica->machine.now().state;
-    if (!state.has_branches) {
-        co_return false;
-    }
+    CHECK(state.has_branches);
     const std::uint64_t epoch = state.epoch;
+    const WriteLevel level = context.write_level;
     const bool waits =
         level == WriteLevel::kStrong || (level == WriteLevel::kKeyspace && !state.standbys.empty());
     if (waits && !MUTANT(partition_acknowledges_alone)) {
-        if (const Result<void> held = co_await await_standbys(id, stamp, level); !held) {
+        const time::MonoTime began = world_.mono_now();
+        if (const Result<void> held = co_await await_standbys(id, reply.at, level); !held) {
             co_return unknown(held.error().detail);
         }
+        replicas_.explain(id, context, began, "waited for another region to have it");
     }
     if (!options_.directory_permits(id, epoch) && !MUTANT(partition_checks_permission_once)) {
         co_return unknown("another region may have taken over");
     }
-    co_return waits;
-}
-
-Task<Result<Reply>> Partitions::write_acknowledged(GroupId id, const Request& request) {
-    Reply reply = CO_TRY(co_await write(id, request));
-    const time::MonoTime began = world_.mono_now();
-    if (CO_TRY(co_await acknowledge(id, request.context.write_level, reply.at))) {
-        explain(id, request, began, "waited for another region to have it");
-    }
-    if (const Leading* const leading = leading_.find(id)) {
+    if (const Leading* const leading = replicas_.last_led(id)) {
         for (const auto& [follower, receipt] : leading->receipts) {
             reply.replicated_to |=
                 receipt.newest >= reply.at ? std::uint64_t{1} << receipt.region.value : 0;
         }
     }
-    co_return reply;
+    co_return Result<void>();
 }
 
 }  // namespace distkv::partition

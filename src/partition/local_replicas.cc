@@ -1,0 +1,252 @@
+#include "partition/local_replicas.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "crdt/header.h"
+#include "partition/evaluation.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using world::Task;
+
+LocalReplicas::LocalReplicas(world::World& world, shard::Host& host, Store& store,
+                             clock::DurableClock& clock, PartitionOptions options)
+    : world_(world), host_(host), store_(store), clock_(clock), options_(std::move(options)) {
+    store_.feature_level = options_.feature_level;
+}
+
+Result<Here> LocalReplicas::here(GroupId id) const {
+    const shard::GroupView* group = host_.find(id);
+    const StoreMachine* machine = store_.find(id);
+    if (group == nullptr || machine == nullptr) {
+        return base::fail(Errc::kRedirect, "group " + to_string(id) + " has no replica here");
+    }
+    if (group->loading || group->reopening) {
+        return base::fail(Errc::kRetry, "the replica is receiving its state");
+    }
+    return Here{*group, *machine};
+}
+
+// What an earlier leader has proposed must have been applied before anything is built on it.
+Result<Leading*> LocalReplicas::lead(GroupId id, const Here& here) {
+    const raft::Core& core = here.group.core;
+    if (core.role() != raft::Role::kLeader) {
+        leading_.erase(id);
+        return base::fail(Errc::kRedirect,
+                          core.leader() == raft::kNobody
+                              ? "no leader of group " + to_string(id) + " is known at present"
+                              : "replica " + to_string(core.leader()) + " leads");
+    }
+    if (here.group.applied.at.term != core.term() && !MUTANT(partition_leads_too_early)) {
+        return base::fail(Errc::kRetry, "the leader is new, and has not applied everything yet");
+    }
+    if (clock_.asks()) {
+        return base::fail(Errc::kRetry, "this node has not compared its clock with others yet");
+    }
+    Leading& leading = leading_[id];
+    const GroupState& state = here.machine.now().state;
+    if (leading.life != here.group.life || leading.term != core.term() ||
+        leading.epoch != state.epoch) {
+        const bool leads_on = leading.life == here.group.life && leading.term == core.term();
+        const Leading before = std::exchange(leading, Leading{});
+        leading.life = here.group.life;
+        leading.term = core.term();
+        leading.epoch = state.epoch;
+        leading.seen = here.machine.now().seen;
+        if (!MUTANT(partition_forgets_former_promises)) {
+            leading.past_read = state.after;
+        }
+        if (leads_on) {  // Same leader, new epoch: its promises still hold.
+            leading.past_read = std::max(leading.past_read, before.past_read);
+            leading.looked = before.looked;
+            leading.closed = before.closed;
+            leading.acknowledged = before.acknowledged;
+        }
+        leading.permitted_at = leads_on ? before.permitted_at : world_.mono_now();
+        leading.heard_at = leads_on ? before.heard_at : world_.mono_now();
+        leading.gone = LastWrites(leading.seen.newest());
+        // Capped: stamps may have run far ahead, but the times at which keys were read cannot.
+        leading.lived_by =
+            std::min(std::max({core.stamp_floor(), leading.seen.newest(), state.after}),
+                     time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.looks_ahead_max));
+        leading.lived_at = world_.mono_now();
+    }
+    const std::uint64_t applied = here.machine.now().mark.at.index;
+    leading.overlay.applied(applied);
+    if (leading.state_index <= applied) {
+        leading.state_proposed.reset();
+    }
+    return &leading;
+}
+
+Result<Leading*> LocalReplicas::lead_now(GroupId id) {
+    return lead(id, TRY(here(id)));
+}
+
+std::uint64_t LocalReplicas::requests_of(GroupId id) const {
+    const Leading* const found = leading_.find(id);
+    return found == nullptr ? 0 : found->requests;
+}
+
+std::optional<Freshness> LocalReplicas::freshness_of(GroupId id) const {
+    const Leading* const found = leading_.find(id);
+    const shard::GroupView* const group = host_.find(id);
+    if (found == nullptr || !found->current_at || group == nullptr ||
+        group->core.role() != raft::Role::kLeader || group->core.term() != found->term ||
+        group->life != found->life || found->epoch != store_.find(id)->now().state.epoch) {
+        return std::nullopt;
+    }
+    return Freshness{world_.mono_now() - *found->current_at, found->closed, found->acknowledged};
+}
+
+std::optional<time::Duration> LocalReplicas::age_of(GroupId id) const {
+    const auto now = freshness_of(id);
+    return now ? std::optional(now->age) : std::nullopt;
+}
+
+Task<Result<StoreMachine::Copy>> LocalReplicas::copy(GroupId id,
+                                                     const StoreMachine::TakeRow& take) {
+    static_cast<void>(CO_TRY(lead_now(id)));
+    const GroupState& state = store_.find(id)->now().state;
+    if (!state.is_decided() || !state.is_home()) {
+        co_return base::fail(Errc::kRetry, "the group is not the home, or not yet");
+    }
+    co_return co_await store_.find(id)->copy(take);
+}
+
+Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry::what) what) {
+    const Entry entry{.header = {.feature_level = options_.feature_level()},
+                      .what = std::move(what)};
+    return host_.append(id, raft::Body(encode(entry)));
+}
+
+// ---- Time
+
+// Returns the time by which the keys of a group expire. It follows the leader's wall clock, but
+// never falls behind the time that earlier leaders promised not to look beyond. While it is ahead
+// of the wall clock, it runs a tenth slower than the monotonic clock. So a wall clock that was
+// briefly an hour ahead does not stop it for an hour, and the lead that each change of the leader
+// adds does not accumulate.
+time::Hlc LocalReplicas::time_of(Leading& leading) {
+    const time::Hlc wall = time::Hlc::at(clock_.stamping_wall());
+    const time::MonoTime now = world_.mono_now();
+    const time::Duration elapsed = now - leading.lived_at;
+    const time::Duration lost =
+        MUTANT(partition_time_stays_ahead) ? time::Duration::zero() : elapsed / 10;
+    const time::Hlc slowed = leading.lived_by.ahead_by(elapsed - lost);
+    if (wall >= slowed) {
+        leading.lived_by = wall;
+        leading.lived_at = now;
+    }
+    return std::max({wall, slowed, leading.looked});
+}
+
+// The ceiling is ahead of the wall clock, so that other reads need not wait. No window is added to
+// `moment`: it may be ahead through a former leader's ceiling, and would grow with each leader.
+time::Hlc LocalReplicas::ceiling_for(time::Hlc moment) {
+    return std::max(time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.ceiling_window),
+                    moment);
+}
+
+// Returns whether every later leader will find the key expired too: none falls behind the ceiling.
+// More keys may expire soon, so this requests the next ceiling before reads need it.
+bool LocalReplicas::stays_gone(GroupId id, const Here& here, Leading& leading, time::Hlc since) {
+    const time::Hlc ceiling = here.group.core.ceiling();
+    if (since > ceiling) {
+        return false;
+    }
+    if (since.ahead_by(options_.ceiling_window / 4) > std::max(ceiling, leading.ceiling_wanted)) {
+        leading.ceiling_wanted = ceiling_for(since);
+        host_.want_ceiling(id, leading.ceiling_wanted);
+    }
+    leading.looked = std::max(leading.looked, since);
+    return true;
+}
+
+// ---- Waiting
+
+Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
+                                       const model::Context& context) {
+    const time::MonoTime began = world_.mono_now();
+    if (auto* needs = std::get_if<BringIn>(&attempt.came_to)) {
+        CO_TRY(co_await (needs->is_for_all ? bring_in_once(id, std::move(needs->rows))
+                                           : store_.bring_in(std::move(needs->rows))));
+        explain(id, context, began, "waited for keys from the disk");
+    } else if (const auto* applied = std::get_if<AwaitApplied>(&attempt.came_to)) {
+        // The outcome is ignored: the next attempt sees it.
+        static_cast<void>(co_await host_.outcome(id, applied->at));
+        explain(id, context, began, "waited for an earlier write");
+    } else if (const auto* ceiling = std::get_if<AwaitCeiling>(&attempt.came_to)) {
+        host_.want_ceiling(id, ceiling_for(ceiling->moment));
+        CO_TRY(co_await host_.ceiling_reaches(id, ceiling->moment));
+        explain(id, context, began, "waited for a promise of time");
+    } else if (std::holds_alternative<AwaitClock>(attempt.came_to)) {
+        co_await clock_.ceiling_raised();
+        explain(id, context, began, "waited for the clock of the node");
+    } else {
+        CHECK(std::holds_alternative<GoOn>(attempt.came_to));
+        co_await world_.yield();
+        explain(id, context, began, "let others go first");
+    }
+    co_return Result<void>();
+}
+
+// One writer reads the disk. The others wait for it, and then try again.
+Task<Result<void>> LocalReplicas::bring_in_once(GroupId id, std::vector<storage::Range> rows) {
+    if (!bringing_.insert(id).second) {
+        while (bringing_.contains(id)) {
+            co_await brought_.wait();
+        }
+        co_return Result<void>();
+    }
+    struct End {
+        LocalReplicas& all;
+        GroupId id;
+        ~End() {
+            all.bringing_.erase(id);
+            all.brought_.wake_all();
+        }
+    };
+    const End end{*this, id};
+    co_return co_await store_.bring_in(std::move(rows));
+}
+
+void LocalReplicas::explain(GroupId id, const model::Context& context, time::MonoTime began,
+                            std::string_view what, time::Hlc at) const {
+    if (context.explanation != nullptr) {
+        context.explanation->add({.layer = "partition",
+                                  .what = "node " + to_string(world_.node()) + ", group " +
+                                          to_string(id) + ": " + std::string(what),
+                                  .took_us = model::micros_since(began, world_.mono_now()),
+                                  .at = at});
+    }
+}
+
+// ---- Eviction's record of use
+
+void LocalReplicas::note_read(Leading& leading, const Record& record, base::ByteView key) {
+    const model::Eviction by = record.state.limit.eviction;
+    if (model::goes_by_use(by)) {
+        leading.cache.uses.note(key, by, time_of(leading), record.counts.keys);
+    }
+}
+
+// The stamp of a key says when it was written, so only LFU needs a place in the table for that.
+void LocalReplicas::note_read(Leading& leading, const Record& record, Evaluation& evaluation) {
+    const bool counts_writes = model::goes_by_frequency(record.state.limit.eviction);
+    for (const auto& [name, key] : evaluation.workspace().keys()) {
+        if ((counts_writes || !key.changed) &&
+            crdt::type_at(key.core, key.header, {}) != crdt::Type::kNone) {
+            note_read(leading, record, name);
+        }
+    }
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,131 @@
+// The replicas of partitions on this node, and what their leaders know. Reads, writes and the other
+// parts of partitions.h all begin here. Pointers and references are valid until the caller waits.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <set>
+#include <string_view>
+
+#include "base/id_map.h"
+#include "clock/durable_clock.h"
+#include "model/feature_level.h"
+#include "partition/attempt.h"
+#include "partition/entry.h"
+#include "partition/leading.h"
+#include "partition/machine.h"
+#include "shard/host.h"
+#include "time/skew_guard.h"
+
+namespace distkv::partition {
+
+class Evaluation;
+
+struct PartitionOptions {
+    // A ceiling is requested this far ahead of the clock; the next leader begins above it. With a
+    // longer window fewer reads wait for one, but stamps run further ahead after a leader change.
+    time::Duration ceiling_window = std::chrono::milliseconds(500);
+
+    // A new leader assumes that earlier leaders read keys at most this far ahead of its own clock.
+    // A clock that was further ahead would have been refused.
+    time::Duration looks_ahead_max = time::SkewLimits{}.refusal;
+
+    // Names of superseded versions wait in memory up to this size per partition, then on disk.
+    std::size_t past_names_bytes_max = std::size_t{1} << 20;
+
+    // Requests from that node with a later stamp in their id are refused: its clock must be wrong.
+    std::function<time::Hlc(base::NodeId)> latest_from = [](base::NodeId) { return time::kHlcMax; };
+
+    // The level of formats that may be written now (model/feature_level.h): every replica can read
+    // it. The next leader, or this one after a restart, may know only a lower level for a while.
+    // Whatever a group began to write at a higher level must tolerate that.
+    std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
+
+    // The letters of notify-keyspace-events. The view is valid until the caller waits.
+    std::function<base::ByteView()> notified = [] { return base::ByteView(); };
+
+    // Whether the directory has lately named that group as the home of that epoch.
+    std::function<bool(base::GroupId, std::uint64_t epoch)> directory_permits =
+        [](base::GroupId, std::uint64_t) { return true; };
+};
+
+// A replica that may answer.
+struct Here {
+    const shard::GroupView& group;
+    const StoreMachine& machine;
+};
+
+// What the leader of a following branch knows: an upper bound on the age of its data, and the
+// stamp up to which nothing more will be written.
+struct Freshness {
+    time::Duration age;
+    time::Hlc closed;
+    time::Hlc acknowledged;
+};
+
+class LocalReplicas {
+public:
+    LocalReplicas(world::World& world, shard::Host& host, Store& store, clock::DurableClock& clock,
+                  PartitionOptions options);
+
+    // kRedirect: the group has no replica here. kRetry: the replica is receiving its state.
+    [[nodiscard]] base::Result<Here> here(base::GroupId id) const;
+
+    // kRedirect: another replica leads. kRetry: this one leads, but is not ready yet.
+    base::Result<Leading*> lead(base::GroupId id, const Here& here);
+    base::Result<Leading*> lead_now(base::GroupId id);
+
+    // Returns what lead() last returned, which may be out of date; null if there is nothing.
+    [[nodiscard]] Leading* last_led(base::GroupId id) { return leading_.find(id); }
+
+    // Counts the requests evaluated here since this node began to lead the group.
+    [[nodiscard]] std::uint64_t requests_of(base::GroupId id) const;
+
+    // Both return nullopt unless the branch is led here, and has heard from its home.
+    [[nodiscard]] std::optional<Freshness> freshness_of(base::GroupId id) const;
+    [[nodiscard]] std::optional<time::Duration> age_of(base::GroupId id) const;
+
+    // Copies a home that is led here, for a branch that follows it.
+    world::Task<base::Result<StoreMachine::Copy>> copy(base::GroupId id,
+                                                       const StoreMachine::TakeRow& take);
+
+    // Appends an entry that no client has asked for, and that has no stamp.
+    base::Result<raft::Position> append_control(base::GroupId id, decltype(Entry::what) what);
+
+    [[nodiscard]] time::Hlc time_of(Leading& leading);
+    [[nodiscard]] time::Hlc ceiling_for(time::Hlc moment);
+    [[nodiscard]] bool stays_gone(base::GroupId id, const Here& here, Leading& leading,
+                                  time::Hlc since);
+
+    // Waits for what the attempt needs before the next one.
+    world::Task<base::Result<void>> wait(base::GroupId id, Attempt& attempt,
+                                         const model::Context& context);
+    // Adds a step to the explanation, if the client asked for one.
+    void explain(base::GroupId id, const model::Context& context, time::MonoTime began,
+                 std::string_view what, time::Hlc at = {}) const;
+
+    // Under a memory limit: notes that keys were used, so that eviction spares them.
+    void note_read(Leading& leading, const Record& record, base::ByteView key);
+    void note_read(Leading& leading, const Record& record, Evaluation& evaluation);
+
+    [[nodiscard]] world::World& world() const { return world_; }
+    [[nodiscard]] shard::Host& host() const { return host_; }
+    [[nodiscard]] Store& store() const { return store_; }
+    [[nodiscard]] clock::DurableClock& clock() const { return clock_; }
+    [[nodiscard]] const PartitionOptions& options() const { return options_; }
+
+private:
+    world::Task<base::Result<void>> bring_in_once(base::GroupId id,
+                                                  std::vector<storage::Range> rows);
+
+    world::World& world_;
+    shard::Host& host_;
+    Store& store_;
+    clock::DurableClock& clock_;
+    PartitionOptions options_;
+    base::IdMap<base::GroupId, Leading> leading_;
+    std::set<base::GroupId> bringing_;  // Groups that are loading rows for eviction.
+    world::Signal brought_{world_.scheduler()};
+};
+
+}  // namespace distkv::partition

@@ -1,0 +1,63 @@
+// What a home's leader decides and promises, besides writes.
+#include <algorithm>
+#include <utility>
+
+#include "base/mutant.h"
+#include "partition/writes.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using world::Task;
+
+// Writes the entry even if the state is unchanged, to be certain that the state is committed.
+Task<Result<void>> Writes::configure(GroupId id, GroupState state) {
+    const Here replica = CO_TRY(replicas_.here(id));
+    Leading* leading = CO_TRY(replicas_.lead(id, replica));
+    CO_TRY(leading->state_proposed.value_or(replica.machine.now().state).check_next(state));
+    const raft::Position at = CO_TRY(replicas_.append_control(id, Configure{state}));
+    leading->state_proposed = state;
+    leading->state_index = at.index;
+    Result<void> decided = co_await host_.outcome(id, at);
+    standbys_.wake_answers(id);
+    co_return decided;
+}
+
+Result<time::Hlc> Writes::promised(GroupId id) {
+    const Leading& leading = *TRY(replicas_.lead_now(id));
+    const Record& record = store_.find(id)->now();
+    if (!record.state.sealed) {
+        return base::fail(Errc::kRetry, "the group takes writes: it will stamp more");
+    }
+    const raft::Core& core = host_.find(id)->core;
+    return std::max({core.stamp_floor(), core.ceiling(), record.seen.newest(), leading.past_read,
+                     leading.looked});
+}
+
+// Stamps ascend along the log, and the next leader begins above the ceiling.
+time::Hlc Writes::close(GroupId id) {
+    const Result<Leading*> found = replicas_.lead_now(id);
+    if (!found) {
+        return {};
+    }
+    Leading& leading = **found;
+    const Record& record = store_.find(id)->now();
+    if (leading.last_index > record.mark.at.index && !MUTANT(partition_closes_too_early)) {
+        return record.seen.newest();
+    }
+    const raft::Core& core = host_.find(id)->core;
+    const time::Hlc now = time::Hlc::at(clock_.stamping_wall());
+    if (now.ahead_by(options_.ceiling_window / 4) >
+        std::max(core.ceiling(), leading.ceiling_wanted)) {
+        leading.ceiling_wanted = replicas_.ceiling_for(now);
+        host_.want_ceiling(id, leading.ceiling_wanted);
+    }
+    const time::Hlc closed = std::max(record.seen.newest(), std::min(now, core.ceiling()));
+    leading.past_read = std::max(leading.past_read, closed);
+    leading.closed = std::max(leading.closed, closed);
+    return closed;
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,89 @@
+// A read waits until the applied state is recent enough, and looks at nothing else. Its answer must
+// also hold for every later leader. Some answers follow from nothing in the log: that a key has
+// expired, or that nothing more will be written as of a past moment. These need a ceiling
+// (raft/core.h), and may wait for a quorum to promise it.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "model/past.h"
+#include "model/scan.h"
+#include "model/value_view.h"
+#include "partition/follower.h"
+
+namespace distkv::partition {
+
+class ScanWalk;
+
+class Reads {
+public:
+    Reads(LocalReplicas& replicas, StandbyGate& standbys, Follower& follower)
+        : replicas_(replicas), standbys_(standbys), follower_(follower) {}
+
+    // The request must not write. It must stay alive and in place until it is answered.
+    world::Task<base::Result<model::Reply>> read(base::GroupId id, const model::Request& request);
+
+    // Like read(), but returns nullopt if it would have to wait.
+    std::optional<base::Result<model::Reply>> read_now(base::GroupId id,
+                                                       const model::Request& request);
+
+    // The fast path of most GETs: a string in the memory tier that has no lifetime. Returns nullopt
+    // for anything else, and if the read would have to wait or be refused.
+    std::optional<model::ValueView> get_now(base::GroupId id, std::uint64_t policy_version,
+                                            const model::Context& context, model::SlotId slot,
+                                            base::ByteView key);
+
+    // A page of the keys of a partition, as its leader sees them.
+    world::Task<base::Result<model::ScanPage>> scan(base::GroupId id, model::Scan scan);
+
+    // The versions that a key has had, as its leader knows them.
+    world::Task<base::Result<model::PastPage>> versions(base::GroupId id, model::PastQuery query);
+
+    // Returns events of a partition, as its leader knows them. Waits a while if there are none.
+    world::Task<base::Result<model::EventPage>> listen(base::GroupId id, model::EventQuery query);
+    void forget_old_events();
+
+private:
+    // read.cc
+    base::Result<Attempt> try_read(base::GroupId id, const Here& here,
+                                   const model::Request& request, bool strong, std::uint64_t seed);
+    // A home with permission answers every level but the eventual one strongly: that costs no more.
+    [[nodiscard]] bool is_strong(base::GroupId id, const Here& here, const model::Request& request);
+    world::Task<base::Result<void>> await_session(base::GroupId id, const model::Request& request);
+    [[nodiscard]] bool has_seen(base::GroupId id, const Here& here, time::Hlc seen) const;
+    [[nodiscard]] base::Result<void> check_branch(base::GroupId id, const Here& here,
+                                                  const model::Context& context, bool strong);
+    [[nodiscard]] std::optional<std::uint64_t> age_us_of(base::GroupId id, const Here& here,
+                                                         const model::Context& context,
+                                                         bool strong);
+
+    // read_past.cc
+    world::Task<base::Result<time::Hlc>> close_past(base::GroupId id, time::Hlc as_of);
+    world::Task<base::Result<model::Reply>> read_closed(base::GroupId id,
+                                                        const model::Request& request);
+    base::Result<Attempt> try_read_past(base::GroupId id, const model::Request& request);
+
+    // versions.cc
+    world::Task<base::Result<std::vector<time::Hlc>>> moments_of(base::GroupId id,
+                                                                 const model::KeyName& name,
+                                                                 time::Hlc until, std::size_t most);
+
+    // listen.cc
+    world::Task<base::Result<void>> check_recent(base::GroupId id, const model::EventQuery& query);
+
+    // scan.cc
+    base::Result<Attempt> try_scan(base::GroupId id, const model::Scan& scan, ScanWalk& walk);
+
+    LocalReplicas& replicas_;
+    StandbyGate& standbys_;
+    Follower& follower_;
+    world::World& world_ = replicas_.world();
+    shard::Host& host_ = replicas_.host();
+    Store& store_ = replicas_.store();
+    clock::DurableClock& clock_ = replicas_.clock();
+    const PartitionOptions& options_ = replicas_.options();
+    std::uint64_t next_seed_ = world_.rng().fork("reads").next();  // For random picks.
+};
+
+}  // namespace distkv::partition

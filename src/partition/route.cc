@@ -1,0 +1,60 @@
+#include "partition/route.h"
+
+#include <string>
+
+#include "base/mutant.h"
+#include "model/slot.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::Result;
+using model::Request;
+
+Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
+                         std::uint64_t policy_version) {
+    if (!state.is_decided()) {
+        return base::fail(Errc::kRetry, "the group does not know yet what it holds");
+    }
+    if (state.keyspace != keyspace) {
+        return base::fail(Errc::kRedirect, "the group holds keyspace " + to_string(state.keyspace));
+    }
+    if (state.policy_version != policy_version) {
+        return base::fail(Errc::kRedirect, "the policy has version " +
+                                               std::to_string(state.policy_version) + ", not " +
+                                               std::to_string(policy_version));
+    }
+    return {};
+}
+
+Result<void> check_takes_writes(const GroupState& state) {
+    if (!state.is_home()) {
+        return base::fail(Errc::kRedirect, "the group follows group " + to_string(state.follows));
+    }
+    if (state.sealed && !MUTANT(partition_ignores_the_seal)) {
+        return base::fail(Errc::kRetry, "the home of the partition is moving");
+    }
+    return {};
+}
+
+Result<void> check_slot(const GroupState& state, model::SlotId slot) {
+    return state.holds(slot)
+               ? Result<void>()
+               : base::fail(Errc::kRedirect, "slot " + to_string(slot) + " is not in this group");
+}
+
+Result<void> check_route(const GroupState& state, const Request& request) {
+    TRY(check_route(state, request.context.keyspace, request.policy_version));
+    if (request.writes() || request.context.needs_home()) {
+        TRY(check_takes_writes(state));
+    }
+    for (const model::Op& op : request.ops) {
+        TRY(check_slot(state, model::slot_of(op.key)));
+    }
+    for (const model::Watched& watched : request.watched) {
+        TRY(check_slot(state, model::slot_of(watched.key)));
+    }
+    return request.clears ? check_slot(state, *request.clears) : Result<void>();
+}
+
+}  // namespace distkv::partition

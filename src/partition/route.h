@@ -1,0 +1,20 @@
+// Checks that a request has come to the right group. kRedirect: the sender's copy of the directory
+// is out of date, or this group's state is. kRetry: nobody can serve the request right now.
+#pragma once
+
+#include <cstdint>
+
+#include "model/request.h"
+#include "partition/group_state.h"
+
+namespace distkv::partition {
+
+base::Result<void> check_route(const GroupState& state, const model::Request& request);
+base::Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
+                               std::uint64_t policy_version);
+base::Result<void> check_slot(const GroupState& state, model::SlotId slot);
+
+// Fails unless the group is the home, and not sealed for another branch to take over.
+base::Result<void> check_takes_writes(const GroupState& state);
+
+}  // namespace distkv::partition

@@ -1,0 +1,64 @@
+// What must hold before a client is answered, where another region could take over.
+//
+// Permission: no other branch is the home yet. The directory gives it for some seconds, and so does
+// each standby with its receipts. A successor waits until one of the two has run out.
+//
+// Acknowledgement: every standby has the writes that the answer shows, so a successor has them too.
+// Writes are applied as soon as their region has committed them; only answers are held back.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "partition/local_replicas.h"
+
+namespace distkv::partition {
+
+class StandbyGate {
+public:
+    explicit StandbyGate(LocalReplicas& replicas) : replicas_(replicas) {}
+
+    // Fails unless the group is a home that is led here, and no other region can have taken over.
+    [[nodiscard]] base::Result<void> check_permission(base::GroupId id, const Here& here);
+    [[nodiscard]] bool has_permission(base::GroupId id);
+
+    // Tells a home that is led here what a branch has answered to a parcel.
+    void take_receipt(base::GroupId id, const Receipt& receipt);
+
+    // Returns Told::acknowledged for a branch; nullopt without the directory's permission.
+    [[nodiscard]] std::optional<time::Hlc> acknowledged_for(base::GroupId id,
+                                                            base::GroupId follower);
+
+    // Wakes the answers that wait for standbys, up to that stamp, so that they check again.
+    void wake_answers(base::GroupId id, time::Hlc until = time::kHlcMax);
+
+    // Returns the stamp up to which the standbys have every write.
+    [[nodiscard]] static time::Hlc acknowledged(Leading& leading, const Record& record);
+    [[nodiscard]] static bool holds_reads_back(const GroupState& state,
+                                               const model::Context& context);
+
+    // The last steps of a read, and of a write at a home with branches.
+    base::Result<Attempt> show(base::GroupId id, const Here& here, const model::Request& request,
+                               model::Reply reply);
+    world::Task<base::Result<void>> acknowledge(base::GroupId id, const GroupState& state,
+                                                const model::Context& context, model::Reply& reply);
+
+    world::Task<base::Result<void>> await_standbys(base::GroupId id, time::Hlc stamp,
+                                                   model::WriteLevel level = {});
+
+private:
+    class Waiting;
+
+    [[nodiscard]] static time::Hlc held_by_standbys(const Leading& leading, const Record& record,
+                                                    base::GroupId but = {});
+    [[nodiscard]] static time::Hlc held_elsewhere(Leading& leading, const Record& record);
+
+    LocalReplicas& replicas_;
+    world::World& world_ = replicas_.world();
+    Store& store_ = replicas_.store();
+    const PartitionOptions& options_ = replicas_.options();
+    std::multimap<std::pair<base::GroupId, time::Hlc>, world::Signal*> waiting_;
+};
+
+}  // namespace distkv::partition

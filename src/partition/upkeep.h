@@ -1,0 +1,58 @@
+// The background work on partitions: it frees space, and checksums replicas.
+#pragma once
+
+#include <vector>
+
+#include "partition/reads.h"
+#include "partition/sum.h"
+#include "partition/writes.h"
+
+namespace distkv::partition {
+
+class Upkeep {
+public:
+    Upkeep(LocalReplicas& replicas, Follower& follower, Reads& reads, Writes& writes)
+        : replicas_(replicas), follower_(follower), reads_(reads), writes_(writes) {}
+
+    // Runs until cancelled. Removes expired keys where this node leads; they are invisible already,
+    // so this only frees space. Also evicts where a partition is above its memory limit.
+    world::Task<void> reap();
+
+    // Runs until cancelled. Removes superseded versions that are older than the history that the
+    // keyspace keeps.
+    world::Task<void> trim();
+
+    // Comparing replicas: the leader appends an audit entry, and returns its index. Every replica
+    // sums up its state at that index while sum_up() runs; sum_at() has the sum some time later.
+    world::Task<base::Result<std::uint64_t>> begin_audit(base::GroupId id);
+    world::Task<void> sum_up();
+    // Returns kRetry if the sum is not ready yet, kNotFound if it is not available any more.
+    [[nodiscard]] base::Result<Sum> sum_at(base::GroupId id, std::uint64_t index) const;
+
+private:
+    // reap.cc
+    world::Task<base::Result<void>> reap(base::GroupId id);
+    world::Task<base::Result<void>> take_away(base::GroupId id, GroupState state,
+                                              std::vector<base::Bytes> keys);
+    world::Task<base::Result<model::Reply>> write_for_upkeep(base::GroupId id,
+                                                             const model::Request& request);
+    world::Task<void> shrink(base::GroupId id);
+
+    // audit.cc
+    world::Task<void> sum_up(base::GroupId id);
+
+    // trim.cc
+    world::Task<base::Result<void>> trim(base::GroupId id);
+
+    LocalReplicas& replicas_;
+    Follower& follower_;
+    Reads& reads_;
+    Writes& writes_;
+    world::World& world_ = replicas_.world();
+    shard::Host& host_ = replicas_.host();
+    Store& store_ = replicas_.store();
+    clock::DurableClock& clock_ = replicas_.clock();
+    const PartitionOptions& options_ = replicas_.options();
+};
+
+}  // namespace distkv::partition

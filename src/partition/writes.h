@@ -1,0 +1,94 @@
+// A write, at the leader:
+//     load what is wanted of its keys (overlay, tier, engine)   may wait for the disk, then again
+//     evaluate, append, remember in the overlay                 in one step: nothing comes between
+//     wait until it is applied, answer
+// So commands take effect in the order in which they were evaluated, each on the outcome of all
+// before it, and none waits for another.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "partition/plain_sets.h"
+#include "partition/standby_gate.h"
+
+namespace distkv::partition {
+
+class Writes {
+public:
+    Writes(LocalReplicas& replicas, StandbyGate& standbys)
+        : replicas_(replicas), standbys_(standbys) {}
+
+    // The request must stay alive and in place until it is answered.
+    world::Task<base::Result<model::Reply>> write(base::GroupId id, const model::Request& request);
+
+    // The steps of write(), so that one task can have many writes under way. try_write() never
+    // waits: it returns a PendingWrite, or what it needs first. begin_write() repeats it until then.
+    base::Result<Attempt> try_write(base::GroupId id, const model::Request& request);
+    world::Task<base::Result<PendingWrite>> begin_write(base::GroupId id,
+                                                        const model::Request& request);
+    world::Task<base::Result<void>> await_write(base::GroupId id, const model::Context& context,
+                                                PendingWrite& pending);
+
+    // While a group has no room, requests that need more get kFull. Reads and removals continue, so
+    // that users can make room, and so does the work that keeps the store itself small.
+    void set_room(std::function<bool(base::GroupId)> has_room) { has_room_ = std::move(has_room); }
+
+    // Commits a new state of the group. Returns kInvalid if it has decided on another one.
+    world::Task<base::Result<void>> configure(base::GroupId id, GroupState state);
+
+    // For a sealed group that is led here: returns the stamp above which its successor must write.
+    [[nodiscard]] base::Result<time::Hlc> promised(base::GroupId id);
+
+    // For a group that is led here: returns a stamp up to which all writes are applied, and no more
+    // will be stamped. Returns zero if that is not known.
+    [[nodiscard]] time::Hlc close(base::GroupId id);
+
+    // Says which writes a home that is led here has. It refuses retries of the others from now on.
+    world::Task<base::Result<std::vector<Fate>>> judge(base::GroupId id,
+                                                       std::vector<LostWrite> writes);
+
+private:
+    // write.cc
+    [[nodiscard]] base::Result<void> check_name(const Leading& leading,
+                                                const model::Request& request) const;
+    base::Result<Attempt> clear(base::GroupId id, Leading& leading, const Here& here,
+                                const model::Request& request);
+    base::Result<Attempt> evaluate(base::GroupId id, Leading& leading, const Here& here,
+                                   const model::Request& request);
+    base::Result<Attempt> append_plain_sets(base::GroupId id, Leading& leading, const Here& here,
+                                            const GroupState& state, const model::Request& request);
+    [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
+                                               time::Hlc at) const;
+    base::Result<std::uint64_t> append(base::GroupId id, Leading& leading, const Entry& entry,
+                                       const model::Request& request);
+    base::Result<std::optional<Attempt>> take_stamps(Leading& leading, const Here& here,
+                                                     std::size_t count, time::Hlc& first);
+    static void note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation);
+    base::Result<Attempt> finish(base::GroupId id, Leading& leading, model::EntryHeader header,
+                                 const model::Request& request, Evaluation& evaluation,
+                                 model::Reply reply);
+
+    // evict.cc
+    base::Result<std::optional<Attempt>> make_room(base::GroupId id, Leading& leading,
+                                                   const Here& here, const GroupState& state,
+                                                   const model::Request& request);
+    base::Result<std::optional<Attempt>> sample(Leading& leading, const GroupState& state);
+    base::Result<Attempt> evict(base::GroupId id, Leading& leading, const Here& here,
+                                const GroupState& state, std::uint64_t bytes);
+    void note_written(Leading& leading, const Record& record, Evaluation& evaluation);
+
+    LocalReplicas& replicas_;
+    StandbyGate& standbys_;
+    world::World& world_ = replicas_.world();
+    shard::Host& host_ = replicas_.host();
+    Store& store_ = replicas_.store();
+    clock::DurableClock& clock_ = replicas_.clock();
+    const PartitionOptions& options_ = replicas_.options();
+    PlainSets plain_sets_;
+    base::Encoder encoded_;  // The buffer of append().
+    std::function<bool(base::GroupId)> has_room_ = [](base::GroupId) { return true; };
+};
+
+}  // namespace distkv::partition
