@@ -16,7 +16,7 @@ COLUMNS_MAX = 100
 
 # Mechanisms are functions of (state, input, now): nothing in them may wait.
 MECHANISMS = {"time", "geo", "metrics", "wire", "model", "raft", "crdt", "directory", "storage", "commands",
-              "lua", "placement", "consistency", "txn"}
+              "lua", "placement"}
 NOWHERE = set()
 # Benchmarks measure the real machine, so they may use what `os` uses.
 REAL_WORLD = {"os", "storage_rocksdb", "bench"}

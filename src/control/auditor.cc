@@ -64,7 +64,7 @@ Task<Result<base::Bytes>> Auditor::serve(base::Bytes question) const {
     const GroupId group{CO_TRY(in.varint())};
     const std::uint64_t index = CO_TRY(in.varint());
     CO_TRY(in.finish());
-    const Result<Sum> sum = partitions_.sum_at(group, index);
+    const Result<Sum> sum = partitions_.upkeep.sum_at(group, index);
     if (!sum && sum.error().code == Errc::kRetry) {
         co_return base::Bytes();
     }
@@ -97,7 +97,7 @@ Task<void> Auditor::run() {
 }
 
 Task<Result<void>> Auditor::compare(GroupId group) {
-    const std::uint64_t index = CO_TRY(co_await partitions_.begin_audit(group));
+    const std::uint64_t index = CO_TRY(co_await partitions_.upkeep.begin_audit(group));
     world_.log().debug("comparing", {{"group", group}, {"index", index}});
     const Sums sums = co_await gather(group, index);
     world_.log().debug("summed_up", {{"group", group}, {"replicas", sums.size()}});
@@ -106,7 +106,7 @@ Task<Result<void>> Auditor::compare(GroupId group) {
 
 Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) {
     if (node == world_.node()) {
-        co_return partitions_.sum_at(group, index);
+        co_return partitions_.upkeep.sum_at(group, index);
     }
     base::Encoder question;
     question.fixed(kVersion);

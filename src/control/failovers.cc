@@ -40,7 +40,7 @@ Survivors Failovers::led_here() const {
         // After a change of its regions, a keyspace may have strong writes that no branch has yet.
         const bool may_be_empty = keyspace != nullptr && keyspace->protection.strong_only &&
                                   keyspace->policy_version == 1;
-        if (const auto survivor = parts_.partitions.survivor(group, may_be_empty)) {
+        if (const auto survivor = parts_.partitions.follower.survivor(group, may_be_empty)) {
             survivors[group] = *survivor;
         }
     }

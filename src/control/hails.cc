@@ -227,7 +227,7 @@ void Hails::count(bool is_due) {
         const auto before = led_here_.find(group);
         Rate rate = before == led_here_.end() ? Rate{} : before->second;
         if (is_due) {
-            const std::uint64_t requests = partitions_.requests_of(group);
+            const std::uint64_t requests = partitions_.replicas.requests_of(group);
             const std::uint64_t since = requests - std::min(requests, rate.requests);
             rate = {.requests = requests, .per_s = (rate.per_s * 3 + since * kTimesASecond) / 4};
         }

@@ -139,7 +139,7 @@ Task<Result<void>> Steward::configure(GroupId group) {
         co_return Result<void>();
     }
     if (partition->cut != time::Hlc{} && !now.is_home()) {
-        CO_TRY(partitions_.check_cut(group, partition->cut));
+        CO_TRY(partitions_.follower.check_cut(group, partition->cut));
     }
     partition::GroupState next = now;  // The location of its rows never changes.
     if (!now.is_decided() && client_.copy().feature_level() >= 2) {
@@ -164,7 +164,7 @@ Task<Result<void>> Steward::configure(GroupId group) {
         next.has_branches && keyspace.protection.acknowledge == directory::Acknowledge::kSync;
     next.standbys_version = partition->standbys.version;
     next.standbys = partition->standbys.wanted;
-    co_return co_await partitions_.configure(group, next);
+    co_return co_await partitions_.writes.configure(group, next);
 }
 
 Task<Result<void>> Steward::change(GroupId group, std::optional<raft::Change> next) {

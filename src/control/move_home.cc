@@ -94,7 +94,7 @@ Task<Result<void>> Steward::tend_standbys(GroupId group, std::uint64_t term) {
     if (MUTANT(control_narrows_at_home_first)) {
         GroupState narrowed = *now;
         narrowed.standbys = next.wanted;
-        CO_TRY(co_await partitions_.configure(group, narrowed));
+        CO_TRY(co_await partitions_.writes.configure(group, narrowed));
     }
     static_cast<void>(CO_TRY(co_await submit(next)));
     world_.log().debug(
@@ -122,7 +122,7 @@ Task<Result<void>> Steward::move_home(GroupId group, std::uint64_t term) {
         }
         GroupState sealed = now;
         sealed.sealed = true;
-        CO_TRY(co_await partitions_.configure(group, sealed));
+        CO_TRY(co_await partitions_.writes.configure(group, sealed));
     }
     const Result<void> moved = co_await hand_home_over(group, to.value_or(group), term);
     if (!moved) {
@@ -158,7 +158,7 @@ Task<Result<void>> Steward::hand_home_over(GroupId group, GroupId to, std::uint6
     directory::MoveHome moves{.group = group,
                               .to = to,
                               .epoch = epoch,
-                              .after = CO_TRY(partitions_.promised(group)),
+                              .after = CO_TRY(partitions_.writes.promised(group)),
                               .at = time::Hlc::at(clock_.stamping_wall())};
     if (!stays) {
         moves.level = {group};

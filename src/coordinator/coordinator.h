@@ -50,21 +50,16 @@ public:
 
     // Runs the operations atomically. All keys must be in one partition (else kInvalid). kUnknown:
     // it may have happened. kRetry: it has not, and the budget is spent. kNotFound: there is no
-    // such keyspace.
-    world::Task<base::Result<model::Reply>> execute(model::Context context,
-                                                    std::vector<model::Op> ops,
-                                                    std::vector<model::Watched> watched);
+    // such keyspace. A write that has an id already keeps it; any node may repeat such a write.
+    world::Task<base::Result<model::Reply>> execute(model::Request request);
 
     // Like execute(), for a read that the local replica can answer at once. Else returns nullopt.
-    std::optional<base::Result<model::Reply>> execute_now(const model::Context& context,
-                                                          std::span<const model::Op> ops);
+    std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
+                                                       std::span<const model::Op> ops);
 
-    // The fast path of most GETs (partition::Partitions::get_now).
+    // The fast path of most GETs (partition::Reads::get_now).
     std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
                                             base::ByteView key);
-
-    // As execute(), for a write that has its id already. Any node may repeat it.
-    world::Task<base::Result<model::Reply>> execute_once(model::Request request);
 
     // Runs independent operations: one request per partition, in their order, all partitions at
     // once. The level applies to read-only requests. `ops` must stay valid until the task ends.
@@ -101,8 +96,7 @@ private:
         base::GroupId group;
         std::uint64_t policy_version = 0;
     };
-    class Number;
-    class Each;
+    struct Batch;
 
     // coordinator.cc
     world::Task<base::Result<base::Bytes>> serve(base::Bytes question);
@@ -110,6 +104,9 @@ private:
 
     // route.cc
     [[nodiscard]] base::Result<Route> route(model::KeyspaceId keyspace, model::SlotId slot) const;
+    // Routes to the home or nearby, as the read's level demands.
+    [[nodiscard]] base::Result<Route> route_read(const model::Context& context,
+                                                 model::SlotId slot) const;
     // Routes to the branch in the client's region, or in this node's if the client's is unknown. If
     // that region has no branch, routes to the nearest one.
     [[nodiscard]] base::Result<Route> route_nearby(const model::Context& context,
@@ -140,12 +137,8 @@ private:
         return parts_.directory().cluster().feature_level >= 2;
     }
     [[nodiscard]] base::Result<void> check_has_level_2() const;
-    // All keys of the request must be in the partition of that slot.
-    world::Task<base::Result<model::Reply>> execute_there(model::SlotId slot,
-                                                          model::Request request);
-    world::Task<base::Result<model::Reply>> execute_named(model::SlotId slot,
-                                                          model::Request request);
-
+    [[nodiscard]] base::Result<void> check_feasible(model::SlotId slot,
+                                                    const model::Request& request) const;
     [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;
 
     // keys.cc

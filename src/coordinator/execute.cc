@@ -2,8 +2,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "coordinator/coordinator.h"
-#include "coordinator/number.h"
+#include "coordinator/outstanding.h"
 #include "directory/region_names.h"
 #include "model/slot.h"
 #include "time/duration_text.h"
@@ -52,23 +53,49 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
 
 }  // namespace
 
-Task<Result<Reply>> Coordinator::execute(model::Context context, std::vector<Op> ops,
-                                         std::vector<model::Watched> watched) {
-    Request request{.context = std::move(context),
-                    .watched = std::move(watched),
-                    .ops = std::move(ops),
-                    .clears = {}};
+// A write gets an id, so that it takes effect once, however often it is tried. The session level
+// makes the leader stamp it above all that the client has seen.
+Task<Result<Reply>> Coordinator::execute(Request request) {
     const model::SlotId slot =
-        CO_TRY(common_slot(request.context.keyspace, request.ops, request.watched));
-    co_return co_await execute_there(slot, std::move(request));
+        request.clears
+            ? *request.clears
+            : CO_TRY(common_slot(request.context.keyspace, request.ops, request.watched));
+    CO_TRY(model::check(request));
+    const time::Budget budget = request.context.budget;
+    const bool is_new = request.id == model::ProposalId{};
+    if (is_new) {  // Otherwise it may have happened, and must not be refused as if it had not.
+        ++counts_.requests;
+        CO_TRY(check_feasible(slot, request));
+    }
+    std::optional<Outstanding> outstanding;
+    if (is_new && request.writes()) {
+        const auto stamp = co_await world::with_deadline(parts_.world.scheduler(),
+                                                         budget.deadline(), parts_.clock.stamp());
+        if (!stamp) {
+            co_return base::fail(Errc::kRetry, "the clock of this node stands still");
+        }
+        request.context.level = model::Level::kSession;
+        request.id = id_of(*stamp);
+        request.needs_from = outstanding.emplace(outstanding_, stamp->word).lowest();
+    }
+    co_return std::get<Reply>(CO_TRY(co_await keep_trying(slot, std::move(request), budget)));
 }
 
-Task<Result<Reply>> Coordinator::execute_once(Request request) {
-    CO_TRY(model::check(request));
-    const model::SlotId slot =
-        CO_TRY(common_slot(request.context.keyspace, request.ops, request.watched));
-    const time::Budget budget = request.context.budget;
-    co_return std::get<Reply>(CO_TRY(co_await keep_trying(slot, std::move(request), budget)));
+Result<void> Coordinator::check_feasible(model::SlotId slot, const Request& request) const {
+    const time::Duration left = request.context.budget.left(parts_.world.mono_now());
+    if (left < kAroundTheWorld) {
+        const GroupId home = TRY(route(request.context.keyspace, slot)).group;
+        TRY(check_deadline(parts_, home, request, left));
+    }
+    if (request.context.as_of) {
+        TRY(check_has_level_2());
+    }
+    if (!has_level_2() && request.has_call()) {
+        return base::fail(Errc::kRetry,
+                          "this command works once all nodes run a program of feature level 2; "
+                          "distkv cluster status says which do not");
+    }
+    return {};
 }
 
 Result<void> Coordinator::check_has_level_2() const {
@@ -92,53 +119,15 @@ Task<Result<model::PastPage>> Coordinator::versions(const model::Context& contex
         CO_TRY(co_await keep_trying(slot, std::move(query), context.budget)));
 }
 
-Task<Result<Reply>> Coordinator::execute_there(model::SlotId slot, Request request) {
-    ++counts_.requests;
-    CO_TRY(model::check(request));
-    const time::Duration left = request.context.budget.left(parts_.world.mono_now());
-    if (left < kAroundTheWorld) {
-        const GroupId home = CO_TRY(route(request.context.keyspace, slot)).group;
-        CO_TRY(check_deadline(parts_, home, request, left));
-    }
-    if (request.context.as_of) {
-        CO_TRY(check_has_level_2());
-    }
-    if (!has_level_2() && request.has_call()) {
-        co_return base::fail(Errc::kRetry,
-                             "this command works once all nodes run a program of feature level 2; "
-                             "distkv cluster status says which do not");
-    }
-    if (request.writes()) {
-        co_return co_await execute_named(slot, std::move(request));
-    }
-    const time::Budget budget = request.context.budget;
-    co_return std::get<Reply>(CO_TRY(co_await keep_trying(slot, std::move(request), budget)));
-}
-
 model::ProposalId Coordinator::id_of(time::Hlc stamp) const {
+    CHECK(stamp != time::Hlc{});  // A sequence of 0 means that a request has no id.
     return {.coordinator = parts_.world.node().value,
             .incarnation = parts_.clock.incarnation(),
             .sequence = stamp.word};
 }
 
-// Gives the request an id, so that it takes effect once, however often it is tried. The session
-// level makes the leader stamp it above all that the client has seen.
-Task<Result<Reply>> Coordinator::execute_named(model::SlotId slot, Request request) {
-    const time::Budget budget = request.context.budget;
-    request.context.level = model::Level::kSession;
-    const auto stamp = co_await world::with_deadline(parts_.world.scheduler(), budget.deadline(),
-                                                     parts_.clock.stamp());
-    if (!stamp) {
-        co_return base::fail(Errc::kRetry, "the clock of this node stands still");
-    }
-    const Number number(outstanding_, stamp->word);
-    request.id = id_of(*stamp);
-    request.needs_from = number.lowest();
-    co_return std::get<Reply>(CO_TRY(co_await keep_trying(slot, std::move(request), budget)));
-}
-
-std::optional<Result<Reply>> Coordinator::execute_now(const model::Context& context,
-                                                      std::span<const Op> ops) {
+std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context,
+                                                   std::span<const Op> ops) {
     const Result<model::SlotId> slot = common_slot(context.keyspace, ops, {});
     if (!slot) {
         return std::unexpected(slot.error());
@@ -146,16 +135,14 @@ std::optional<Result<Reply>> Coordinator::execute_now(const model::Context& cont
     if (std::ranges::any_of(ops, [](const Op& op) { return model::writes(op.action); })) {
         return std::nullopt;
     }
-    const bool nearby = context.level != model::Level::kStrong && !context.as_of;
-    const Result<Route> where =
-        nearby ? route_nearby(context, *slot) : route(context.keyspace, *slot);
+    const Result<Route> where = route_read(context, *slot);
     if (!where) {
         return std::unexpected(where.error());
     }
     asked_now_.context = context;
     asked_now_.policy_version = where->policy_version;
     asked_now_.ops.assign(ops.begin(), ops.end());
-    auto reply = parts_.partitions.read_now(where->group, asked_now_);
+    auto reply = parts_.partitions.reads.read_now(where->group, asked_now_);
     if (reply && !*reply) {
         return std::nullopt;  // The slow path may still succeed.
     }
@@ -169,14 +156,12 @@ std::optional<Result<Reply>> Coordinator::execute_now(const model::Context& cont
 
 std::optional<model::ValueView> Coordinator::get_now(const model::Context& context,
                                                      model::SlotId slot, base::ByteView key) {
-    const Result<Route> where = context.level == model::Level::kStrong
-                                    ? route(context.keyspace, slot)
-                                    : route_nearby(context, slot);
+    const Result<Route> where = route_read(context, slot);
     if (!where) {
         return std::nullopt;
     }
     const auto value =
-        parts_.partitions.get_now(where->group, where->policy_version, context, slot, key);
+        parts_.partitions.reads.get_now(where->group, where->policy_version, context, slot, key);
     counts_.requests += value ? 1 : 0;
     counts_.local += value ? 1 : 0;
     return value;

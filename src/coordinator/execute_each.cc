@@ -6,8 +6,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "coordinator/coordinator.h"
-#include "coordinator/number.h"
+#include "coordinator/outstanding.h"
 #include "model/slot.h"
 #include "world/deadline.h"
 #include "world/scope.h"
@@ -22,178 +23,161 @@ using model::Reply;
 using model::Request;
 using world::Task;
 
-class Coordinator::Each {
-public:
-    Each(Coordinator& owner, model::Context context, std::span<const Op> ops)
-        : owner_(owner),
-          world_(owner.parts_.world),
-          context_(std::move(context)),
-          ops_(ops),
-          done_(ops.size()),
-          tasks_(world_.scheduler()) {}
-
-    Task<std::vector<Result<Done>>> run() {
-        split();
-        for (Part& part : parts_) {
-            begin(part);
-        }
-        const time::MonoTime began = world_.mono_now();
-        for (Part& part : parts_) {
-            if (!part.begun) {
-                continue;
-            }
-            const base::GroupId group = part.places[0].route.group;
-            const Result<void> written = co_await world::with_deadline(
-                world_.scheduler(),
-                std::min(began + owner_.patience_for(group), context_.budget.deadline()),
-                owner_.parts_.partitions.await_write(group, context_.write_level, *part.begun));
-            if (written) {
-                owner_.retries_.succeeded();
-                ++owner_.counts_.local;
-                settle(part, std::move(part.begun->reply));
-            } else {
-                tasks_.spawn("again", again(part, written.error()));
-            }
-        }
-        co_await tasks_.join();
-        co_return std::move(done_);
-    }
-
-private:
+struct Coordinator::Batch {
     struct Place {
         Route route;
-        model::SlotId slot;
         std::size_t op = 0;
     };
-    struct Part {
+    struct Part {  // The operations on one partition.
+        [[nodiscard]] const Route& route() const { return places[0].route; }
+
         std::span<const Place> places;
-        model::ProposalId id;
-        std::optional<partition::Partitions::Begun> begun;
+        model::ProposalId id;  // Set only if the write was tried here.
+        std::optional<partition::PendingWrite> pending;
     };
 
     void split() {
-        places_.reserve(ops_.size());
-        for (std::size_t i = 0; i < ops_.size(); ++i) {
-            const model::SlotId slot = model::slot_of(ops_[i].key);
-            if (const Result<Route> where = owner_.route(context_.keyspace, slot)) {
-                places_.push_back({*where, slot, i});
+        places.reserve(ops.size());
+        for (std::size_t i = 0; i < ops.size(); ++i) {
+            const model::SlotId slot = model::slot_of(ops[i].key);
+            if (const Result<Route> where = owner.route(context.keyspace, slot)) {
+                places.push_back({*where, i});
             } else {
-                done_[i] = std::unexpected(where.error());
+                done[i] = std::unexpected(where.error());
             }
         }
-        std::ranges::sort(places_, {},
+        std::ranges::sort(places, {},
                           [](const Place& one) { return std::pair(one.route.group, one.op); });
-        parts_.reserve(places_.size());
-        for (auto from = places_.begin(); from != places_.end();) {
-            const auto until = std::find_if(from, places_.end(), [&](const Place& one) {
+        parts.reserve(places.size());
+        for (auto from = places.begin(); from != places.end();) {
+            const auto until = std::find_if(from, places.end(), [&](const Place& one) {
                 return one.route.group != from->route.group;
             });
-            parts_.push_back({.places = {from, until}});
+            parts.push_back({.places = {from, until}});
             from = until;
         }
     }
 
     // Assigns in place, so that a reused request allocates nothing.
     void fill(const Part& part, Request& request) const {
-        request.context = context_;
-        request.policy_version = part.places[0].route.policy_version;
+        request.context = context;
+        request.policy_version = part.route().policy_version;
         request.ops.resize(part.places.size());
         for (std::size_t i = 0; i < part.places.size(); ++i) {
-            request.ops[i] = ops_[part.places[i].op];
+            request.ops[i] = ops[part.places[i].op];
         }
         if (request.writes()) {
-            request.context.level = model::Level::kSession;  // As in execute_named().
+            request.context.level = model::Level::kSession;  // As in execute().
         }
         request.id = part.id;
-        request.needs_from = part.id.sequence == 0 ? 0 : first_->lowest();
+        request.needs_from = part.id.sequence == 0 ? 0 : first->lowest();
     }
 
     [[nodiscard]] bool writes_here(const Part& part) const {
-        const shard::GroupView* const group = owner_.parts_.host.find(part.places[0].route.group);
-        return group != nullptr && group->leads && owner_.has_level_2() &&
-               context_.explanation == nullptr && context_.certificate == nullptr &&
+        const shard::GroupView* const group = owner.parts_.host.find(part.route().group);
+        return group != nullptr && group->leads && owner.has_level_2() &&
+               context.explanation == nullptr && context.certificate == nullptr &&
                std::ranges::any_of(part.places, [this](const Place& one) {
-                   return model::writes(ops_[one.op].action);
+                   return model::writes(ops[one.op].action);
                });
     }
 
-    // Returns nullopt if nothing has happened, and the part must take the path of a single request.
-    std::optional<Result<partition::Partitions::Begun>> try_here(Part& part) {
-        if (!writes_here(part) || context_.budget.spent(world_.mono_now())) {
-            return std::nullopt;
+    // kRetry and kRedirect: nothing has happened, and the part takes the path of a single request.
+    Result<partition::Attempt> try_here(Part& part) {
+        if (!writes_here(part) || context.budget.spent(owner.parts_.world.mono_now())) {
+            return base::fail(Errc::kRedirect, {});
         }
-        const Result<time::Hlc> stamp = owner_.parts_.clock.stamp_now();
+        const Result<time::Hlc> stamp = owner.parts_.clock.stamp_now();
         if (!stamp) {
-            return std::nullopt;
+            return base::fail(Errc::kRetry, {});
         }
-        if (!first_) {
-            first_.emplace(owner_.outstanding_, stamp->word);
+        if (!first) {
+            first.emplace(owner.outstanding_, stamp->word);
         }
-        part.id = owner_.id_of(*stamp);
-        Request& request = owner_.asked_now_;
+        part.id = owner.id_of(*stamp);
+        Request& request = owner.asked_now_;
         fill(part, request);
-        if (const Result<void> valid = model::check(request); !valid) {
-            return std::unexpected(valid.error());
-        }
-        return owner_.parts_.partitions.begin_write(part.places[0].route.group, request);
+        TRY(model::check(request));
+        return owner.parts_.partitions.writes.try_write(part.route().group, request);
     }
 
     void begin(Part& part) {
-        auto begun = try_here(part);
-        if (begun && *begun) {
-            ++owner_.counts_.requests;
-            part.begun = **std::move(begun);
-        } else if (begun &&
-                   (begun->error().code == Errc::kInvalid || begun->error().code == Errc::kFull)) {
-            ++owner_.counts_.requests;
-            settle(part, std::unexpected(begun->error()));
+        Result<partition::Attempt> attempt = try_here(part);
+        if (auto* pending =
+                attempt ? std::get_if<partition::PendingWrite>(&attempt->came_to) : nullptr) {
+            ++owner.counts_.requests;
+            part.pending = std::move(*pending);
+        } else if (!attempt && (attempt.error().code == Errc::kInvalid ||
+                                attempt.error().code == Errc::kFull)) {
+            ++owner.counts_.requests;
+            settle(part, std::unexpected(attempt.error()));
         } else {
             part.id = {};
-            tasks_.spawn("part", ask(part));
+            tasks.spawn("part", execute_alone(part, false));
         }
     }
 
-    Task<void> ask(const Part& part) {
+    // A write that was tried here keeps its id, so it takes effect once.
+    Task<void> execute_alone(const Part& part, bool may_have_happened) {
+        CHECK(!may_have_happened || part.id.sequence != 0);
         Request request;
         fill(part, request);
-        settle(part, co_await owner_.execute_there(part.places[0].slot, std::move(request)));
-    }
-
-    // Retries a write under the same id, so it takes effect once.
-    Task<void> again(const Part& part, base::Error first) {
-        ++owner_.counts_.retries;
-        Request request;
-        fill(part, request);
-        request.is_repeated = first.code != Errc::kRetry;
-        settle(part, co_await owner_.execute_once(std::move(request)));
+        request.is_repeated = may_have_happened;
+        settle(part, co_await owner.execute(std::move(request)));
     }
 
     void settle(const Part& part, Result<Reply> reply) {
+        CHECK(!reply || reply->answers.size() == part.places.size());
         for (std::size_t i = 0; i < part.places.size(); ++i) {
             if (reply) {
-                done_[part.places[i].op] =
-                    Done{std::move(reply->answers.at(i)), reply->at, reply->age_us};
+                done[part.places[i].op] =
+                    Done{std::move(reply->answers[i]), reply->at, reply->age_us};
             } else {
-                done_[part.places[i].op] = std::unexpected(reply.error());
+                done[part.places[i].op] = std::unexpected(reply.error());
             }
         }
     }
 
-    Coordinator& owner_;
-    world::World& world_;
-    model::Context context_;
-    std::span<const Op> ops_;
-    std::vector<Result<Done>> done_;
-    std::vector<Place> places_;  // Sorted by partition, then by the order of the operations.
-    std::vector<Part> parts_;
-    std::optional<Number> first_;  // The first write's number; it keeps all later answers, too.
-    world::Scope tasks_;           // Declared last, so its tasks end before the members they use.
+    Coordinator& owner;
+    model::Context context;
+    std::span<const Op> ops;
+    std::vector<Result<Done>> done = std::vector<Result<Done>>(ops.size());
+    std::vector<Place> places{};  // Sorted by partition, then by the order of the operations.
+    std::vector<Part> parts{};
+    std::optional<Outstanding> first{};  // The first write's number keeps all later answers, too.
+    world::Scope tasks{
+        owner.parts_.world.scheduler()};  // Last, so its tasks end before the members they use.
 };
 
 Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context,
                                                           std::span<const Op> ops) {
-    Each each(*this, std::move(context), ops);
-    co_return co_await each.run();
+    Batch batch{*this, std::move(context), ops};
+    batch.split();
+    for (Batch::Part& part : batch.parts) {
+        batch.begin(part);
+    }
+    const time::MonoTime began = parts_.world.mono_now();
+    for (Batch::Part& part : batch.parts) {
+        if (!part.pending) {
+            continue;
+        }
+        const base::GroupId group = part.route().group;
+        const Result<void> written = co_await world::with_deadline(
+            parts_.world.scheduler(),
+            std::min(began + patience_for(group), batch.context.budget.deadline()),
+            parts_.partitions.writes.await_write(group, batch.context, *part.pending));
+        if (written) {
+            retries_.succeeded();
+            ++counts_.local;
+            batch.settle(part, std::move(part.pending->reply));
+        } else {
+            ++counts_.retries;
+            batch.tasks.spawn("again",
+                              batch.execute_alone(part, written.error().code != Errc::kRetry));
+        }
+    }
+    co_await batch.tasks.join();
+    co_return std::move(batch.done);
 }
 
 }  // namespace distkv::coordinator

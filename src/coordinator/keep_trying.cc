@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "coordinator/coordinator.h"
 #include "time/duration_text.h"
@@ -61,11 +62,6 @@ bool takes_any_replica(const Asked& asked) {
     const auto* request = std::get_if<model::Request>(&asked);
     return request != nullptr && request->context.level == model::Level::kEventual &&
            !request->context.as_of;
-}
-
-bool takes_any_branch(const model::Request& request) {
-    return request.context.level != model::Level::kStrong && !request.context.as_of &&
-           !request.writes();
 }
 
 model::Explanation* explanation_of(const Asked& asked) {
@@ -137,7 +133,8 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
                                                 time::Budget budget) {
     const model::KeyspaceId keyspace = std::visit(KeyspaceOf{}, asked);
     auto* const request = std::get_if<model::Request>(&asked);
-    bool nearby = request != nullptr && takes_any_branch(*request);
+    bool nearby = request != nullptr && !request->context.needs_home() && !request->writes();
+    CHECK(!writes(asked) || request->id.sequence != 0, "only a write with an id may be retried");
     Backoff backoff(parts_.world.rng());
     bool may_have_happened = request != nullptr && request->is_repeated;
     base::Error last{Errc::kRetry, "there was no time for it"};
@@ -175,6 +172,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
             may_have_happened = false;
         }
         if (may_have_happened) {
+            CHECK(request != nullptr);
             request->is_repeated = true;
         }
         ++counts_.retries;
@@ -222,15 +220,19 @@ Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
 
 Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) {
     if (const auto* request = std::get_if<model::Request>(&asked)) {
-        co_return CO_TRY(co_await parts_.partitions.execute(group, *request));
+        // read() refuses a write to the past.
+        co_return CO_TRY(co_await (request->writes() && !request->context.as_of
+                                       ? parts_.partitions.writes.write(group, *request)
+                                       : parts_.partitions.reads.read(group, *request)));
     }
     if (const auto* scan = std::get_if<model::Scan>(&asked)) {
-        co_return CO_TRY(co_await parts_.partitions.scan(group, *scan));
+        co_return CO_TRY(co_await parts_.partitions.reads.scan(group, *scan));
     }
     if (const auto* events = std::get_if<model::EventQuery>(&asked)) {
-        co_return CO_TRY(co_await parts_.partitions.listen(group, *events));
+        co_return CO_TRY(co_await parts_.partitions.reads.listen(group, *events));
     }
-    co_return CO_TRY(co_await parts_.partitions.versions(group, std::get<model::PastQuery>(asked)));
+    co_return CO_TRY(
+        co_await parts_.partitions.reads.versions(group, std::get<model::PastQuery>(asked)));
 }
 
 time::Duration Coordinator::patience_for(GroupId group) const {
@@ -246,6 +248,7 @@ time::Duration Coordinator::patience_for(GroupId group) const {
 // Makes one attempt, and updates the guess of the leader from its answer.
 Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const Asked& asked,
                                             time::Budget budget) {
+    CHECK(node != NodeId{});
     const time::MonoTime now = parts_.world.mono_now();
     const time::Duration patience = std::min(patience_for(group), budget.left(now));
     if (node == parts_.world.node()) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "coordinator/coordinator.h"
 #include "world/scope.h"
 
@@ -21,6 +22,7 @@ Task<Result<ScanPage>> Coordinator::scan(model::KeyspaceId keyspace, ScanPlace f
     }
     const Route where = CO_TRY(route(keyspace, from.slot()));
     const SlotId until = parts_.directory().find(where.group)->slots.until;
+    CHECK(from.slot() < until);  // So a scan always advances.
     auto page = std::get<ScanPage>(CO_TRY(co_await keep_trying(
         from.slot(),
         model::Scan{.keyspace = keyspace, .policy_version = 0, .from = from, .keys_min = keys_min},
@@ -91,7 +93,7 @@ Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
     bool any = false;
     const auto clear_one = [&](model::SlotRange slots) -> Task<Result<void>> {
         model::Request request{.context = context, .watched = {}, .ops = {}, .clears = slots.from};
-        const auto reply = CO_TRY(co_await execute_named(slots.from, std::move(request)));
+        const auto reply = CO_TRY(co_await execute(std::move(request)));
         last = std::max(last, reply.at);
         any = true;
         co_return Result<void>();

@@ -1,23 +1,24 @@
-// Private to the module.
+// Marks a write's number as outstanding while it lives. Partitions may forget the answers to numbers
+// below the lowest. Private to the module.
 #pragma once
 
 #include <cstdint>
 #include <set>
 
-#include "coordinator/coordinator.h"
+#include "base/check.h"
 
 namespace distkv::coordinator {
 
-// Marks a request's number as outstanding. Answers to numbers below the lowest are not needed.
-class Coordinator::Number {
+class Outstanding {
 public:
-    Number(std::set<std::uint64_t>& outstanding, std::uint64_t number)
+    Outstanding(std::set<std::uint64_t>& outstanding, std::uint64_t number)
         : outstanding_(outstanding), number_(number) {
-        outstanding_.insert(number_);
+        const bool is_new = outstanding_.insert(number_).second;
+        CHECK(is_new, "the clock gives each stamp once");
     }
-    ~Number() { outstanding_.erase(number_); }
-    Number(const Number&) = delete;
-    Number& operator=(const Number&) = delete;
+    ~Outstanding() { outstanding_.erase(number_); }
+    Outstanding(const Outstanding&) = delete;
+    Outstanding& operator=(const Outstanding&) = delete;
 
     [[nodiscard]] std::uint64_t lowest() const { return *outstanding_.begin(); }
 

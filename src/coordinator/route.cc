@@ -1,6 +1,7 @@
 // Finds a request's partition, and the node that probably leads it.
 #include <algorithm>
 
+#include "base/check.h"
 #include "coordinator/coordinator.h"
 #include "model/slot.h"
 
@@ -22,6 +23,11 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
     return Route{*group, found->policy_version};
 }
 
+Result<Coordinator::Route> Coordinator::route_read(const model::Context& context,
+                                                   model::SlotId slot) const {
+    return context.needs_home() ? route(context.keyspace, slot) : route_nearby(context, slot);
+}
+
 Result<Coordinator::Route> Coordinator::route_nearby(const model::Context& context,
                                                      model::SlotId slot) const {
     Route route = TRY(this->route(context.keyspace, slot));
@@ -38,7 +44,9 @@ Result<Coordinator::Route> Coordinator::route_nearby(const model::Context& conte
 // The answer passes through this node, so the round trips from here count.
 GroupId Coordinator::nearest_branch(GroupId home) const {
     const directory::State& directory = parts_.directory();
-    const directory::Keyspace& keyspace = *directory.find(directory.find(home)->keyspace);
+    const directory::Partition* const found = directory.find(home);
+    CHECK(found != nullptr && found->is_home());
+    const directory::Keyspace& keyspace = *directory.find(found->keyspace);
     if (keyspace.regions.size() < 2) {
         return home;
     }

@@ -81,11 +81,11 @@ Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
         world::Scope scope(world.scheduler());
         scope.spawn("clock", clock.keep());
         scope.spawn("frames", switchboard.run());
-        const auto reply =
-            co_await coordinator.execute({.keyspace = keyspace,
-                                          .client = {},
-                                          .budget = time::Budget::starting(world.mono_now(), 2s)},
-                                         ops, {});
+        const auto reply = co_await coordinator.execute(
+            {.context = {.keyspace = keyspace,
+                         .client = {},
+                         .budget = time::Budget::starting(world.mono_now(), 2s)},
+             .ops = ops});
         heard = reply ? std::nullopt : std::optional(reply.error().code);
     };
     const auto serve = [&](World& world) -> Task<void> {

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "directory/state.h"
 
@@ -15,6 +16,7 @@ namespace {
 
 void make_first(RegionId region, Keyspace& keyspace) {
     const auto place = std::ranges::find(keyspace.regions, region);
+    CHECK(place != keyspace.regions.end());
     std::rotate(keyspace.regions.begin(), place, place + 1);
     std::erase(keyspace.paused, region);
 }
@@ -44,6 +46,7 @@ Failover* under_way(Keyspace& keyspace, RegionId from, bool planned) {
 }
 
 void note_settled(const MoveHome& command, RegionId to, Failover& failover) {
+    CHECK(!failover.is_finished());
     failover.is_cut =
         command.cuts &&
         (failover.settled == 0 || (failover.is_cut && failover.kept_until == command.kept_until));
@@ -103,6 +106,7 @@ base::Result<void> State::check_branches(GroupId home, GroupId but,
 void State::begin_epoch(GroupId home, GroupId next) {
     std::set<GroupId> branches = followers_of(home);
     branches.insert(home);
+    CHECK(branches.contains(next));
     for (const GroupId branch : branches) {
         forget(branch, contents_.partitions.at(branch));
     }
@@ -170,6 +174,7 @@ base::Result<Answer> State::run(const SetStandbys& command) {
             next.confirmed.push_back(branch);
         }
     }
+    CHECK(std::ranges::includes(next.wanted, next.confirmed));
     return Answer{.changed = std::exchange(now, next) != next};
 }
 
@@ -197,6 +202,7 @@ base::Result<Answer> State::run(const GiveUpCut& command) {
 // Returns whether anything has changed.
 bool State::fail_over(GroupId group, const FailOver& command) {
     Partition& home = contents_.partitions.at(group);
+    CHECK(home.is_home());
     Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
     const bool forced = command.cause == FailoverCause::kForced;
     const bool planned = command.cause == FailoverCause::kPlanned;

@@ -3,9 +3,11 @@
 #include <bit>
 #include <set>
 
+#include "base/check.h"
 #include "directory/state.h"
 #include "directory/weight.h"
 #include "directory/words.h"
+#include "model/slot.h"
 
 namespace distkv::directory {
 
@@ -116,6 +118,7 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
     const KeyspaceId id = contents_.cluster.next_keyspace;
     ++contents_.cluster.next_keyspace.value;
     const std::uint64_t partitions = command.placement.size();
+    CHECK(!contents_.keyspaces.contains(id), "ids are never reused");
     contents_.keyspaces[id] = {.name = command.name,
                                .partitions = partitions,
                                .replication_factor = command.replication_factor,
@@ -126,11 +129,8 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
                                .protection = command.protection,
                                .limit = command.limit};
     const RegionId home = command.regions.empty() ? RegionId{} : command.regions.front();
-    const std::uint64_t width = model::kSlots / partitions;
     for (std::uint64_t i = 0; i < partitions; ++i) {
-        add_partition({.keyspace = id,
-                       .slots = {model::SlotId{i * width}, model::SlotId{(i + 1) * width}},
-                       .region = home},
+        add_partition({.keyspace = id, .slots = model::slots_of({i}, partitions), .region = home},
                       command.placement[i]);
     }
     return id;
@@ -139,6 +139,8 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
 GroupId State::add_partition(Partition partition, const std::vector<NodeId>& nodes) {
     const GroupId group = contents_.cluster.next_group;
     ++contents_.cluster.next_group.value;
+    CHECK(!contents_.partitions.contains(group), "ids are never reused");
+    CHECK(!nodes.empty());
     for (const NodeId node : nodes) {
         const ReplicaId replica = add_replica(group, partition, node);
         partition.replicas[replica].role = Role::kVoter;  // It is in the first membership.

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/check.h"
 #include "directory/check.h"
 #include "directory/state.h"
 #include "directory/words.h"
@@ -147,6 +148,7 @@ base::Result<Answer> State::run(const Join& command) {
 NodeId State::add_member(const Join& command, RegionId region) {
     const NodeId node = contents_.cluster.next_node;
     ++contents_.cluster.next_node.value;
+    CHECK(!contents_.members.contains(node), "ids are never reused");
     contents_.members[node] = {.incarnation = command.incarnation,
                                .region = region,
                                .info = command.info,

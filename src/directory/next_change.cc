@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/check.h"
 #include "base/mutant.h"
 
 namespace distkv::directory {
@@ -85,6 +86,7 @@ raft::Change change_voters(const Goal& goal, const raft::Membership& now,
             change.remove.push_back(member.id);
         }
     }
+    CHECK(voters > 0 || now.voters.empty(), "a group keeps a voter");
     return change;
 }
 

@@ -1,6 +1,7 @@
 // How replicas come and go, whatever the reason.
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "directory/partition.h"
 #include "directory/state.h"
@@ -34,6 +35,8 @@ ReplicaId State::take_replica() {
 
 ReplicaId State::add_replica(GroupId group, Partition& partition, NodeId node) {
     const ReplicaId id = take_replica();
+    CHECK(!partition.replicas.contains(id));
+    CHECK(partition.replicas.size() < kReplicasMax);
     partition.replicas[id] = {.node = node, .since = partition.change};
     by_node_[node].insert(group);
     return id;
@@ -41,6 +44,7 @@ ReplicaId State::add_replica(GroupId group, Partition& partition, NodeId node) {
 
 void State::set_gone(Partition& partition, ReplicaId id) {
     Replica& replica = partition.replicas.at(id);
+    CHECK(replica.since <= partition.change);
     replica.wanted = Wanted::kGone;
     replica.since = partition.change;
     if (partition.preferred_leader == id) {
@@ -55,6 +59,7 @@ bool State::is_dropping(const Partition& partition) const {
 // Erases what is finished: replicas, then the partition, then the keyspace.
 void State::settle(GroupId group) {
     const auto found = contents_.partitions.find(group);
+    CHECK(found != contents_.partitions.end());
     Partition& partition = found->second;
     const bool dropping = is_dropping(partition);
     std::set<NodeId> left;

@@ -1,6 +1,7 @@
 // Reports from groups and nodes. Most come more than once, and some come late.
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "directory/partition.h"
 #include "directory/state.h"
@@ -86,6 +87,7 @@ base::Result<Answer> State::run(const ReportMembers& command) {
         const auto reported = command.roles.find(id);
         replica.role = reported == command.roles.end() ? Role::kNone : reported->second;
     }
+    CHECK(command.index >= partition.reported_index || MUTANT(directory_report_goes_back));
     partition.reported_index = command.index;
     partition.reported_change = command.change;
     settle(command.group);

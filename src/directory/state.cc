@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "directory/feature_level.h"
 
 namespace distkv::directory {
@@ -86,7 +87,8 @@ std::optional<GroupId> State::partition_of(KeyspaceId keyspace, model::SlotId sl
     }
     const BySlot& groups = region == RegionId{} ? by_slot_.at(keyspace) : branches->second;
     const auto next = std::ranges::upper_bound(groups, slot, {}, &BySlot::value_type::first);
-    return std::prev(next)->second;  // Partitions leave no gaps between their slots.
+    CHECK(next != groups.begin(), "partitions leave no gaps between their slots");
+    return std::prev(next)->second;
 }
 
 const std::set<GroupId>& State::followers_of(GroupId group) const {

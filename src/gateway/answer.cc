@@ -1,4 +1,4 @@
-#include "gateway/execute.h"
+#include "gateway/answer.h"
 
 #include <algorithm>
 #include <utility>
@@ -224,7 +224,7 @@ bool answer_at_once(Turn& turn, const Plan& plan, const model::Context& context)
     if (writes || (plan.is_split && plan.ops.size() > 1)) {
         return false;
     }
-    const auto reply = turn.service.cluster().execute_now(context, plan.ops);
+    const auto reply = turn.service.cluster().read_now(context, plan.ops);
     if (!reply) {
         return false;
     }
@@ -242,12 +242,12 @@ world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context co
         context.level = model::Level::kStrong;
     }
     if ((plan.is_split && ops > 1) || context.level != model::Level::kStrong) {
-        auto results = co_await cluster.execute_each(std::move(context), plan.ops);
+        auto results = co_await cluster.run_each(std::move(context), plan.ops);
         CHECK(results.size() == ops);
         say_results(turn, plan, std::move(results), writes);
         co_return;
     }
-    const auto reply = co_await cluster.execute(std::move(context), std::move(plan.ops), {});
+    const auto reply = co_await cluster.run(std::move(context), std::move(plan.ops), {});
     CHECK(!reply.has_value() || reply->answers.size() == ops);
     say_reply(turn, plan, reply, writes);
 }

@@ -111,8 +111,8 @@ class AnyCluster : public Cluster {
 public:
     explicit AnyCluster(world::World& world) : world_(world) {}
 
-    Task<Result<model::Reply>> execute(model::Context /*context*/, std::vector<model::Op> ops,
-                                       std::vector<model::Watched> watched) override {
+    Task<Result<model::Reply>> run(model::Context /*context*/, std::vector<model::Op> ops,
+                                   std::vector<model::Watched> watched) override {
         co_await world_.sleep_for(std::chrono::milliseconds(1));
         model::Reply reply{.watched_changed =
                                !watched.empty() && watched.front().key.size() % 2 == 1};
@@ -124,9 +124,9 @@ public:
         }
         co_return reply;
     }
-    std::optional<Result<model::Reply>> execute_now(const model::Context& /*context*/,
-                                                    std::span<const model::Op> ops) override {
-        // Refused operations are left to execute_each(). How the input is split decides which of
+    std::optional<Result<model::Reply>> read_now(const model::Context& /*context*/,
+                                                 std::span<const model::Op> ops) override {
+        // Refused operations are left to run_each(). How the input is split decides which of
         // the two is called, and must not change the reply.
         if (ops.front().key.size() % 2 == 0 || refuses(ops.front())) {
             return std::nullopt;
@@ -137,8 +137,8 @@ public:
         }
         return reply;
     }
-    Task<std::vector<Result<model::Done>>> execute_each(model::Context /*context*/,
-                                                        std::span<const model::Op> ops) override {
+    Task<std::vector<Result<model::Done>>> run_each(model::Context /*context*/,
+                                                    std::span<const model::Op> ops) override {
         std::vector<Result<model::Done>> results;
         for (const model::Op& op : ops) {
             if (refuses(op)) {

@@ -1,7 +1,7 @@
 // SUBSCRIBE, PUBLISH, PUBSUB and their kin.
 #include "base/limits.h"
+#include "gateway/answer.h"
 #include "gateway/error_text.h"
-#include "gateway/execute.h"
 #include "gateway/handlers.h"
 #include "gateway/words.h"
 

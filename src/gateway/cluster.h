@@ -106,16 +106,16 @@ public:
     // The operations take effect together and in order, unless a watched key has changed. All keys
     // must be in one partition, else it fails with kInvalid and kCrossSlot. The reply has one
     // answer per operation, of the kind that its action has; or none if a watched key changed.
-    virtual world::Task<base::Result<model::Reply>> execute(
-        model::Context context, std::vector<model::Op> ops,
-        std::vector<model::Watched> watched) = 0;
+    virtual world::Task<base::Result<model::Reply>> run(model::Context context,
+                                                        std::vector<model::Op> ops,
+                                                        std::vector<model::Watched> watched) = 0;
 
-    // Like execute(), for operations that only read. Returns nullopt if the answer would have to
+    // Like run(), for operations that only read. Returns nullopt if the answer would have to
     // wait, or would be weaker than the context's level.
-    virtual std::optional<base::Result<model::Reply>> execute_now(
-        const model::Context& context, std::span<const model::Op> ops) = 0;
+    virtual std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
+                                                               std::span<const model::Op> ops) = 0;
 
-    // The fast path of most GETs. Returns nullopt if the key has to be read by execute_now().
+    // The fast path of most GETs. Returns nullopt if the key has to be read by read_now().
     virtual std::optional<model::ValueView> get_now(const model::Context& /*context*/,
                                                     model::SlotId /*slot*/,
                                                     base::ByteView /*key*/) {
@@ -125,7 +125,7 @@ public:
     // Runs operations on any partitions, and returns one result for each, in order. Those of one
     // partition take effect together and in order, those of different ones independently. The level
     // applies to reads that go with no write. `ops` must stay in place until the task ends.
-    virtual world::Task<std::vector<base::Result<model::Done>>> execute_each(
+    virtual world::Task<std::vector<base::Result<model::Done>>> run_each(
         model::Context context, std::span<const model::Op> ops) = 0;
 
     // The versions that a key has had, up to that stamp (0: up to now), newest first.

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "gateway/answer.h"
 #include "gateway/error_text.h"
-#include "gateway/execute.h"
 #include "gateway/handlers.h"
 #include "model/slot.h"
 

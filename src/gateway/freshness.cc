@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "gateway/answer.h"
 #include "gateway/error_text.h"
-#include "gateway/execute.h"
 #include "gateway/handlers.h"
 #include "gateway/words.h"
 #include "model/session_token.h"

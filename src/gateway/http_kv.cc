@@ -214,7 +214,7 @@ Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
             watched.clear();
         }
         auto done =
-            co_await service.cluster().execute(asked.context, ops_of(asked), std::move(watched));
+            co_await service.cluster().run(asked.context, ops_of(asked), std::move(watched));
         if (!done) {
             co_return std::unexpected(http_problem(done.error(), true));
         }
@@ -231,7 +231,7 @@ Task<OrProblem<Reply>> write(Service& service, Asked& asked) {
     if (!asked.condition.is_empty()) {
         co_return co_await write_if(service, asked);
     }
-    auto done = co_await service.cluster().execute(asked.context, ops_of(asked), {});
+    auto done = co_await service.cluster().run(asked.context, ops_of(asked), {});
     if (!done) {
         co_return std::unexpected(http_problem(done.error(), true));
     }

@@ -142,7 +142,7 @@ public:
         if (const auto taken = take_write_level(turn, *context); !taken) {
             co_return http_problem(taken.error(), true);
         }
-        const auto done = co_await service_.cluster().execute(
+        const auto done = co_await service_.cluster().run(
             *context, {{asked->key, model::Set{.value = asked->value, .lifetime = {}}}}, {});
         if (!done) {
             co_return http_problem(done.error(), true);

@@ -7,15 +7,15 @@ namespace distkv::gateway {
 world::Task<base::Result<model::Reply>> http_read(Service& service, model::Context context,
                                                   std::vector<model::Op> ops) {
     Cluster& cluster = service.cluster();
-    if (auto reply = cluster.execute_now(context, ops)) {
+    if (auto reply = cluster.read_now(context, ops)) {
         ++service.http_counters().answered_at_once;
         co_return *std::move(reply);
     }
     if (context.level == model::Level::kStrong) {
-        co_return co_await cluster.execute(std::move(context), std::move(ops), {});
+        co_return co_await cluster.run(std::move(context), std::move(ops), {});
     }
     model::Reply reply;  // All operations are on one key, and so answered together.
-    for (auto& each : co_await cluster.execute_each(std::move(context), ops)) {
+    for (auto& each : co_await cluster.run_each(std::move(context), ops)) {
         model::Done done = CO_TRY(std::move(each));
         reply.answers.push_back(std::move(done.reply));
         reply.at = done.at;

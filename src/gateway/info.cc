@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <vector>
 
+#include "gateway/answer.h"
 #include "gateway/command_table.h"
 #include "gateway/database.h"
-#include "gateway/execute.h"
 #include "gateway/handlers.h"
 #include "gateway/resp_session.h"
 #include "gateway/server_facts.h"

@@ -5,9 +5,9 @@
 
 #include "base/limits.h"
 #include "commands/scan.h"
+#include "gateway/answer.h"
 #include "gateway/database.h"
 #include "gateway/error_text.h"
-#include "gateway/execute.h"
 #include "gateway/handlers.h"
 #include "gateway/words.h"
 

@@ -136,8 +136,8 @@ Result<Reply> MemoryCluster::carry_out(KeyspaceId keyspace, std::span<const Op> 
     return reply;
 }
 
-Task<Result<Reply>> MemoryCluster::execute(model::Context context, std::vector<Op> ops,
-                                           std::vector<model::Watched> watched) {
+Task<Result<Reply>> MemoryCluster::run(model::Context context, std::vector<Op> ops,
+                                       std::vector<model::Watched> watched) {
     ++requests;
     co_await world_.sleep_for(round);
     if (fails) {
@@ -151,8 +151,8 @@ Task<Result<Reply>> MemoryCluster::execute(model::Context context, std::vector<O
     co_return reply;
 }
 
-std::optional<Result<Reply>> MemoryCluster::execute_now(const model::Context& context,
-                                                        std::span<const Op> ops) {
+std::optional<Result<Reply>> MemoryCluster::read_now(const model::Context& context,
+                                                     std::span<const Op> ops) {
     EXPECT_TRUE(std::ranges::none_of(ops, [](const Op& op) { return model::writes(op.action); }));
     if (!answers_at_once || fails) {
         return std::nullopt;
@@ -200,8 +200,8 @@ void MemoryCluster::certify(const model::Context& context, bool by_replica, time
     }
 }
 
-Task<std::vector<Result<model::Done>>> MemoryCluster::execute_each(model::Context context,
-                                                                   std::span<const Op> ops) {
+Task<std::vector<Result<model::Done>>> MemoryCluster::run_each(model::Context context,
+                                                               std::span<const Op> ops) {
     ++requests;
     co_await world_.sleep_for(round);
     std::vector<Result<model::Done>> results;

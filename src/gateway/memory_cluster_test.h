@@ -39,12 +39,11 @@ public:
     // Makes a key that string commands refuse.
     void make_hash(const base::Bytes& key, model::KeyspaceId keyspace = {1});
 
-    world::Task<base::Result<model::Reply>> execute(model::Context context,
-                                                    std::vector<model::Op> ops,
-                                                    std::vector<model::Watched> watched) override;
-    std::optional<base::Result<model::Reply>> execute_now(const model::Context& context,
-                                                          std::span<const model::Op> ops) override;
-    world::Task<std::vector<base::Result<model::Done>>> execute_each(
+    world::Task<base::Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
+                                                std::vector<model::Watched> watched) override;
+    std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
+                                                       std::span<const model::Op> ops) override;
+    world::Task<std::vector<base::Result<model::Done>>> run_each(
         model::Context context, std::span<const model::Op> ops) override;
     world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
                                                         time::Hlc until,

@@ -1,11 +1,11 @@
-#include "gateway/command_run.h"
+#include "gateway/pipeline.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
+#include "gateway/answer.h"
 #include "gateway/error_text.h"
-#include "gateway/execute.h"
 #include "model/slot.h"
 
 namespace distkv::gateway {
@@ -17,7 +17,7 @@ using world::Task;
 
 namespace {
 
-// All replies of a run are in memory at once, and so are its operations.
+// All replies of a pipeline are in memory at once, and so are its operations.
 constexpr std::size_t kOpsMax = 256;
 constexpr std::size_t kBytesMax = std::size_t{1} << 20;
 constexpr std::size_t kValuesMax = 16;
@@ -35,7 +35,7 @@ bool may_answer_a_value(const model::Action& action) {
 
 }  // namespace
 
-void CommandRun::add(Plan& plan) {
+void Pipeline::add(Plan& plan) {
     CHECK(takes(plan) && said_ == 0);
     ops_.push_back(std::move(plan.ops.front()));
     waiting_.push_back({model::slot_of(ops_.back().key), plan.say, answered_.size()});
@@ -44,52 +44,39 @@ void CommandRun::add(Plan& plan) {
     values_ += may_answer_a_value(ops_.back().action) ? 1 : 0;
 }
 
-bool CommandRun::holds_back(const model::Op& op) const {
+bool Pipeline::holds_back(const model::Op& op) const {
     return model::is_wide(op) || holds_back(model::slot_of(op.key));
 }
 
-bool CommandRun::holds_back(model::SlotId slot) const {
+bool Pipeline::holds_back(model::SlotId slot) const {
     return has_wide_ || std::ranges::find(waiting_, slot, &Waiting::slot) != waiting_.end();
 }
 
-bool CommandRun::is_full() const {
+bool Pipeline::is_full() const {
     return ops_.size() >= kOpsMax || bytes_ >= kBytesMax || values_ >= kValuesMax ||
            answered_.size() >= kAnsweredBytesMax;
 }
 
-Task<void> CommandRun::carry_out(Service& service, model::Context context, Connection& client) {
-    co_await execute_batch(service, std::move(context));
+Task<void> Pipeline::run(Service& service, model::Context context, Connection& client) {
+    done_ = co_await service.cluster().run_each(context, ops_);
+    CHECK(done_.size() == ops_.size());
     for (std::size_t i = 0; i < ops_.size(); ++i) {
+        if (!done_[i] && done_[i].error().code == Errc::kInvalid && ops_.size() > 1) {
+            // One partition's operations were too large together, and none has happened.
+            if (std::ranges::any_of(ops_, model::writes, &model::Op::action)) {
+                context.level = model::Level::kStrong;  // A read must see the writes before it.
+            }
+            context.budget = service.budget();
+            auto alone = co_await service.cluster().run_each(context, {&ops_[i], 1});
+            done_[i] = std::move(alone.front());
+        }
         if (done_[i]) {
             learn(client, ops_[i].action, waiting_[i].slot, *done_[i]);
         }
     }
 }
 
-Task<void> CommandRun::execute_batch(Service& service, model::Context context) {
-    done_ = co_await service.cluster().execute_each(context, ops_);
-    CHECK(done_.size() == ops_.size());
-    if (ops_.size() == 1) {
-        co_return;
-    }
-    // Reads in the same run as a write must see it.
-    const bool writes =
-        std::ranges::any_of(ops_, [](const model::Op& op) { return model::writes(op.action); });
-    if (writes) {
-        context.level = model::Level::kStrong;
-    }
-    for (std::size_t i = 0; i < ops_.size(); ++i) {
-        if (done_[i] || done_[i].error().code != Errc::kInvalid) {
-            continue;
-        }
-        // One partition's operations were too large together, and none has happened: retry each.
-        context.budget = service.budget();
-        auto alone = co_await service.cluster().execute_each(context, {&ops_[i], 1});
-        done_[i] = std::move(alone.front());
-    }
-}
-
-std::optional<base::ByteView> CommandRun::say_next(wire::RespWriter& out) {
+std::optional<base::ByteView> Pipeline::say_next(wire::RespWriter& out) {
     if (said_ == done_.size()) {
         ops_.clear();
         waiting_.clear();

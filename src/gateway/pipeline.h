@@ -18,14 +18,14 @@
 
 namespace distkv::gateway {
 
-class CommandRun {
+class Pipeline {
 public:
     // Takes only commands of a single operation: others may answer for several keys, or none.
     static bool takes(const Plan& plan) { return plan.ops.size() == 1; }
 
-    // Moves the plan's operation into the run. The run must not be full.
+    // Moves the plan's operation into the pipeline. The pipeline must not be full.
     void add(Plan& plan);
-    // Whether the run has an operation that this one must not overtake.
+    // Whether the pipeline has an operation that this one must not overtake.
     [[nodiscard]] bool holds_back(const model::Op& op) const;
     [[nodiscard]] bool holds_back(model::SlotId slot) const;
     // The buffer for the replies to commands that were answered meanwhile.
@@ -35,16 +35,14 @@ public:
     [[nodiscard]] bool is_full() const;
     [[nodiscard]] std::span<const model::Op> ops() const { return ops_; }
 
-    // Executes the operations, and adds each result to the client's session.
-    world::Task<void> carry_out(Service& service, model::Context context, Connection& client);
+    // Runs the operations, and adds each result to the client's session.
+    world::Task<void> run(Service& service, model::Context context, Connection& client);
 
-    // Writes the reply to the next command of the run, and returns the held replies that follow it.
-    // Returns nullopt once all are written; the run is then empty.
+    // Writes the reply to the next command of the pipeline, and returns the held replies that follow it.
+    // Returns nullopt once all are written; the pipeline is then empty.
     std::optional<base::ByteView> say_next(wire::RespWriter& out);
 
 private:
-    world::Task<void> execute_batch(Service& service, model::Context context);
-
     // One per operation.
     struct Waiting {
         model::SlotId slot;

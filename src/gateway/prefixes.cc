@@ -3,9 +3,9 @@
 //     ASOF moment command ...   what only reads, as it would have been answered then
 //     EXPLAIN command ...       does it, and tells how, instead of the answer
 //     WITH level command ...    what it reads is as recent as that (consistency.h)
+#include "gateway/answer.h"
 #include "gateway/command_table.h"
 #include "gateway/error_text.h"
-#include "gateway/execute.h"
 #include "gateway/handlers.h"
 #include "gateway/words.h"
 #include "model/session_token.h"

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "commands/blocking.h"
+#include "gateway/answer.h"
 #include "gateway/error_text.h"
-#include "gateway/execute.h"
 #include "gateway/handlers.h"
 #include "gateway/resp_session.h"
 #include "gateway/words.h"
@@ -38,7 +38,7 @@ Task<void> RespSession::block(Turn& turn) {
         service_.tracking().note_reads(client_, plan_.ops);
         model::Context context = *context_of(turn, plan_.ops);
         waiter.begin_attempt(context);
-        const auto results = co_await service_.cluster().execute_each(context, plan_.ops);
+        const auto results = co_await service_.cluster().run_each(context, plan_.ops);
         const base::Result<model::Done>& done = results.front();
         if (!done) {
             turn.out.error(error_text(done.error(), plan_.writes()));

@@ -5,8 +5,8 @@
 
 #include "base/limits.h"
 #include "base/mutant.h"
+#include "gateway/answer.h"
 #include "gateway/command_table.h"
-#include "gateway/execute.h"
 #include "gateway/transaction.h"
 #include "gateway/words.h"
 #include "model/slot.h"
@@ -129,11 +129,11 @@ Task<bool> RespSession::answer_all() {
     RespArguments words;
     for (;;) {
         const RespRequestDecoder::Found found = decoder_.find(words);
-        if (!run_.is_empty()) {
-            if (found == RespRequestDecoder::Found::kRequest && join_run(words)) {
+        if (!pipeline_.is_empty()) {
+            if (found == RespRequestDecoder::Found::kRequest && join_pipeline(words)) {
                 continue;
             }
-            if (!co_await answer_run()) {
+            if (!co_await answer_pipeline()) {
                 co_return false;
             }
         }
@@ -158,8 +158,8 @@ Task<bool> RespSession::answer_all() {
         Turn turn{service_, client_, words, out};
         ++service_.counters().commands;
         if (begin(turn) == Begun::kMustWait) {
-            if (can_join_run()) {
-                run_.add(plan_);
+            if (can_join_pipeline()) {
+                pipeline_.add(plan_);
                 continue;
             }
             co_await wait_for(turn);
@@ -239,26 +239,26 @@ bool RespSession::answers_get(Turn& turn, const Command& command) const {
         return false;
     }
     const model::SlotId slot = model::slot_of(turn.words[1]);
-    return !run_.holds_back(slot) && answer_plain_get(turn, turn.words[1], slot);
+    return !pipeline_.holds_back(slot) && answer_plain_get(turn, turn.words[1], slot);
 }
 
-bool RespSession::can_join_run() const {
-    return is_planned(*command_) && !blocks(*command_) && CommandRun::takes(plan_);
+bool RespSession::can_join_pipeline() const {
+    return is_planned(*command_) && !blocks(*command_) && Pipeline::takes(plan_);
 }
 
-// Adds the command to the run. Returns false, without any effect, if it cannot join.
-bool RespSession::join_run(RespArguments words) {
+// Adds the command to the pipeline. Returns false, without any effect, if it cannot join.
+bool RespSession::join_pipeline(RespArguments words) {
     const auto found = command_for(words);
-    if (run_.is_full() || !found) {
+    if (pipeline_.is_full() || !found) {
         return false;
     }
     plan_.clear();
-    RespWriter out(run_.answered(), client_.version);
+    RespWriter out(pipeline_.answered(), client_.version);
     Turn turn{service_, client_, words, out};
     const bool is_answered = answers_get(turn, **found);
     if (!is_answered &&
         (!is_planned(**found) || blocks(**found) || !make_plan(turn, **found, plan_) ||
-         !CommandRun::takes(plan_) || moved(turn, plan_))) {
+         !Pipeline::takes(plan_) || moved(turn, plan_))) {
         return false;
     }
     ++service_.counters().commands;
@@ -266,21 +266,21 @@ bool RespSession::join_run(RespArguments words) {
     begin_command();
     service_.tracking().note_reads(client_, plan_.ops);
     watch_.begin(**found, words);
-    if (!is_answered && (run_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_))) {
-        run_.add(plan_);
+    if (!is_answered && (pipeline_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_))) {
+        pipeline_.add(plan_);
     }
     service_.count_errors(out);
     return true;
 }
 
 // Returns false if the connection is broken.
-Task<bool> RespSession::answer_run() {
+Task<bool> RespSession::answer_pipeline() {
     RespWriter out(replies_, client_.version);
-    // The command that began the run has found the keyspace.
-    co_await run_.carry_out(service_, *context_of(Turn{service_, client_, {}, out}, run_.ops()),
-                            client_);
+    // The command that began the pipeline has found the keyspace.
+    co_await pipeline_.run(service_, *context_of(Turn{service_, client_, {}, out}, pipeline_.ops()),
+                           client_);
     std::size_t before = replies_.size();
-    while (const auto behind = run_.say_next(out)) {
+    while (const auto behind = pipeline_.say_next(out)) {
         replies_ += *behind;
         if (MUTANT(gateway_replies_out_of_order)) {
             std::ranges::rotate(replies_, replies_.begin() + static_cast<std::ptrdiff_t>(before));

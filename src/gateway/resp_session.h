@@ -2,7 +2,7 @@
 // request in it, in order, sends the answers together, reads on.
 //
 // A command that can be answered at once costs no coroutine. Consecutive commands on single keys
-// that have to wait are executed together (command_run.h). Any other command runs only after all
+// that have to wait are executed together (pipeline.h). Any other command runs only after all
 // earlier ones are answered.
 //
 // The buffers in both directions are bounded: nothing is read while replies wait to be sent, and
@@ -13,7 +13,7 @@
 #include <optional>
 
 #include "gateway/command.h"
-#include "gateway/command_run.h"
+#include "gateway/pipeline.h"
 #include "gateway/session.h"
 #include "wire/resp_request.h"
 #include "world/scope.h"
@@ -44,9 +44,9 @@ private:
     Begun begin(Turn& turn);
     Begun begin(Turn& turn, const Command& command);
     bool answers_get(Turn& turn, const Command& command) const;
-    [[nodiscard]] bool can_join_run() const;
-    bool join_run(wire::RespArguments words);
-    world::Task<bool> answer_run();
+    [[nodiscard]] bool can_join_pipeline() const;
+    bool join_pipeline(wire::RespArguments words);
+    world::Task<bool> answer_pipeline();
     world::Task<void> wait_for(Turn& turn);
     world::Task<bool> answer_all();
     void answer_protocol_error();
@@ -70,7 +70,7 @@ private:
     base::Bytes replies_;
     std::size_t sent_last_ = 0;  // Bytes. The next replies are likely to be as long.
     Plan plan_;
-    CommandRun run_;
+    Pipeline pipeline_;
     Stopwatch stopwatch_;
     CommandWatch watch_{service_.world(), service_.statistics()};
     const Command* command_ = nullptr;  // The command that is being waited for.

@@ -1,6 +1,6 @@
 // CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO.
+#include "gateway/answer.h"
 #include "gateway/error_text.h"
-#include "gateway/execute.h"
 #include "gateway/handlers.h"
 #include "gateway/words.h"
 

@@ -8,8 +8,8 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
+#include "gateway/answer.h"
 #include "gateway/error_text.h"
-#include "gateway/execute.h"
 #include "gateway/handlers.h"
 #include "gateway/words.h"
 
@@ -176,7 +176,7 @@ Task<void> exec(Turn& turn) {
         co_return;
     }
     context->level = model::Level::kStrong;  // Only the leader knows what has changed.
-    const auto reply = co_await turn.service.cluster().execute(*context, std::move(ops), watched);
+    const auto reply = co_await turn.service.cluster().run(*context, std::move(ops), watched);
     if (!reply) {
         turn.out.error(error_text(reply.error(), writes));
     } else if (reply->watched_changed) {
@@ -209,7 +209,7 @@ Task<void> watch(Turn& turn) {
     for (const base::ByteView key : keys) {
         looks.push_back({Bytes(key), model::Look{}});
     }
-    const auto reply = co_await turn.service.cluster().execute(*context, std::move(looks), {});
+    const auto reply = co_await turn.service.cluster().run(*context, std::move(looks), {});
     if (!reply) {
         turn.out.error(error_text(reply.error(), false));
         co_return;

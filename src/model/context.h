@@ -47,6 +47,9 @@ struct Context {
     // request is answered.
     Certificate* certificate = nullptr;
 
+    // Whether only the home can answer a read. Otherwise the nearest branch is asked first.
+    [[nodiscard]] bool needs_home() const { return level == Level::kStrong || as_of; }
+
     bool operator==(const Context& other) const {
         return keyspace == other.keyspace && level == other.level &&
                age_max_ms == other.age_max_ms && seen == other.seen && as_of == other.as_of &&

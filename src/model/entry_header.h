@@ -29,7 +29,7 @@ namespace distkv::model {
 struct ProposalId {
     std::uint64_t coordinator = 0;  // The node that asks.
     std::uint64_t incarnation = 0;  // Which start of that node.
-    std::uint64_t sequence = 0;     // Counts from 1; 0 means no id.
+    std::uint64_t sequence = 0;     // A stamp of its clock; 0 means no id.
 
     auto operator<=>(const ProposalId&) const = default;
 };

@@ -148,7 +148,7 @@ struct Ground {
     void heed(const control::Hails& said, partition::Partitions& partitions) {
         hails = &said;
         latest_from = [&said](NodeId node) { return said.clocks().latest_from(node); };
-        partitions.set_room([&](GroupId group) { return said.has_room(group, addresses); });
+        partitions.writes.set_room([&](GroupId group) { return said.has_room(group, addresses); });
     }
 };
 
@@ -349,9 +349,9 @@ void tend(world::Scope& actors, Running& running) {
     actors.spawn("streams", running.streams.run());
     actors.spawn("auditor", running.auditor.run());
     actors.spawn("orphans", orphans::tend(orphan_parts(running)));
-    actors.spawn("reap", running.partitions.reap());
-    actors.spawn("trim", running.partitions.trim());
-    actors.spawn("sum_up", running.partitions.sum_up());
+    actors.spawn("reap", running.partitions.upkeep.reap());
+    actors.spawn("trim", running.partitions.upkeep.trim());
+    actors.spawn("sum_up", running.partitions.upkeep.sum_up());
 }
 
 // Lets other nodes lead while this one is short of room, and publishes its disk use.

@@ -98,7 +98,7 @@ RegionReport RegionWatch::own() const {
             continue;
         }
         if (!partition->is_home()) {
-            const auto age = parts_.partitions.age_of(group);
+            const auto age = parts_.partitions.replicas.age_of(group);
             report.branches[group] = {.is_whole = machine->now().is_whole(),
                                       .age_us = age ? std::optional(micros(*age)) : std::nullopt};
         }

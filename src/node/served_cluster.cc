@@ -73,8 +73,8 @@ std::uint64_t copies_in(const directory::Partition& partition) {
 
 }  // namespace
 
-Task<Result<Reply>> ServedCluster::execute(model::Context context, std::vector<Op> ops,
-                                           std::vector<model::Watched> watched) {
+Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> ops,
+                                       std::vector<model::Watched> watched) {
     auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
         keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
@@ -86,19 +86,19 @@ Task<Result<Reply>> ServedCluster::execute(model::Context context, std::vector<O
         keyspace = CO_TRY(co_await databases_.find_or_make(context.keyspace, context.budget));
     }
     context.keyspace = *keyspace;
-    co_return in_words_of_clients(
-        co_await coordinator_.execute(std::move(context), std::move(ops), std::move(watched)));
+    co_return in_words_of_clients(co_await coordinator_.execute(
+        {.context = std::move(context), .watched = std::move(watched), .ops = std::move(ops)}));
 }
 
-std::optional<Result<Reply>> ServedCluster::execute_now(const model::Context& context,
-                                                        std::span<const Op> ops) {
+std::optional<Result<Reply>> ServedCluster::read_now(const model::Context& context,
+                                                     std::span<const Op> ops) {
     const auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
         return std::nullopt;
     }
     auto reply = *keyspace == context.keyspace
-                     ? coordinator_.execute_now(context, ops)
-                     : coordinator_.execute_now(in_keyspace(context, *keyspace), ops);
+                     ? coordinator_.read_now(context, ops)
+                     : coordinator_.read_now(in_keyspace(context, *keyspace), ops);
     return reply ? std::optional(in_words_of_clients(*std::move(reply))) : std::nullopt;
 }
 
@@ -113,11 +113,11 @@ std::optional<model::ValueView> ServedCluster::get_now(const model::Context& con
                : coordinator_.get_now(in_keyspace(context, *keyspace), slot, key);
 }
 
-Task<std::vector<Result<model::Done>>> ServedCluster::execute_each(model::Context context,
-                                                                   std::span<const Op> ops) {
+Task<std::vector<Result<model::Done>>> ServedCluster::run_each(model::Context context,
+                                                               std::span<const Op> ops) {
     const auto keyspace = databases_.known(context.keyspace);
     if (!keyspace) {
-        return execute_each_in_new(std::move(context), ops);
+        return run_each_in_new(std::move(context), ops);
     }
     context.keyspace = *keyspace;
     return coordinator_.execute_each(std::move(context), ops);
@@ -133,9 +133,9 @@ Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, ba
     co_return co_await coordinator_.versions(context, std::move(key), until, versions_max);
 }
 
-// Like execute_each(), for a database that this node does not know to exist yet.
-Task<std::vector<Result<model::Done>>> ServedCluster::execute_each_in_new(model::Context context,
-                                                                          std::span<const Op> ops) {
+// Like run_each(), for a database that this node does not know to exist yet.
+Task<std::vector<Result<model::Done>>> ServedCluster::run_each_in_new(model::Context context,
+                                                                      std::span<const Op> ops) {
     const bool reads = std::ranges::none_of(ops, [](const Op& op) { return writes(op.action); });
     Result<std::optional<KeyspaceId>> keyspace = std::optional<KeyspaceId>();
     if (!reads || context.level != model::Level::kEventual) {

@@ -26,14 +26,13 @@ public:
     // Applies to clients that connect from now on.
     void set_networks(ClientNetworks networks) { networks_ = std::move(networks); }
 
-    world::Task<base::Result<model::Reply>> execute(model::Context context,
-                                                    std::vector<model::Op> ops,
-                                                    std::vector<model::Watched> watched) override;
-    std::optional<base::Result<model::Reply>> execute_now(const model::Context& context,
-                                                          std::span<const model::Op> ops) override;
+    world::Task<base::Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
+                                                std::vector<model::Watched> watched) override;
+    std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
+                                                       std::span<const model::Op> ops) override;
     std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
                                             base::ByteView key) override;
-    world::Task<std::vector<base::Result<model::Done>>> execute_each(
+    world::Task<std::vector<base::Result<model::Done>>> run_each(
         model::Context context, std::span<const model::Op> ops) override;
 
     world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
@@ -73,7 +72,7 @@ private:
     [[nodiscard]] std::optional<gateway::Member> member(base::NodeId node);
     world::Task<base::Result<void>> submit(directory::Command command, time::Budget budget);
     world::Task<base::Result<void>> catch_up(time::Budget budget);
-    world::Task<std::vector<base::Result<model::Done>>> execute_each_in_new(
+    world::Task<std::vector<base::Result<model::Done>>> run_each_in_new(
         model::Context context, std::span<const model::Op> ops);
 
     world::World& world_;

@@ -39,7 +39,8 @@ Task<Result<base::Bytes>> answer_fates(partition::Partitions& partitions, base::
         }
     }
     CO_TRY(in.finish());
-    const std::vector<Fate> fates = CO_TRY(co_await partitions.judge(home, std::move(writes)));
+    const std::vector<Fate> fates =
+        CO_TRY(co_await partitions.writes.judge(home, std::move(writes)));
     base::Bytes answer;
     for (const Fate fate : fates) {
         answer += static_cast<char>(fate);

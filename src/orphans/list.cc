@@ -85,14 +85,15 @@ Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch) 
     co_return List(parts, keyspace, made.keyspace, is_strong);
 }
 
-Task<Result<model::Reply>> List::execute(std::vector<Op> ops,
-                                         std::vector<model::Watched> watched) const {
+Task<Result<model::Reply>> List::ask(std::vector<Op> ops,
+                                     std::vector<model::Watched> watched) const {
     model::Context context{.keyspace = own_, .budget = parts_->budget()};
     const directory::Keyspace* const own = parts_->directory.state().find(own_);
     if (is_strong_ && own != nullptr && own->regions.size() > 1) {
         context.write_level = model::WriteLevel::kStrong;
     }
-    return parts_->coordinator.execute(std::move(context), std::move(ops), std::move(watched));
+    return parts_->coordinator.execute(
+        {.context = std::move(context), .watched = std::move(watched), .ops = std::move(ops)});
 }
 
 Task<Result<void>> List::write_in_batches(std::vector<Op> ops) const {
@@ -105,7 +106,7 @@ Task<Result<void>> List::write_in_batches(std::vector<Op> ops) const {
             }
             batch.push_back(std::move(*next));
         }
-        static_cast<void>(CO_TRY(co_await execute(std::move(batch), {})));
+        static_cast<void>(CO_TRY(co_await ask(std::move(batch), {})));
     }
     co_return Result<void>();
 }
@@ -133,7 +134,7 @@ Task<Result<void>> List::remove(std::span<const Listed> orphans) const {
 }
 
 Task<Result<void>> List::read_into(std::span<const Op> gets, std::vector<Listed>& all) const {
-    auto reply = co_await execute(std::vector(gets.begin(), gets.end()), {});
+    auto reply = co_await ask(std::vector(gets.begin(), gets.end()), {});
     if (!reply && reply.error().code == Errc::kInvalid && gets.size() > 1) {  // Reply too long.
         CO_TRY(co_await read_into(gets.first(gets.size() / 2), all));
         co_return co_await read_into(gets.subspan(gets.size() / 2), all);
@@ -178,7 +179,7 @@ Task<Result<base::Bytes>> List::whole_value(const Orphan& orphan) const {
         co_return orphan.value;
     }
     std::vector<Op> get{{kValuePrefix + orphan.id(), model::Get{}}};
-    model::Reply reply = CO_TRY(co_await execute(std::move(get), {}));
+    model::Reply reply = CO_TRY(co_await ask(std::move(get), {}));
     auto* bytes = std::get_if<model::MaybeBytes>(&reply.answers.front().answer);
     if (bytes == nullptr || !*bytes) {
         co_return base::fail(Errc::kCorrupt, "the value of orphan " + orphan.id() + " is missing");
@@ -193,7 +194,7 @@ Task<Result<bool>> List::save(std::span<Listed> orphans) const {
         ops.push_back({orphan.id(), model::Set{.value = encode(orphan)}});
         watched.push_back({ops.back().key, orphan.version});
     }
-    const model::Reply reply = CO_TRY(co_await execute(std::move(ops), std::move(watched)));
+    const model::Reply reply = CO_TRY(co_await ask(std::move(ops), std::move(watched)));
     if (reply.watched_changed) {
         co_return false;
     }

@@ -51,8 +51,8 @@ private:
          bool is_strong = true)
         : parts_(&parts), keyspace_(keyspace), own_(own), is_strong_(is_strong) {}
 
-    world::Task<base::Result<model::Reply>> execute(std::vector<model::Op> ops,
-                                                    std::vector<model::Watched> watched) const;
+    world::Task<base::Result<model::Reply>> ask(std::vector<model::Op> ops,
+                                                std::vector<model::Watched> watched) const;
     world::Task<base::Result<void>> write_in_batches(std::vector<model::Op> ops) const;
     world::Task<base::Result<void>> read_into(std::span<const model::Op> gets,
                                               std::vector<Listed>& all) const;

@@ -145,7 +145,8 @@ private:
             co_return Result<void>();
         }
         std::vector<model::Op> get{{some.front().key, model::Get{}}};
-        auto reply = CO_TRY(co_await parts_.coordinator.execute(context(), std::move(get), {}));
+        auto reply = CO_TRY(
+            co_await parts_.coordinator.execute({.context = context(), .ops = std::move(get)}));
         auto* value = std::get_if<model::MaybeBytes>(&reply.answers.front().answer);
         Present present{.value = value != nullptr ? std::move(*value) : std::nullopt,
                         .version = reply.answers.front().version,
@@ -195,7 +196,7 @@ private:
         if (changes_ != changes_of(parts_.directory.state(), list_.keyspace())) {
             co_return base::fail(Errc::kRetry, "a home or a setting of the keyspace has changed");
         }
-        auto reply = co_await parts_.coordinator.execute_once(std::move(request));
+        auto reply = co_await parts_.coordinator.execute(std::move(request));
         if (!reply && reply.error().detail.contains(partition::kListedAsOrphan)) {
             // The repair was written, and lost in another failover. It is now an orphan itself.
             co_return model::Reply{.answers = {model::OpReply()}};

@@ -48,7 +48,7 @@ public:
 
     Task<Result<std::uint64_t>> run() {
         CO_TRY(co_await read_log());
-        if (parts_.partitions.unlisted(branch_) != loss_) {
+        if (parts_.partitions.follower.unlisted(branch_) != loss_) {
             co_return base::fail(Errc::kRetry, "the branch has another leader or home");
         }
         if (search_.end_log()) {
@@ -127,7 +127,7 @@ public:
 
     void look() {
         for (const GroupId group : parts_.host.groups()) {
-            if (parts_.partitions.unlisted(group) && busy_.insert(group).second) {
+            if (parts_.partitions.follower.unlisted(group) && busy_.insert(group).second) {
                 tasks_.spawn("list_orphans", list_branch(group));
             }
         }
@@ -161,7 +161,7 @@ private:
 
     Task<void> list_branch(GroupId branch) {
         const time::MonoTime began = parts_.world.mono_now();
-        for (; std::optional<Loss> loss = parts_.partitions.unlisted(branch);
+        for (; std::optional<Loss> loss = parts_.partitions.follower.unlisted(branch);
              co_await parts_.world.sleep_for(kLookEvery)) {
             const bool cuts = makes_cut(parts_, branch, *loss);
             if (!cuts && parts_.world.mono_now() < began + kRetriesArriveIn) {
@@ -169,8 +169,8 @@ private:
             }
             const Result<void> done = co_await list_and_take_back(branch, *loss, cuts);
             if (done) {
-                parts_.partitions.note_listed(branch, *loss);
-            } else if (cuts && parts_.partitions.unlisted(branch) == loss &&
+                parts_.partitions.follower.note_listed(branch, *loss);
+            } else if (cuts && parts_.partitions.follower.unlisted(branch) == loss &&
                        (done.error().code == Errc::kNotFound ||
                         parts_.world.mono_now() > began + kCutWithin)) {
                 co_await give_up_cut(branch, *loss, done.error());
@@ -191,7 +191,7 @@ private:
         if (co_await parts_.directory.submit(command, parts_.budget())) {
             parts_.world.mark(world::Mark::kCutGivenUp);
             parts_.world.log().warn("cut_given_up", {{"group", branch}, {"why", why}});
-            parts_.partitions.note_listed(branch, loss);
+            parts_.partitions.follower.note_listed(branch, loss);
         } else {
             note_failure("orphans_not_listed", branch, why);
         }
@@ -205,7 +205,7 @@ private:
         Listing listing(parts_, branch, loss, partition->keyspace);
         const std::uint64_t count = CO_TRY(co_await listing.run());
         parts_.world.log().info("orphans_listed", {{"group", branch}, {"count", count}});
-        const Result<void> undone = co_await parts_.partitions.take_back(branch, loss);
+        const Result<void> undone = co_await parts_.partitions.follower.take_back(branch, loss);
         if (undone) {
             parts_.world.mark(world::Mark::kWritesTakenBack);
         }

@@ -198,7 +198,7 @@ void ClusterPlanet::look_at_home(node::Running& running, GroupId group,
         latest = group;
     }
     if (latest != group && running.host.is_current(group) &&
-        running.partitions.has_permission(group)) {
+        running.partitions.standbys.has_permission(group)) {
         violate("two homes: group " + to_string(group) + " on node " +
                 to_string(running.world.node()) + " still has permission, and group " +
                 to_string(latest) + " has taken over");
@@ -264,7 +264,7 @@ void ClusterPlanet::judge_protection(const directory::State& state) {
         const std::string name = "group " + to_string(group);
         if (is_lost(home)) {
             const auto leads = [group](const auto& at) {
-                return at.second->partitions.has_permission(group);
+                return at.second->partitions.standbys.has_permission(group);
             };
             if (has_standby && std::ranges::none_of(up_, leads)) {
                 miss(name + " is lost, and its standby has not taken over");

@@ -165,7 +165,7 @@ void ClusterPlanet::look_at_age(node::Running& running, const partition::StoreMa
         }
         return;
     }
-    const auto age = running.partitions.age_of(group);
+    const auto age = running.partitions.replicas.age_of(group);
     if (!age) {
         return;
     }
@@ -253,7 +253,7 @@ void ClusterPlanet::judge_branch(const directory::State& state, GroupId group,
     }
     std::optional<time::Duration> age;
     for (const auto& [node, running] : up_) {
-        age = age ? age : running->partitions.age_of(group);
+        age = age ? age : running->partitions.replicas.age_of(group);
     }
     if (!age || *age > kAgeMax) {
         miss(name + " in " + region + " does not know that it has everything: " +

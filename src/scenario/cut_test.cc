@@ -36,7 +36,7 @@ public:
         const std::vector<model::Op> gets{
             {"{a}sold", model::Get{}}, {item(kept - 1), model::Get{}}, {item(kept), model::Get{}}};
         const model::Reply reply =
-            (co_await clerk.node.coordinator.execute(context, gets, {})).value();
+            (co_await clerk.node.coordinator.execute({.context = context, .ops = gets})).value();
         std::string seen = failover.is_cut ? "cut" : "not cut";
         for (const model::OpReply& each : reply.answers) {
             seen += ", " + std::get<model::MaybeBytes>(each.answer).value_or("nil");
@@ -85,7 +85,8 @@ private:
         const std::vector<model::Op> ops{{"{a}sold", model::Increment{1}},
                                          {item(number - 1), model::Remove{}},
                                          {item(number), hold}};
-        if (const auto reply = co_await one.node.coordinator.execute(context, ops, {})) {
+        if (const auto reply =
+                co_await one.node.coordinator.execute({.context = context, .ops = ops})) {
             stamps_.push_back(reply->at);
         }
     }
@@ -93,7 +94,8 @@ private:
     // This write shares a log entry with a sale.
     static Task<void> sell_nothing(Shopper one) {
         const std::vector<model::Op> ops{{"{a}sold", model::Increment{0}}};
-        static_cast<void>(co_await one.node.coordinator.execute(one.context(), ops, {}));
+        static_cast<void>(
+            co_await one.node.coordinator.execute({.context = one.context(), .ops = ops}));
     }
 
     std::vector<time::Hlc> stamps_;
@@ -119,13 +121,13 @@ TEST(CutLong, ARetryOfAWriteThatWasTakenBackHappensOnce) {
     shop.act(BusyShop::kSplit - 100ms, BusyShop::kOldHome, [&](Shopper one) -> Task<void> {
         request.id = {BusyShop::kOldHome, 77, one.node.clock.stamp_now().value().word};
         request.context = one.context();
-        EXPECT_TRUE((co_await one.node.coordinator.execute_once(request)).has_value());
+        EXPECT_TRUE((co_await one.node.coordinator.execute(request)).has_value());
     });
     shop.act(BusyShop::kSplit + 5s, BusyShop::kNewHome, [&](Shopper one) -> Task<void> {
         EXPECT_EQ(co_await one.ask("{a}retried", model::Get{}, 30s), "nil");
         co_await one.node.world.sleep_for(2s);
         request.context = one.context();
-        EXPECT_TRUE((co_await one.node.coordinator.execute_once(request)).has_value());
+        EXPECT_TRUE((co_await one.node.coordinator.execute(request)).has_value());
     });
     // The old home has not listed its orphans yet. It may list the write again, as unsure.
     shop.act(BusyShop::kReturns + 2s, BusyShop::kNewHome, [](Shopper clerk) -> Task<void> {
@@ -161,7 +163,8 @@ TEST(Cut, AStrongWriteThatChangesNothingMakesEarlierOnesFirm) {
         model::Context strong = one.context();
         strong.write_level = model::WriteLevel::kStrong;
         const std::vector<model::Op> again{{"k", model::Remove{}}};
-        const time::Hlc at = (co_await one.node.coordinator.execute(strong, again, {})).value().at;
+        const time::Hlc at =
+            (co_await one.node.coordinator.execute({.context = strong, .ops = again})).value().at;
         const directory::State& state = one.node.directory.state();
         const base::GroupId branch =
             *state.followers_of(state.partitions_in(strong.keyspace).front()).begin();

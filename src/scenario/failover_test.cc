@@ -155,10 +155,10 @@ TEST(FailoverLong, ASuccessorWithAWrongClockStampsByTheRightTime) {
 Task<void> ask_for_k(node::Running& running, model::Action action, model::Level level,
                      bool& shown) {
     const auto reply = co_await running.coordinator.execute(
-        {.keyspace = {1},
-         .level = level,
-         .budget = time::Budget::starting(running.world.mono_now(), 1s)},
-        {{"k", action}}, {});
+        {.context = {.keyspace = {1},
+                     .level = level,
+                     .budget = time::Budget::starting(running.world.mono_now(), 1s)},
+         .ops = {{"k", action}}});
     shown = reply && reply->answers.front().version != model::Version();
 }
 
@@ -243,8 +243,8 @@ Task<void> send_late(node::Running& running, bool& taken) {
     while (running.store.find(here)->now().state.epoch == epoch) {
         co_await running.store.applied().wait();
     }
-    taken = (co_await running.partitions.follow(here, {.source = home},
-                                                {.epoch = epoch, .asks_permission = true}))
+    taken = (co_await running.partitions.follower.follow(here, {.source = home},
+                                                         {.epoch = epoch, .asks_permission = true}))
                 .has_value();
 }
 
@@ -277,11 +277,11 @@ Task<void> probe(node::Running& running, std::string& row) {
                                                             {kStrong, model::Increment{1}}};
     for (const auto& [level, action] : asked) {
         const auto reply = co_await running.coordinator.execute(
-            {.keyspace = {1},
-             .level = level,
-             .age_max_ms = 2000,
-             .budget = time::Budget::starting(running.world.mono_now(), 1s)},
-            {{"probe", action}}, {});
+            {.context = {.keyspace = {1},
+                         .level = level,
+                         .age_max_ms = 2000,
+                         .budget = time::Budget::starting(running.world.mono_now(), 1s)},
+             .ops = {{"probe", action}}});
         row += reply ? " yes |" : " no |";
     }
 }

@@ -55,7 +55,8 @@ private:
                 waiting_[group] = now;
                 ++changes_;
             }
-            if (waiting_.contains(group) && running(node)->partitions.freshness_of(group)) {
+            if (waiting_.contains(group) &&
+                running(node)->partitions.replicas.freshness_of(group)) {
                 longest_ = std::max(longest_, now - waiting_[group]);
                 waiting_.erase(group);
             }

@@ -40,9 +40,10 @@ Task<void> Ledger::write(node::Running& running) {
     const std::string key = "ledger" + std::to_string(number);
     writes_.push_back({.key = key, .slot = model::slot_of(key)});
     const auto reply = co_await running.coordinator.execute(
-        {.keyspace = keyspace_,
-         .budget = time::Budget::starting(running.world.mono_now(), kOutlastsAFailover)},
-        {{key, model::Increment{1}}}, {});
+        {.context = {.keyspace = keyspace_,
+                     .budget =
+                         time::Budget::starting(running.world.mono_now(), kOutlastsAFailover)},
+         .ops = {{key, model::Increment{1}}}});
     Write& write = writes_[number];
     if (reply) {
         write.acknowledged = now_();
@@ -57,7 +58,7 @@ void Ledger::note_lags(node::Running& running) {
         const partition::Record& home = machine->now();
         auto worst = worst_of(running, group, time::kHlcMax);
         if (!worst || home.state.keyspace != keyspace_ || !running.host.is_current(group) ||
-            !running.partitions.has_permission(group)) {
+            !running.partitions.standbys.has_permission(group)) {
             continue;
         }
         closed_[home.state.slots.from] = worst->closed;

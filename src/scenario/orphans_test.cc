@@ -51,7 +51,7 @@ std::string retried_after_the_listing() {
             request.id = {Split::kOldHome, 77, one.node.clock.stamp_now().value().word};
         }
         request.context = one.context();
-        static_cast<void>(co_await one.node.coordinator.execute_once(request));
+        static_cast<void>(co_await one.node.coordinator.execute(request));
     };
     shop.act(Split::kSplit, Split::kOldHome, send);
     shop.act(Split::kSettled - 3s, Split::kOldHome, send);
@@ -148,7 +148,8 @@ TEST(OrphansLong, SyncInTwoRegionsGoesOn) {
         model::Context alone = one.context();
         alone.write_level = model::WriteLevel::kQuorum;
         std::vector<model::Op> add{{"n", model::Increment{2}}};
-        EXPECT_TRUE((co_await one.node.coordinator.execute(alone, add, {})).has_value());
+        EXPECT_TRUE(
+            (co_await one.node.coordinator.execute({.context = alone, .ops = add})).has_value());
         EXPECT_EQ(co_await one.add("n", 5), "unknown");
     });
     EXPECT_EQ(ending_of(shop), "2 | 2 applied; 5 discarded");

@@ -200,11 +200,11 @@ Task<void> PartitionCluster::look_back(Client& client) {
     }
     at = at.end_of_micro();  // Reads of the past round the stamp like this.
     const auto reply = co_await client.node.coordinator->execute(
-        {.keyspace = keyspace_,
-         .as_of = at,
-         .client = {},
-         .budget = time::Budget::starting(world.mono_now(), kPatience)},
-        {{.key = "r" + text(key), .action = model::Get{}}}, {});
+        {.context = {.keyspace = keyspace_,
+                     .as_of = at,
+                     .client = {},
+                     .budget = time::Budget::starting(world.mono_now(), kPatience)},
+         .ops = {{.key = "r" + text(key), .action = model::Get{}}}});
     if (!reply) {
         co_return;  // Nothing is kept of that moment, or nobody leads.
     }
@@ -283,7 +283,7 @@ Task<Result<Reply>> PartitionCluster::ask(Client& client, std::vector<model::Op>
     const base::GroupId group = group_of(ops.at(0).key);
     const time::Hlc newest = newest_[group];
     if (reads && world.rng().below(2) == 0) {
-        if (auto reply = coordinator.execute_now({.keyspace = keyspace_, .client = {}}, ops)) {
+        if (auto reply = coordinator.read_now({.keyspace = keyspace_, .client = {}}, ops)) {
             note(*reply);
             if (*reply) {
                 judge_stamp(group, newest, false, **reply);
@@ -295,9 +295,10 @@ Task<Result<Reply>> PartitionCluster::ask(Client& client, std::vector<model::Op>
     const model::Context context{.keyspace = keyspace_,
                                  .client = {},
                                  .budget = time::Budget::starting(world.mono_now(), kPatience)};
-    Task<Result<Reply>> asking = world.rng().below(2) == 0
-                                     ? execute_in_pipeline(coordinator, context, std::move(ops))
-                                     : coordinator.execute(context, std::move(ops), {});
+    Task<Result<Reply>> asking =
+        world.rng().below(2) == 0
+            ? execute_in_pipeline(coordinator, context, std::move(ops))
+            : coordinator.execute({.context = context, .ops = std::move(ops)});
     auto outcome = co_await std::move(asking);
     counts_.retried += coordinator.counts().retries - before;
     note(outcome);

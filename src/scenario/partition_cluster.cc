@@ -203,7 +203,7 @@ Task<Result<void>> PartitionCluster::run_once(World& world) {
     people.spawn("frames", node.switchboard.run());
     people.spawn("steward", steward(node));
     people.spawn("auditor", auditor(node));
-    people.spawn("trim", partitions.trim());
+    people.spawn("trim", partitions.upkeep.trim());
     for (std::uint64_t i = 0; i < kClientsPerNode; ++i) {
         people.spawn("client", client(node, world.node().value * 100 + i));
     }
@@ -231,7 +231,8 @@ Task<void> PartitionCluster::steward(Node& node) {
             const StoreMachine* machine = node.store.find(group);
             if (here != nullptr && machine != nullptr && !machine->now().state.is_decided() &&
                 here->is_leader()) {
-                static_cast<void>(co_await node.partitions->configure(group, state_of(group)));
+                static_cast<void>(
+                    co_await node.partitions->writes.configure(group, state_of(group)));
             }
         }
         co_await node.world.sleep_for(kStewardEvery);

@@ -54,7 +54,7 @@ public:
             if (machine == nullptr || machine->now().state.is_home()) {
                 continue;
             }
-            if (const auto age = there.partitions.age_of(group)) {
+            if (const auto age = there.partitions.replicas.age_of(group)) {
                 ++ages.known;
                 ages.greatest = std::max(ages.greatest, *age);
                 ages.least = std::min(ages.least, *age);

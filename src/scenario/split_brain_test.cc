@@ -23,7 +23,8 @@ Task<std::string> Shopper::ask(std::string key, model::Action action,
                                time::Duration patience) const {
     const bool sets = std::holds_alternative<model::Set>(action);
     std::vector<model::Op> ops{{std::move(key), std::move(action)}};
-    const auto reply = co_await node.coordinator.execute(context(patience), std::move(ops), {});
+    const auto reply =
+        co_await node.coordinator.execute({.context = context(patience), .ops = std::move(ops)});
     if (!reply) {
         co_return reply.error().code == base::Errc::kUnknown ? "unknown" : "failed";
     }
@@ -151,7 +152,7 @@ protected:
                 model::Context context = here.context();
                 context.level = model::Level::kEventual;
                 std::vector<model::Op> get{{key, model::Get()}};
-                const auto reply = here.node.coordinator.execute_now(context, get);
+                const auto reply = here.node.coordinator.read_now(context, get);
                 EXPECT_EQ(std::get<model::MaybeBytes>(reply.value().value().answers[0].answer),
                           value)
                     << "node " << node;

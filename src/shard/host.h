@@ -112,7 +112,6 @@ struct LostReplica {
 };
 
 struct HostCounts {
-    std::uint64_t passes = 0;
     std::uint64_t frames_sent = 0;
     std::uint64_t messages_sent = 0;
     std::uint64_t entries_applied = 0;

@@ -32,7 +32,6 @@ void Loop::Batch::add(storage_log::Record record) {
 }
 
 void Loop::pass() {
-    ++host_.counts.passes;
     Batch batch;
     for (std::size_t n = 0; n < kGroupsPerPass && !ready_.empty(); ++n) {
         Group* group = host_.find(ready_.front());

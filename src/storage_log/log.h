@@ -186,7 +186,6 @@ private:
                                   const std::optional<Batch>& landed) const;
     world::Task<void> write_batch(Batch& batch);
     world::Task<base::Error> take_back(const Batch& batch);
-    void enqueue(std::vector<Record> records, Done done);
     void answer(const Submission& submission, const base::Result<void>& result);
     void tell_some(Batch& landed);
     world::Task<base::Result<void>> rest();

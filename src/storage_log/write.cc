@@ -46,15 +46,11 @@ struct Log::Waiting {
 };
 
 void Log::submit(std::vector<Record> records, Done done) {
-    CHECK(done != nullptr);
     if (failed_) {
+        CHECK(done != nullptr);
         done(std::unexpected(*failed_));
         return;
     }
-    enqueue(std::move(records), std::move(done));
-}
-
-void Log::enqueue(std::vector<Record> records, Done done) {
     std::size_t bytes = 0;
     for (const Record& record : records) {
         bytes += kRecordHeaderBytes + record.body.size();
@@ -72,7 +68,7 @@ Task<Result<void>> Log::write(std::vector<Record> records) {
     Waiting waiting(*this);
     waiting.number = first_waiting_ + waiting_.size();
     waiting_.push_back(&waiting);
-    enqueue(std::move(records), nullptr);
+    submit(std::move(records), nullptr);  // No callback: answer() finds the task in `waiting_`.
     while (!waiting.answer) {
         co_await waiting.changed.wait();
     }

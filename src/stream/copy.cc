@@ -1,6 +1,7 @@
 // Sends a full copy of a home to a branch that cannot continue from the log.
 #include <utility>
 
+#include "base/check.h"
 #include "stream/streams.h"
 
 namespace distkv::stream {
@@ -34,6 +35,7 @@ void Streams::begin_copies() {
 
 Task<void> Streams::copy(GroupId follower, Feed began) {
     const Result<std::uint64_t> copied = co_await copy_all(follower, began);
+    CHECK(copying_ > 0);
     --copying_;
     const auto found = feeds_.find(follower);
     if (found == feeds_.end() || found->second.term != began.term ||
@@ -87,8 +89,9 @@ Task<Result<std::uint64_t>> Streams::copy_all(GroupId follower, const Feed& bega
         co_return Result<void>();
     };
     const partition::StoreMachine::Copy copy =
-        CO_TRY(co_await parts_.partitions.copy(source, take));
+        CO_TRY(co_await parts_.partitions.replicas.copy(source, take));
     base::Bytes record = partition::encode(copy.record);
+    CHECK(!record.empty());  // The record marks the last piece.
     if (bytes + record.size() > kPieceBytes && !piece.rows.empty()) {
         CO_TRY(co_await pass_on());
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/fields.h"
 #include "base/limits.h"
 #include "base/mutant.h"
@@ -105,7 +106,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
                 continue;
             }
             // Read the freshness first, so that the part has all that was here at that moment.
-            const auto fresh = parts_.partitions.freshness_of(mine);
+            const auto fresh = parts_.partitions.replicas.freshness_of(mine);
             Result<Part> part =
                 co_await passed_on(one, mine, kAnswerBytes - std::min(kAnswerBytes, bytes));
             if (!part) {
@@ -124,6 +125,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
             break;
         }
     }
+    CHECK(relayed.ages.size() == relayed.parcel.parts.size());
     co_return packer_.pack(encode(relayed));
 }
 
@@ -142,11 +144,13 @@ Task<Result<Part>> Relay::passed_on(const Lacking& lacking, GroupId mine, std::s
               .epoch = machine->now().state.epoch};
     if (have > lacking.after && bytes_max > 0) {
         const std::uint64_t index = CO_TRY(co_await find(mine, lacking.source, lacking.after));
+        CHECK(index > 0);
         const auto entries = CO_TRY(co_await parts_.host.committed(mine, index - 1, bytes_max));
         const std::uint64_t next = CO_TRY(add_followed(entries, index, bytes_max, part.what));
         places_[lacking.group] = {
             .life = life, .source = lacking.source, .after = part.what.until, .index = next};
     }
+    CHECK(part.what.entries.size() == part.what.until - part.what.after);
     part.is_all = part.what.until >= have;
     co_return part;
 }
@@ -209,7 +213,7 @@ std::map<NodeId, std::vector<Lacking>> Relay::silent_ones() {
             continue;
         }
         // A branch that heard more from another one than from the home goes on asking it.
-        const auto age = parts_.partitions.age_of(group);
+        const auto age = parts_.partitions.replicas.age_of(group);
         const auto relayed = relayed_.find(group);
         const bool is_relayed =
             relayed != relayed_.end() && parts_.world.mono_now() < relayed->second;
@@ -296,18 +300,18 @@ Task<Result<bool>> Relay::take(base::Bytes answer, time::MonoTime asked_at,
         }
         const auto current_at =
             part.is_all ? std::optional(asked_at - relayed.ages[i]) : std::nullopt;
-        const auto age = parts_.partitions.age_of(part.group);
+        const auto age = parts_.partitions.replicas.age_of(part.group);
         const time::MonoTime before = age ? parts_.world.mono_now() - *age : time::MonoTime{};
         const std::uint64_t until = part.what.until;
         const bool is_new = until > part.what.after;
         // A branch that cannot take it must not keep the others waiting.
         const auto standing = co_await world::with_deadline(
             parts_.world.scheduler(), parts_.world.mono_now() + kPatience,
-            parts_.partitions.follow(part.group, std::move(part.what),
-                                     {.epoch = part.epoch,
-                                      .current_at = current_at,
-                                      .closed = part.closed,
-                                      .acknowledged = part.acknowledged}));
+            parts_.partitions.follower.follow(part.group, std::move(part.what),
+                                              {.epoch = part.epoch,
+                                               .current_at = current_at,
+                                               .closed = part.closed,
+                                               .acknowledged = part.acknowledged}));
         more = more || (!part.is_all && is_new && standing && standing->taken >= until);
         if (standing && current_at && before < *current_at) {
             relayed_[part.group] = parts_.world.mono_now() + kGoesOn;

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
-#include "directory/partition.h"
 #include "raft/core.h"
 #include "world/deadline.h"
 
@@ -46,66 +46,6 @@ Streams::Streams(Parts parts)
                            return serve_copy(std::move(piece));
                        });
 }
-
-// ---- At the branch that follows
-
-Task<Result<base::Bytes>> Streams::serve(base::Bytes bytes) {
-    Parcel parcel = CO_TRY(decode_parcel(CO_TRY(packer_.unpack(bytes))));
-    const std::uint64_t life = parts_.clock.incarnation();
-    Receipt receipt;
-    receipt.parts.resize(parcel.parts.size());
-    const auto take = [&](std::size_t place) -> Task<void> {
-        const GroupId group = parcel.parts[place].group;
-        const auto standing = co_await take_part(std::move(parcel.parts[place]), parcel.echo);
-        if (standing) {
-            receipt.parts[place] = *standing;
-        } else {
-            receipt.parts[place] = not_taken(group);
-            parts_.world.log().debug("parcel_not_taken",
-                                     {{"group", group}, {"why", to_string(standing.error())}});
-        }
-    };
-    world::Scope all(parts_.world.scheduler());
-    for (std::size_t place = 0; place < parcel.parts.size(); ++place) {
-        all.spawn("part", take(place));
-    }
-    co_await all.join();
-    receipt.now = {life, parts_.world.mono_now()};
-    co_return encode(receipt);
-}
-
-Task<Result<Standing>> Streams::take_part(Part part, Moment echo) {
-    if (part.began) {
-        CO_TRY(co_await parts_.partitions.join(part.group, part.epoch, *std::move(part.began)));
-    }
-    // An echo from the future is of a former life that died before it had saved its incarnation.
-    const bool tells_age = part.is_all && echo.life == parts_.clock.incarnation() &&
-                           echo.at <= parts_.world.mono_now();
-    co_return co_await parts_.partitions.follow(
-        part.group, std::move(part.what),
-        {.epoch = part.epoch,
-         .current_at = tells_age ? std::optional(echo.at) : std::nullopt,
-         .closed = part.closed,
-         .acknowledged = part.acknowledged,
-         .asks_permission = part.asks_permission});
-}
-
-// Names the branch's leader, as far as the local replica knows.
-NotTaken Streams::not_taken(GroupId id) const {
-    const shard::GroupView* const group = parts_.host.find(id);
-    const directory::Partition* const partition = parts_.directory().find(id);
-    return group == nullptr || partition == nullptr
-               ? NotTaken()
-               : NotTaken{directory::node_of(*partition, group->core.leader())};
-}
-
-Task<Result<base::Bytes>> Streams::serve_copy(base::Bytes bytes) {
-    Piece piece = CO_TRY(decode_piece(CO_TRY(packer_.unpack(bytes))));
-    CO_TRY(co_await parts_.partitions.take_copy(piece.group, piece.epoch, std::move(piece.what)));
-    co_return base::Bytes();
-}
-
-// ---- At the home
 
 Task<void> Streams::run() {
     under_way_.spawn("relay", relay_.run());
@@ -175,7 +115,7 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
     for (const auto& [follower, feed] : feeds_) {  // These are fed by another leader now.
         parts_.host.keep_log(feed.source, UINT64_MAX);
         parts_.host.pin_log(feed.source, UINT64_MAX);
-        parts_.partitions.wake_answers(feed.source);
+        parts_.partitions.standbys.wake_answers(feed.source);
         trails_.erase(feed.source);
     }
     feeds_ = std::move(feeds);
@@ -315,6 +255,7 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
         }
         std::size_t bytes = 0;
         for (const raft::Entry& entry : *entries) {
+            CHECK(entry.index == part.what.until + 1, "a stream has no gaps");
             bytes += entry.body.size();
             if (bytes > kParcelBytes && part.what.until > after) {
                 break;  // The last entry read may be very large, and is then sent alone.
@@ -330,6 +271,7 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
 
 // Adds what the home can promise about a part. Returns whether the part ends where the log does.
 bool Streams::vouch(Part& part) {
+    CHECK(part.what.entries.size() == part.what.until - part.what.after);
     const GroupId source = part.what.source;
     const partition::StoreMachine* const machine = parts_.store.find(source);
     if (machine == nullptr || machine->now().state.epoch != part.epoch) {
@@ -340,24 +282,28 @@ bool Streams::vouch(Part& part) {
         part.began = partition::Joined{source, record.state.home_since, record.reigns,
                                        record.state.has_standbys};
     }
-    const auto acknowledged = parts_.partitions.acknowledged_for(source, part.group);
+    const auto acknowledged = parts_.partitions.standbys.acknowledged_for(source, part.group);
     part.asks_permission = acknowledged.has_value();
     part.acknowledged = acknowledged.value_or(time::Hlc{});
     const bool is_last = record.mark.at.index == part.what.until;
-    part.is_all =
-        is_last && parts_.partitions.has_permission(source) && parts_.host.is_current(source);
+    part.is_all = is_last && parts_.partitions.standbys.has_permission(source) &&
+                  parts_.host.is_current(source);
     if (part.is_all) {
-        part.closed = parts_.partitions.close(source);
+        part.closed = parts_.partitions.writes.close(source);
     }
     return is_last;
 }
 
 Task<void> Streams::deliver(NodeId node, Packed packed) {
     const std::vector<Sent>& sent = packed.sent;
+    CHECK(!sent.empty());
+    CHECK(sent.size() == packed.parcel.parts.size());
     const auto answer = co_await parts_.calls.ask({node, {0}}, peer::Service::kStreams,
                                                   packer_.pack(encode(packed.parcel)), kPatience);
     Result<Receipt> receipt = answer ? decode_receipt(*answer) : std::unexpected(answer.error());
     Way& way = ways_[node];
+    CHECK(way.under_way > 0);
+    CHECK(way.bytes >= packed.bytes);
     --way.under_way;
     way.bytes -= packed.bytes;
     if (!receipt || receipt->parts.size() != sent.size()) {
@@ -419,7 +365,7 @@ void Streams::note_progress(const Sent& sent, const Standing& standing, Feed& fe
         feed.closed = std::max(feed.closed, sent.closed);
     }
     feed.closed = std::max(feed.closed, standing.newest);
-    parts_.partitions.take_receipt(
+    parts_.partitions.standbys.take_receipt(
         sent.source, {.epoch = sent.epoch,
                       .follower = sent.group,
                       .region = branch->region,

@@ -79,10 +79,13 @@ private:
         time::Hlc closed;
     };
 
+    // receive.cc
     world::Task<base::Result<base::Bytes>> serve(base::Bytes parcel);
     world::Task<base::Result<partition::Standing>> take_part(Part part, Moment echo);
     [[nodiscard]] NotTaken not_taken(base::GroupId group) const;
     world::Task<base::Result<base::Bytes>> serve_copy(base::Bytes piece);
+
+    // streams.cc
     world::Task<bool> round();
     world::Task<base::Result<void>> something_new();
     void look_again();

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 
+#include "base/check.h"
+
 namespace distkv::stream {
 
 void Trail::add(const Step& step) {
     constexpr std::size_t kStepsMax = 512;
+    CHECK(steps_.empty() || steps_.back().at <= step.at);
     if (!steps_.empty() && steps_.back().newest == step.newest) {
         steps_.pop_back();
     }
