@@ -158,7 +158,7 @@ function(distkv_together target)
   # The groups depend on the names that the files declare.
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
     ${PROJECT_SOURCE_DIR}/tools/together.py ${ARGN})
-  execute_process(COMMAND ${PROJECT_SOURCE_DIR}/tools/together.py 12 ${ARGN}
+  execute_process(COMMAND ${PROJECT_SOURCE_DIR}/tools/together.py 16 ${ARGN}
     OUTPUT_VARIABLE groups OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   string(REPLACE "\n" ";" groups "${groups}")
   set(number 0)

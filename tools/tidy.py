@@ -68,7 +68,7 @@ LIBRARIES = [(re.compile(header), may, may_in_header) for header, may, may_in_he
 
 # The only headers of these modules that other modules may include.
 PUBLIC_HEADERS = {
-    "shard": {"host.h", "group_view.h", "machine.h", "blob_machine.h", "refound.h"},
+    "multiraft": {"host.h", "group_view.h", "machine.h", "blob_machine.h", "refound.h"},
 }
 
 # (file, what it may use): the reason for the exemption. Keep this list short.

@@ -81,8 +81,8 @@ inline constexpr std::size_t kBytesReadMax = std::size_t{256} << 20;
 // Likewise, the elements in a read of the past, which loads keys whole.
 inline constexpr std::size_t kPastElementsMax = 25'000;
 
-// A request to a shard, or its reply: the largest value and key, plus overhead. It leaves room in
-// the frame for the envelope of the call.
+// A request to a partition, or its reply: the largest value and key, plus overhead. It leaves room
+// in the frame for the envelope of the call.
 inline constexpr std::size_t kRequestBytesMax = kFrameBytesMax - (std::size_t{64} << 10);
 static_assert(kRequestBytesMax >= kValueBytesMax + (2 * kKeyBytesMax),
               "the largest value can be written and read");
@@ -90,7 +90,7 @@ static_assert(kRequestBytesMax >= kValueBytesMax + (2 * kKeyBytesMax),
 // The text of an error that is sent to a client.
 inline constexpr std::size_t kErrorTextBytesMax = 1024;
 // Arguments of one RESP request, as in Redis. Their positions take 24 MiB for as long as the
-// request lasts; an MSET of this size is split by shard anyway.
+// request lasts; an MSET of this size is split by partition anyway.
 inline constexpr std::size_t kRespArgumentsMax = 1'048'576;
 
 // One argument. It exceeds the largest value, so that the command itself can refuse a value that is

@@ -1,7 +1,7 @@
 // Structured log lines: one event name, then fields, so that lines can be searched and counted.
 //
-//     log.info("became_leader", {{"shard", shard}, {"term", term}});
-//     2026-11-20T10:15:00.123456Z info became_leader shard=7 term=42
+//     log.info("became_leader", {{"group", group}, {"term", term}});
+//     2026-11-20T10:15:00.123456Z info became_leader group=7 term=42
 //
 // Log state changes, not steps; hot paths have counters. Keys and values are the user's data and
 // appear at debug level only.

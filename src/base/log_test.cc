@@ -18,11 +18,11 @@ std::vector<std::string> lines_of(LogLevel level_min, const std::function<void(c
 
 TEST(Log, EventThenFields) {
     const auto lines = lines_of(LogLevel::kDebug, [](const Log& log) {
-        log.info("became_leader", {{"shard", 7}, {"term", std::uint64_t{42}}});
+        log.info("became_leader", {{"group", 7}, {"term", std::uint64_t{42}}});
         log.warn("slow", {{"took", "5 ms"}, {"node", NodeId{3}}, {"again", true}});
         log.error("alone", {});
     });
-    EXPECT_EQ(lines, (std::vector<std::string>{"info became_leader shard=7 term=42",
+    EXPECT_EQ(lines, (std::vector<std::string>{"info became_leader group=7 term=42",
                                                "warn slow took=\"5 ms\" node=3 again=true",
                                                "error alone"}));
 }

@@ -60,7 +60,7 @@ void DurableClock::go_by_wall(time::Standing standing, time::Duration ahead) {
     settle(standing, ahead);
 }
 
-void DurableClock::go_by_others(time::Standing standing, time::Duration ahead) {
+void DurableClock::use_cluster_time(time::Standing standing, time::Duration ahead) {
     const time::ClockReading now = read_clocks();
     lead_ = now.wall.time_since_epoch() - ahead - now.mono.time_since_epoch();
     settle(standing, ahead);
@@ -93,7 +93,7 @@ Task<void> DurableClock::keep() {
     raised_.wake_all();
 }
 
-Task<Result<void>> DurableClock::rest() {
+Task<Result<void>> DurableClock::stop_stamping() {
     if (asks()) {
         co_return Result<void>();  // It has stamped nothing.
     }

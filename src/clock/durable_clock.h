@@ -3,7 +3,7 @@
 //
 // It goes by its own wall clock, until a caller that knows other clocks says otherwise:
 //
-//     ask_first() ──► stamps nothing ──► go_by_wall() ◄──► go_by_others()
+//     ask_first() ──► stamps nothing ──► go_by_wall() ◄──► use_cluster_time()
 #pragma once
 
 #include <optional>
@@ -36,7 +36,7 @@ public:
     void go_by_wall(time::Standing standing, time::Duration ahead = {});
     // The wall is `ahead` of the agreed time (or behind, if negative). Goes on from the agreed time
     // by the monotonic clock, whatever the wall does.
-    void go_by_others(time::Standing standing, time::Duration ahead);
+    void use_cluster_time(time::Standing standing, time::Duration ahead);
 
     [[nodiscard]] time::Standing standing() const { return standing_; }
     [[nodiscard]] bool asks() const { return standing_ == time::Standing::kAsks; }
@@ -46,7 +46,7 @@ public:
 
     // Stops stamping, and saves the last stamp as the ceiling, so that the next start need not wait
     // for stamps that were never made. keep() must be running.
-    world::Task<base::Result<void>> rest();
+    world::Task<base::Result<void>> stop_stamping();
 
     // Returns a new stamp, or kRetry while the ceiling is in the way.
     base::Result<time::Hlc> stamp_now();

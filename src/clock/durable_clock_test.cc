@@ -28,7 +28,7 @@ Task<time::Hlc> live(World& world, time::Duration wall_ahead, std::set<std::uint
     scope.spawn("keep", clock.keep());
     co_await world.sleep_for(50ms);
     EXPECT_FALSE(clock.stamp_now());
-    clock.go_by_others(time::Standing::kAgreed, wall_ahead);
+    clock.use_cluster_time(time::Standing::kAgreed, wall_ahead);
     const auto stamp = co_await clock.stamp();
     EXPECT_TRUE(stamp.has_value());
     co_return stamp.value_or(time::Hlc{});
@@ -81,7 +81,7 @@ TEST(DurableClock, AfterARestTheNextStartNeedNotWait) {
             const auto stamp = co_await clock.stamp();
             EXPECT_GT(stamp.value_or(time::Hlc{}), last);
             last = stamp.value_or(time::Hlc{});
-            EXPECT_TRUE((co_await clock.rest()).has_value());
+            EXPECT_TRUE((co_await clock.stop_stamping()).has_value());
             EXPECT_FALSE(clock.stamp_now());
         }
     }));

@@ -12,35 +12,35 @@ using base::Result;
 namespace {
 
 template <class Action>
-concept Reads = requires(const Action& action, const Sight& sight) { read(action, sight); };
+concept Reads = requires(const Action& action, const KeyView& key_view) { read(action, key_view); };
 
-model::OpReply read_reply(const model::Action& action, const Sight& sight) {
+model::OpReply read_reply(const model::Action& action, const KeyView& key_view) {
     Answer found = std::visit(
         [&](const auto& each) -> Answer {
             if constexpr (Reads<std::decay_t<decltype(each)>>) {
-                return read(each, sight);
+                return read(each, key_view);
             } else {
                 CHECK(false, "an action that writes was asked as a question");
             }
         },
         action);
-    return {.answer = std::move(found), .version = sight.version()};
+    return {.answer = std::move(found), .version = key_view.version()};
 }
 
 }  // namespace
 
 Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& state,
                            const crdt::Writer& writer) {
-    const Sight sight = look_at(state, writer.now);
+    const KeyView key_view = look_at(state, writer.now);
     Evaluated done;
     if (!model::writes(action)) {
-        done.reply = read_reply(action, sight);
+        done.reply = read_reply(action, key_view);
         return done;
     }
     Step step = TRY(std::visit(
         [&](const auto& each) -> StepResult {
-            if constexpr (requires { write(each, sight, writer); }) {
-                return write(each, sight, writer);
+            if constexpr (requires { write(each, key_view, writer); }) {
+                return write(each, key_view, writer);
             } else {
                 CHECK(false, "an action that reads was asked to write");
             }
@@ -50,7 +50,7 @@ Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& st
     done.reply.did_nothing = step.did_nothing;
     done.effects = std::move(step.effects);
     if (done.effects.empty()) {
-        done.reply.version = sight.version();
+        done.reply.version = key_view.version();
     } else if (!step.removes) {
         done.reply.version = writer.dot;  // It is above all that is there.
     }

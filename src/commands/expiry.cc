@@ -38,7 +38,7 @@ bool holds(Expire::When when, std::uint64_t moment_ms, std::optional<std::uint64
 }
 
 // Sets the lifetime of an existing key, whatever it had before.
-StepResult set_lifetime(const Lifetime& lifetime, std::uint64_t moment_ms, const Sight& sight,
+StepResult set_lifetime(const Lifetime& lifetime, std::uint64_t moment_ms, const KeyView& key_view,
                         const crdt::Writer& writer) {
     Step step;
     crdt::Outcome<bool> done;
@@ -46,12 +46,12 @@ StepResult set_lifetime(const Lifetime& lifetime, std::uint64_t moment_ms, const
         case Lifetime::Kind::kKeeps:
             break;
         case Lifetime::Kind::kStays:
-            done = TRY(crdt::persist(sight.state, writer));
+            done = TRY(crdt::persist(key_view.state, writer));
             break;
         case Lifetime::Kind::kFor:
         case Lifetime::Kind::kUntil:
-            done = TRY(crdt::expire_at(sight.state, moment_ms, writer));
-            step.removes = has_come(moment_ms, sight);
+            done = TRY(crdt::expire_at(key_view.state, moment_ms, writer));
+            step.removes = has_come(moment_ms, key_view);
             break;
     }
     step.answer = std::int64_t{done.reply ? 1 : 0};
@@ -61,33 +61,33 @@ StepResult set_lifetime(const Lifetime& lifetime, std::uint64_t moment_ms, const
 
 }  // namespace
 
-StepResult write(const model::GetAndExpire& action, const Sight& sight,
+StepResult write(const model::GetAndExpire& action, const KeyView& key_view,
                  const crdt::Writer& writer) {
-    if (!sight.readable()) {
+    if (!key_view.readable()) {
         return Step{.answer = error(kWrongType)};
     }
-    if (!sight.exists()) {
+    if (!key_view.exists()) {
         return Step{.answer = model::MaybeBytes()};
     }
-    const auto moment = moment_of(action.lifetime, sight.now_ms());
+    const auto moment = moment_of(action.lifetime, key_view.now_ms());
     if (!moment) {
         return Step{.answer = error("ERR invalid expire time in 'getex' command")};
     }
-    Step step = TRY(set_lifetime(action.lifetime, *moment, sight, writer));
-    step.answer = sight.text();
+    Step step = TRY(set_lifetime(action.lifetime, *moment, key_view, writer));
+    step.answer = key_view.text();
     return step;
 }
 
-StepResult write(const Expire& action, const Sight& sight, const crdt::Writer& writer) {
-    const auto moment = moment_of(action.lifetime, sight.now_ms());
+StepResult write(const Expire& action, const KeyView& key_view, const crdt::Writer& writer) {
+    const auto moment = moment_of(action.lifetime, key_view.now_ms());
     if (!moment) {
         return Step{.answer = error("ERR invalid expire time in 'expire' command")};
     }
     const bool sets = action.lifetime.kind != Lifetime::Kind::kStays;
-    if (!sight.exists() || (sets && !holds(action.when, *moment, sight.header.expires_ms))) {
+    if (!key_view.exists() || (sets && !holds(action.when, *moment, key_view.header.expires_ms))) {
         return Step{.answer = std::int64_t{0}, .did_nothing = true};
     }
-    Step step = TRY(set_lifetime(action.lifetime, *moment, sight, writer));
+    Step step = TRY(set_lifetime(action.lifetime, *moment, key_view, writer));
     step.did_nothing = step.answer == Answer(std::int64_t{0});
     return step;
 }

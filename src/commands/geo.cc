@@ -341,7 +341,7 @@ Result<void> store(Invocation& call, const Search& search, std::vector<Found> fo
                          search.form == Form::kOptions ? "geosearchstore" : "georadiusstore");
 }
 
-Result<void> answer(Invocation& call, Form form, bool may_store) {
+Result<void> answer_search(Invocation& call, Form form, bool may_store) {
     const bool begins_with_destination = form == Form::kOptions && may_store;
     const RespArguments words = call.words.subspan(begins_with_destination ? 2 : 1);
     Search search{
@@ -373,7 +373,7 @@ Result<void> answer(Invocation& call, Form form, bool may_store) {
 
 template <Form kForm, bool kMayStore>
 Result<void> geosearch(Invocation& call) {
-    return answer(call, kForm, kMayStore);
+    return answer_search(call, kForm, kMayStore);
 }
 
 // The last STORE or STOREDIST counts. No option stands before the sixth word.

@@ -10,13 +10,15 @@
 namespace distkv::commands {
 
 // Increments of regions that do not see each other add up: crdt/string.h says how.
-StepResult write(const model::Increment& action, const Sight& sight, const crdt::Writer& writer) {
-    if (!sight.readable()) {
+StepResult write(const model::Increment& action, const KeyView& key_view,
+                 const crdt::Writer& writer) {
+    if (!key_view.readable()) {
         return Step{.answer = error(kWrongType)};
     }
-    auto done = MUTANT(commands_increment_sees_expired)
-                    ? crdt::add_to_counted(sight.state, crdt::Tag::kRegister, {}, action.by, writer)
-                    : crdt::string_increment(sight.state, action.by, writer);
+    auto done =
+        MUTANT(commands_increment_sees_expired)
+            ? crdt::add_to_counted(key_view.state, crdt::Tag::kRegister, {}, action.by, writer)
+            : crdt::string_increment(key_view.state, action.by, writer);
     if (!done) {
         if (done.error().code != base::Errc::kInvalid) {
             return std::unexpected(std::move(done).error());
@@ -27,12 +29,12 @@ StepResult write(const model::Increment& action, const Sight& sight, const crdt:
 }
 
 // Real increments do not add up: the last of two sums wins, as with two SETs.
-StepResult write(const model::IncrementReal& action, const Sight& sight,
+StepResult write(const model::IncrementReal& action, const KeyView& key_view,
                  const crdt::Writer& writer) {
-    if (!sight.readable()) {
+    if (!key_view.readable()) {
         return Step{.answer = error(kWrongType)};
     }
-    const auto present = parse_real(sight.text().value_or("0"));
+    const auto present = parse_real(key_view.text().value_or("0"));
     const auto by = parse_real(action.by);
     if (!present || !by) {
         return Step{.answer = error("ERR value is not a valid float")};
@@ -42,7 +44,7 @@ StepResult write(const model::IncrementReal& action, const Sight& sight,
         return Step{.answer = error("ERR increment would produce NaN or Infinity")};
     }
     base::Bytes text = print_real(sum);
-    auto done = TRY(crdt::string_set(sight.state, text, {.keeps_ttl = true}, writer));
+    auto done = TRY(crdt::string_set(key_view.state, text, {.keeps_ttl = true}, writer));
     return Step{.answer = model::MaybeBytes(std::move(text)), .effects = std::move(done.effects)};
 }
 

@@ -71,7 +71,7 @@ Result<Aggregate> aggregate_in(ByteView word) {
     return refuse(kSyntaxError);
 }
 
-Result<void> read_options(RespArguments words, Query& query) {
+Result<void> read_algebra_options(RespArguments words, Query& query) {
     const bool counts = query.outcome == Outcome::kCount;
     const bool combines = query.operation != Operation::kDifference && !counts;
     for (std::size_t i = 0; i < words.size(); ++i) {
@@ -109,7 +109,7 @@ Result<void> read_words(Invocation& call, Query& query) {
         query.inputs.push_back(
             {TRY(Collection::open(call.keys, key, type)), is_plain, query.inputs.size()});
     }
-    return read_options(words.subspan(1 + keys), query);
+    return read_algebra_options(words.subspan(1 + keys), query);
 }
 
 // ---- Combining
@@ -170,7 +170,7 @@ Result<std::vector<Item>> sift_first(Workspace& keys, Query& query) {
     return found;
 }
 
-Result<void> answer(Invocation& call, Query query) {
+Result<void> answer_algebra(Invocation& call, Query query) {
     TRY(read_words(call, query));
     if (query.operation != Operation::kDifference) {
         // Redis adds in this order too, so the sums are rounded alike.
@@ -194,7 +194,7 @@ Result<void> answer(Invocation& call, Query query) {
 
 template <Operation kOperation, Outcome kOutcome>
 Result<void> combine(Invocation& call) {
-    return answer(call, {.operation = kOperation, .outcome = kOutcome});
+    return answer_algebra(call, {.operation = kOperation, .outcome = kOutcome});
 }
 
 constexpr KeyWords kInputs{.find = keys_counted_by_first};

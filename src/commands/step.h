@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/result.h"
-#include "commands/sight.h"
+#include "commands/key_view.h"
 #include "crdt/cell.h"
 #include "crdt/writer.h"
 #include "model/op.h"
@@ -33,33 +33,37 @@ inline base::Error error(std::string_view text) {
 }
 
 // Reading.
-Answer read(const model::Get& action, const Sight& sight);
-Answer read(const model::GetLength& action, const Sight& sight);
-Answer read(const model::GetRange& action, const Sight& sight);
-Answer read(const model::Look& action, const Sight& sight);
-Answer read(const model::GetTimeLeft& action, const Sight& sight);
+Answer read(const model::Get& action, const KeyView& key_view);
+Answer read(const model::GetLength& action, const KeyView& key_view);
+Answer read(const model::GetRange& action, const KeyView& key_view);
+Answer read(const model::Look& action, const KeyView& key_view);
+Answer read(const model::GetTimeLeft& action, const KeyView& key_view);
 
 // Writing. The sight was taken at the writer's time. A returned error is never a client's mistake.
 using StepResult = base::Result<Step>;
-StepResult write(const model::Set& action, const Sight& sight, const crdt::Writer& writer);
-StepResult write(const model::Append& action, const Sight& sight, const crdt::Writer& writer);
-StepResult write(const model::SetRange& action, const Sight& sight, const crdt::Writer& writer);
-StepResult write(const model::Increment& action, const Sight& sight, const crdt::Writer& writer);
-StepResult write(const model::IncrementReal& action, const Sight& sight,
+StepResult write(const model::Set& action, const KeyView& key_view, const crdt::Writer& writer);
+StepResult write(const model::Append& action, const KeyView& key_view, const crdt::Writer& writer);
+StepResult write(const model::SetRange& action, const KeyView& key_view,
                  const crdt::Writer& writer);
-StepResult write(const model::GetAndRemove& action, const Sight& sight, const crdt::Writer& writer);
-StepResult write(const model::GetAndExpire& action, const Sight& sight, const crdt::Writer& writer);
-StepResult write(const model::Remove& action, const Sight& sight, const crdt::Writer& writer);
-StepResult write(const model::Expire& action, const Sight& sight, const crdt::Writer& writer);
-StepResult write(const model::Reap& action, const Sight& sight, const crdt::Writer& writer);
+StepResult write(const model::Increment& action, const KeyView& key_view,
+                 const crdt::Writer& writer);
+StepResult write(const model::IncrementReal& action, const KeyView& key_view,
+                 const crdt::Writer& writer);
+StepResult write(const model::GetAndRemove& action, const KeyView& key_view,
+                 const crdt::Writer& writer);
+StepResult write(const model::GetAndExpire& action, const KeyView& key_view,
+                 const crdt::Writer& writer);
+StepResult write(const model::Remove& action, const KeyView& key_view, const crdt::Writer& writer);
+StepResult write(const model::Expire& action, const KeyView& key_view, const crdt::Writer& writer);
+StepResult write(const model::Reap& action, const KeyView& key_view, const crdt::Writer& writer);
 
 // Returns the moment that a lifetime (kFor, kUntil) means, in milliseconds since 1970, or 0 if it
 // is earlier. Returns nullopt on overflow, which Redis calls an invalid expire time.
 std::optional<std::uint64_t> moment_of(const model::Lifetime& lifetime, std::uint64_t now_ms);
 
 // Whether the moment is now or has passed.
-inline bool has_come(std::uint64_t moment_ms, const Sight& sight) {
-    return moment_ms <= sight.now_ms();
+inline bool has_come(std::uint64_t moment_ms, const KeyView& key_view) {
+    return moment_ms <= key_view.now_ms();
 }
 
 }  // namespace distkv::commands

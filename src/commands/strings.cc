@@ -13,28 +13,28 @@ using base::limits::kValueBytesMax;
 using model::Lifetime;
 using model::MaybeBytes;
 
-Answer read(const model::Get&, const Sight& sight) {
-    if (!sight.readable()) {
+Answer read(const model::Get&, const KeyView& key_view) {
+    if (!key_view.readable()) {
         return error(kWrongType);
     }
-    return sight.text();
+    return key_view.text();
 }
 
-Answer read(const model::GetLength&, const Sight& sight) {
-    if (!sight.readable()) {
+Answer read(const model::GetLength&, const KeyView& key_view) {
+    if (!key_view.readable()) {
         return error(kWrongType);
     }
-    const MaybeBytes text = sight.text();
+    const MaybeBytes text = key_view.text();
     return text ? static_cast<std::int64_t>(text->size()) : 0;
 }
 
 // As Redis clamps: an end before the beginning of the string is the beginning, unless both are
 // counted from the end and in the wrong order.
-Answer read(const model::GetRange& action, const Sight& sight) {
-    if (!sight.readable()) {
+Answer read(const model::GetRange& action, const KeyView& key_view) {
+    if (!key_view.readable()) {
         return error(kWrongType);
     }
-    const Bytes text = sight.text().value_or(Bytes());
+    const Bytes text = key_view.text().value_or(Bytes());
     const auto size = static_cast<std::int64_t>(text.size());
     if (size == 0 || (action.from < 0 && action.to < 0 && action.from > action.to)) {
         return MaybeBytes(Bytes());
@@ -53,15 +53,15 @@ Answer read(const model::GetRange& action, const Sight& sight) {
 
 namespace {
 
-bool holds(const model::Set& action, const Sight& sight, const MaybeBytes& old) {
+bool holds(const model::Set& action, const KeyView& key_view, const MaybeBytes& old) {
     using When = model::Set::When;
     switch (action.when) {
         case When::kAlways:
             break;
         case When::kAbsent:
-            return !sight.exists();
+            return !key_view.exists();
         case When::kPresent:
-            return sight.exists();
+            return key_view.exists();
         case When::kEquals:
             return old && *old == action.equals;
     }
@@ -69,15 +69,15 @@ bool holds(const model::Set& action, const Sight& sight, const MaybeBytes& old) 
 }
 
 // Writes the new text after an APPEND or a SETRANGE. The key keeps its lifetime.
-StepResult written(Bytes text, const Sight& sight, const crdt::Writer& writer) {
+StepResult written(Bytes text, const KeyView& key_view, const crdt::Writer& writer) {
     const auto length = static_cast<std::int64_t>(text.size());
-    auto done = TRY(crdt::string_set(sight.state, std::move(text), {.keeps_ttl = true}, writer));
+    auto done = TRY(crdt::string_set(key_view.state, std::move(text), {.keeps_ttl = true}, writer));
     return Step{.answer = length, .effects = std::move(done.effects)};
 }
 
 }  // namespace
 
-StepResult write(const model::Set& action, const Sight& sight, const crdt::Writer& writer) {
+StepResult write(const model::Set& action, const KeyView& key_view, const crdt::Writer& writer) {
     if (action.value.size() > kValueBytesMax) {
         return Step{.answer = error(kTooLong)};
     }
@@ -85,48 +85,49 @@ StepResult write(const model::Set& action, const Sight& sight, const crdt::Write
     crdt::StringSet options{.keeps_ttl = keeps || MUTANT(commands_set_keeps_expiry),
                             .expires_ms = {}};
     if (!keeps && action.lifetime.kind != Lifetime::Kind::kStays) {
-        options.expires_ms = moment_of(action.lifetime, sight.now_ms());
+        options.expires_ms = moment_of(action.lifetime, key_view.now_ms());
         if (!options.expires_ms) {
             return Step{.answer = error("ERR invalid expire time in 'set' command")};
         }
     }
     MaybeBytes old;
     if (action.wants_old || action.when == model::Set::When::kEquals) {
-        if (!sight.readable()) {
+        if (!key_view.readable()) {
             return Step{.answer = error(kWrongType)};
         }
-        old = sight.text();
+        old = key_view.text();
     }
-    if (!holds(action, sight, old)) {
+    if (!holds(action, key_view, old)) {
         return Step{.answer = action.wants_old ? std::move(old) : std::nullopt,
                     .did_nothing = true};
     }
-    auto done = TRY(crdt::string_set(sight.state, action.value, options, writer));
+    auto done = TRY(crdt::string_set(key_view.state, action.value, options, writer));
     return Step{.answer = action.wants_old ? std::move(old) : std::nullopt,
                 .effects = std::move(done.effects),
-                .removes = options.expires_ms && has_come(*options.expires_ms, sight)};
+                .removes = options.expires_ms && has_come(*options.expires_ms, key_view)};
 }
 
-StepResult write(const model::Append& action, const Sight& sight, const crdt::Writer& writer) {
-    if (!sight.readable()) {
+StepResult write(const model::Append& action, const KeyView& key_view, const crdt::Writer& writer) {
+    if (!key_view.readable()) {
         return Step{.answer = error(kWrongType)};
     }
-    Bytes text = sight.text().value_or(Bytes());
+    Bytes text = key_view.text().value_or(Bytes());
     if (text.size() + action.tail.size() > kValueBytesMax) {
         return Step{.answer = error(kTooLong)};
     }
-    if (sight.exists() && action.tail.empty()) {
+    if (key_view.exists() && action.tail.empty()) {
         return Step{.answer = static_cast<std::int64_t>(text.size())};
     }
     text += action.tail;
-    return written(std::move(text), sight, writer);
+    return written(std::move(text), key_view, writer);
 }
 
-StepResult write(const model::SetRange& action, const Sight& sight, const crdt::Writer& writer) {
-    if (!sight.readable()) {
+StepResult write(const model::SetRange& action, const KeyView& key_view,
+                 const crdt::Writer& writer) {
+    if (!key_view.readable()) {
         return Step{.answer = error(kWrongType)};
     }
-    Bytes text = sight.text().value_or(Bytes());
+    Bytes text = key_view.text().value_or(Bytes());
     if (action.part.empty()) {
         return Step{.answer = static_cast<std::int64_t>(text.size())};
     }
@@ -135,7 +136,7 @@ StepResult write(const model::SetRange& action, const Sight& sight, const crdt::
     }
     text.resize(std::max(text.size(), action.offset + action.part.size()));
     text.replace(action.offset, action.part.size(), action.part);
-    return written(std::move(text), sight, writer);
+    return written(std::move(text), key_view, writer);
 }
 
 }  // namespace distkv::commands

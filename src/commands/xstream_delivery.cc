@@ -287,7 +287,7 @@ Result<void> say_taken(wire::RespWriter& out, const Claim& claim) {
 }
 
 // A moment that is not between the epoch and now counts as now.
-Result<void> read_options(RespArguments words, std::uint64_t now_ms, Claim& claim) {
+Result<void> read_claim_options(RespArguments words, std::uint64_t now_ms, Claim& claim) {
     for (std::size_t at = 0; at < words.size(); ++at) {
         const bool has_value = at + 1 < words.size();
         if (says(words[at], "FORCE")) {
@@ -318,7 +318,7 @@ Result<void> xclaim(Invocation& call) {
     const RespArguments rest = call.words.subspan(5);
     const auto options = std::ranges::find_if(rest, [](ByteView word) { return !id_in(word); });
     const std::vector<EntryId> ids = TRY(ids_in({rest.begin(), options}));
-    TRY(read_options({options, rest.end()}, call.keys.now_ms(), claim));
+    TRY(read_claim_options({options, rest.end()}, call.keys.now_ms(), claim));
     want_all(open, ids);
     if (claim.last_id > open.facts.last_id) {
         open.facts.last_id = claim.last_id;

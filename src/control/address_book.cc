@@ -22,13 +22,13 @@ std::optional<Address> AddressBook::address_of(base::GroupId group, raft::Replic
         }
         return std::nullopt;
     }
-    const directory::Partition* partition = state.find(group);
-    if (partition == nullptr) {
+    const directory::Branch* branch = state.find(group);
+    if (branch == nullptr) {
         return std::nullopt;
     }
-    const auto found = partition->replicas.find(replica);
-    return found == partition->replicas.end() ? std::nullopt
-                                              : std::optional(Address{found->second.node, {0}});
+    const auto found = branch->replicas.find(replica);
+    return found == branch->replicas.end() ? std::nullopt
+                                           : std::optional(Address{found->second.node, {0}});
 }
 
 bool AddressBook::is_removed(base::NodeId node) const {

@@ -1,7 +1,7 @@
 // Where replicas live, according to the directory's copy and to other nodes. A node that has just
 // joined, or was away while others joined, must be able to answer a leader that its copy does not
 // know; otherwise the copy would never catch up. Nodes also change addresses. The directory cannot
-// record that while a majority of its voters cannot connect, so nodes gossip it (grapevine.h).
+// record that while a majority of its voters cannot connect, so nodes gossip it (address_gossip.h).
 //
 // A node's latest statement about itself wins, whichever node passes it on.
 #pragma once

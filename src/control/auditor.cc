@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/codec.h"
-#include "control/opinion.h"
-#include "directory/partition.h"
+#include "control/checksum_verdict.h"
+#include "directory/branch.h"
 
 namespace distkv::control {
 
@@ -27,22 +27,22 @@ constexpr time::Duration kPatienceOfOne = 2s;
 constexpr time::Duration kAskAgainAfter = 1s;
 constexpr time::Duration kBusyAtLeast = 1s;  // The least pause between two partitions.
 
-// A replica without a sum after kPatience is left out; a silent one already after kSilentFor.
-constexpr time::Duration kPatience = 10min;
+// A replica without a sum after kAuditPatience is left out; a silent one already after kSilentFor.
+constexpr time::Duration kAuditPatience = 10min;
 constexpr time::Duration kSilentFor = 10s;
 
 // Counts the present or the wanted voters, whichever are more: a majority must hold for both.
-std::size_t voters_of(const directory::Partition& partition) {
-    const auto voting = std::ranges::count_if(partition.replicas, [](const auto& at) {
+std::size_t voters_of(const directory::Branch& branch) {
+    const auto voting = std::ranges::count_if(branch.replicas, [](const auto& at) {
         return at.second.role != directory::Role::kNone &&
                at.second.role != directory::Role::kLearner;
     });
-    return std::max(directory::wanted_voters(partition), static_cast<std::size_t>(voting));
+    return std::max(directory::wanted_voters(branch), static_cast<std::size_t>(voting));
 }
 
 }  // namespace
 
-Auditor::Auditor(world::World& world, shard::Host& host, peer::Calls& calls,
+Auditor::Auditor(world::World& world, multiraft::Host& host, peer::Calls& calls,
                  partition::Partitions& partitions, DirectoryClient& client, time::Duration every)
     : world_(world),
       host_(host),
@@ -127,9 +127,9 @@ Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) 
 Task<Sums> Auditor::gather(GroupId group, std::uint64_t index) {
     std::map<raft::ReplicaId, NodeId> missing;
     std::size_t voters = 0;
-    if (const directory::Partition* partition = client_.state().find(group)) {
-        voters = voters_of(*partition);
-        for (const auto& [id, replica] : partition->replicas) {
+    if (const directory::Branch* branch = client_.state().find(group)) {
+        voters = voters_of(*branch);
+        for (const auto& [id, replica] : branch->replicas) {
             // Voters that are about to leave are asked too: their sums help to tell who is right.
             if (replica.is_wanted() || (replica.role == directory::Role::kVoter && !replica.lost)) {
                 missing.emplace(id, replica.node);
@@ -139,7 +139,7 @@ Task<Sums> Auditor::gather(GroupId group, std::uint64_t index) {
     Sums sums;
     const time::MonoTime begun = world_.mono_now();
     const time::MonoTime silent_due = begun + kSilentFor;
-    time::MonoTime due = begun + kPatience;
+    time::MonoTime due = begun + kAuditPatience;
     while (!missing.empty() && world_.mono_now() < due) {
         const std::map<raft::ReplicaId, NodeId> to_ask = missing;
         for (const auto& [id, node] : to_ask) {
@@ -158,7 +158,7 @@ Task<Sums> Auditor::gather(GroupId group, std::uint64_t index) {
         if (is_settled(sums, voters)) {
             break;
         }
-        if (2 * sums.size() > voters && due == begun + kPatience) {
+        if (2 * sums.size() > voters && due == begun + kAuditPatience) {
             due = std::min(due, world_.mono_now() + 2 * (world_.mono_now() - begun) + kSilentFor);
         }
         if (!missing.empty()) {
@@ -169,11 +169,11 @@ Task<Sums> Auditor::gather(GroupId group, std::uint64_t index) {
 }
 
 Task<Result<void>> Auditor::judge(GroupId group, const Sums& sums) {
-    const directory::Partition* partition = client_.state().find(group);
-    if (partition == nullptr || sums.size() < 2) {
+    const directory::Branch* branch = client_.state().find(group);
+    if (branch == nullptr || sums.size() < 2) {
         co_return Result<void>();
     }
-    const auto [right, all_agree, is_decided] = opinion_of(sums, voters_of(*partition));
+    const auto [right, all_agree, is_decided] = verdict_of(sums, voters_of(*branch));
     if (all_agree) {
         ++counts_.compared;
         co_return Result<void>();
@@ -181,8 +181,8 @@ Task<Result<void>> Auditor::judge(GroupId group, const Sums& sums) {
     counts_.undecided += is_decided ? 0 : 1;
     std::vector<directory::ReplicaLost> differ;
     for (const auto& [id, sum] : sums) {
-        const auto replica = partition->replicas.find(id);
-        if (sum != right && replica != partition->replicas.end()) {
+        const auto replica = branch->replicas.find(id);
+        if (sum != right && replica != branch->replicas.end()) {
             differ.push_back({.group = group, .replica = id, .node = replica->second.node});
         }
     }

@@ -11,8 +11,8 @@
 
 #include <optional>
 
+#include "control/checksum_verdict.h"
 #include "control/directory_client.h"
-#include "control/opinion.h"
 #include "partition/partitions.h"
 
 namespace distkv::control {
@@ -26,7 +26,7 @@ struct AuditCounts {
 class Auditor {
 public:
     // `every` is the interval at which each partition is compared.
-    Auditor(world::World& world, shard::Host& host, peer::Calls& calls,
+    Auditor(world::World& world, multiraft::Host& host, peer::Calls& calls,
             partition::Partitions& partitions, DirectoryClient& client, time::Duration every);
 
     // Runs until it is cancelled.
@@ -45,7 +45,7 @@ private:
     world::Task<base::Result<void>> judge(base::GroupId group, const Sums& sums);
 
     world::World& world_;
-    shard::Host& host_;
+    multiraft::Host& host_;
     peer::Calls& calls_;
     partition::Partitions& partitions_;
     DirectoryClient& client_;

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "directory/weight.h"
 
 namespace distkv::control {
@@ -12,11 +12,11 @@ namespace distkv::control {
 using base::GroupId;
 using base::NodeId;
 
-ClusterView::ClusterView(const directory::State& state, const Hails& hails,
+ClusterView::ClusterView(const directory::State& state, const Probes& probes,
                          directory::RegionId region)
     : state_(state), region_(region) {
     add_members();
-    add_keyspaces(hails);
+    add_keyspaces(probes);
 }
 
 // Leaves out joining nodes, which get nothing, and removed ones, whose replicas count as gone.
@@ -36,7 +36,7 @@ void ClusterView::add_members() {
     }
 }
 
-void ClusterView::add_keyspaces(const Hails& hails) {
+void ClusterView::add_keyspaces(const Probes& probes) {
     for (const auto& [id, keyspace] : state_.contents().keyspaces) {
         if (keyspace.state != directory::KeyspaceState::kActive ||
             keyspace.regions.empty() != (region_ == directory::RegionId{})) {
@@ -44,22 +44,22 @@ void ClusterView::add_keyspaces(const Hails& hails) {
         }
         placement::Keyspace seen{
             .id = id, .replicas_wanted = keyspace.replication_factor, .partitions = {}};
-        for (const GroupId group : state_.partitions_in(id, region_)) {
-            const directory::Partition& partition = *state_.find(group);
+        for (const GroupId group : state_.branches_in(id, region_)) {
+            const directory::Branch& branch = *state_.find(group);
             placement::Partition part{.id = {seen.partitions.size()},
                                       .replicas = {},
                                       .leaving = {},
                                       .leader = {},
                                       .load = {}};
-            for (const auto& [replica_id, replica] : partition.replicas) {
+            for (const auto& [replica_id, replica] : branch.replicas) {
                 (replica.is_wanted() ? part.replicas : part.leaving).push_back(replica.node);
             }
             // Plan by the usual leader. Otherwise each death and each return would change it.
-            const NodeId leader = usual_leader_of(partition).value_or(hails.leader_of(group));
+            const NodeId leader = usual_leader_of(branch).value_or(probes.leader_of(group));
             if (std::ranges::find(part.replicas, leader) != part.replicas.end()) {
                 part.leader = leader;
             }
-            if (const auto rate = hails.requests_per_s(group)) {
+            if (const auto rate = probes.requests_per_s(group)) {
                 part.load = placement::Load{.bytes = 0, .requests_per_s = *rate};
             }
             seen.partitions.push_back(std::move(part));
@@ -68,23 +68,23 @@ void ClusterView::add_keyspaces(const Hails& hails) {
     }
 }
 
-std::optional<NodeId> ClusterView::usual_leader_of(const directory::Partition& partition) {
-    const auto preferred = partition.replicas.find(partition.preferred_leader);
-    return preferred != partition.replicas.end() && preferred->second.is_wanted()
+std::optional<NodeId> ClusterView::usual_leader_of(const directory::Branch& branch) {
+    const auto preferred = branch.replicas.find(branch.preferred_leader);
+    return preferred != branch.replicas.end() && preferred->second.is_wanted()
                ? std::optional(preferred->second.node)
                : std::nullopt;
 }
 
 GroupId ClusterView::group_of(const placement::PartitionName& name) const {
-    const std::vector<GroupId> groups = state_.partitions_in(name.keyspace, region_);
+    const std::vector<GroupId> groups = state_.branches_in(name.keyspace, region_);
     CHECK(name.partition.value < groups.size());
     return groups[name.partition.value];
 }
 
 std::map<NodeId, std::size_t> ClusterView::moves_by_node() const {
     std::map<NodeId, std::size_t> moves;
-    for (const auto& [group, partition] : state_.contents().partitions) {
-        for (const auto& [id, replica] : partition.replicas) {
+    for (const auto& [group, branch] : state_.contents().branches) {
+        for (const auto& [id, replica] : branch.replicas) {
             const bool rests = replica.is_wanted() && replica.role == directory::Role::kVoter;
             moves[replica.node] += rests ? 0 : 1;
         }
@@ -93,31 +93,30 @@ std::map<NodeId, std::size_t> ClusterView::moves_by_node() const {
 }
 
 bool ClusterView::may_place(GroupId group, const placement::Move& move) const {
-    const directory::Partition& partition = *state_.find(group);
-    if (move.to && directory::holds_any(partition, *move.to)) {
+    const directory::Branch& branch = *state_.find(group);
+    if (move.to && directory::holds_any(branch, *move.to)) {
         return false;  // The target's old replica has not gone yet.
     }
     // If a joining replica has died, the leaving one waits for another, so allow that move.
-    const bool is_short = !directory::is_adding(partition) &&
-                          directory::wanted_voters(partition) < state_.replicas_wanted(partition);
-    return (!directory::is_changing(partition) || is_short) &&
-           !directory::has_lost_majority(partition);
+    const bool is_short = !directory::is_adding(branch) &&
+                          directory::wanted_voters(branch) < state_.replicas_wanted(branch);
+    return (!directory::is_changing(branch) || is_short) && !directory::has_lost_majority(branch);
 }
 
 directory::Place ClusterView::place(GroupId group, const placement::Move& move) const {
-    const directory::Partition& partition = *state_.find(group);
+    const directory::Branch& branch = *state_.find(group);
     return {.group = group,
-            .expected_change = partition.change,
+            .expected_change = branch.change,
             .add = move.to.value_or(directory::kNoNode),
-            .remove = move.from ? directory::wanted_on(partition, *move.from) : raft::kNobody};
+            .remove = move.from ? directory::wanted_on(branch, *move.from) : raft::kNobody};
 }
 
 std::optional<directory::PreferLeader> ClusterView::prefer(
     GroupId group, const placement::Transfer& transfer) const {
-    const directory::Partition& partition = *state_.find(group);
-    const raft::ReplicaId replica = directory::wanted_on(partition, transfer.to);
-    if (directory::is_changing(partition) || replica == raft::kNobody ||
-        partition.preferred_leader == replica) {
+    const directory::Branch& branch = *state_.find(group);
+    const raft::ReplicaId replica = directory::wanted_on(branch, transfer.to);
+    if (directory::is_changing(branch) || replica == raft::kNobody ||
+        branch.preferred_leader == replica) {
         return std::nullopt;
     }
     return directory::PreferLeader{.group = group, .replica = replica};

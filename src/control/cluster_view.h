@@ -4,7 +4,7 @@
 #include <map>
 #include <optional>
 
-#include "control/hails.h"
+#include "control/probes.h"
 #include "placement/leaders.h"
 #include "placement/planner.h"
 
@@ -13,14 +13,15 @@ namespace distkv::control {
 class ClusterView {
 public:
     // Covers a region's nodes and branches; without a region, all nodes and regionless keyspaces.
-    ClusterView(const directory::State& state, const Hails& hails, directory::RegionId region = {});
+    ClusterView(const directory::State& state, const Probes& probes,
+                directory::RegionId region = {});
 
     [[nodiscard]] const placement::Cluster& cluster() const { return cluster_; }
 
     // The node that leads the partition when it is up; others lead meanwhile and give it back.
     // Returns nullopt if none has been chosen, or if it has gone.
     [[nodiscard]] static std::optional<base::NodeId> usual_leader_of(
-        const directory::Partition& partition);
+        const directory::Branch& branch);
 
     [[nodiscard]] base::GroupId group_of(const placement::PartitionName& name) const;
 
@@ -38,7 +39,7 @@ public:
 
 private:
     void add_members();
-    void add_keyspaces(const Hails& hails);
+    void add_keyspaces(const Probes& probes);
 
     const directory::State& state_;
     directory::RegionId region_;

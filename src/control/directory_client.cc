@@ -38,16 +38,16 @@ bool is_worth_another_try(const base::Error& error) {
 
 }  // namespace
 
-DirectoryClient::DirectoryClient(world::World& world, shard::Host& host, peer::Calls& calls,
+DirectoryClient::DirectoryClient(world::World& world, multiraft::Host& host, peer::Calls& calls,
                                  clock::DurableClock& clock, DirectoryCopy& copy,
-                                 AddressBook& addresses, Hailed hailed)
+                                 AddressBook& addresses, Probed probed)
     : world_(world),
       host_(host),
       calls_(calls),
       clock_(clock),
       copy_(copy),
       addresses_(addresses),
-      hailed_(std::move(hailed)) {
+      probed_(std::move(probed)) {
     calls_.serve(peer::Service::kDirectory,
                  [this](world::Address from, base::Bytes question, time::Budget) {
                      return serve(from.node, std::move(question));
@@ -55,7 +55,7 @@ DirectoryClient::DirectoryClient(world::World& world, shard::Host& host, peer::C
 }
 
 std::uint64_t DirectoryClient::leads_in_term() const {
-    const shard::GroupView* group = host_.find(kDirectoryGroup);
+    const multiraft::GroupView* group = host_.find(kDirectoryGroup);
     return group != nullptr && group->is_leader() ? group->core.term() : 0;
 }
 
@@ -107,13 +107,13 @@ Task<Result<Reply>> DirectoryClient::ask(NodeId node, const base::Bytes& questio
     co_return decode_reply(answer);
 }
 
-Task<Result<ClockFacts>> DirectoryClient::hail(NodeId node, Hail hail) {
+Task<Result<ClockFacts>> DirectoryClient::probe(NodeId node, Probe probe) {
     const time::Budget budget = time::Budget::starting(world_.mono_now(), kPatienceOfOne);
-    const base::Bytes question = encode(std::move(hail));
+    const base::Bytes question = encode(std::move(probe));
     const Reply reply = CO_TRY(co_await ask(node, question, budget));
     addresses_.learn(reply.seats);
     if (!reply.clocks) {
-        co_return base::fail(Errc::kCorrupt, "the answer to a hail says nothing of clocks");
+        co_return base::fail(Errc::kCorrupt, "the answer to a probe says nothing of clocks");
     }
     co_return *reply.clocks;
 }
@@ -121,7 +121,8 @@ Task<Result<ClockFacts>> DirectoryClient::hail(NodeId node, Hail hail) {
 Task<Result<void>> DirectoryClient::catch_up() {
     const std::uint64_t life = copy_.life();
     const time::MonoTime began = world_.mono_now();
-    static_cast<void>(CO_TRY(co_await host_.read(kDirectoryGroup, shard::ReadKind::kReadIndex)));
+    static_cast<void>(
+        CO_TRY(co_await host_.read(kDirectoryGroup, multiraft::ReadKind::kReadIndex)));
     if (copy_.life() != life) {
         co_return base::fail(Errc::kRetry, "the copy has begun anew meanwhile");
     }
@@ -148,7 +149,7 @@ Task<void> DirectoryClient::keep_current() {
 }
 
 NodeId DirectoryClient::leader() const {
-    const shard::GroupView* group = host_.find(kDirectoryGroup);
+    const multiraft::GroupView* group = host_.find(kDirectoryGroup);
     if (group == nullptr || group->core.leader() == raft::kNobody) {
         return {};
     }
@@ -168,8 +169,8 @@ NodeId DirectoryClient::anybody() {
 
 Task<Result<base::Bytes>> DirectoryClient::serve(NodeId from, base::Bytes question) {
     Question asked = CO_TRY(decode_question(question));
-    if (const auto* hail = std::get_if<Hail>(&asked)) {
-        co_return encode(CO_TRY(serve_hail(from, *hail)));
+    if (const auto* probe = std::get_if<Probe>(&asked)) {
+        co_return encode(CO_TRY(serve_probe(from, *probe)));
     }
     co_return encode(CO_TRY(co_await serve_submit(std::move(std::get<Submit>(asked).command))));
 }
@@ -187,15 +188,15 @@ Task<Result<Reply>> DirectoryClient::serve_submit(directory::Command command) {
     co_return Reply{.ask_instead = instead, .answer = {}, .seats = addresses_.seats()};
 }
 
-Result<Reply> DirectoryClient::serve_hail(NodeId from, const Hail& hail) {
+Result<Reply> DirectoryClient::serve_probe(NodeId from, const Probe& probe) {
     const directory::Member* member = state().find(from);
     if (member != nullptr && member->is_removed()) {
         return base::fail(Errc::kInvalid, "node " + to_string(from) + " has been removed");
     }
-    hailed_(from, hail);
+    probed_(from, probe);
     Reply reply;
     reply.clocks = facts_of(clock_);
-    if (hail.revision < state().revision()) {
+    if (probe.revision < state().revision()) {
         reply.seats = addresses_.seats();
     }
     return reply;

@@ -8,8 +8,8 @@
 #include "clock/durable_clock.h"
 #include "control/address_book.h"
 #include "control/directory_copy.h"
+#include "multiraft/host.h"
 #include "peer/calls.h"
-#include "shard/host.h"
 #include "time/budget.h"
 
 namespace distkv::control {
@@ -18,11 +18,11 @@ using directory::kDirectoryGroup;
 
 class DirectoryClient {
 public:
-    // The constructor starts serving Service::kDirectory. `hailed` gets the hails of other nodes.
-    using Hailed = std::function<void(base::NodeId, const Hail&)>;
-    DirectoryClient(world::World& world, shard::Host& host, peer::Calls& calls,
+    // The constructor starts serving Service::kDirectory. `probed` gets the probes of other nodes.
+    using Probed = std::function<void(base::NodeId, const Probe&)>;
+    DirectoryClient(world::World& world, multiraft::Host& host, peer::Calls& calls,
                     clock::DurableClock& clock, DirectoryCopy& copy, AddressBook& addresses,
-                    Hailed hailed);
+                    Probed probed);
 
     [[nodiscard]] const directory::State& state() const { return copy_.state(); }
     [[nodiscard]] DirectoryCopy& copy() { return copy_; }
@@ -48,8 +48,8 @@ public:
     // Returns the term in which this node leads the directory's group; 0 if it does not lead.
     [[nodiscard]] std::uint64_t leads_in_term() const;
 
-    // Sends a hail to a node, and learns the seats that it knows. Returns its clock readings.
-    world::Task<base::Result<ClockFacts>> hail(base::NodeId node, Hail hail);
+    // Sends a probe to a node, and learns the seats that it knows. Returns its clock readings.
+    world::Task<base::Result<ClockFacts>> probe(base::NodeId node, Probe probe);
 
     // Sets the nodes to ask while no others are known.
     void set_contacts(std::vector<base::NodeId> contacts) { contacts_ = std::move(contacts); }
@@ -57,7 +57,7 @@ public:
 private:
     world::Task<base::Result<base::Bytes>> serve(base::NodeId from, base::Bytes question);
     world::Task<base::Result<Reply>> serve_submit(directory::Command command);
-    base::Result<Reply> serve_hail(base::NodeId from, const Hail& hail);
+    base::Result<Reply> serve_probe(base::NodeId from, const Probe& probe);
     world::Task<base::Result<directory::Answer>> propose(directory::Command command);
     world::Task<base::Result<Reply>> ask(base::NodeId node, const base::Bytes& question,
                                          time::Budget budget);
@@ -65,12 +65,12 @@ private:
     [[nodiscard]] base::NodeId anybody();
 
     world::World& world_;
-    shard::Host& host_;
+    multiraft::Host& host_;
     peer::Calls& calls_;
     clock::DurableClock& clock_;
     DirectoryCopy& copy_;
     AddressBook& addresses_;
-    Hailed hailed_;
+    Probed probed_;
     std::vector<base::NodeId> contacts_;
     std::uint64_t fresh_in_life_ = 0;
 };

@@ -19,12 +19,12 @@ std::optional<base::Result<directory::Answer>> DirectoryCopy::answer_at(std::uin
 }
 
 bool DirectoryCopy::permits(base::GroupId home, std::uint64_t epoch, time::MonoTime now) const {
-    const directory::Partition* const partition = state_.find(home);
+    const directory::Branch* const branch = state_.find(home);
     if (MUTANT(control_permits_too_briefly)) {
         now += kDirectoryPermission * 3 / 4;
     }
-    return now < permits_until_ && partition != nullptr && partition->is_home() &&
-           partition->epoch == epoch && partition->deposed == directory::Deposed::kNo;
+    return now < permits_until_ && branch != nullptr && branch->is_home() &&
+           branch->epoch == epoch && branch->deposed == directory::Deposed::kNo;
 }
 
 void DirectoryCopy::begin_anew() {

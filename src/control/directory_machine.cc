@@ -7,7 +7,7 @@ namespace distkv::control {
 using base::Result;
 
 Result<void> DirectoryMachine::apply(std::span<const raft::Entry> entries,
-                                     const shard::Mark& after) {
+                                     const multiraft::Mark& after) {
     for (const raft::Entry& entry : entries) {
         if (entry.kind == raft::EntryKind::kNormal) {
             static_cast<void>(TRY(directory::decode_command(entry.body.view(), level_known_)));

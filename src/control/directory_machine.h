@@ -2,11 +2,11 @@
 #pragma once
 
 #include "control/directory_copy.h"
-#include "shard/blob_machine.h"
+#include "multiraft/blob_machine.h"
 
 namespace distkv::control {
 
-class DirectoryMachine : public shard::BlobMachine {
+class DirectoryMachine : public multiraft::BlobMachine {
 public:
     DirectoryMachine(world::World& world, std::string path, DirectoryCopy& copy,
                      std::uint64_t level_known)
@@ -15,7 +15,7 @@ public:
     // kInvalid, kCorrupt: this node does not know a command. Skipping it would make this copy
     // differ from all others, so the node cannot go on.
     base::Result<void> apply(std::span<const raft::Entry> entries,
-                             const shard::Mark& after) override;
+                             const multiraft::Mark& after) override;
 
 protected:
     void clear() override { copy_.begin_anew(); }

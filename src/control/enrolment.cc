@@ -12,8 +12,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPatience = 5s;
-constexpr time::Duration kAgainAfter = 200ms;
+constexpr time::Duration kJoinPatience = 5s;
+constexpr time::Duration kJoinAgainAfter = 200ms;
 
 // The first replica id that the directory issues.
 constexpr raft::ReplicaId kFirstReplica{1};
@@ -36,7 +36,7 @@ Task<Result<void>> Enrolment::run() {
             world_.log().debug("not_enrolled_yet", {{"why", to_string(step.error())}});
         }
         if (!is_known()) {
-            co_await world_.sleep_for(kAgainAfter);
+            co_await world_.sleep_for(kJoinAgainAfter);
         }
     }
     for (Result<void> told = co_await update(); !told; told = co_await update()) {
@@ -44,7 +44,7 @@ Task<Result<void>> Enrolment::run() {
             world_.log().error("not_enrolled", {{"why", told.error().detail}});
             co_return told;
         }
-        co_await world_.sleep_for(kAgainAfter);
+        co_await world_.sleep_for(kJoinAgainAfter);
     }
     world_.log().info("enrolled", {{"node", world_.node()}});
     co_return Result<void>();
@@ -63,12 +63,12 @@ Task<Result<void>> Enrolment::update() {
                                           .incarnation = options_.incarnation,
                                           .info = options_.info,
                                           .said = said};
-    static_cast<void>(CO_TRY(
-        co_await client_.submit(command, time::Budget::starting(world_.mono_now(), kPatience))));
+    static_cast<void>(CO_TRY(co_await client_.submit(
+        command, time::Budget::starting(world_.mono_now(), kJoinPatience))));
     if (!options_.place.empty()) {
         const auto placed =
             co_await client_.submit(directory::AddRegion{options_.region, options_.place},
-                                    time::Budget::starting(world_.mono_now(), kPatience));
+                                    time::Budget::starting(world_.mono_now(), kJoinPatience));
         if (!placed) {  // The node can serve without it.
             world_.log().warn("region_not_placed", {{"why", placed.error().detail}});
         }
@@ -104,7 +104,7 @@ Task<Result<void>> Enrolment::found() {
     bootstrap.incarnation = options_.incarnation;
     bootstrap.info = options_.info;
     static_cast<void>(CO_TRY(co_await client_.submit(
-        std::move(bootstrap), time::Budget::starting(world_.mono_now(), kPatience))));
+        std::move(bootstrap), time::Budget::starting(world_.mono_now(), kJoinPatience))));
     co_return Result<void>();
 }
 
@@ -113,8 +113,8 @@ Task<Result<void>> Enrolment::join() {
                                .region = options_.region,
                                .info = options_.info,
                                .said = CO_TRY(co_await clock_.stamp())};
-    const directory::Answer answer =
-        CO_TRY(co_await client_.submit(join, time::Budget::starting(world_.mono_now(), kPatience)));
+    const directory::Answer answer = CO_TRY(
+        co_await client_.submit(join, time::Budget::starting(world_.mono_now(), kJoinPatience)));
     if (answer.node != world_.node()) {
         co_return base::fail(Errc::kInvalid, "this data directory is node " +
                                                  to_string(answer.node) + ", and was started as " +
@@ -129,7 +129,7 @@ Task<Result<void>> Enrolment::take_seat(raft::ReplicaId replica) {
         const directory::Answer answer = CO_TRY(co_await client_.submit(
             directory::ReplicaLost{
                 .group = directory::kDirectoryGroup, .replica = replica, .node = world_.node()},
-            time::Budget::starting(world_.mono_now(), kPatience)));
+            time::Budget::starting(world_.mono_now(), kJoinPatience)));
         CO_TRY(co_await host_.destroy(kDirectoryGroup));
         replica = answer.replica;
     }

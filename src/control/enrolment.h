@@ -22,7 +22,7 @@ struct EnrolmentOptions {
 
 class Enrolment {
 public:
-    Enrolment(world::World& world, shard::Host& host, clock::DurableClock& clock,
+    Enrolment(world::World& world, multiraft::Host& host, clock::DurableClock& clock,
               DirectoryClient& client, EnrolmentOptions options)
         : world_(world),
           host_(host),
@@ -43,7 +43,7 @@ private:
     [[nodiscard]] bool is_known() const;
 
     world::World& world_;
-    shard::Host& host_;
+    multiraft::Host& host_;
     clock::DurableClock& clock_;
     DirectoryClient& client_;
     EnrolmentOptions options_;

@@ -1,5 +1,5 @@
 // Reasons why a node should lead nothing for now. While it has one, its groups move to leaders that
-// have none; they come back afterwards. Each hail carries the node's excuses.
+// have none; they come back afterwards. Each probe carries the node's excuses.
 #pragma once
 
 #include <cstdint>

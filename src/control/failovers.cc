@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 
 namespace distkv::control {
 
@@ -34,7 +34,7 @@ Survivors Failovers::led_here() const {
     Survivors survivors;
     for (const GroupId group : parts_.host.groups()) {
         const directory::State& state = parts_.directory.state();
-        const directory::Partition* const branch = state.find(group);
+        const directory::Branch* const branch = state.find(group);
         const directory::Keyspace* const keyspace =
             branch == nullptr ? nullptr : state.find(branch->keyspace);
         // After a change of its regions, a keyspace may have strong writes that no branch has yet.
@@ -65,7 +65,7 @@ Task<Survivors> Failovers::ask_survivors() {
     };
     world::Scope asking(parts_.world.scheduler());
     for (const NodeId node : parts_.directory.addresses().others()) {
-        if (parts_.hails.silence_of(node) < kFailoverSilence * 3 / 4) {
+        if (parts_.probes.silence_of(node) < kFailoverSilence * 3 / 4) {
             asking.spawn("ask", ask(node));
         }
     }
@@ -74,11 +74,11 @@ Task<Survivors> Failovers::ask_survivors() {
     co_return all;
 }
 
-time::Duration Failovers::silence_of(const directory::Partition& partition) const {
+time::Duration Failovers::silence_of(const directory::Branch& branch) const {
     std::vector<time::Duration> voters;
     time::Duration longest{};
-    for (const auto& [id, replica] : partition.replicas) {
-        const time::Duration silence = parts_.hails.silence_of(replica.node);
+    for (const auto& [id, replica] : branch.replicas) {
+        const time::Duration silence = parts_.probes.silence_of(replica.node);
         longest = std::max(longest, silence);
         if (replica.role != directory::Role::kNone && replica.role != directory::Role::kLearner) {
             voters.push_back(silence);
@@ -86,23 +86,22 @@ time::Duration Failovers::silence_of(const directory::Partition& partition) cons
     }
     std::ranges::sort(voters);
     // The voters of a changing group may differ from the reported ones.
-    return voters.empty() || directory::is_changing(partition) ? longest
-                                                               : voters[voters.size() / 2];
+    return voters.empty() || directory::is_changing(branch) ? longest : voters[voters.size() / 2];
 }
 
 // Returns the homes that are silent or deposed.
 std::vector<GroupId> Failovers::homes_in_doubt() {
     const directory::State& state = parts_.directory.state();
     std::vector<GroupId> homes;
-    for (const auto& [group, partition] : state.contents().partitions) {
+    for (const auto& [group, branch] : state.contents().branches) {
         if (state.followers_of(group).empty() ||
-            state.find(partition.keyspace)->state != directory::KeyspaceState::kActive) {
+            state.find(branch.keyspace)->state != directory::KeyspaceState::kActive) {
             continue;
         }
-        if (partition.deposed != Deposed::kNo) {
-            deposed_.try_emplace({group, partition.epoch}, parts_.world.mono_now());
+        if (branch.deposed != Deposed::kNo) {
+            deposed_.try_emplace({group, branch.epoch}, parts_.world.mono_now());
         }
-        if (partition.deposed != Deposed::kNo || silence_of(partition) >= kFailoverSilence) {
+        if (branch.deposed != Deposed::kNo || silence_of(branch) >= kFailoverSilence) {
             homes.push_back(group);
         }
     }
@@ -128,19 +127,18 @@ Task<void> Failovers::decide(Survivors survivors) {
     std::map<model::KeyspaceId, std::vector<directory::MoveHome>> successors;
     std::map<model::KeyspaceId, time::Duration> last_deposed;
     for (const GroupId home : homes_in_doubt()) {
-        const directory::Partition& partition = *state.find(home);
-        if (partition.deposed != Deposed::kNo) {
+        const directory::Branch& branch = *state.find(home);
+        if (branch.deposed != Deposed::kNo) {
             const time::Duration since =
-                parts_.world.mono_now() - deposed_.at({home, partition.epoch});
-            time::Duration& last =
-                last_deposed.try_emplace(partition.keyspace, since).first->second;
+                parts_.world.mono_now() - deposed_.at({home, branch.epoch});
+            time::Duration& last = last_deposed.try_emplace(branch.keyspace, since).first->second;
             last = std::min(last, since);
             if (auto move = successor_of(state, home, survivors, since, depose.at)) {
-                successors[partition.keyspace].push_back(*std::move(move));
+                successors[branch.keyspace].push_back(*std::move(move));
             }
         } else if (may_depose(state, home, survivors)) {
-            depose.homes[home] = partition.epoch;
-            depose.silent_ms = static_cast<std::uint64_t>(silence_of(partition) / 1ms);
+            depose.homes[home] = branch.epoch;
+            depose.silent_ms = static_cast<std::uint64_t>(silence_of(branch) / 1ms);
         }
     }
     for (auto& [keyspace, moves] : successors) {

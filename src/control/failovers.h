@@ -1,6 +1,6 @@
 // What the leader of the directory does when the home of a partition falls silent:
 //
-//     most of its replicas answer no hails, and no branch hears it   ──► directory: FailOver
+//     most of its replicas answer no probes, and no branch hears it   ──► directory: FailOver
 //     the branches enter the next epoch, which fences the old home off
 //     its permission has run out; the foremost branch is known       ──► directory: MoveHome
 //
@@ -11,7 +11,7 @@
 #include <map>
 #include <vector>
 
-#include "control/hails.h"
+#include "control/probes.h"
 #include "control/succession.h"
 
 namespace distkv::control {
@@ -20,12 +20,12 @@ class Failovers {
 public:
     struct Parts {
         world::World& world;
-        shard::Host& host;
+        multiraft::Host& host;
         peer::Calls& calls;
         clock::DurableClock& clock;
         partition::Partitions& partitions;
         DirectoryClient& directory;
-        const Hails& hails;
+        const Probes& probes;
     };
     // Answers Service::kSurvivors from now on; the question is empty.
     explicit Failovers(const Parts& parts);
@@ -37,7 +37,7 @@ public:
     world::Task<Survivors> ask_survivors();
 
     // How long a majority of the partition's voters has not been heard.
-    [[nodiscard]] time::Duration silence_of(const directory::Partition& partition) const;
+    [[nodiscard]] time::Duration silence_of(const directory::Branch& branch) const;
 
 private:
     [[nodiscard]] Survivors led_here() const;

@@ -18,10 +18,11 @@ constexpr time::Duration kLookAgainAfter = 20ms;
 
 // Returns the best successor for each group led here; kNobody if no candidate has caught up yet.
 // Groups without any candidate are left out.
-std::map<GroupId, raft::ReplicaId> successors(const shard::Host& host, const Successor& how_far) {
+std::map<GroupId, raft::ReplicaId> successors(const multiraft::Host& host,
+                                              const Successor& how_far) {
     std::map<GroupId, raft::ReplicaId> all;
     for (const GroupId id : host.groups()) {
-        const shard::GroupView& group = *host.find(id);
+        const multiraft::GroupView& group = *host.find(id);
         if (!group.is_leader()) {
             continue;
         }
@@ -41,18 +42,18 @@ std::map<GroupId, raft::ReplicaId> successors(const shard::Host& host, const Suc
     return all;
 }
 
-std::size_t count_led(const shard::Host& host) {
+std::size_t count_led(const multiraft::Host& host) {
     return static_cast<std::size_t>(std::ranges::count_if(
         host.groups(), [&host](GroupId id) { return host.find(id)->is_leader(); }));
 }
 
-Task<void> hand_over_one(shard::Host& host, GroupId id, raft::ReplicaId to) {
+Task<void> hand_over_one(multiraft::Host& host, GroupId id, raft::ReplicaId to) {
     static_cast<void>(co_await host.transfer(id, to));  // The caller's loop retries.
 }
 
 }  // namespace
 
-Task<std::size_t> hand_over(world::World& world, shard::Host& host, Successor how_far,
+Task<std::size_t> hand_over(world::World& world, multiraft::Host& host, Successor how_far,
                             time::MonoTime due) {
     for (auto to = successors(host, how_far); !to.empty() && world.mono_now() < due;
          to = successors(host, how_far)) {

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "shard/blob_machine.h"
+#include "multiraft/blob_machine.h"
 #include "sim/planet.h"
 #include "world/scope.h"
 #include "world/switchboard.h"
@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 constexpr GroupId kOfAll{1};
 constexpr std::uint64_t kNodes = 3;
 
-class Nothing : public shard::BlobMachine {
+class Nothing : public multiraft::BlobMachine {
 public:
     using BlobMachine::BlobMachine;
 
@@ -32,7 +32,7 @@ protected:
 };
 
 // Returns a group of all nodes, and a group of this node alone.
-std::vector<shard::GroupSpec> groups_of(World& world) {
+std::vector<multiraft::GroupSpec> groups_of(World& world) {
     const raft::ReplicaId self{world.node().value};
     raft::Membership all;
     for (std::uint64_t id = 1; id <= kNodes; ++id) {
@@ -42,11 +42,11 @@ std::vector<shard::GroupSpec> groups_of(World& world) {
             {.group = {1 + self.value}, .replica = self, .membership = {.voters = {{.id = self}}}}};
 }
 
-Task<void> run_host(shard::Host& host) {
+Task<void> run_host(multiraft::Host& host) {
     EXPECT_TRUE((co_await host.run()).has_value());
 }
 
-bool leads(const shard::Host& host, GroupId group) {
+bool leads(const multiraft::Host& host, GroupId group) {
     return host.find(group)->is_leader();
 }
 
@@ -57,7 +57,7 @@ struct Seen {
 };
 
 Task<void> live(World& world, Seen& seen) {
-    auto host = co_await shard::Host::open(
+    auto host = co_await multiraft::Host::open(
         world, {},
         {.address_of = [](GroupId, raft::ReplicaId id) -> std::optional<world::Address> {
              return world::Address{{id.value}, {0}};
@@ -73,7 +73,7 @@ Task<void> live(World& world, Seen& seen) {
     world::Scope actors(world.scheduler());
     actors.spawn("frames", switchboard.run());
     actors.spawn("host", run_host(**host));
-    for (const shard::GroupSpec& spec : groups_of(world)) {
+    for (const multiraft::GroupSpec& spec : groups_of(world)) {
         EXPECT_TRUE((co_await (*host)->create(spec)).has_value());
     }
     co_await world.sleep_for(10s);

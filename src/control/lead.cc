@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "control/steward.h"
+#include "control/reconciler.h"
+#include "directory/branch.h"
 #include "directory/next_change.h"
-#include "directory/partition.h"
 #include "world/deadline.h"
 
 namespace distkv::control {
@@ -18,19 +18,19 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPatience = 5s;
+constexpr time::Duration kLeadPatience = 5s;
 
 }  // namespace
 
-const shard::GroupView* Steward::led(GroupId group, std::uint64_t term) const {
-    const shard::GroupView* here = host_.find(group);
+const multiraft::GroupView* Reconciler::led(GroupId group, std::uint64_t term) const {
+    const multiraft::GroupView* here = host_.find(group);
     const bool leads = here != nullptr && here->is_leader() && here->core.term() == term;
     return leads ? here : nullptr;
 }
 
-void Steward::tend_all() {
+void Reconciler::tend_all() {
     for (const GroupId group : host_.groups()) {
-        const shard::GroupView* here = host_.find(group);
+        const multiraft::GroupView* here = host_.find(group);
         if (here == nullptr || !here->is_leader()) {
             continue;
         }
@@ -42,12 +42,12 @@ void Steward::tend_all() {
     }
 }
 
-Task<void> Steward::tend(GroupId group) {
-    const shard::GroupView* here = host_.find(group);
+Task<void> Reconciler::tend(GroupId group) {
+    const multiraft::GroupView* here = host_.find(group);
     if (here != nullptr && here->is_leader()) {
         const std::uint64_t term = here->core.term();
         const Result<void> led = co_await world::with_deadline(
-            world_.scheduler(), world_.mono_now() + kPatience, lead(group, term));
+            world_.scheduler(), world_.mono_now() + kLeadPatience, lead(group, term));
         if (!led) {
             world_.log().debug("group_not_tended",
                                {{"group", group}, {"why", to_string(led.error())}});
@@ -57,8 +57,8 @@ Task<void> Steward::tend(GroupId group) {
 }
 
 // Decides only from a copy of the directory that was read since this replica became leader.
-Task<Result<void>> Steward::lead(GroupId group, std::uint64_t term) {
-    const shard::GroupView* here = led(group, term);
+Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
+    const multiraft::GroupView* here = led(group, term);
     if (here == nullptr) {
         co_return Result<void>();
     }
@@ -89,11 +89,11 @@ Task<Result<void>> Steward::lead(GroupId group, std::uint64_t term) {
     co_return co_await lead_partition(group, term);
 }
 
-Task<Result<void>> Steward::lead_partition(GroupId group, std::uint64_t term) {
+Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term) {
     CO_TRY(co_await configure(group));
     CO_TRY(co_await move_home(group, term));
     CO_TRY(co_await tend_standbys(group, term));
-    const shard::GroupView* here = led(group, term);
+    const multiraft::GroupView* here = led(group, term);
     if (here == nullptr) {
         co_return Result<void>();
     }
@@ -111,8 +111,8 @@ Task<Result<void>> Steward::lead_partition(GroupId group, std::uint64_t term) {
     co_return co_await report(group, term);
 }
 
-Task<Result<void>> Steward::lead_directory(std::uint64_t term) {
-    const shard::GroupView* here = led(kDirectoryGroup, term);
+Task<Result<void>> Reconciler::lead_directory(std::uint64_t term) {
+    const multiraft::GroupView* here = led(kDirectoryGroup, term);
     if (here == nullptr || !client_.state().exists()) {
         co_return Result<void>();
     }
@@ -125,49 +125,49 @@ Task<Result<void>> Steward::lead_directory(std::uint64_t term) {
                                   [&here](ReplicaId id) { return here->core.has_caught_up(id); }));
 }
 
-Task<Result<void>> Steward::configure(GroupId group) {
-    const directory::Partition* partition = client_.state().find(group);
+Task<Result<void>> Reconciler::configure(GroupId group) {
+    const directory::Branch* branch = client_.state().find(group);
     const partition::StoreMachine* machine = store_.find(group);
-    if (partition == nullptr || machine == nullptr) {
+    if (branch == nullptr || machine == nullptr) {
         co_return Result<void>();
     }
-    const directory::Keyspace& keyspace = *client_.state().find(partition->keyspace);
+    const directory::Keyspace& keyspace = *client_.state().find(branch->keyspace);
     const partition::GroupState& now = machine->now().state;
-    const bool is_known = now.is_decided() && now.epoch >= partition->epoch;
+    const bool is_known = now.is_decided() && now.epoch >= branch->epoch;
     if (is_known && now.policy_version >= keyspace.policy_version &&
-        now.standbys_version >= partition->standbys.version) {
+        now.standbys_version >= branch->standbys.version) {
         co_return Result<void>();
     }
-    if (partition->cut != time::Hlc{} && !now.is_home()) {
-        CO_TRY(partitions_.follower.check_cut(group, partition->cut));
+    if (branch->cut != time::Hlc{} && !now.is_home()) {
+        CO_TRY(partitions_.follower.check_cut(group, branch->cut));
     }
     partition::GroupState next = now;  // The location of its rows never changes.
     if (!now.is_decided() && client_.copy().feature_level() >= 2) {
         next.own_space = model::space_of(group);
     }
-    next.keyspace = partition->keyspace;
+    next.keyspace = branch->keyspace;
     next.policy_version = keyspace.policy_version;
     next.lineage = group.value;
-    next.epoch = partition->epoch;
-    next.slots = partition->slots;
+    next.epoch = branch->epoch;
+    next.slots = branch->slots;
     next.history_ms = keyspace.history_ms;
     next.limit = keyspace.limit;
     if (next.limit.is_set()) {
         next.limit.bytes = std::max<std::uint64_t>(1, next.limit.bytes / keyspace.partitions);
     }
-    next.follows = partition->follows;
-    next.after = partition->after;
-    next.sealed = (is_known && now.sealed) || partition->deposed != directory::Deposed::kNo;
+    next.follows = branch->follows;
+    next.after = branch->after;
+    next.sealed = (is_known && now.sealed) || branch->deposed != directory::Deposed::kNo;
     next.has_branches = keyspace.regions.size() > 1;
-    next.has_standbys = !partition->standbys.wanted.empty();
+    next.has_standbys = !branch->standbys.wanted.empty();
     next.needs_standby =
         next.has_branches && keyspace.protection.acknowledge == directory::Acknowledge::kSync;
-    next.standbys_version = partition->standbys.version;
-    next.standbys = partition->standbys.wanted;
+    next.standbys_version = branch->standbys.version;
+    next.standbys = branch->standbys.wanted;
     co_return co_await partitions_.writes.configure(group, next);
 }
 
-Task<Result<void>> Steward::change(GroupId group, std::optional<raft::Change> next) {
+Task<Result<void>> Reconciler::change(GroupId group, std::optional<raft::Change> next) {
     if (!next) {
         co_return Result<void>();
     }
@@ -177,27 +177,27 @@ Task<Result<void>> Steward::change(GroupId group, std::optional<raft::Change> ne
 
 // Reports what the directory does not know yet. The change is taken from the copy before the
 // leadership is confirmed, the membership is read after it.
-Task<Result<void>> Steward::report(GroupId group, std::uint64_t term) {
-    const directory::Partition* partition = client_.state().find(group);
-    if (partition == nullptr || led(group, term) == nullptr) {
+Task<Result<void>> Reconciler::report(GroupId group, std::uint64_t term) {
+    const directory::Branch* branch = client_.state().find(group);
+    if (branch == nullptr || led(group, term) == nullptr) {
         co_return Result<void>();
     }
-    const auto knows = [](const directory::Partition& its, const auto& roles) {
+    const auto knows = [](const directory::Branch& its, const auto& roles) {
         return std::ranges::all_of(its.replicas, [&roles](const auto& at) {
             const auto found = roles.find(at.first);
             return at.second.role ==
                    (found == roles.end() ? directory::Role::kNone : found->second);
         });
     };
-    const std::uint64_t change = partition->change;
-    if (partition->reported_change >= change &&
-        knows(*partition, directory::roles_of(host_.find(group)->core.membership()))) {
+    const std::uint64_t change = branch->change;
+    if (branch->reported_change >= change &&
+        knows(*branch, directory::roles_of(host_.find(group)->core.membership()))) {
         co_return Result<void>();
     }
-    static_cast<void>(CO_TRY(co_await host_.read(group, shard::ReadKind::kReadIndex)));
-    const shard::GroupView* here = led(group, term);
-    partition = client_.state().find(group);
-    if (here == nullptr || partition == nullptr) {
+    static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
+    const multiraft::GroupView* here = led(group, term);
+    branch = client_.state().find(group);
+    if (here == nullptr || branch == nullptr) {
         co_return Result<void>();
     }
     directory::ReportMembers report{.group = group,
@@ -205,31 +205,31 @@ Task<Result<void>> Steward::report(GroupId group, std::uint64_t term) {
                                     .change = change,
                                     .roles = directory::roles_of(here->core.membership())};
     // An earlier leader that had cut its log may have reported a later index for this membership.
-    if (knows(*partition, report.roles)) {
-        report.index = std::max(report.index, partition->reported_index);
+    if (knows(*branch, report.roles)) {
+        report.index = std::max(report.index, branch->reported_index);
     }
     static_cast<void>(CO_TRY(co_await submit(std::move(report))));
     co_return Result<void>();
 }
 
 // A successor must be a voter that is up and has caught up. Its clock must be right, to stamp.
-bool Steward::may_take_over(const shard::GroupView& group, ReplicaId id) const {
+bool Reconciler::may_take_over(const multiraft::GroupView& group, ReplicaId id) const {
     const auto at = client_.addresses().address_of(group.id, id);
     return group.core.membership().is_voter(id) && group.core.has_caught_up(id) && at &&
-           hails_.is_up(at->node) && !hails_.clocks().off().contains(at->node);
+           probes_.is_up(at->node) && !probes_.clocks().off().contains(at->node);
 }
 
-bool Steward::may_lead(NodeId node) const {
+bool Reconciler::may_lead(NodeId node) const {
     const directory::Member* member = client_.state().find(node);
     return member != nullptr && member->state == directory::MemberState::kActive &&
-           !hails_.excuses_of(node).any();
+           !probes_.excuses_of(node).any();
 }
 
-Leadership Steward::leadership(const shard::GroupView& group) const {
+Leadership Reconciler::leadership(const multiraft::GroupView& group) const {
     const directory::State& state = client_.state();
     std::set<ReplicaId> wanted;
     Leadership now{.preferred = raft::kNobody,
-                   .clock_is_right = !hails_.clocks().off().contains(world_.node()),
+                   .clock_is_right = !probes_.clocks().off().contains(world_.node()),
                    .damaged = group.damaged};
     if (group.id == kDirectoryGroup) {
         for (const auto& [node, member] : state.contents().members) {
@@ -264,15 +264,15 @@ Leadership Steward::leadership(const shard::GroupView& group) const {
 }
 
 // Returns whether a transfer to another leader has begun.
-Task<Result<bool>> Steward::hand_to_better(GroupId group) {
-    const shard::GroupView& here = *host_.find(group);
+Task<Result<bool>> Reconciler::hand_to_better(GroupId group) {
+    const multiraft::GroupView& here = *host_.find(group);
     const ReplicaId better =
         here.core.membership().is_joint() ? raft::kNobody : better_leader(leadership(here));
     if (better == raft::kNobody) {
         co_return false;
     }
-    const directory::Partition* partition = client_.state().find(group);
-    if (here.damaged && partition != nullptr && partition->preferred_leader == here.replica) {
+    const directory::Branch* branch = client_.state().find(group);
+    if (here.damaged && branch != nullptr && branch->preferred_leader == here.replica) {
         // Clear the preference, or this replica would be made leader again at once.
         static_cast<void>(CO_TRY(
             co_await submit(directory::PreferLeader{.group = group, .replica = raft::kNobody})));

@@ -10,8 +10,8 @@
 #include <algorithm>
 
 #include "base/mutant.h"
+#include "control/reconciler.h"
 #include "control/standbys.h"
-#include "control/steward.h"
 
 namespace distkv::control {
 
@@ -27,10 +27,10 @@ constexpr time::Duration kNearlyAll = 1s;  // A branch that lags more does not b
 constexpr time::Duration kHandOver = 2s;   // The longest that a handover blocks writes.
 constexpr time::Duration kOthers = 500ms;  // The wait for the other branches, to spare them a copy.
 constexpr time::Duration kLook = 5ms;
-constexpr time::Duration kAgainAfter = 10s;
+constexpr time::Duration kMoveAgainAfter = 10s;
 
 // A branch whose voters have not all moved to its region yet may die together with the home.
-bool cannot_stand_by(const directory::State& state, const directory::Partition& branch) {
+bool cannot_stand_by(const directory::State& state, const directory::Branch& branch) {
     return state.is_paused(branch) || std::ranges::any_of(branch.replicas, [&](const auto& at) {
                const directory::Member* const member = state.find(at.second.node);
                return at.second.role == directory::Role::kVoter && member != nullptr &&
@@ -41,22 +41,21 @@ bool cannot_stand_by(const directory::State& state, const directory::Partition& 
 }  // namespace
 
 // Returns null unless the group is led here, and it and the directory agree that it is the home.
-const GroupState* Steward::home_state(GroupId group, std::uint64_t term) const {
-    const directory::Partition* const partition = client_.state().find(group);
+const GroupState* Reconciler::home_state(GroupId group, std::uint64_t term) const {
+    const directory::Branch* const branch = client_.state().find(group);
     const partition::StoreMachine* const machine = store_.find(group);
-    const bool is_home = partition != nullptr && machine != nullptr &&
-                         led(group, term) != nullptr && partition->is_home() &&
-                         machine->now().state.epoch == partition->epoch;
+    const bool is_home = branch != nullptr && machine != nullptr && led(group, term) != nullptr &&
+                         branch->is_home() && machine->now().state.epoch == branch->epoch;
     return is_home ? &machine->now().state : nullptr;
 }
 
-Task<Result<void>> Steward::tend_standbys(GroupId group, std::uint64_t term) {
+Task<Result<void>> Reconciler::tend_standbys(GroupId group, std::uint64_t term) {
     const directory::State& directory = client_.state();
     const GroupState* const now = home_state(group, term);
     if (now == nullptr || now->sealed) {
         co_return Result<void>();
     }
-    const directory::Partition& home = *directory.find(group);
+    const directory::Branch& home = *directory.find(group);
     const directory::Acknowledge acknowledge =
         directory.find(home.keyspace)->protection.acknowledge;
     if (now->standbys_version != home.standbys.version ||
@@ -103,7 +102,7 @@ Task<Result<void>> Steward::tend_standbys(GroupId group, std::uint64_t term) {
     co_return Result<void>();
 }
 
-Task<Result<void>> Steward::move_home(GroupId group, std::uint64_t term) {
+Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
     if (home_state(group, term) == nullptr) {
         co_return Result<void>();
     }
@@ -126,13 +125,13 @@ Task<Result<void>> Steward::move_home(GroupId group, std::uint64_t term) {
     }
     const Result<void> moved = co_await hand_home_over(group, to.value_or(group), term);
     if (!moved) {
-        leading_[group].move_again = world_.mono_now() + kAgainAfter;
+        leading_[group].move_again = world_.mono_now() + kMoveAgainAfter;
     }
     co_return moved;
 }
 
 // If the target does not catch up in time, the group hands over to itself, and stays the home.
-Task<Result<void>> Steward::hand_home_over(GroupId group, GroupId to, std::uint64_t term) {
+Task<Result<void>> Reconciler::hand_home_over(GroupId group, GroupId to, std::uint64_t term) {
     const time::MonoTime began = world_.mono_now();
     const auto has_all = [this](GroupId branch) {
         const auto place = place_of_(branch);

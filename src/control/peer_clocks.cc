@@ -47,7 +47,7 @@ void PeerClocks::take(NodeId node, time::MonoTime sent, const ClockFacts& facts)
         return;  // From before a restart.
     }
     // A node that died before it had saved its ceiling comes back with the same incarnation. Its
-    // monotonic clock may then be behind that of an answer which came before this hail left.
+    // monotonic clock may then be behind that of an answer which came before this probe left.
     const bool went_back = sent >= known.heard_at && facts.reading.mono < known.mono;
     if (facts.incarnation > known.incarnation || went_back) {
         known = Known{.incarnation = facts.incarnation, .bounds = time::OffsetBounds()};
@@ -108,7 +108,7 @@ void PeerClocks::go_by(const time::AgreedTime& agreed, const time::ToldClock& ow
     }
     // Keep a correction that already agrees, or all nodes would chase each other's errors.
     const bool agrees = !clock_.asks() && agreed.where.contains(own.goes_by);
-    clock_.go_by_others(agreed.standing, -(agrees ? own.goes_by : agreed.middle()));
+    clock_.use_cluster_time(agreed.standing, -(agrees ? own.goes_by : agreed.middle()));
 }
 
 void PeerClocks::name(const time::AgreedTime& agreed, const std::vector<time::ToldClock>& told) {

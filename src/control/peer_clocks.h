@@ -1,4 +1,4 @@
-// The offsets of other nodes' clocks from ours, measured by every hail. They decide what time this
+// The offsets of other nodes' clocks from ours, measured by every probe. They decide what time this
 // node goes by, and which clocks an operator should check.
 #pragma once
 
@@ -33,7 +33,7 @@ class PeerClocks {
 public:
     PeerClocks(world::World& world, clock::DurableClock& clock) : world_(world), clock_(clock) {}
 
-    // Takes the answer to a hail that was sent at `sent`.
+    // Takes the answer to a probe that was sent at `sent`.
     void take(base::NodeId node, time::MonoTime sent, const ClockFacts& facts);
 
     // Compares our clock with those of these nodes, and makes it go by the result.

@@ -1,4 +1,4 @@
-// Tests what a node learns about its peers' clocks from hails.
+// Tests what a node learns about its peers' clocks from probes.
 #include "control/peer_clocks.h"
 
 #include <gtest/gtest.h>
@@ -17,10 +17,10 @@ using namespace std::chrono_literals;
 
 constexpr time::Duration kWay = 1ms;
 
-// Plays a hail and its answer, from a node whose wall clock is `ahead` of ours.
-Task<void> hail(World& world, clock::DurableClock& clock, PeerClocks& clocks, NodeId node,
-                time::Duration ahead, std::uint64_t incarnation = 1,
-                time::Standing standing = time::Standing::kAgreed) {
+// Plays a probe and its answer, from a node whose wall clock is `ahead` of ours.
+Task<void> probe(World& world, clock::DurableClock& clock, PeerClocks& clocks, NodeId node,
+                 time::Duration ahead, std::uint64_t incarnation = 1,
+                 time::Standing standing = time::Standing::kAgreed) {
     const time::MonoTime sent = clock.read_clocks().mono;
     co_await world.sleep_for(kWay);
     ClockFacts facts{
@@ -46,9 +46,9 @@ TEST(PeerClocks, TheOneThatIsOffIsNamed) {
         const ClockRound round{.others = {{2}, {3}, {4}}, .clocks = 4};
         clocks.judge(round);
         EXPECT_TRUE(clocks.off().empty()) << "nothing is known yet";
-        co_await hail(world, clock, clocks, {2}, 5ms);
-        co_await hail(world, clock, clocks, {3}, -10s);
-        co_await hail(world, clock, clocks, {4}, -5ms);
+        co_await probe(world, clock, clocks, {2}, 5ms);
+        co_await probe(world, clock, clocks, {3}, -10s);
+        co_await probe(world, clock, clocks, {4}, -5ms);
         clocks.judge(round);
         EXPECT_EQ(clocks.off(), std::set<NodeId>{{3}});
         const auto offset = clocks.offset_of({3});
@@ -61,7 +61,7 @@ TEST(PeerClocks, TheOneThatIsOffIsNamed) {
 // until the monotonic clock of the second had caught up.
 TEST(PeerClocks, ARestartIsNoticedWithoutANewIncarnation) {
     with_clocks([](World& world, clock::DurableClock& clock, PeerClocks& clocks) -> Task<void> {
-        co_await hail(world, clock, clocks, {2}, 40s);
+        co_await probe(world, clock, clocks, {2}, 40s);
         for (int answer = 0; answer < 3; ++answer) {
             const time::MonoTime sent = clock.read_clocks().mono;
             co_await world.sleep_for(kWay);
@@ -83,14 +83,14 @@ time::Duration error_of(World& world, clock::DurableClock& clock) {
 TEST(PeerClocks, OurOwnIsNamedWhenAllOthersAgreeAndWeGoByThem) {
     with_clocks([](World& world, clock::DurableClock& clock, PeerClocks& clocks) -> Task<void> {
         const ClockRound round{.others = {{2}, {3}}, .clocks = 3};
-        co_await hail(world, clock, clocks, {2}, -1h);
-        co_await hail(world, clock, clocks, {3}, -1h);
+        co_await probe(world, clock, clocks, {2}, -1h);
+        co_await probe(world, clock, clocks, {3}, -1h);
         clocks.judge(round);
         EXPECT_EQ(clocks.off(), std::set<NodeId>{world.node()});
         EXPECT_LT(std::chrono::abs(*clocks.own_error() - 1h), 2 * kWay);
         EXPECT_LT(std::chrono::abs(error_of(world, clock) - 1h), 2 * kWay);
-        co_await hail(world, clock, clocks, {2}, 0s);  // Somebody has repaired ours.
-        co_await hail(world, clock, clocks, {3}, 0s);
+        co_await probe(world, clock, clocks, {2}, 0s);  // Somebody has repaired ours.
+        co_await probe(world, clock, clocks, {3}, 0s);
         clocks.judge(round);
         EXPECT_TRUE(clocks.off().empty());
         EXPECT_EQ(clocks.own_error(), std::nullopt);
@@ -104,12 +104,12 @@ TEST(PeerClocks, NothingIsStampedBeforeTheClockHasBeenCompared) {
         clock.ask_first();
         world::Scope scope(world.scheduler());
         scope.spawn("keep", clock.keep());
-        co_await hail(world, clock, clocks, {2}, 0s, 1, time::Standing::kAsks);
+        co_await probe(world, clock, clocks, {2}, 0s, 1, time::Standing::kAsks);
         clocks.judge(round);
         co_await world.sleep_for(1s);
         EXPECT_TRUE(clocks.asks());
         EXPECT_FALSE(clock.stamp_now());
-        co_await hail(world, clock, clocks, {3}, -1h);
+        co_await probe(world, clock, clocks, {3}, -1h);
         clocks.judge(round);
         EXPECT_FALSE(clocks.asks());
         const auto stamp = co_await clock.stamp();
@@ -120,9 +120,9 @@ TEST(PeerClocks, NothingIsStampedBeforeTheClockHasBeenCompared) {
 
 TEST(PeerClocks, ARestartBeginsAnewAndWhatCameBeforeItIsForgotten) {
     with_clocks([](World& world, clock::DurableClock& clock, PeerClocks& clocks) -> Task<void> {
-        co_await hail(world, clock, clocks, {2}, 10s, 1);
-        co_await hail(world, clock, clocks, {2}, 0s, 2);
-        co_await hail(world, clock, clocks, {2}, 10s, 1);  // A late answer from the earlier life.
+        co_await probe(world, clock, clocks, {2}, 10s, 1);
+        co_await probe(world, clock, clocks, {2}, 0s, 2);
+        co_await probe(world, clock, clocks, {2}, 10s, 1);  // A late answer from the earlier life.
         const auto offset = clocks.offset_of({2});
         EXPECT_TRUE(offset && offset->contains(0s) && !offset->contains(10s));
     });

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "directory/branch.h"
 #include "directory/feature_level.h"
 #include "directory/next_change.h"
-#include "directory/partition.h"
 #include "directory/voters.h"
 #include "placement/leaders.h"
 #include "placement/planner.h"
@@ -22,10 +22,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kEvery = 500ms;
+constexpr time::Duration kPlanEvery = 500ms;
 constexpr time::Duration kWhileChanging =
     50ms;  // A cluster forms in many steps, one after the other.
-constexpr time::Duration kPatience = 3s;
+constexpr time::Duration kPlanPatience = 3s;
 
 // The most replicas that join or leave one node at a time. Each is a snapshot in flight, of which a
 // host accepts only so many; empty ones arrive as fast as they are placed.
@@ -42,14 +42,15 @@ Task<void> Planner::run() {
         if (std::exchange(revision, client_.state().revision()) != client_.state().revision()) {
             changed = world_.mono_now();
         }
-        co_await world_.sleep_for(world_.mono_now() < changed + kEvery ? kWhileChanging : kEvery);
+        co_await world_.sleep_for(world_.mono_now() < changed + kPlanEvery ? kWhileChanging
+                                                                           : kPlanEvery);
         const std::uint64_t term = client_.leads_in_term();
         if (term == 0) {
             continue;
         }
         if (read_in_term_ != term) {
-            if (!co_await world::with_deadline(world_.scheduler(), world_.mono_now() + kPatience,
-                                               client_.catch_up())) {
+            if (!co_await world::with_deadline(
+                    world_.scheduler(), world_.mono_now() + kPlanPatience, client_.catch_up())) {
                 continue;
             }
             read_in_term_ = term;
@@ -72,7 +73,7 @@ Task<Result<void>> Planner::step() {
     if (world_.mono_now() < place_again_) {
         co_return Result<void>();
     }
-    place_again_ = world_.mono_now() + kEvery;
+    place_again_ = world_.mono_now() + kPlanEvery;
     std::vector<directory::RegionId> regions = {directory::RegionId{}};
     for (const auto& [id, region] : client_.state().cluster().regions) {
         regions.push_back(id);
@@ -86,7 +87,7 @@ Task<Result<void>> Planner::step() {
 
 Task<Result<void>> Planner::submit(directory::Command command) {
     static_cast<void>(CO_TRY(co_await client_.submit(
-        std::move(command), time::Budget::starting(world_.mono_now(), kPatience))));
+        std::move(command), time::Budget::starting(world_.mono_now(), kPlanPatience))));
     co_return Result<void>();
 }
 
@@ -115,9 +116,9 @@ Task<Result<void>> Planner::raise_feature_level() {
 // Activates joining members that are up and whose copy of the directory has caught up.
 Task<Result<void>> Planner::activate_members() {
     std::vector<NodeId> ready;
-    const shard::GroupView* group = host_.find(kDirectoryGroup);
+    const multiraft::GroupView* group = host_.find(kDirectoryGroup);
     for (const auto& [node, member] : client_.state().contents().members) {
-        if (member.state == directory::MemberState::kJoining && hails_.is_up(node) &&
+        if (member.state == directory::MemberState::kJoining && probes_.is_up(node) &&
             group != nullptr && group->core.has_caught_up(member.directory_replica)) {
             ready.push_back(node);
         }
@@ -129,7 +130,7 @@ Task<Result<void>> Planner::activate_members() {
 }
 
 bool Planner::is_directory_at_rest() const {
-    const shard::GroupView* group = host_.find(kDirectoryGroup);
+    const multiraft::GroupView* group = host_.find(kDirectoryGroup);
     return group != nullptr && !group->core.membership().is_joint() &&
            !directory::next_directory_change(client_.state(), group->core.membership(),
                                              [](raft::ReplicaId) { return true; });
@@ -145,7 +146,7 @@ Task<Result<void>> Planner::choose_voters() {
     std::vector<NodeId> chosen =
         directory::choose_directory_voters(state, [](NodeId) { return true; });
     const std::vector<NodeId> up = directory::choose_directory_voters(
-        state, [this](NodeId node) { return hails_.is_up(node); });
+        state, [this](NodeId node) { return probes_.is_up(node); });
     if (up.size() == chosen.size()) {
         chosen = up;
     }
@@ -172,14 +173,14 @@ Task<Result<void>> Planner::open_branches() {
     for (const auto& [id, keyspace] : client_.state().contents().keyspaces) {
         for (const directory::RegionId region : keyspace.regions) {
             if (keyspace.state != directory::KeyspaceState::kActive ||
-                !client_.state().partitions_in(id, region).empty()) {
+                !client_.state().branches_in(id, region).empty()) {
                 continue;
             }
-            placement::Cluster there = ClusterView(client_.state(), hails_, region).cluster();
+            placement::Cluster there = ClusterView(client_.state(), probes_, region).cluster();
             std::erase_if(there.keyspaces, [&id](const auto& each) { return each.id == id; });
             if (std::ranges::none_of(there.members, [this](const auto& member) {
                     return member.state == placement::MemberState::kActive &&
-                           hails_.is_up(member.id);
+                           probes_.is_up(member.id);
                 })) {
                 continue;
             }
@@ -202,7 +203,7 @@ Task<Result<void>> Planner::open_branches() {
 }
 
 Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
-    const ClusterView view(client_.state(), hails_, region);
+    const ClusterView view(client_.state(), probes_, region);
     std::map<NodeId, std::size_t> busy = view.moves_by_node();
     std::set<base::GroupId> touched;
     std::vector<directory::Place> places;
@@ -213,7 +214,7 @@ Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
             continue;
         }
         const bool fits =
-            (!move.to || (hails_.is_up(*move.to) && busy[*move.to] < kMovesPerNodeMax)) &&
+            (!move.to || (probes_.is_up(*move.to) && busy[*move.to] < kMovesPerNodeMax)) &&
             (!move.from || busy[*move.from] < kMovesPerNodeMax);
         if (!fits) {
             continue;
@@ -232,10 +233,10 @@ Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
 // A partition without a usual leader gets the node that leads it now.
 std::vector<directory::PreferLeader> Planner::settle(const ClusterView& view) const {
     std::vector<directory::PreferLeader> wishes;
-    for (const auto& [group, partition] : client_.state().contents().partitions) {
-        const NodeId leader = hails_.leader_of(group);
+    for (const auto& [group, branch] : client_.state().contents().branches) {
+        const NodeId leader = probes_.leader_of(group);
         if (wishes.size() == kTransfersMax || leader == NodeId{} ||
-            ClusterView::usual_leader_of(partition)) {
+            ClusterView::usual_leader_of(branch)) {
             continue;
         }
         if (const auto wish = view.prefer(group, {.partition = {}, .from = {}, .to = leader})) {
@@ -246,12 +247,13 @@ std::vector<directory::PreferLeader> Planner::settle(const ClusterView& view) co
 }
 
 Task<Result<void>> Planner::balance_leaders(directory::RegionId region) {
-    const ClusterView view(client_.state(), hails_, region);
+    const ClusterView view(client_.state(), probes_, region);
     std::vector<directory::PreferLeader> wishes;
     for (const placement::Transfer& transfer : placement::plan_leaders(view.cluster())) {
         const base::GroupId group = view.group_of(transfer.partition);
         const auto wish = view.prefer(group, transfer);
-        const bool can = hails_.is_up(transfer.to) && !hails_.clocks().off().contains(transfer.to);
+        const bool can =
+            probes_.is_up(transfer.to) && !probes_.clocks().off().contains(transfer.to);
         if (wish && wishes.size() < kTransfersMax && can) {
             wishes.push_back(*wish);
         }

@@ -9,14 +9,15 @@
 #include <vector>
 
 #include "control/cluster_view.h"
-#include "control/hails.h"
+#include "control/probes.h"
 
 namespace distkv::control {
 
 class Planner {
 public:
-    Planner(world::World& world, shard::Host& host, DirectoryClient& client, const Hails& hails)
-        : world_(world), host_(host), client_(client), hails_(hails) {}
+    Planner(world::World& world, multiraft::Host& host, DirectoryClient& client,
+            const Probes& probes)
+        : world_(world), host_(host), client_(client), probes_(probes) {}
 
     // Runs until it is cancelled. Acts only while this node leads the directory's group.
     world::Task<void> run();
@@ -35,9 +36,9 @@ private:
     world::Task<base::Result<void>> propose(directory::Command command);
 
     world::World& world_;
-    shard::Host& host_;
+    multiraft::Host& host_;
     DirectoryClient& client_;
-    const Hails& hails_;
+    const Probes& probes_;
     std::uint64_t read_in_term_ = 0;
     time::MonoTime place_again_{};
 };

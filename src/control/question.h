@@ -4,7 +4,7 @@
 //     byte    version, 1 or 2
 //     byte    1: a command for the leader
 //       the command (directory/command.h): the rest
-//     byte    2: a periodic hail to all nodes (version 2 when the sender has excuses)
+//     byte    2: a periodic probe to all nodes (version 2 when the sender has excuses)
 //       varint revision of the copy that the sender has
 //       varint count, then of each group that it leads, ascending:
 //              varint group, varint requests a second
@@ -16,8 +16,8 @@
 //     varint  node, keyspace, replica, number (of the answer)
 //     varint  count, then of each seat: varint node, replica in the directory's group, bytes
 //             endpoint
-//     byte    in the answer to a hail 1 or 2, else 0. Then 8 bytes incarnation, and the clocks when
-//             it came, in nanoseconds: 8 bytes monotonic, 8 bytes wall, 8 bytes how far apart they
+//     byte    1 or 2 for a probe, else 0. Then 8 bytes incarnation, and the clocks when the probe
+//             came, in nanoseconds: 8 bytes monotonic, 8 bytes wall, 8 bytes how far apart they
 //             were read. 1: the node goes by its wall, as a majority agreed. 2: there are also 8
 //             bytes what it goes by minus its wall, and a byte standing (time/agreed_time.h)
 #pragma once
@@ -58,13 +58,13 @@ struct Led {
     std::uint64_t requests_per_s = 0;
     bool operator==(const Led&) const = default;
 };
-struct Hail {
+struct Probe {
     std::uint64_t revision = 0;
     std::vector<Led> leads;
     Excuses excuses = {};
-    bool operator==(const Hail&) const = default;
+    bool operator==(const Probe&) const = default;
 };
-using Question = std::variant<Submit, Hail>;
+using Question = std::variant<Submit, Probe>;
 
 struct ClockFacts {
     std::uint64_t incarnation = 0;  // The incarnation of the node's clocks.

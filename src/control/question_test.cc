@@ -10,8 +10,8 @@ namespace {
 using base::Bytes;
 
 const Question kSubmit = Submit{directory::Activate{directory::NodeId{3}}};
-const Question kHail = Hail{.revision = 300, .leads = {{{1}, 300}, {{7}, 0}}};
-const Question kExcused = Hail{.revision = 1, .leads = {}, .excuses = Excuses(1)};
+const Question kProbe = Probe{.revision = 300, .leads = {{{1}, 300}, {{7}, 0}}};
+const Question kExcused = Probe{.revision = 1, .leads = {}, .excuses = Excuses(1)};
 const Reply kReply{.ask_instead = {2},
                    .answer = {.changed = true, .node = {3}, .replica = {9}, .number = 5},
                    .seats = {{.node = {2}, .replica = {4}, .endpoint = "a:1"}},
@@ -22,7 +22,7 @@ const Reply kReply{.ask_instead = {2},
 
 TEST(ControlQuestion, GoldenBytes) {
     EXPECT_EQ(encode(kSubmit), Bytes("\x01\x01\x01\x05\x03", 5));
-    EXPECT_EQ(encode(kHail), Bytes("\x01\x02\xac\x02\x02\x01\xac\x02\x07\0", 10));
+    EXPECT_EQ(encode(kProbe), Bytes("\x01\x02\xac\x02\x02\x01\xac\x02\x07\0", 10));
     EXPECT_EQ(encode(kExcused), Bytes("\x02\x02\x01\x00\x01", 5));
     EXPECT_EQ(encode(kReply), Bytes("\x01\x02\x01\x03\0\x09\x05\x01\x02\x04\x03", 11) + "a:1" +
                                   Bytes("\x01\x01\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0"
@@ -46,7 +46,7 @@ TEST(ControlQuestion, GoldenBytesOfAnotherTime) {
 
 TEST(ControlQuestion, RoundTrip) {
     EXPECT_EQ(decode_question(encode(kSubmit)).value(), kSubmit);
-    EXPECT_EQ(decode_question(encode(kHail)).value(), kHail);
+    EXPECT_EQ(decode_question(encode(kProbe)).value(), kProbe);
     EXPECT_EQ(decode_question(encode(kExcused)).value(), kExcused);
     EXPECT_EQ(decode_reply(encode(kReply)).value(), kReply);
 }
@@ -59,7 +59,7 @@ TEST(ControlQuestion, WhatIsWrongIsNamed) {
     Bytes reply = encode(kReply);
     reply[2] = 2;
     EXPECT_EQ(decode_reply(reply).error().detail, "a flag: 2 is above 1");
-    for (const Bytes& whole : {encode(kSubmit), encode(kHail), encode(kExcused)}) {
+    for (const Bytes& whole : {encode(kSubmit), encode(kProbe), encode(kExcused)}) {
         for (std::size_t size = 0; size < whole.size(); ++size) {
             EXPECT_FALSE(decode_question(whole.substr(0, size))) << size;
         }

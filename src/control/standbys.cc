@@ -28,13 +28,13 @@ bool keeps_up(const Follower& follower) {
 }  // namespace
 
 void sort_as_standbys(const directory::State& state, GroupId home, std::vector<GroupId>& branches) {
-    const directory::Partition& partition = *state.find(home);
-    const directory::RegionId named = state.find(partition.keyspace)->protection.standby;
+    const directory::Branch& home_branch = *state.find(home);
+    const directory::RegionId named = state.find(home_branch.keyspace)->protection.standby;
     const auto& regions = state.cluster().regions;
     std::map<GroupId, std::tuple<bool, time::Duration, directory::RegionId>> ranks;
     for (const GroupId branch : branches) {
         const directory::RegionId region = state.find(branch)->region;
-        const auto way = directory::light_floor(regions.at(partition.region), regions.at(region));
+        const auto way = directory::light_floor(regions.at(home_branch.region), regions.at(region));
         ranks[branch] = {region != named, way.value_or(time::Duration::max()), region};
     }
     std::ranges::sort(branches, {}, [&ranks](GroupId branch) { return ranks.at(branch); });

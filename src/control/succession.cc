@@ -6,7 +6,7 @@
 #include "base/mutant.h"
 #include "control/directory_copy.h"
 #include "control/standbys.h"
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "time/skew_guard.h"
 
 namespace distkv::control {
@@ -26,7 +26,7 @@ constexpr time::Duration kLevelFor = 1500ms;
 // Successors that lose writes wait this long for those of the keyspace's other partitions.
 constexpr time::Duration kGatherFor = 4s;
 
-bool is_confirmed(const directory::Partition& home, GroupId branch) {
+bool is_confirmed(const directory::Branch& home, GroupId branch) {
     return std::ranges::binary_search(home.standbys.confirmed, branch) ||
            MUTANT(control_promotes_any_branch);
 }
@@ -84,10 +84,10 @@ base::Result<Survivors> decode_survivors(base::ByteView bytes) {
 }
 
 bool may_depose(const directory::State& state, GroupId home, const Survivors& survivors) {
-    const directory::Partition& partition = *state.find(home);
-    const directory::FailoverRule rule = state.find(partition.keyspace)->protection.failover;
+    const directory::Branch& home_branch = *state.find(home);
+    const directory::FailoverRule rule = state.find(home_branch.keyspace)->protection.failover;
     // A changing group seems silent if any replica is. An answer from its leader disproves that.
-    if (directory::is_changing(partition) && survivors.contains(home)) {
+    if (directory::is_changing(home_branch) && survivors.contains(home)) {
         return false;
     }
     const std::vector<GroupId> branches = answered(state, home, survivors);
@@ -97,7 +97,7 @@ bool may_depose(const directory::State& state, GroupId home, const Survivors& su
             return false;
         }
         has_successor = has_successor || rule == directory::FailoverRule::kAlways ||
-                        is_confirmed(partition, branch);
+                        is_confirmed(home_branch, branch);
     }
     return has_successor && rule != directory::FailoverRule::kManual;
 }
@@ -105,13 +105,13 @@ bool may_depose(const directory::State& state, GroupId home, const Survivors& su
 std::optional<directory::MoveHome> successor_of(const directory::State& state, GroupId home,
                                                 const Survivors& survivors, time::Duration since,
                                                 time::Hlc now) {
-    const directory::Partition& partition = *state.find(home);
+    const directory::Branch& home_branch = *state.find(home);
     std::vector<GroupId> fenced = answered(state, home, survivors);
     const std::size_t unfenced = std::erase_if(
-        fenced, [&](GroupId branch) { return survivors.at(branch).epoch != partition.epoch; });
+        fenced, [&](GroupId branch) { return survivors.at(branch).epoch != home_branch.epoch; });
     // The old home has promised time a little ahead of its clock, which may be ahead of ours.
     directory::MoveHome move{.group = home,
-                             .epoch = partition.epoch,
+                             .epoch = home_branch.epoch,
                              .after = now.ahead_by(time::SkewLimits{}.lease),
                              .at = now,
                              .lossy = true};
@@ -125,14 +125,14 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
         closed = std::max(closed, one.closed);
         unheard = std::min({unheard, one.permitted, one.unheard});
         permitted = std::min(permitted, one.permitted);
-        if (is_confirmed(partition, branch)) {
+        if (is_confirmed(home_branch, branch)) {
             move.lossy = false;
             has_run_out =
                 has_run_out || one.permitted >= partition::kStandbyPermission + kDriftMargin;
         }
     }
     if (fenced.empty() || !has_run_out ||
-        (move.lossy && !state.may_lose(partition) && !are_enough(state, home, fenced.size()))) {
+        (move.lossy && !state.may_lose(home_branch) && !are_enough(state, home, fenced.size()))) {
         return std::nullopt;
     }
     // If stamps run ahead of all clocks, the old home kept stamping from there while permitted.
@@ -154,7 +154,7 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
 // A cut of only some partitions would lose more writes, and still leave gaps. So it is all or none.
 void cut_together(const directory::State& state, const Survivors& survivors, time::Duration since,
                   std::vector<directory::MoveHome>& moves) {
-    const directory::Partition& any = *state.find(moves.front().group);
+    const directory::Branch& any = *state.find(moves.front().group);
     const directory::Keyspace& keyspace = *state.find(any.keyspace);
     const auto failover =
         std::ranges::find_if(keyspace.failovers, [&](const directory::Failover& one) {

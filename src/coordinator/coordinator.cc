@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 
 namespace distkv::coordinator {
 
@@ -22,30 +22,29 @@ Coordinator::Coordinator(Parts parts) : parts_(std::move(parts)) {
 // Answers a question from another node's coordinator.
 Task<Result<base::Bytes>> Coordinator::serve(base::Bytes bytes) {
     model::Explanation how;
-    ShardQuestion question = CO_TRY(decode_shard_question(bytes, &how));
+    Question question = CO_TRY(decode_question(bytes, &how));
     const GroupId group = question.group;
     Result<Answered> answer = co_await ask_here(group, question.asked);
     auto* const reply = answer ? std::get_if<model::Reply>(&*answer) : nullptr;
     if (reply != nullptr && !how.steps().empty()) {
-        co_return encode(ShardAnswer(Explained{std::move(how), std::move(*reply)}));
+        co_return encode(Answer(Explained{std::move(how), std::move(*reply)}));
     }
     if (answer) {
-        co_return encode(
-            std::visit([](auto& each) { return ShardAnswer(std::move(each)); }, *answer));
+        co_return encode(std::visit([](auto& each) { return Answer(std::move(each)); }, *answer));
     }
     if (answer.error().code == Errc::kRedirect) {
-        co_return encode(ShardAnswer(Elsewhere{leader_of(group), answer.error().detail}));
+        co_return encode(Answer(Elsewhere{leader_of(group), answer.error().detail}));
     }
     co_return std::unexpected(std::move(answer).error());
 }
 
 // Returns the leader as far as the local replica knows; 0 if it does not.
 NodeId Coordinator::leader_of(GroupId id) const {
-    const shard::GroupView* group = parts_.host.find(id);
-    const directory::Partition* partition = parts_.directory().find(id);
-    return group == nullptr || partition == nullptr
+    const multiraft::GroupView* group = parts_.host.find(id);
+    const directory::Branch* branch = parts_.directory().find(id);
+    return group == nullptr || branch == nullptr
                ? NodeId()
-               : directory::node_of(*partition, group->core.leader());
+               : directory::node_of(*branch, group->core.leader());
 }
 
 }  // namespace distkv::coordinator

@@ -14,7 +14,7 @@
 
 #include "clock/durable_clock.h"
 #include "coordinator/patience.h"
-#include "coordinator/shard_call.h"
+#include "coordinator/question.h"
 #include "directory/state.h"
 #include "partition/partitions.h"
 #include "peer/calls.h"
@@ -39,7 +39,7 @@ public:
     struct Parts {
         world::World& world;
         peer::Calls& calls;
-        shard::Host& host;
+        multiraft::Host& host;
         partition::Partitions& partitions;
         clock::DurableClock& clock;
         std::function<const directory::State&()> directory;

@@ -30,7 +30,7 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
                             time::Duration left) {
     const directory::State& directory = parts.directory();
     const directory::Member* const here = directory.find(parts.world.node());
-    const directory::Partition* const home = directory.find(group);
+    const directory::Branch* const home = directory.find(group);
     const auto& regions = directory.cluster().regions;
     const bool needs_home = request.writes() || request.context.level == model::Level::kStrong;
     if (!needs_home || here == nullptr || home == nullptr || here->region == home->region ||

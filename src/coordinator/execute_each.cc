@@ -74,7 +74,7 @@ struct Coordinator::Batch {
     }
 
     [[nodiscard]] bool writes_here(const Part& part) const {
-        const shard::GroupView* const group = owner.parts_.host.find(part.route().group);
+        const multiraft::GroupView* const group = owner.parts_.host.find(part.route().group);
         return group != nullptr && group->leads && owner.has_level_2() &&
                context.explanation == nullptr && context.certificate == nullptr &&
                std::ranges::any_of(part.places, [this](const Place& one) {
@@ -104,7 +104,7 @@ struct Coordinator::Batch {
     void begin(Part& part) {
         Result<partition::Attempt> attempt = try_here(part);
         if (auto* pending =
-                attempt ? std::get_if<partition::PendingWrite>(&attempt->came_to) : nullptr) {
+                attempt ? std::get_if<partition::PendingWrite>(&attempt->result) : nullptr) {
             ++owner.counts_.requests;
             part.pending = std::move(*pending);
         } else if (!attempt && (attempt.error().code == Errc::kInvalid ||

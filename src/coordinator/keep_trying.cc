@@ -112,7 +112,7 @@ struct KeyspaceOf {
 };
 
 // Whether the answer has the type and the size that the question calls for.
-bool answers(const ShardAnswer& answer, const Asked& asked) {
+bool answers(const Answer& answer, const Asked& asked) {
     const auto* request = std::get_if<model::Request>(&asked);
     if (std::holds_alternative<model::EventQuery>(asked)) {
         return std::holds_alternative<model::EventPage>(answer);
@@ -237,8 +237,8 @@ Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) 
 
 time::Duration Coordinator::patience_for(GroupId group) const {
     time::Duration farthest{};
-    if (const directory::Partition* partition = parts_.directory().find(group)) {
-        for (const auto& [id, replica] : partition->replicas) {
+    if (const directory::Branch* branch = parts_.directory().find(group)) {
+        for (const auto& [id, replica] : branch->replicas) {
             farthest = std::max(farthest, parts_.host.round_trip({replica.node, {0}}));
         }
     }
@@ -261,16 +261,15 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
         co_return answer;
     }
     const std::uint8_t version = has_level_2() ? model::kRequestVersion : 1;
-    const auto bytes =
-        co_await parts_.calls.ask({node, {0}}, peer::Service::kPartitions,
-                                  encode(ShardQuestion{group, asked}, version), patience);
+    const auto bytes = co_await parts_.calls.ask({node, {0}}, peer::Service::kPartitions,
+                                                 encode(Question{group, asked}, version), patience);
     if (!bytes) {
         if (bytes.error().code != Errc::kRetry) {
             forget_guess(group, node);
         }
         co_return std::unexpected(bytes.error());
     }
-    ShardAnswer answer = CO_TRY(decode_shard_answer(*bytes));
+    Answer answer = CO_TRY(decode_answer(*bytes));
     if (auto* elsewhere = std::get_if<Elsewhere>(&answer)) {
         if (elsewhere->node != NodeId{} && elsewhere->node != node) {
             guesses_[group] = elsewhere->node;
@@ -283,7 +282,7 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
         if (model::Explanation* const how = explanation_of(asked)) {
             how->add(explained->how);
         }
-        answer = ShardAnswer(model::Reply(std::move(explained->reply)));
+        answer = Answer(model::Reply(std::move(explained->reply)));
     }
     if (!answers(answer, asked)) {
         co_return base::fail(Errc::kCorrupt,

@@ -37,7 +37,7 @@ Task<Result<ScanPage>> Coordinator::scan(model::KeyspaceId keyspace, ScanPlace f
 Task<Result<void>> Coordinator::in_each_partition(
     model::KeyspaceId keyspace, const std::function<Task<Result<void>>(model::SlotRange)>& act) {
     std::vector<model::SlotRange> partitions;
-    for (const base::GroupId group : parts_.directory().partitions_in(keyspace)) {
+    for (const base::GroupId group : parts_.directory().branches_in(keyspace)) {
         partitions.push_back(parts_.directory().find(group)->slots);
     }
     if (partitions.empty()) {
@@ -59,14 +59,14 @@ Task<Result<void>> Coordinator::in_each_partition(
 }
 
 Task<Result<std::uint64_t>> Coordinator::count_keys_of(base::GroupId group, time::Budget budget) {
-    const directory::Partition* const partition = parts_.directory().find(group);
-    if (partition == nullptr) {
+    const directory::Branch* const branch = parts_.directory().find(group);
+    if (branch == nullptr) {
         co_return base::fail(Errc::kNotFound, "there is no partition " + to_string(group));
     }
     const model::Scan scan{
-        .keyspace = partition->keyspace,
-        .policy_version = parts_.directory().find(partition->keyspace)->policy_version,
-        .from = ScanPlace::at(partition->slots.from),
+        .keyspace = branch->keyspace,
+        .policy_version = parts_.directory().find(branch->keyspace)->policy_version,
+        .from = ScanPlace::at(branch->slots.from),
         .keys_min = 0};
     co_return std::get<ScanPage>(CO_TRY(co_await attempt(guess(group), group, scan, budget)))
         .keys_there;

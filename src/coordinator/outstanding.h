@@ -1,5 +1,5 @@
-// Marks a write's number as outstanding while it lives. Partitions may forget the answers to numbers
-// below the lowest. Private to the module.
+// Marks a write's number as outstanding while it lives. Partitions may forget the answers to
+// numbers below the lowest. Private to the module.
 #pragma once
 
 #include <cstdint>

@@ -16,7 +16,7 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
                                               model::SlotId slot) const {
     const directory::State& directory = parts_.directory();
     const directory::Keyspace* found = directory.find(keyspace);
-    const auto group = directory.partition_of(keyspace, slot);
+    const auto group = directory.branch_of(keyspace, slot);
     if (found == nullptr || !group) {
         return base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace));
     }
@@ -36,7 +36,7 @@ Result<Coordinator::Route> Coordinator::route_nearby(const model::Context& conte
     const model::RegionId region = context.client.region != model::RegionId{} || here == nullptr
                                        ? context.client.region
                                        : here->region;
-    const auto there = directory.partition_of(context.keyspace, slot, region);
+    const auto there = directory.branch_of(context.keyspace, slot, region);
     route.group = there ? *there : nearest_branch(route.group);
     return route;
 }
@@ -44,7 +44,7 @@ Result<Coordinator::Route> Coordinator::route_nearby(const model::Context& conte
 // The answer passes through this node, so the round trips from here count.
 GroupId Coordinator::nearest_branch(GroupId home) const {
     const directory::State& directory = parts_.directory();
-    const directory::Partition* const found = directory.find(home);
+    const directory::Branch* const found = directory.find(home);
     CHECK(found != nullptr && found->is_home());
     const directory::Keyspace& keyspace = *directory.find(found->keyspace);
     if (keyspace.regions.size() < 2) {
@@ -55,7 +55,7 @@ GroupId Coordinator::nearest_branch(GroupId home) const {
     GroupId best = home;
     time::Duration shortest = time::Duration::max();
     for (const GroupId group : branches) {
-        const directory::Partition& branch = *directory.find(group);
+        const directory::Branch& branch = *directory.find(group);
         for (const auto& [id, replica] : branch.replicas) {
             const world::Address at{replica.node, {0}};
             const auto way = replica.node == parts_.world.node()
@@ -120,29 +120,28 @@ NodeId Coordinator::guess(GroupId group) {
     if (guessed != guesses_.end()) {
         return guessed->second;
     }
-    const directory::Partition* partition = parts_.directory().find(group);
-    if (partition == nullptr || partition->replicas.empty()) {
+    const directory::Branch* branch = parts_.directory().find(group);
+    if (branch == nullptr || branch->replicas.empty()) {
         return parts_.world.node();
     }
-    const auto preferred = partition->replicas.find(partition->preferred_leader);
-    if (preferred != partition->replicas.end() && preferred->second.is_wanted()) {
+    const auto preferred = branch->replicas.find(branch->preferred_leader);
+    if (preferred != branch->replicas.end() && preferred->second.is_wanted()) {
         return guesses_[group] = preferred->second.node;
     }
-    const auto any = std::next(
-        partition->replicas.begin(),
-        static_cast<std::ptrdiff_t>(parts_.world.rng().below(partition->replicas.size())));
+    const auto any =
+        std::next(branch->replicas.begin(),
+                  static_cast<std::ptrdiff_t>(parts_.world.rng().below(branch->replicas.size())));
     return guesses_[group] = any->second.node;
 }
 
 NodeId Coordinator::nearest(GroupId group) const {
-    const directory::Partition* partition = parts_.directory().find(group);
-    const shard::GroupView* const here = parts_.host.find(group);
-    if ((here != nullptr && here->core.membership().is_voter(here->replica)) ||
-        partition == nullptr) {
+    const directory::Branch* branch = parts_.directory().find(group);
+    const multiraft::GroupView* const here = parts_.host.find(group);
+    if ((here != nullptr && here->core.membership().is_voter(here->replica)) || branch == nullptr) {
         return parts_.world.node();
     }
     std::vector<NodeId> there;
-    for (const auto& [id, replica] : partition->replicas) {
+    for (const auto& [id, replica] : branch->replicas) {
         if (replica.is_wanted() && replica.role == directory::Role::kVoter) {
             there.push_back(replica.node);
         }
@@ -153,12 +152,12 @@ NodeId Coordinator::nearest(GroupId group) const {
 // `tried` did not answer, or does not lead. The next guess is another replica, chosen at random.
 void Coordinator::forget_guess(GroupId group, NodeId tried) {
     guesses_.erase(group);
-    const directory::Partition* partition = parts_.directory().find(group);
-    if (partition == nullptr) {
+    const directory::Branch* branch = parts_.directory().find(group);
+    if (branch == nullptr) {
         return;
     }
     std::vector<NodeId> others;
-    for (const auto& [id, replica] : partition->replicas) {
+    for (const auto& [id, replica] : branch->replicas) {
         if (replica.node != tried && !replica.destroyed) {
             others.push_back(replica.node);
         }

@@ -63,12 +63,12 @@ Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
                                std::size_t{64} << 10);
         world::Switchboard switchboard(world);
         peer::Calls calls(world, switchboard);
-        const auto host = (co_await shard::Host::open(
+        const auto host = (co_await multiraft::Host::open(
                                world, {},
                                {.address_of = [](base::GroupId, raft::ReplicaId)
                                     -> std::optional<world::Address> { return std::nullopt; },
                                 .make_machine = [](base::GroupId, raft::ReplicaId)
-                                    -> std::unique_ptr<shard::Machine> { return nullptr; }}))
+                                    -> std::unique_ptr<multiraft::Machine> { return nullptr; }}))
                               .value();
         partition::Partitions partitions(world, *host, store, clock, {});
         Coordinator coordinator(
@@ -124,23 +124,21 @@ TEST(Coordinator, AWriteThatMayHaveHappenedIsRepeatedAsSuch) {
     std::vector<Bytes> questions;
     error_of(kWrite, "?", &questions);
     ASSERT_GE(questions.size(), 2U);
-    const auto first =
-        std::get<model::Request>(decode_shard_question(questions[0], nullptr)->asked);
-    const auto second =
-        std::get<model::Request>(decode_shard_question(questions[1], nullptr)->asked);
+    const auto first = std::get<model::Request>(decode_question(questions[0], nullptr)->asked);
+    const auto second = std::get<model::Request>(decode_question(questions[1], nullptr)->asked);
     EXPECT_EQ(first.id, second.id);
     EXPECT_FALSE(first.is_repeated);
     EXPECT_TRUE(second.is_repeated);
 }
 
 TEST(Coordinator, AnAnswerToOtherOperationsSaysNothing) {
-    const Bytes of_none = encode(ShardAnswer(model::Reply{}));
+    const Bytes of_none = encode(Answer(model::Reply{}));
     EXPECT_EQ(error_of(kWrite, of_none), Errc::kUnknown);
     EXPECT_EQ(error_of(kRead, of_none), Errc::kRetry);
 }
 
 TEST(Coordinator, WhoeverSaysThatSomebodyElseLeadsHasDoneNothing) {
-    EXPECT_EQ(error_of(kWrite, encode(ShardAnswer(Elsewhere{{}, "nobody leads"}))), Errc::kRetry);
+    EXPECT_EQ(error_of(kWrite, encode(Answer(Elsewhere{{}, "nobody leads"}))), Errc::kRetry);
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 namespace distkv::crdt {
 
 // Who writes, when, and what it has seen: every effect of these origins up to these stamps has been
-// merged here. (Effects of one origin for one shard arrive in order; those of different origins
+// merged here. (Effects of one origin for one partition arrive in order; those of different origins
 // interleave anyhow.) One command makes all its effects with one dot, above all that it has seen.
 struct Writer {
     model::Dot dot;

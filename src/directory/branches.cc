@@ -31,18 +31,18 @@ bool only_votes(const Contents& contents, RegionId region) {
 
 }  // namespace
 
-std::uint64_t State::replicas_wanted(const Partition& partition) const {
-    const std::uint64_t factor = contents_.keyspaces.at(partition.keyspace).replication_factor;
-    if (partition.region == RegionId{}) {
+std::uint64_t State::replicas_wanted(const Branch& branch) const {
+    const std::uint64_t factor = contents_.keyspaces.at(branch.keyspace).replication_factor;
+    if (branch.region == RegionId{}) {
         return factor;
     }
-    const auto there = std::ranges::count_if(contents_.members, [&partition](const auto& at) {
-        return at.second.region == partition.region && takes_replicas(at.second);
+    const auto there = std::ranges::count_if(contents_.members, [&branch](const auto& at) {
+        return at.second.region == branch.region && takes_replicas(at.second);
     });
     return std::clamp<std::uint64_t>(static_cast<std::uint64_t>(there), 1, factor);
 }
 
-bool State::is_paused(const Partition& branch) const {
+bool State::is_paused(const Branch& branch) const {
     return std::ranges::binary_search(contents_.keyspaces.at(branch.keyspace).paused,
                                       branch.region);
 }
@@ -66,8 +66,8 @@ base::Result<RegionId> State::add_region(const std::string& name) {
 }
 
 bool State::has_home_in(KeyspaceId keyspace, RegionId region) const {
-    return std::ranges::any_of(partitions_in(keyspace, region), [this](GroupId group) {
-        return contents_.partitions.at(group).is_home();
+    return std::ranges::any_of(branches_in(keyspace, region), [this](GroupId group) {
+        return contents_.branches.at(group).is_home();
     });
 }
 
@@ -172,9 +172,8 @@ base::Result<Answer> State::run(const SetRegions& command) {
             forget_branches(command.keyspace, region);
         }
     }
-    for (const GroupId group :
-         had_none ? partitions_in(command.keyspace) : std::vector<GroupId>()) {
-        Partition& home = contents_.partitions.at(group);
+    for (const GroupId group : had_none ? branches_in(command.keyspace) : std::vector<GroupId>()) {
+        Branch& home = contents_.branches.at(group);
         home.region = command.regions.front();
         index(group, home);
     }
@@ -184,9 +183,9 @@ base::Result<Answer> State::run(const SetRegions& command) {
 // Nodes destroy the replicas of unknown partitions (duty.h, may_destroy). If the keyspace returns
 // to that region, it gets new groups.
 void State::forget_branches(KeyspaceId keyspace, RegionId region) {
-    for (const GroupId group : partitions_in(keyspace, region)) {
-        const Partition branch = std::move(contents_.partitions.at(group));
-        contents_.partitions.erase(group);
+    for (const GroupId group : branches_in(keyspace, region)) {
+        const Branch branch = std::move(contents_.branches.at(group));
+        contents_.branches.erase(group);
         for (const auto& [id, replica] : branch.replicas) {
             by_node_[replica.node].erase(group);
         }
@@ -196,14 +195,14 @@ void State::forget_branches(KeyspaceId keyspace, RegionId region) {
 
 base::Result<Answer> State::run(const OpenBranches& command) {
     const Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
-    if (!partitions_in(command.keyspace, command.region).empty()) {
+    if (!branches_in(command.keyspace, command.region).empty()) {
         return Answer{};
     }
     if (std::ranges::find(keyspace.regions, command.region) == keyspace.regions.end()) {
         return fail(Errc::kInvalid,
                     "'" + keyspace.name + "' is not to be in region " + to_string(command.region));
     }
-    const std::vector<GroupId> homes = partitions_in(command.keyspace);
+    const std::vector<GroupId> homes = branches_in(command.keyspace);
     if (command.placement.size() != homes.size()) {
         return fail(Errc::kInvalid, "'" + keyspace.name + "' has " + std::to_string(homes.size()) +
                                         " partitions, not " +
@@ -212,13 +211,13 @@ base::Result<Answer> State::run(const OpenBranches& command) {
     TRY(check_room(command.placement.size()));
     TRY(check_placement(command.placement, keyspace.replication_factor, command.region));
     for (std::size_t i = 0; i < homes.size(); ++i) {
-        const Partition& home = contents_.partitions.at(homes[i]);
-        add_partition({.keyspace = command.keyspace,
-                       .slots = home.slots,
-                       .epoch = home.epoch,
-                       .region = command.region,
-                       .follows = homes[i]},
-                      command.placement[i]);
+        const Branch& home = contents_.branches.at(homes[i]);
+        add_branch({.keyspace = command.keyspace,
+                    .slots = home.slots,
+                    .epoch = home.epoch,
+                    .region = command.region,
+                    .follows = homes[i]},
+                   command.placement[i]);
     }
     return Answer{.changed = true};
 }

@@ -38,10 +38,10 @@ std::string refusal(State& state, const Command& command) {
 
 TEST(DirectoryBranches, FollowTheHomeInEachRegion) {
     State state = two_regions();
-    const std::vector<GroupId> homes = state.partitions_in(kDefault);
+    const std::vector<GroupId> homes = state.branches_in(kDefault);
     EXPECT_TRUE(state.apply(SetRegions{kDefault, 1, {kHome, kAway}})->changed);
     EXPECT_FALSE(state.apply(SetRegions{kDefault, 1, {kHome, kAway}})->changed);
-    EXPECT_FALSE(state.partition_of(kDefault, {0}, kAway));
+    EXPECT_FALSE(state.branch_of(kDefault, {0}, kAway));
     const OpenBranches open{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}};
     EXPECT_TRUE(state.apply(open)->changed);
     EXPECT_FALSE(state.apply(open)->changed);
@@ -49,11 +49,11 @@ TEST(DirectoryBranches, FollowTheHomeInEachRegion) {
     const State read = State::decode(state.encode()).value();
     EXPECT_EQ(read.contents(), state.contents());
     for (const State& each : {state, read}) {
-        EXPECT_EQ(each.partitions_in(kDefault), homes);
-        EXPECT_EQ(each.partitions_in(kDefault, kHome), homes);
-        const std::vector<GroupId> away = each.partitions_in(kDefault, kAway);
+        EXPECT_EQ(each.branches_in(kDefault), homes);
+        EXPECT_EQ(each.branches_in(kDefault, kHome), homes);
+        const std::vector<GroupId> away = each.branches_in(kDefault, kAway);
         ASSERT_EQ(away.size(), 2);
-        EXPECT_EQ(each.partition_of(kDefault, {model::kSlots - 1}, kAway), away[1]);
+        EXPECT_EQ(each.branch_of(kDefault, {model::kSlots - 1}, kAway), away[1]);
         EXPECT_EQ(each.followers_of(homes[0]), std::set{away[0]});
         EXPECT_EQ(each.find(away[1])->follows, homes[1]);
         EXPECT_TRUE(each.followers_of(away[0]).empty());
@@ -72,7 +72,7 @@ TEST(DirectoryBranches, AreRefusedWhereTheyCannotBe) {
     says(SetRegions{kDefault, 1, {kHome, {7}}}, "there is no region 7");
     says(SetRegions{kDefault, 9, {kHome, kAway}}, "look at it again");
     ASSERT_TRUE(state.apply(SetRegions{kDefault, 1, {kHome, kAway}}).has_value());
-    const GroupId home = state.partitions_in(kDefault).front();
+    const GroupId home = state.branches_in(kDefault).front();
     const ReplicaId founder = state.find(home)->initial.front();
     ASSERT_TRUE(state.apply(ReportMembers{home, 1, 1, {{founder, Role::kVoter}}}).has_value());
     says(Place{home, 1, NodeId{2}, founder}, "node 2 is not in home");
@@ -86,23 +86,23 @@ TEST(DirectoryBranches, GoWithTheirRegionAndComeBackAsOthers) {
     const OpenBranches open{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}};
     ASSERT_TRUE(state.apply(open).has_value());
     ASSERT_TRUE(state.apply(PauseRegion{kDefault, kAway, true}).has_value());
-    const GroupId gone = state.partitions_in(kDefault, kAway).front();
+    const GroupId gone = state.branches_in(kDefault, kAway).front();
     const ReplicaId replica = state.find(gone)->initial.front();
     EXPECT_FALSE(may_destroy(state, gone, replica));
 
     EXPECT_TRUE(state.apply(SetRegions{kDefault, 2, {kHome}})->changed);
     EXPECT_EQ(check(state.contents()), std::vector<std::string>{});
     for (const State& each : {state, State::decode(state.encode()).value()}) {
-        EXPECT_TRUE(each.partitions_in(kDefault, kAway).empty());
-        EXPECT_TRUE(each.partitions_on(NodeId{2}).empty());
-        EXPECT_TRUE(each.followers_of(each.partitions_in(kDefault).front()).empty());
+        EXPECT_TRUE(each.branches_in(kDefault, kAway).empty());
+        EXPECT_TRUE(each.branches_on(NodeId{2}).empty());
+        EXPECT_TRUE(each.followers_of(each.branches_in(kDefault).front()).empty());
         EXPECT_TRUE(may_destroy(each, gone, replica));
     }
 
     ASSERT_TRUE(state.apply(SetRegions{kDefault, 3, {kHome, kAway}}).has_value());
     ASSERT_TRUE(state.apply(open).has_value());
-    EXPECT_GT(state.partitions_in(kDefault, kAway).front(), gone);
-    EXPECT_FALSE(state.is_paused(*state.find(state.partitions_in(kDefault, kAway).front())));
+    EXPECT_GT(state.branches_in(kDefault, kAway).front(), gone);
+    EXPECT_FALSE(state.is_paused(*state.find(state.branches_in(kDefault, kAway).front())));
     EXPECT_EQ(check(state.contents()), std::vector<std::string>{});
 }
 
@@ -116,7 +116,7 @@ TEST(DirectoryBranches, CanBeMadeTogetherWithTheirKeyspace) {
     const KeyspaceId shop = state.apply(create)->keyspace;
     EXPECT_EQ(state.apply(create)->keyspace, shop);
     EXPECT_EQ(check(state.contents()), std::vector<std::string>{});
-    EXPECT_EQ(state.find(state.partitions_in(shop).front())->region, kAway);
+    EXPECT_EQ(state.find(state.branches_in(shop).front())->region, kAway);
     ASSERT_TRUE(state.apply(OpenBranches{shop, kHome, {{NodeId{1}}}})->changed);
     EXPECT_EQ(decode_command(encode(create)).value(), Command(create));
 
@@ -134,7 +134,7 @@ TEST(DirectoryBranches, CanBeSentNothingForAWhile) {
     ASSERT_TRUE(state.apply(SetRegions{kDefault, 1, {kHome, kAway}}).has_value());
     ASSERT_TRUE(state.apply(OpenBranches{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}}).has_value());
     const auto is_paused = [&state](RegionId region) {
-        return state.is_paused(*state.find(state.partitions_in(kDefault, region).front()));
+        return state.is_paused(*state.find(state.branches_in(kDefault, region).front()));
     };
     EXPECT_FALSE(state.apply(PauseRegion{kDefault, kAway, false})->changed);
     EXPECT_TRUE(state.apply(PauseRegion{kDefault, kAway, true})->changed);
@@ -165,13 +165,13 @@ TEST(DirectoryBranches, GoWithTheirKeyspace) {
     ASSERT_TRUE(state.apply(OpenBranches{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}}).has_value());
     ASSERT_TRUE(state.apply(DropKeyspace{kDefault}).has_value());
     const Contents dropping = state.contents();
-    for (const auto& [group, partition] : dropping.partitions) {
+    for (const auto& [group, branch] : dropping.branches) {
         EXPECT_EQ(check(state.contents()), std::vector<std::string>{});
-        for (const auto& [id, replica] : partition.replicas) {
+        for (const auto& [id, replica] : branch.replicas) {
             EXPECT_TRUE(state.apply(ReplicaGone{group, id, replica.node}).has_value());
         }
     }
-    EXPECT_TRUE(state.contents().partitions.empty());
+    EXPECT_TRUE(state.contents().branches.empty());
     EXPECT_TRUE(state.contents().keyspaces.empty());
 }
 

@@ -4,7 +4,7 @@
 #include <bit>
 #include <set>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "directory/words.h"
 #include "geo/geography.h"
 
@@ -23,8 +23,8 @@ public:
         check_cluster();
         check_members();
         check_keyspaces();
-        for (const auto& [group, partition] : contents_.partitions) {
-            check_partition(group, partition);
+        for (const auto& [group, branch] : contents_.branches) {
+            check_partition(group, branch);
         }
         check_cover();
         return std::move(wrong_);
@@ -135,71 +135,71 @@ private:
                         name + " has failed over between unknown regions");
             }
         }
-        require(contents_.partitions.size() <= kPartitionsMax, "there are too many partitions");
+        require(contents_.branches.size() <= kPartitionsMax, "there are too many partitions");
     }
 
-    void check_partition(GroupId group, const Partition& partition) {
+    void check_partition(GroupId group, const Branch& branch) {
         const std::string name = "partition " + to_string(group);
         require(group > kDirectoryGroup && group < contents_.cluster.next_group,
                 name + " was never given");
-        const auto keyspace = contents_.keyspaces.find(partition.keyspace);
+        const auto keyspace = contents_.keyspaces.find(branch.keyspace);
         if (keyspace == contents_.keyspaces.end()) {
             require(false, name + " is of no keyspace");
             return;
         }
         const bool dropping = keyspace->second.state == KeyspaceState::kDropping;
-        require(partition.epoch >= 1 && partition.change >= 1, name + " begins before 1");
-        require(partition.reported_change <= partition.change,
+        require(branch.epoch >= 1 && branch.change >= 1, name + " begins before 1");
+        require(branch.reported_change <= branch.change,
                 name + " was reported by who knew the future");
-        require(!partition.replicas.empty() && partition.replicas.size() <= kReplicasMax,
+        require(!branch.replicas.empty() && branch.replicas.size() <= kReplicasMax,
                 name + " has no replicas, or too many");
-        check_branch(name, partition, keyspace->second);
-        check_initial(name, partition, dropping);
-        for (const auto& [id, replica] : partition.replicas) {
-            check_replica(name + ", replica " + to_string(id), partition, replica, dropping);
-            if (!std::ranges::binary_search(partition.initial, id)) {
+        check_branch(name, branch, keyspace->second);
+        check_initial(name, branch, dropping);
+        for (const auto& [id, replica] : branch.replicas) {
+            check_replica(name + ", replica " + to_string(id), branch, replica, dropping);
+            if (!std::ranges::binary_search(branch.initial, id)) {
                 own(id, name);
             }
         }
-        const auto preferred = partition.replicas.find(partition.preferred_leader);
-        require(partition.preferred_leader == raft::kNobody ||
-                    (preferred != partition.replicas.end() && preferred->second.is_wanted()),
+        const auto preferred = branch.replicas.find(branch.preferred_leader);
+        require(branch.preferred_leader == raft::kNobody ||
+                    (preferred != branch.replicas.end() && preferred->second.is_wanted()),
                 name + " prefers a leader that is not wanted");
         std::set<NodeId> nodes;
-        for (const auto& [id, replica] : partition.replicas) {
+        for (const auto& [id, replica] : branch.replicas) {
             require(!replica.is_wanted() || nodes.insert(replica.node).second,
                     name + " wants two replicas on node " + to_string(replica.node));
         }
     }
 
-    void check_initial(const std::string& name, const Partition& partition, bool dropping) {
-        const auto& initial = partition.initial;
+    void check_initial(const std::string& name, const Branch& branch, bool dropping) {
+        const auto& initial = branch.initial;
         require(!initial.empty() && initial.size() <= kReplicationFactorMax &&
                     std::ranges::is_sorted(initial),
                 name + " was founded by nobody, by too many, or in disorder");
         for (const ReplicaId id : initial) {
             own(id, name);
         }
-        if (partition.reported_index > 0 || dropping) {
+        if (branch.reported_index > 0 || dropping) {
             return;
         }
         for (const ReplicaId id : initial) {
-            require(partition.replicas.contains(id),
+            require(branch.replicas.contains(id),
                     name + " has lost a founder before anything was reported");
         }
-        for (const auto& [id, replica] : partition.replicas) {
+        for (const auto& [id, replica] : branch.replicas) {
             const bool founder = std::ranges::binary_search(initial, id);
             require(replica.role == (founder ? Role::kVoter : Role::kNone),
                     name + " has roles that nobody has reported");
         }
     }
 
-    void check_replica(const std::string& name, const Partition& partition, const Replica& replica,
+    void check_replica(const std::string& name, const Branch& branch, const Replica& replica,
                        bool dropping) {
         const auto member = contents_.members.find(replica.node);
         require(member != contents_.members.end(), name + " is on no node that is known");
         const bool removed = member != contents_.members.end() && member->second.is_removed();
-        require(replica.since >= 1 && replica.since <= partition.change,
+        require(replica.since >= 1 && replica.since <= branch.change,
                 name + " belongs to a change that has not been");
         require(!replica.is_wanted() || !(replica.lost || replica.destroyed || dropping),
                 name + " is wanted, though it is lost, destroyed or of a dropped keyspace");
@@ -212,18 +212,18 @@ private:
     // The homes must cover all slots, and so must the branches of each region.
     void check_cover() {
         std::map<std::pair<KeyspaceId, RegionId>, std::set<model::SlotId>> begins;
-        for (const auto& [group, partition] : contents_.partitions) {
-            const auto found = contents_.keyspaces.find(partition.keyspace);
+        for (const auto& [group, branch] : contents_.branches) {
+            const auto found = contents_.keyspaces.find(branch.keyspace);
             if (found == contents_.keyspaces.end() || found->second.partitions == 0) {
                 continue;
             }
             const std::uint64_t width = model::kSlots / found->second.partitions;
-            const model::SlotRange& slots = partition.slots;
+            const model::SlotRange& slots = branch.slots;
             const bool is_new =
-                (!partition.is_home() ||
-                 begins[{partition.keyspace, RegionId{}}].insert(slots.from).second) &&
-                (partition.region == RegionId{} ||
-                 begins[{partition.keyspace, partition.region}].insert(slots.from).second);
+                (!branch.is_home() ||
+                 begins[{branch.keyspace, RegionId{}}].insert(slots.from).second) &&
+                (branch.region == RegionId{} ||
+                 begins[{branch.keyspace, branch.region}].insert(slots.from).second);
             require(width > 0 && slots.from.value < model::kSlots &&
                         slots.from.value % width == 0 &&
                         slots.until.value == slots.from.value + width && is_new,
@@ -244,27 +244,25 @@ private:
         }
     }
 
-    void check_branch(const std::string& name, const Partition& partition,
-                      const Keyspace& keyspace) {
-        require(partition.region == RegionId{} ||
-                    std::ranges::find(keyspace.regions, partition.region) != keyspace.regions.end(),
+    void check_branch(const std::string& name, const Branch& branch, const Keyspace& keyspace) {
+        require(branch.region == RegionId{} ||
+                    std::ranges::find(keyspace.regions, branch.region) != keyspace.regions.end(),
                 name + " is in a region where its keyspace is not");
-        require(partition.is_home() || partition.region != RegionId{},
+        require(branch.is_home() || branch.region != RegionId{},
                 name + " follows another one and is in no region");
-        const Standbys& standbys = partition.standbys;
+        const Standbys& standbys = branch.standbys;
         require(std::ranges::is_sorted(standbys.wanted) &&
                     std::ranges::is_sorted(standbys.confirmed) &&
                     std::ranges::includes(standbys.wanted, standbys.confirmed),
                 name + " has standbys out of order, or confirmed ones that are not wanted");
-        require(
-            partition.is_home() || (standbys == Standbys{} && partition.deposed == Deposed::kNo),
-            name + " has standbys or is deposed, but is no home");
-        const auto followed = contents_.partitions.find(partition.follows);
-        require(partition.is_home() || keyspace.state == KeyspaceState::kDropping ||
-                    (followed != contents_.partitions.end() &&
-                     followed->second.keyspace == partition.keyspace &&
-                     followed->second.slots == partition.slots &&
-                     followed->second.region != partition.region),
+        require(branch.is_home() || (standbys == Standbys{} && branch.deposed == Deposed::kNo),
+                name + " has standbys or is deposed, but is no home");
+        const auto followed = contents_.branches.find(branch.follows);
+        require(branch.is_home() || keyspace.state == KeyspaceState::kDropping ||
+                    (followed != contents_.branches.end() &&
+                     followed->second.keyspace == branch.keyspace &&
+                     followed->second.slots == branch.slots &&
+                     followed->second.region != branch.region),
                 name + " follows what is no branch of the same partition");
     }
 

@@ -217,7 +217,8 @@ struct Replica {
     bool operator==(const Replica&) const = default;
 };
 
-struct Partition {
+// The Raft group that holds a partition in one region.
+struct Branch {
     KeyspaceId keyspace;
     model::SlotRange slots;
     std::uint64_t epoch = 1;            // Grows when the home moves; the same in all branches.
@@ -236,14 +237,14 @@ struct Partition {
     Deposed deposed = Deposed::kNo;
 
     [[nodiscard]] bool is_home() const { return follows == GroupId{}; }
-    bool operator==(const Partition&) const = default;
+    bool operator==(const Branch&) const = default;
 };
 
 struct Contents {
     Cluster cluster;
     std::map<NodeId, Member> members;
     std::map<KeyspaceId, Keyspace> keyspaces;
-    std::map<GroupId, Partition> partitions;
+    std::map<GroupId, Branch> branches;
     model::SharedSettings settings;
     std::vector<std::uint64_t> settings_changed_by;  // Ids of the last commands, oldest first.
 

@@ -4,11 +4,11 @@
 #include <cstdint>
 
 #include "base/check.h"
+#include "directory/branch.h"
 #include "directory/check.h"
 #include "directory/duty.h"
 #include "directory/next_change.h"
 #include "directory/overview.h"
-#include "directory/partition.h"
 #include "directory/voters.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -26,11 +26,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
             CHECK(may_destroy(*state, duty.group, duty.replica) == (duty.task == Task::kDestroy));
         }
     }
-    for (const auto& [group, partition] : state->contents().partitions) {
-        static_cast<void>(next_change(*state, group, founding_membership(partition), always));
+    for (const auto& [group, branch] : state->contents().branches) {
+        static_cast<void>(next_change(*state, group, founding_membership(branch), always));
     }
     for (const auto& [id, keyspace] : state->contents().keyspaces) {
-        CHECK(state->partition_of(id, model::SlotId{model::kSlots - 1}).has_value() ==
+        CHECK(state->branch_of(id, model::SlotId{model::kSlots - 1}).has_value() ==
               (keyspace.state == KeyspaceState::kActive));
         static_cast<void>(state->apply(DropKeyspace{id}));
         break;

@@ -2,19 +2,19 @@
 
 #include <algorithm>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 
 namespace distkv::directory {
 namespace {
 
-std::optional<Task> task_of(const Keyspace& keyspace, const Partition& partition, ReplicaId id,
+std::optional<Task> task_of(const Keyspace& keyspace, const Branch& branch, ReplicaId id,
                             const Replica& replica) {
-    if (may_destroy(keyspace, partition, replica)) {
+    if (may_destroy(keyspace, branch, replica)) {
         return replica.destroyed ? std::nullopt : std::optional(Task::kDestroy);
     }
     // A founder may be created late, and then catches up from the others. They count on it as long
     // as it is a member, even if it is to be removed.
-    const bool founds = std::ranges::binary_search(partition.initial, id);
+    const bool founds = std::ranges::binary_search(branch.initial, id);
     if (founds && !replica.lost && replica.role != Role::kNone) {
         return Task::kFound;
     }
@@ -25,7 +25,7 @@ std::optional<Task> task_of(const Keyspace& keyspace, const Partition& partition
     if (founds || (replica.role != Role::kNone && replica.role != Role::kLearner)) {
         return Task::kKeep;
     }
-    const bool waits = std::ranges::any_of(partition.replicas, [&](const auto& at) {
+    const bool waits = std::ranges::any_of(branch.replicas, [&](const auto& at) {
         return at.first != id && at.second.node == replica.node && !at.second.destroyed;
     });
     return waits ? std::nullopt : std::optional(Task::kJoin);
@@ -35,14 +35,14 @@ std::optional<Task> task_of(const Keyspace& keyspace, const Partition& partition
 
 std::vector<Duty> duties_of(const State& state, NodeId node) {
     std::vector<Duty> duties;
-    for (const GroupId group : state.partitions_on(node)) {
-        const Partition& partition = *state.find(group);
-        const Keyspace& keyspace = *state.find(partition.keyspace);
-        for (const auto& [id, replica] : partition.replicas) {
+    for (const GroupId group : state.branches_on(node)) {
+        const Branch& branch = *state.find(group);
+        const Keyspace& keyspace = *state.find(branch.keyspace);
+        for (const auto& [id, replica] : branch.replicas) {
             if (replica.node != node) {
                 continue;
             }
-            if (const auto task = task_of(keyspace, partition, id, replica)) {
+            if (const auto task = task_of(keyspace, branch, id, replica)) {
                 duties.push_back({group, id, *task});
             }
         }
@@ -56,13 +56,13 @@ bool may_destroy(const State& state, GroupId group, ReplicaId replica) {
         group >= cluster.next_group) {
         return false;
     }
-    const Partition* partition = state.find(group);
-    if (partition == nullptr) {
+    const Branch* branch = state.find(group);
+    if (branch == nullptr) {
         return true;
     }
-    const auto found = partition->replicas.find(replica);
-    return found == partition->replicas.end() ||
-           may_destroy(*state.find(partition->keyspace), *partition, found->second);
+    const auto found = branch->replicas.find(replica);
+    return found == branch->replicas.end() ||
+           may_destroy(*state.find(branch->keyspace), *branch, found->second);
 }
 
 }  // namespace distkv::directory

@@ -70,7 +70,7 @@ void fields(auto& f, Like<Standbys> auto& standbys) {
     f.list(standbys.confirmed, kRegionsMax, "standby");
 }
 
-void fields(auto& f, Like<Partition> auto& partition) {
+void fields(auto& f, Like<Branch> auto& partition) {
     f(partition.keyspace, partition.slots.from, partition.slots.until, partition.epoch);
     f(partition.change, partition.reported_change, partition.reported_index);
     f.table(partition.replicas, kReplicasMax, "replica");
@@ -90,7 +90,7 @@ void fields(auto& f, Like<Contents> auto& contents, std::uint64_t level) {
     f(contents.cluster);
     f.table(contents.members, kNodesMax + kTombstonesMax, "member");
     f.table(contents.keyspaces, kPartitionsMax, "keyspace");
-    f.table(contents.partitions, kPartitionsMax, "partition");
+    f.table(contents.branches, kPartitionsMax, "partition");
     f.since(2, contents.settings, {}, [](auto& f, auto& settings) {
         f.table(settings.texts, model::kSharedSettingsMax, "setting", kSharedText, kSharedText);
         f(settings.version);

@@ -172,7 +172,7 @@ TEST(DirectoryBytes, OfFailoversAndBranches) {
     contents.cluster.feature_level = 2;
     contents.keyspaces[KeyspaceId{1}].failovers = {
         {3, FailoverCause::kPlanned, {4}, {5}, 6, {7}, {8}, 9, 10, 11, {12}, true}};
-    Partition& branch = contents.partitions[GroupId{2}];
+    Branch& branch = contents.branches[GroupId{2}];
     branch.region = {3};
     branch.follows = {4};
     branch.after = {5};
@@ -238,29 +238,29 @@ TEST(DirectoryCheck, SeesWhatIsBroken) {
         {"outside 1 to 7", [](Contents& c) { c.keyspaces[KeyspaceId{2}].replication_factor = 0; }},
         {"no policy", [](Contents& c) { c.keyspaces[KeyspaceId{2}].policy_version = 0; }},
         {"of no keyspace", [](Contents& c) { c.keyspaces.erase(KeyspaceId{2}); }},
-        {"has no partitions", [](Contents& c) { c.partitions.erase(GroupId{2}); }},
+        {"has no partitions", [](Contents& c) { c.branches.erase(GroupId{2}); }},
         {"slots that are not its own",
-         [](Contents& c) { c.partitions[GroupId{3}].slots.until = {77}; }},
-        {"begins before 1", [](Contents& c) { c.partitions[GroupId{2}].epoch = 0; }},
-        {"knew the future", [](Contents& c) { c.partitions[GroupId{2}].reported_change = 3; }},
-        {"no replicas", [](Contents& c) { c.partitions[GroupId{3}].replicas.clear(); }},
-        {"founded by nobody", [](Contents& c) { c.partitions[GroupId{2}].initial.clear(); }},
+         [](Contents& c) { c.branches[GroupId{3}].slots.until = {77}; }},
+        {"begins before 1", [](Contents& c) { c.branches[GroupId{2}].epoch = 0; }},
+        {"knew the future", [](Contents& c) { c.branches[GroupId{2}].reported_change = 3; }},
+        {"no replicas", [](Contents& c) { c.branches[GroupId{3}].replicas.clear(); }},
+        {"founded by nobody", [](Contents& c) { c.branches[GroupId{2}].initial.clear(); }},
         {"roles that nobody has reported",
-         [](Contents& c) { c.partitions[GroupId{2}].reported_index = 0; }},
+         [](Contents& c) { c.branches[GroupId{2}].reported_index = 0; }},
         {"a leader that is not wanted",
-         [](Contents& c) { c.partitions[GroupId{2}].preferred_leader = {77}; }},
+         [](Contents& c) { c.branches[GroupId{2}].preferred_leader = {77}; }},
         {"wants two replicas on node 1",
-         [](Contents& c) { c.partitions[GroupId{2}].replicas[ReplicaId{5}].node = {1}; }},
+         [](Contents& c) { c.branches[GroupId{2}].replicas[ReplicaId{5}].node = {1}; }},
         {"on no node that is known",
-         [](Contents& c) { c.partitions[GroupId{2}].replicas[ReplicaId{5}].node = {9}; }},
+         [](Contents& c) { c.branches[GroupId{2}].replicas[ReplicaId{5}].node = {9}; }},
         {"a change that has not been",
-         [](Contents& c) { c.partitions[GroupId{2}].replicas[ReplicaId{5}].since = 3; }},
+         [](Contents& c) { c.branches[GroupId{2}].replicas[ReplicaId{5}].since = 3; }},
         {"is wanted, though it is lost",
-         [](Contents& c) { c.partitions[GroupId{2}].replicas[ReplicaId{5}].lost = true; }},
+         [](Contents& c) { c.branches[GroupId{2}].replicas[ReplicaId{5}].lost = true; }},
         {"and not given up",
-         [](Contents& c) { c.partitions[GroupId{2}].replicas[ReplicaId{5}].node = {3}; }},
+         [](Contents& c) { c.branches[GroupId{2}].replicas[ReplicaId{5}].node = {3}; }},
         {"and still listed",
-         [](Contents& c) { c.partitions[GroupId{3}].replicas.begin()->second.destroyed = true; }},
+         [](Contents& c) { c.branches[GroupId{3}].replicas.begin()->second.destroyed = true; }},
     };
     for (const auto& [says, harm] : cases) {
         Contents contents = full_contents();

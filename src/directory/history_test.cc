@@ -89,8 +89,8 @@ void History::watch_replicas(const Contents& contents) {
             all[member.directory_replica] = {.group = kDirectoryGroup, .node = node};
         }
     }
-    for (const auto& [group, partition] : contents.partitions) {
-        for (const auto& [id, replica] : partition.replicas) {
+    for (const auto& [group, branch] : contents.branches) {
+        for (const auto& [id, replica] : branch.replicas) {
             all[id] = {.group = group, .node = replica.node, .gone = !replica.is_wanted()};
         }
     }
@@ -103,17 +103,17 @@ void History::watch_replicas(const Contents& contents) {
 }
 
 void History::watch_partitions(const Contents& contents) {
-    for (const auto& [group, partition] : contents.partitions) {
+    for (const auto& [group, branch] : contents.branches) {
         const auto known = latest_.find(group);
         if (known != latest_.end()) {
-            const Partition& before = known->second;
-            if (partition.reported_index < before.reported_index ||
-                partition.reported_change < before.reported_change ||
-                partition.change < before.change || partition.initial != before.initial) {
+            const Branch& before = known->second;
+            if (branch.reported_index < before.reported_index ||
+                branch.reported_change < before.reported_change || branch.change < before.change ||
+                branch.initial != before.initial) {
                 complain("partition " + to_string(group) + " goes back");
             }
         }
-        latest_[group] = partition;
+        latest_[group] = branch;
     }
 }
 

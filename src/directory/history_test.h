@@ -47,7 +47,7 @@ private:
     State twin_;
     std::vector<Snapshot> versions_;
     std::map<ReplicaId, Given> given_;
-    std::map<GroupId, Partition> latest_;
+    std::map<GroupId, Branch> latest_;
     std::vector<std::string> violations_;
 };
 

@@ -63,23 +63,23 @@ void note_settled(const MoveHome& command, RegionId to, Failover& failover) {
 }  // namespace
 
 std::optional<GroupId> State::home_wanted(GroupId home) const {
-    const Partition& partition = contents_.partitions.at(home);
-    const Keyspace& keyspace = contents_.keyspaces.at(partition.keyspace);
-    if (!partition.is_home() || keyspace.regions.empty() ||
-        keyspace.regions.front() == partition.region) {
+    const Branch& branch = contents_.branches.at(home);
+    const Keyspace& keyspace = contents_.keyspaces.at(branch.keyspace);
+    if (!branch.is_home() || keyspace.regions.empty() ||
+        keyspace.regions.front() == branch.region) {
         return std::nullopt;
     }
-    return partition_of(partition.keyspace, partition.slots.from, keyspace.regions.front());
+    return branch_of(branch.keyspace, branch.slots.from, keyspace.regions.front());
 }
 
-bool State::may_lose(const Partition& home) const {
+bool State::may_lose(const Branch& home) const {
     return home.deposed == Deposed::kAtAnyCost ||
            (home.deposed != Deposed::kNo &&
             find(home.keyspace)->protection.failover == FailoverRule::kAlways);
 }
 
-base::Result<Partition*> State::home_at(GroupId group, std::uint64_t epoch) {
-    Partition* const home = TRY(active_partition(group));
+base::Result<Branch*> State::home_at(GroupId group, std::uint64_t epoch) {
+    Branch* const home = TRY(active_branch(group));
     if (!home->is_home() || home->epoch != epoch) {
         return fail(Errc::kInvalid, "partition " + to_string(group) + " is at epoch " +
                                         std::to_string(home->epoch) +
@@ -108,10 +108,10 @@ void State::begin_epoch(GroupId home, GroupId next) {
     branches.insert(home);
     CHECK(branches.contains(next));
     for (const GroupId branch : branches) {
-        forget(branch, contents_.partitions.at(branch));
+        forget(branch, contents_.branches.at(branch));
     }
     for (const GroupId branch : branches) {
-        Partition& one = contents_.partitions.at(branch);
+        Branch& one = contents_.branches.at(branch);
         ++one.epoch;
         one.follows = branch == next ? GroupId{} : next;
         index(branch, one);
@@ -119,11 +119,11 @@ void State::begin_epoch(GroupId home, GroupId next) {
 }
 
 base::Result<Answer> State::run(const MoveHome& command) {
-    Partition& next = *TRY(active_partition(command.to));
+    Branch& next = *TRY(active_branch(command.to));
     if (next.is_home() && next.epoch == command.epoch + 1 && next.deposed == Deposed::kNo) {
         return Answer{};
     }
-    Partition& home = *TRY(home_at(command.group, command.epoch));
+    Branch& home = *TRY(home_at(command.group, command.epoch));
     TRY(check_branches(command.group, {}, {command.to}));
     TRY(check_branches(command.group, command.to, command.level));
     if ((command.lossy || command.cuts) && !may_lose(home) &&
@@ -156,7 +156,7 @@ base::Result<Answer> State::run(const MoveHome& command) {
 // A branch leaves `confirmed` here before the home stops waiting for it, and enters only after the
 // home has begun to wait. The version check refuses the outdated view of an earlier leader.
 base::Result<Answer> State::run(const SetStandbys& command) {
-    Partition& home = *TRY(home_at(command.group, command.epoch));
+    Branch& home = *TRY(home_at(command.group, command.epoch));
     Standbys& now = home.standbys;
     if (home.deposed != Deposed::kNo ||
         (command.version != now.version && !MUTANT(directory_confirms_by_an_old_view))) {
@@ -201,7 +201,7 @@ base::Result<Answer> State::run(const GiveUpCut& command) {
 
 // Returns whether anything has changed.
 bool State::fail_over(GroupId group, const FailOver& command) {
-    Partition& home = contents_.partitions.at(group);
+    Branch& home = contents_.branches.at(group);
     CHECK(home.is_home());
     Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
     const bool forced = command.cause == FailoverCause::kForced;

@@ -38,9 +38,9 @@ ThreeBranches three_branches() {
     EXPECT_TRUE(state.apply(SetRegions{kDefault, 1, {kHome, kAway, kFar}}).has_value());
     EXPECT_TRUE(state.apply(OpenBranches{kDefault, kAway, {{NodeId{2}}}}).has_value());
     EXPECT_TRUE(state.apply(OpenBranches{kDefault, kFar, {{NodeId{3}}}}).has_value());
-    all.home = state.partitions_in(kDefault).front();
-    all.away = state.partitions_in(kDefault, kAway).front();
-    all.far = state.partitions_in(kDefault, kFar).front();
+    all.home = state.branches_in(kDefault).front();
+    all.away = state.branches_in(kDefault, kAway).front();
+    all.far = state.branches_in(kDefault, kFar).front();
     return all;
 }
 
@@ -71,7 +71,7 @@ TEST(DirectoryWeights, ANodeOfWeightZeroIsGivenNothing) {
     CreateKeyspace anywhere{.name = "any", .replication_factor = 2, .placement = {{node}}};
     EXPECT_TRUE(refusal(state, anywhere).contains("weight 0"));
     anywhere.placement = {{NodeId{1}}};
-    const GroupId group = state.partitions_in(state.apply(anywhere).value().keyspace).front();
+    const GroupId group = state.branches_in(state.apply(anywhere).value().keyspace).front();
     EXPECT_TRUE(refusal(state, Place{group, 1, node, {}}).contains("weight 0"));
     EXPECT_TRUE(refusal(state, UpdateMember{NodeId{2}, incarnation_of(2), join.info, at(9)})
                     .contains("drain it first"));
@@ -93,8 +93,8 @@ TEST(DirectoryHomes, MoveToTheFirstOfTheRegions) {
     EXPECT_FALSE(state.apply(move)->changed);
     EXPECT_EQ(check(state.contents()), std::vector<std::string>{});
     for (const State& each : {state, State::decode(state.encode()).value()}) {
-        EXPECT_EQ(each.partition_of(kDefault, {0}), away);
-        EXPECT_EQ(each.partition_of(kDefault, {0}, kHome), home);
+        EXPECT_EQ(each.branch_of(kDefault, {0}), away);
+        EXPECT_EQ(each.branch_of(kDefault, {0}, kHome), home);
         EXPECT_EQ(each.followers_of(away), (std::set{home, far}));
         EXPECT_TRUE(each.followers_of(home).empty());
         EXPECT_EQ(each.find(far)->epoch, 2);

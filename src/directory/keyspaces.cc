@@ -36,7 +36,7 @@ base::Result<void> check_level(model::Level level) {
 }  // namespace
 
 base::Result<void> State::check_room(std::size_t partitions) const {
-    const std::size_t others = contents_.partitions.size();
+    const std::size_t others = contents_.branches.size();
     if (others + partitions > kPartitionsMax) {
         return fail(Errc::kInvalid, "a cluster has at most " + std::to_string(kPartitionsMax) +
                                         " partitions, counted in each region, and there are " +
@@ -130,24 +130,24 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
                                .limit = command.limit};
     const RegionId home = command.regions.empty() ? RegionId{} : command.regions.front();
     for (std::uint64_t i = 0; i < partitions; ++i) {
-        add_partition({.keyspace = id, .slots = model::slots_of({i}, partitions), .region = home},
-                      command.placement[i]);
+        add_branch({.keyspace = id, .slots = model::slots_of({i}, partitions), .region = home},
+                   command.placement[i]);
     }
     return id;
 }
 
-GroupId State::add_partition(Partition partition, const std::vector<NodeId>& nodes) {
+GroupId State::add_branch(Branch branch, const std::vector<NodeId>& nodes) {
     const GroupId group = contents_.cluster.next_group;
     ++contents_.cluster.next_group.value;
-    CHECK(!contents_.partitions.contains(group), "ids are never reused");
+    CHECK(!contents_.branches.contains(group), "ids are never reused");
     CHECK(!nodes.empty());
     for (const NodeId node : nodes) {
-        const ReplicaId replica = add_replica(group, partition, node);
-        partition.replicas[replica].role = Role::kVoter;  // It is in the first membership.
-        partition.initial.push_back(replica);
+        const ReplicaId replica = add_replica(group, branch, node);
+        branch.replicas[replica].role = Role::kVoter;  // It is in the first membership.
+        branch.initial.push_back(replica);
     }
-    index(group, partition);
-    contents_.partitions[group] = std::move(partition);
+    index(group, branch);
+    contents_.branches[group] = std::move(branch);
     return group;
 }
 
@@ -163,17 +163,17 @@ base::Result<Answer> State::run(const DropKeyspace& command) {
     }
     found->second.state = KeyspaceState::kDropping;
     std::vector<GroupId> groups;
-    for (const auto& [group, partition] : contents_.partitions) {
-        if (partition.keyspace == command.keyspace) {
+    for (const auto& [group, branch] : contents_.branches) {
+        if (branch.keyspace == command.keyspace) {
             groups.push_back(group);
         }
     }
     for (const GroupId group : groups) {
-        Partition& partition = contents_.partitions.at(group);
-        ++partition.change;
-        for (const auto& [id, replica] : partition.replicas) {
+        Branch& branch = contents_.branches.at(group);
+        ++branch.change;
+        for (const auto& [id, replica] : branch.replicas) {
             if (replica.is_wanted()) {
-                set_gone(partition, id);
+                set_gone(branch, id);
             }
         }
         settle(group);

@@ -187,7 +187,7 @@ base::Result<Answer> State::run(const UpdateMember& command) {
                                         to_string(command.node) + " with software that knows it");
     }
     TRY(check_weight(command.info, cluster()));
-    if (command.info.weight == 0 && !partitions_on(command.node).empty()) {
+    if (command.info.weight == 0 && !branches_on(command.node).empty()) {
         return fail(Errc::kInvalid, "node " + to_string(command.node) +
                                         " holds data, so its weight cannot be 0: start it with its "
                                         "former weight, and drain it first");

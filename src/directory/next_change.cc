@@ -16,8 +16,8 @@ struct Goal {
     std::set<ReplicaId> voters;
     std::set<ReplicaId> learners;
     Predicate is_alive;
-    std::size_t voters_min = 0;           // Below this, a living voter leaves only if replaced.
-    const Partition* reported = nullptr;  // The reported roles; null for the directory's group.
+    std::size_t voters_min = 0;        // Below this, a living voter leaves only if replaced.
+    const Branch* reported = nullptr;  // The reported roles; null for the directory's group.
 };
 
 bool is_reported(const Goal& goal, ReplicaId id, Role role) {
@@ -115,22 +115,22 @@ Changed next(const Goal& goal, const raft::Membership& now, ReplicaId not_given,
 std::optional<raft::Change> next_change(const State& state, GroupId group,
                                         const raft::Membership& now,
                                         const std::function<bool(ReplicaId)>& caught_up) {
-    const Partition* partition = state.find(group);
-    if (partition == nullptr) {
+    const Branch* branch = state.find(group);
+    if (branch == nullptr) {
         return std::nullopt;
     }
-    const Keyspace& keyspace = *state.find(partition->keyspace);
+    const Keyspace& keyspace = *state.find(branch->keyspace);
     if (keyspace.state == KeyspaceState::kDropping) {
         return std::nullopt;
     }
     Goal goal{.is_alive =
-                  [partition](ReplicaId id) {
-                      const auto found = partition->replicas.find(id);
-                      return found != partition->replicas.end() && !found->second.lost;
+                  [branch](ReplicaId id) {
+                      const auto found = branch->replicas.find(id);
+                      return found != branch->replicas.end() && !found->second.lost;
                   },
-              .voters_min = state.replicas_wanted(*partition),
-              .reported = partition};
-    for (const auto& [id, replica] : partition->replicas) {
+              .voters_min = state.replicas_wanted(*branch),
+              .reported = branch};
+    for (const auto& [id, replica] : branch->replicas) {
         if (replica.is_wanted()) {
             goal.voters.insert(id);
         }

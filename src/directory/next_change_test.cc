@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "directory/branch.h"
 #include "directory/history_test.h"
-#include "directory/partition.h"
 
 namespace distkv::directory::test {
 namespace {
@@ -62,20 +62,19 @@ struct Case {
 State state_of(const Case& which) {
     Contents contents = cluster_of(9, 1, which.factor).contents();
     contents.cluster.next_replica = ReplicaId{100};
-    Partition& partition = contents.partitions.at(kGroup);
-    partition.replicas.clear();
-    partition.initial = {ReplicaId{99}};
-    partition.reported_index = 5;
+    Branch& branch = contents.branches.at(kGroup);
+    branch.replicas.clear();
+    branch.initial = {ReplicaId{99}};
+    branch.reported_index = 5;
     std::uint64_t node = 0;
     for (const auto& [id, wanted] : which.replicas) {
         const auto is_in = [id](const Ids& ids) { return std::ranges::find(ids, id) != ids.end(); };
         Role role = is_in(which.reported_learners) ? Role::kLearner : Role::kNone;
         role = is_in(which.reported) ? Role::kVoter : role;
-        partition.replicas[ReplicaId{id}] = {
-            .node = NodeId{++node},
-            .wanted = wanted == "w" ? Wanted::kVoter : Wanted::kGone,
-            .role = role,
-            .lost = wanted == "l"};
+        branch.replicas[ReplicaId{id}] = {.node = NodeId{++node},
+                                          .wanted = wanted == "w" ? Wanted::kVoter : Wanted::kGone,
+                                          .role = role,
+                                          .lost = wanted == "l"};
     }
     auto state = State::decode(contents.encode());
     EXPECT_TRUE(state.has_value()) << which.name << ": " << to_string(state.error());

@@ -3,19 +3,19 @@
 #include <algorithm>
 #include <array>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 
 namespace distkv::directory {
 namespace {
 
-ChangeOverview describe_change(GroupId group, const Partition& partition, bool dropping) {
+ChangeOverview describe_change(GroupId group, const Branch& branch, bool dropping) {
     ChangeOverview view{.group = group,
-                        .keyspace = partition.keyspace,
-                        .slots = partition.slots,
-                        .change = partition.change,
-                        .reported = partition.reported_change == partition.change,
-                        .lost_majority = !dropping && has_lost_majority(partition)};
-    for (const auto& [id, replica] : partition.replicas) {
+                        .keyspace = branch.keyspace,
+                        .slots = branch.slots,
+                        .change = branch.change,
+                        .reported = branch.reported_change == branch.change,
+                        .lost_majority = !dropping && has_lost_majority(branch)};
+    for (const auto& [id, replica] : branch.replicas) {
         if (replica.is_wanted() && replica.role != Role::kVoter) {
             view.coming.push_back(id);
         }
@@ -26,23 +26,21 @@ ChangeOverview describe_change(GroupId group, const Partition& partition, bool d
     return view;
 }
 
-void count(const State& state, const std::vector<const Partition*>& branches,
-           KeyspaceOverview& view) {
+void count(const State& state, const std::vector<const Branch*>& branches, KeyspaceOverview& view) {
     const auto one_if_any = [&](auto is) {
-        return std::ranges::any_of(branches, [&](const Partition* each) { return is(*each); }) ? 1
-                                                                                               : 0;
+        return std::ranges::any_of(branches, [&](const Branch* each) { return is(*each); }) ? 1 : 0;
     };
     ++view.partitions;
-    view.founding += one_if_any([](const Partition& each) { return each.reported_change == 0; });
+    view.founding += one_if_any([](const Branch& each) { return each.reported_change == 0; });
     view.changing += one_if_any(is_changing);
     view.short_of += one_if_any(
-        [&](const Partition& each) { return wanted_voters(each) < state.replicas_wanted(each); });
+        [&](const Branch& each) { return wanted_voters(each) < state.replicas_wanted(each); });
     view.lost_majority +=
         view.state == KeyspaceState::kDropping ? 0 : one_if_any(has_lost_majority);
 }
 
-void count(const Partition& partition, std::map<NodeId, NodeOverview>& nodes) {
-    for (const auto& [id, replica] : partition.replicas) {
+void count(const Branch& branch, std::map<NodeId, NodeOverview>& nodes) {
+    for (const auto& [id, replica] : branch.replicas) {
         const auto found = nodes.find(replica.node);
         if (found == nodes.end()) {
             continue;
@@ -51,7 +49,7 @@ void count(const Partition& partition, std::map<NodeId, NodeOverview>& nodes) {
         view.replicas += replica.is_wanted() ? 1 : 0;
         view.coming += replica.is_wanted() && replica.role != Role::kVoter ? 1 : 0;
         view.leaving += !replica.is_wanted() && !replica.destroyed ? 1 : 0;
-        view.preferred += partition.preferred_leader == id ? 1 : 0;
+        view.preferred += branch.preferred_leader == id ? 1 : 0;
     }
 }
 
@@ -76,13 +74,13 @@ Overview describe(const State& state, std::size_t changes_max) {
                          .state = keyspace.state,
                          .replication_factor = keyspace.replication_factor};
     }
-    std::map<std::pair<KeyspaceId, model::SlotId>, std::vector<const Partition*>> by_slots;
-    for (const auto& [group, partition] : contents.partitions) {
-        const bool dropping = keyspaces[partition.keyspace].state == KeyspaceState::kDropping;
-        by_slots[{partition.keyspace, partition.slots.from}].push_back(&partition);
-        count(partition, nodes);
-        if (is_changing(partition) && view.changes_in_all++ < changes_max) {
-            view.changes.push_back(describe_change(group, partition, dropping));
+    std::map<std::pair<KeyspaceId, model::SlotId>, std::vector<const Branch*>> by_slots;
+    for (const auto& [group, branch] : contents.branches) {
+        const bool dropping = keyspaces[branch.keyspace].state == KeyspaceState::kDropping;
+        by_slots[{branch.keyspace, branch.slots.from}].push_back(&branch);
+        count(branch, nodes);
+        if (is_changing(branch) && view.changes_in_all++ < changes_max) {
+            view.changes.push_back(describe_change(group, branch, dropping));
         }
     }
     for (const auto& [where, branches] : by_slots) {

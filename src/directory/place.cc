@@ -1,6 +1,6 @@
 // Where replicas shall be.
 #include "base/mutant.h"
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "directory/state.h"
 #include "directory/weight.h"
 
@@ -11,58 +11,56 @@ using base::fail;
 
 namespace {
 
-std::string name_of_partition(GroupId group) {
+std::string name_of_branch(GroupId group) {
     return "partition " + to_string(group);
 }
 
 // Whether the command repeats the last decision.
-bool is_repeated(const Place& command, const Partition& partition) {
-    if (partition.change != command.expected_change + 1) {
+bool is_repeated(const Place& command, const Branch& branch) {
+    if (branch.change != command.expected_change + 1) {
         return false;
     }
     const auto decided = [&](ReplicaId id, Wanted wanted) {
-        const auto found = partition.replicas.find(id);
-        return found != partition.replicas.end() && found->second.wanted == wanted &&
-               found->second.since == partition.change;
+        const auto found = branch.replicas.find(id);
+        return found != branch.replicas.end() && found->second.wanted == wanted &&
+               found->second.since == branch.change;
     };
     const bool added =
-        command.add == kNoNode || decided(wanted_on(partition, command.add), Wanted::kVoter);
+        command.add == kNoNode || decided(wanted_on(branch, command.add), Wanted::kVoter);
     const bool removed = command.remove == raft::kNobody ||
-                         !partition.replicas.contains(command.remove) ||
+                         !branch.replicas.contains(command.remove) ||
                          decided(command.remove, Wanted::kGone);
     return added && removed;
 }
 
 // Two repairs are allowed during a change: replacing a joining replica whose node cannot take it,
 // and adding one in place of a joining replica that died, before the old one leaves.
-bool is_repair(const Place& command, const Partition& partition, std::uint64_t factor) {
+bool is_repair(const Place& command, const Branch& branch, std::uint64_t factor) {
     if (command.add == kNoNode) {
         return false;
     }
     if (command.remove == raft::kNobody) {
-        return !is_adding(partition) && wanted_voters(partition) < factor;
+        return !is_adding(branch) && wanted_voters(branch) < factor;
     }
-    const auto found = partition.replicas.find(command.remove);
-    return found != partition.replicas.end() && found->second.is_wanted() &&
+    const auto found = branch.replicas.find(command.remove);
+    return found != branch.replicas.end() && found->second.is_wanted() &&
            (found->second.role == Role::kNone || found->second.role == Role::kLearner);
 }
 
-base::Result<void> check_numbers(const Place& command, const Partition& partition,
-                                 std::uint64_t factor) {
-    const std::size_t before = wanted_voters(partition);
+base::Result<void> check_numbers(const Place& command, const Branch& branch, std::uint64_t factor) {
+    const std::size_t before = wanted_voters(branch);
     const std::size_t after =
         before + (command.add == kNoNode ? 0 : 1) - (command.remove == raft::kNobody ? 0 : 1);
-    const std::string has = name_of_partition(command.group) + " would have " +
-                            std::to_string(after) + " voters, its replication factor is " +
-                            std::to_string(factor);
+    const std::string has = name_of_branch(command.group) + " would have " + std::to_string(after) +
+                            " voters, its replication factor is " + std::to_string(factor);
     if (after < before && after < factor) {
         return fail(Errc::kInvalid, has + ": add one together with the removal");
     }
     if (after > before && after > factor) {
         return fail(Errc::kInvalid, has + ": remove one together with the addition");
     }
-    if (command.add != kNoNode && partition.replicas.size() >= kReplicasMax) {
-        return fail(Errc::kRetry, name_of_partition(command.group) + " has " +
+    if (command.add != kNoNode && branch.replicas.size() >= kReplicasMax) {
+        return fail(Errc::kRetry, name_of_branch(command.group) + " has " +
                                       std::to_string(kReplicasMax) +
                                       " replicas that come or go: wait for some to be gone");
     }
@@ -71,38 +69,38 @@ base::Result<void> check_numbers(const Place& command, const Partition& partitio
 
 }  // namespace
 
-base::Result<Partition*> State::active_partition(GroupId group) {
-    const auto found = contents_.partitions.find(group);
-    if (found == contents_.partitions.end()) {
-        return fail(Errc::kNotFound, "there is no " + name_of_partition(group));
+base::Result<Branch*> State::active_branch(GroupId group) {
+    const auto found = contents_.branches.find(group);
+    if (found == contents_.branches.end()) {
+        return fail(Errc::kNotFound, "there is no " + name_of_branch(group));
     }
     if (is_dropping(found->second)) {
-        return fail(Errc::kInvalid, name_of_partition(group) + " is being dropped");
+        return fail(Errc::kInvalid, name_of_branch(group) + " is being dropped");
     }
     return &found->second;
 }
 
-base::Result<void> State::check_place(const Place& command, const Partition& partition) const {
-    const std::string name = name_of_partition(command.group);
-    const std::uint64_t factor = replicas_wanted(partition);
-    if (partition.change != command.expected_change) {
-        return fail(Errc::kInvalid, name + " is at change " + std::to_string(partition.change) +
+base::Result<void> State::check_place(const Place& command, const Branch& branch) const {
+    const std::string name = name_of_branch(command.group);
+    const std::uint64_t factor = replicas_wanted(branch);
+    if (branch.change != command.expected_change) {
+        return fail(Errc::kInvalid, name + " is at change " + std::to_string(branch.change) +
                                         ", not " + std::to_string(command.expected_change) +
                                         ": plan again");
     }
     if (command.add == kNoNode && command.remove == raft::kNobody) {
         return fail(Errc::kInvalid, "nothing to add and nothing to remove");
     }
-    if (has_lost_majority(partition)) {
+    if (has_lost_majority(branch)) {
         return fail(Errc::kInvalid, name +
                                         " has lost its majority and can agree to no change; "
                                         "what is left to do is to drop its keyspace");
     }
-    if (is_changing(partition) && !is_repair(command, partition, factor)) {
+    if (is_changing(branch) && !is_repair(command, branch, factor)) {
         return fail(Errc::kRetry, name +
                                       " is changing already: wait until its leader has "
                                       "reported the end of change " +
-                                      std::to_string(partition.change));
+                                      std::to_string(branch.change));
     }
     if (command.add != kNoNode) {
         const Member* member = find(command.add);
@@ -114,56 +112,55 @@ base::Result<void> State::check_place(const Place& command, const Partition& par
             return fail(Errc::kInvalid, "node " + to_string(command.add) +
                                             " has weight 0 and holds no data: choose another one");
         }
-        if (partition.region != RegionId{} && member->region != partition.region) {
+        if (branch.region != RegionId{} && member->region != branch.region) {
             return fail(Errc::kInvalid, "node " + to_string(command.add) + " is not in " +
-                                            cluster().regions.at(partition.region).name +
-                                            ", where " + name + " shall stand");
+                                            cluster().regions.at(branch.region).name + ", where " +
+                                            name + " shall stand");
         }
-        if (holds_any(partition, command.add) && !MUTANT(directory_places_twice_on_a_node)) {
-            const bool wanted = wanted_on(partition, command.add) != raft::kNobody;
+        if (holds_any(branch, command.add) && !MUTANT(directory_places_twice_on_a_node)) {
+            const bool wanted = wanted_on(branch, command.add) != raft::kNobody;
             return fail(wanted ? Errc::kInvalid : Errc::kRetry,
                         "node " + to_string(command.add) + " has a replica of " + name +
                             (wanted ? ": choose another one" : " that is not destroyed yet"));
         }
     }
     if (command.remove != raft::kNobody) {
-        const auto found = partition.replicas.find(command.remove);
-        if (found == partition.replicas.end() || !found->second.is_wanted()) {
+        const auto found = branch.replicas.find(command.remove);
+        if (found == branch.replicas.end() || !found->second.is_wanted()) {
             return fail(Errc::kInvalid, "replica " + to_string(command.remove) + " of " + name +
                                             " is not there to be removed");
         }
     }
-    return check_numbers(command, partition, factor);
+    return check_numbers(command, branch, factor);
 }
 
 base::Result<Answer> State::run(const Place& command) {
-    Partition& partition = *TRY(active_partition(command.group));
-    if (is_repeated(command, partition)) {
+    Branch& branch = *TRY(active_branch(command.group));
+    if (is_repeated(command, branch)) {
         return Answer{
-            .replica = command.add == kNoNode ? raft::kNobody : wanted_on(partition, command.add),
-            .number = partition.change};
+            .replica = command.add == kNoNode ? raft::kNobody : wanted_on(branch, command.add),
+            .number = branch.change};
     }
-    TRY(check_place(command, partition));
-    Answer answer{.changed = true, .number = ++partition.change};
+    TRY(check_place(command, branch));
+    Answer answer{.changed = true, .number = ++branch.change};
     if (command.remove != raft::kNobody) {
-        set_gone(partition, command.remove);
+        set_gone(branch, command.remove);
     }
     if (command.add != kNoNode) {
-        answer.replica = add_replica(command.group, partition, command.add);
+        answer.replica = add_replica(command.group, branch, command.add);
     }
     return answer;
 }
 
 base::Result<Answer> State::run(const PreferLeader& command) {
-    Partition& partition = *TRY(active_partition(command.group));
-    const auto found = partition.replicas.find(command.replica);
+    Branch& branch = *TRY(active_branch(command.group));
+    const auto found = branch.replicas.find(command.replica);
     if (command.replica != raft::kNobody &&
-        (found == partition.replicas.end() || !found->second.is_wanted())) {
+        (found == branch.replicas.end() || !found->second.is_wanted())) {
         return fail(Errc::kInvalid, "replica " + to_string(command.replica) + " of " +
-                                        name_of_partition(command.group) + " is not there to lead");
+                                        name_of_branch(command.group) + " is not there to lead");
     }
-    const bool changed =
-        std::exchange(partition.preferred_leader, command.replica) != command.replica;
+    const bool changed = std::exchange(branch.preferred_leader, command.replica) != command.replica;
     return Answer{.changed = changed};
 }
 

@@ -1,9 +1,9 @@
 // Simulates the steps of nodes and of group leaders (planet_test.h).
 #include <algorithm>
 
+#include "directory/branch.h"
 #include "directory/duty.h"
 #include "directory/next_change.h"
-#include "directory/partition.h"
 #include "directory/planet_test.h"
 
 namespace distkv::directory::test {
@@ -106,9 +106,9 @@ void Planet::create(NodeId id, Node& node, const Duty& duty) {
 }
 
 void Planet::destroy(Node& node, const Duty& duty) {
-    const Partition* partition = history_.now().find(duty.group);
-    const bool dropping = partition == nullptr || history_.now().find(partition->keyspace)->state ==
-                                                      KeyspaceState::kDropping;
+    const Branch* branch = history_.now().find(duty.group);
+    const bool dropping = branch == nullptr ||
+                          history_.now().find(branch->keyspace)->state == KeyspaceState::kDropping;
     const Group& group = groups_[duty.group];
     if (!dropping && !node.lost.contains(duty.group) &&
         (group.now.is_voter(duty.replica) || group.now.is_learner(duty.replica))) {
@@ -157,14 +157,14 @@ void Planet::group_step(GroupId id, Group& group) {
     Node& host = *host_of(id, *group.leader);
     host.copy = some_version_from(host.copy);
     const State& copy = copy_of(host);
-    const Partition* partition = copy.find(id);
-    if (partition == nullptr) {
+    const Branch* branch = copy.find(id);
+    if (branch == nullptr) {
         return;
     }
     catch_up(id, group);
     change_members(id, group, copy);
     if (rng_.chance(kOften)) {
-        propose(ReportMembers{id, group.index, partition->change, roles_of(group.now)});
+        propose(ReportMembers{id, group.index, branch->change, roles_of(group.now)});
     }
 }
 

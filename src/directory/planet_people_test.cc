@@ -1,7 +1,7 @@
 // The commands of operators and planners: mostly sensible, often too late, sometimes nonsense.
 #include <algorithm>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "directory/planet_test.h"
 
 namespace distkv::directory::test {
@@ -17,7 +17,7 @@ NodeId Planet::some_node(const State& copy) {
 }
 
 GroupId Planet::some_group(const State& copy) {
-    const auto& partitions = copy.contents().partitions;
+    const auto& partitions = copy.contents().branches;
     if (partitions.empty() || rng_.chance(kSometimes)) {
         return GroupId{any(copy.cluster().next_group.value + 1)};
     }
@@ -25,11 +25,11 @@ GroupId Planet::some_group(const State& copy) {
         ->first;
 }
 
-ReplicaId Planet::some_replica(const Partition& partition) {
+ReplicaId Planet::some_replica(const Branch& branch) {
     if (rng_.chance(kSometimes)) {
         return ReplicaId{any(history_.now().cluster().next_replica.value + 1)};
     }
-    const auto& replicas = partition.replicas;
+    const auto& replicas = branch.replicas;
     return std::next(replicas.begin(), static_cast<std::ptrdiff_t>(any(replicas.size())))->first;
 }
 
@@ -139,18 +139,18 @@ void Planet::plan_keyspace(const State& copy) {
 }
 
 // Replaces a replica that is itself still joining.
-void Planet::exchange(GroupId group, const Partition& partition, NodeId add) {
-    for (const auto& [id, replica] : partition.replicas) {
+void Planet::exchange(GroupId group, const Branch& branch, NodeId add) {
+    for (const auto& [id, replica] : branch.replicas) {
         if (replica.is_wanted() && replica.role != Role::kVoter) {
-            return propose(Place{group, partition.change, add, id});
+            return propose(Place{group, branch.change, add, id});
         }
     }
 }
 
 void Planet::plan_replica(const State& copy) {
     const GroupId group = some_group(copy);
-    const Partition* partition = copy.find(group);
-    if (partition == nullptr) {
+    const Branch* branch = copy.find(group);
+    if (branch == nullptr) {
         return propose(Place{group, 1, some_node(copy), ReplicaId{any(9)}});
     }
     const auto active = some_active_nodes(copy, 1);
@@ -158,21 +158,21 @@ void Planet::plan_replica(const State& copy) {
     switch (any(12)) {
         case 10:
         case 11:
-            return exchange(group, *partition, add);
+            return exchange(group, *branch, add);
         case 0:
-            return propose(PreferLeader{group, some_replica(*partition)});
+            return propose(PreferLeader{group, some_replica(*branch)});
         case 1:
-            return propose(Place{group, partition->change, kNoNode, some_replica(*partition)});
+            return propose(Place{group, branch->change, kNoNode, some_replica(*branch)});
         case 2:
-            return propose(ReplicaGone{group, some_replica(*partition), some_node(copy)});
+            return propose(ReplicaGone{group, some_replica(*branch), some_node(copy)});
         case 3:
-            return propose(Place{group, any(partition->change + 2), add, some_replica(*partition)});
+            return propose(Place{group, any(branch->change + 2), add, some_replica(*branch)});
         case 4:
         case 5:
         case 6:
-            return propose(Place{group, partition->change, add, raft::kNobody});
+            return propose(Place{group, branch->change, add, raft::kNobody});
         default:
-            return propose(Place{group, partition->change, add, some_replica(*partition)});
+            return propose(Place{group, branch->change, add, some_replica(*branch)});
     }
 }
 
@@ -198,27 +198,27 @@ void Planet::repair() {
     if (active < kEnoughNodes) {
         join_one();
     }
-    for (const auto& [group, partition] : now.contents().partitions) {
-        repair(group, partition);
+    for (const auto& [group, branch] : now.contents().branches) {
+        repair(group, branch);
     }
 }
 
-void Planet::repair(GroupId id, const Partition& partition) {
+void Planet::repair(GroupId id, const Branch& branch) {
     const State& now = history_.now();
-    if (now.find(id) == nullptr || now.find(partition.keyspace)->state != KeyspaceState::kActive) {
+    if (now.find(id) == nullptr || now.find(branch.keyspace)->state != KeyspaceState::kActive) {
         return;
     }
     const auto known = groups_.find(id);
     const bool stuck = known == groups_.end() || known->second.now.voters.empty() ||
                        !has_quorum(id, known->second.now);
-    if (stuck && has_lost_majority(partition)) {
+    if (stuck && has_lost_majority(branch)) {
         ++counts_.majorities_lost;
-        return propose(DropKeyspace{partition.keyspace});
+        return propose(DropKeyspace{branch.keyspace});
     }
-    const std::uint64_t factor = now.find(partition.keyspace)->replication_factor;
-    const std::size_t wanted = wanted_voters(partition);
+    const std::uint64_t factor = now.find(branch.keyspace)->replication_factor;
+    const std::size_t wanted = wanted_voters(branch);
     ReplicaId surplus;
-    for (const auto& [replica, at] : partition.replicas) {
+    for (const auto& [replica, at] : branch.replicas) {
         const Member* member = now.find(at.node);
         const bool leaves = member != nullptr && member->state == MemberState::kDraining;
         if (at.is_wanted() && (leaves || wanted > factor)) {
@@ -227,15 +227,15 @@ void Planet::repair(GroupId id, const Partition& partition) {
     }
     NodeId free;
     for (const NodeId node : some_active_nodes(now, kNodesMax)) {
-        if (!holds_any(partition, node)) {
+        if (!holds_any(branch, node)) {
             free = node;
         }
     }
     if (wanted < factor) {
-        return propose(Place{id, partition.change, free, raft::kNobody});
+        return propose(Place{id, branch.change, free, raft::kNobody});
     }
     if (surplus != raft::kNobody) {
-        propose(Place{id, partition.change, wanted > factor ? kNoNode : free, surplus});
+        propose(Place{id, branch.change, wanted > factor ? kNoNode : free, surplus});
     }
 }
 

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
+#include "directory/branch.h"
 #include "directory/overview.h"
-#include "directory/partition.h"
 
 namespace distkv::directory::test {
 
@@ -105,15 +105,15 @@ void Planet::step() {
 // Checks that every destroyed voter is marked as lost in the directory.
 void Planet::judge() {
     for (const auto& [id, group] : groups_) {
-        const Partition* partition = history_.now().find(id);
-        if (partition == nullptr ||
-            history_.now().find(partition->keyspace)->state == KeyspaceState::kDropping) {
+        const Branch* branch = history_.now().find(id);
+        if (branch == nullptr ||
+            history_.now().find(branch->keyspace)->state == KeyspaceState::kDropping) {
             continue;
         }
         for (const raft::Member& voter : group.now.voters) {
-            const auto known = partition->replicas.find(voter.id);
+            const auto known = branch->replicas.find(voter.id);
             if (destroyed_.contains({id, voter.id}) &&
-                (known == partition->replicas.end() || !known->second.lost)) {
+                (known == branch->replicas.end() || !known->second.lost)) {
                 history_.complain("voter " + to_string(voter.id) + " of partition " +
                                   to_string(id) + " has been destroyed");
             }
@@ -144,11 +144,11 @@ void Planet::come_to_rest() {
 
 namespace {
 
-std::string text_of(const Partition& partition) {
-    std::string text = "change " + std::to_string(partition.change) + ", reported " +
-                       std::to_string(partition.reported_change) + " at " +
-                       std::to_string(partition.reported_index) + ":";
-    for (const auto& [id, replica] : partition.replicas) {
+std::string text_of(const Branch& branch) {
+    std::string text = "change " + std::to_string(branch.change) + ", reported " +
+                       std::to_string(branch.reported_change) + " at " +
+                       std::to_string(branch.reported_index) + ":";
+    for (const auto& [id, replica] : branch.replicas) {
         text += " [" + to_string(id) + " on " + to_string(replica.node) +
                 (replica.is_wanted() ? "" : " gone") + " since " + std::to_string(replica.since) +
                 ", " + std::string(name_of(replica.role)) + (replica.lost ? ", lost" : "") +
@@ -167,24 +167,24 @@ void Planet::judge_rest() {
             history_.complain("keyspace " + to_string(id) + " is dropped for ever");
         }
     }
-    for (const auto& [id, partition] : contents.partitions) {
+    for (const auto& [id, branch] : contents.branches) {
         const std::string name = "partition " + to_string(id);
         if (!has_quorum(id, groups_[id].now)) {
-            history_.complain(name + " has lost its majority unnoticed: " + text_of(partition) +
+            history_.complain(name + " has lost its majority unnoticed: " + text_of(branch) +
                               "; its group: " + to_string(groups_[id].now));
         }
-        if (is_changing(partition)) {
-            history_.complain(name + " changes for ever: " + text_of(partition) +
+        if (is_changing(branch)) {
+            history_.complain(name + " changes for ever: " + text_of(branch) +
                               "; its group: " + to_string(groups_[id].now));
         }
-        const std::size_t factor = contents.keyspaces.at(partition.keyspace).replication_factor;
-        if (wanted_voters(partition) != factor || partition.replicas.size() != factor) {
+        const std::size_t factor = contents.keyspaces.at(branch.keyspace).replication_factor;
+        if (wanted_voters(branch) != factor || branch.replicas.size() != factor) {
             history_.complain(name + " does not have the replicas that it should");
         }
-        if (roles_of(groups_[id].now).size() != partition.replicas.size()) {
+        if (roles_of(groups_[id].now).size() != branch.replicas.size()) {
             history_.complain(name + " has members that nobody knows");
         }
-        for (const auto& [replica, at] : partition.replicas) {
+        for (const auto& [replica, at] : branch.replicas) {
             wanted[at.node][id] = replica;
             if (contents.members.at(at.node).state != MemberState::kActive) {
                 history_.complain(name + " stays on a node that drains");

@@ -98,13 +98,13 @@ private:
     void plan_member(const State& copy);
     void plan_keyspace(const State& copy);
     void plan_replica(const State& copy);
-    void exchange(GroupId group, const Partition& partition, NodeId add);
+    void exchange(GroupId group, const Branch& branch, NodeId add);
     void join_one();
     void repair();
-    void repair(GroupId id, const Partition& partition);
+    void repair(GroupId id, const Branch& branch);
     NodeId some_node(const State& copy);
     GroupId some_group(const State& copy);
-    ReplicaId some_replica(const Partition& partition);
+    ReplicaId some_replica(const Branch& branch);
     std::vector<NodeId> some_active_nodes(const State& copy, std::size_t count);
 
     PlanetOptions options_;

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 
 namespace distkv::directory {
 namespace {
@@ -14,10 +14,10 @@ void distrust(Contents& last) {
     for (auto& [id, keyspace] : last.keyspaces) {
         keyspace.policy_version += kRecoveryGap;
     }
-    for (auto& [group, partition] : last.partitions) {
-        partition.epoch += kRecoveryGap;
+    for (auto& [group, branch] : last.branches) {
+        branch.epoch += kRecoveryGap;
         // The home may have dropped its standby since, and acknowledged writes alone.
-        partition.standbys.confirmed.clear();
+        branch.standbys.confirmed.clear();
     }
 }
 
@@ -45,9 +45,9 @@ base::Result<Contents> recovered(Contents last, const std::set<NodeId>& survivor
     }
     const auto lives = [&state](GroupId group) { return !has_lost_majority(*state.find(group)); };
     FailOver depose{.cause = FailoverCause::kForced, .at = now};
-    for (const auto& [group, partition] : state.contents().partitions) {
+    for (const auto& [group, branch] : state.contents().branches) {
         if (!lives(group) && std::ranges::any_of(state.followers_of(group), lives)) {
-            depose.homes[group] = partition.epoch;
+            depose.homes[group] = branch.epoch;
         }
     }
     if (!depose.homes.empty()) {

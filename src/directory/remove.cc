@@ -21,7 +21,7 @@ base::Result<Answer> State::run(const Remove& command) {
     if (member.is_removed()) {
         return Answer{};
     }
-    const std::size_t held = partitions_on(command.node).size();
+    const std::size_t held = branches_on(command.node).size();
     if (held > 0 && !command.forced) {
         return fail(Errc::kRetry, "node " + to_string(command.node) + " still has replicas of " +
                                       std::to_string(held) +
@@ -50,16 +50,16 @@ base::Result<Answer> State::run(const Remove& command) {
 // Marks the node's replicas as lost and destroyed, since it will never report that. If the node is
 // alive after all, it still keeps its promises, so its votes remain valid.
 void State::give_up(NodeId node) {
-    const std::set<GroupId> groups = partitions_on(node);
+    const std::set<GroupId> groups = branches_on(node);
     for (const GroupId group : groups) {
-        Partition& partition = contents_.partitions.at(group);
-        for (auto& [id, replica] : partition.replicas) {
+        Branch& branch = contents_.branches.at(group);
+        for (auto& [id, replica] : branch.replicas) {
             if (replica.node != node) {
                 continue;
             }
             if (replica.is_wanted()) {
-                ++partition.change;
-                set_gone(partition, id);
+                ++branch.change;
+                set_gone(branch, id);
             }
             replica.lost = true;
             replica.destroyed = true;
@@ -69,7 +69,7 @@ void State::give_up(NodeId node) {
 }
 
 bool State::is_forgettable(NodeId node, const Member& member) const {
-    return member.is_removed() && partitions_on(node).empty();
+    return member.is_removed() && branches_on(node).empty();
 }
 
 std::size_t State::tombstones() const {

@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
@@ -15,9 +15,9 @@ ReplicaId above_all_in_use(const Contents& contents) {
     for (const auto& [node, member] : contents.members) {
         highest = std::max(highest, member.directory_replica);
     }
-    for (const auto& [group, partition] : contents.partitions) {
-        if (!partition.replicas.empty()) {
-            highest = std::max(highest, partition.replicas.rbegin()->first);
+    for (const auto& [group, branch] : contents.branches) {
+        if (!branch.replicas.empty()) {
+            highest = std::max(highest, branch.replicas.rbegin()->first);
         }
     }
     return ReplicaId{highest.value + 1};
@@ -33,37 +33,37 @@ ReplicaId State::take_replica() {
     return ReplicaId{next.value++};
 }
 
-ReplicaId State::add_replica(GroupId group, Partition& partition, NodeId node) {
+ReplicaId State::add_replica(GroupId group, Branch& branch, NodeId node) {
     const ReplicaId id = take_replica();
-    CHECK(!partition.replicas.contains(id));
-    CHECK(partition.replicas.size() < kReplicasMax);
-    partition.replicas[id] = {.node = node, .since = partition.change};
+    CHECK(!branch.replicas.contains(id));
+    CHECK(branch.replicas.size() < kReplicasMax);
+    branch.replicas[id] = {.node = node, .since = branch.change};
     by_node_[node].insert(group);
     return id;
 }
 
-void State::set_gone(Partition& partition, ReplicaId id) {
-    Replica& replica = partition.replicas.at(id);
-    CHECK(replica.since <= partition.change);
+void State::set_gone(Branch& branch, ReplicaId id) {
+    Replica& replica = branch.replicas.at(id);
+    CHECK(replica.since <= branch.change);
     replica.wanted = Wanted::kGone;
-    replica.since = partition.change;
-    if (partition.preferred_leader == id) {
-        partition.preferred_leader = raft::kNobody;
+    replica.since = branch.change;
+    if (branch.preferred_leader == id) {
+        branch.preferred_leader = raft::kNobody;
     }
 }
 
-bool State::is_dropping(const Partition& partition) const {
-    return contents_.keyspaces.at(partition.keyspace).state == KeyspaceState::kDropping;
+bool State::is_dropping(const Branch& branch) const {
+    return contents_.keyspaces.at(branch.keyspace).state == KeyspaceState::kDropping;
 }
 
 // Erases what is finished: replicas, then the partition, then the keyspace.
 void State::settle(GroupId group) {
-    const auto found = contents_.partitions.find(group);
-    CHECK(found != contents_.partitions.end());
-    Partition& partition = found->second;
-    const bool dropping = is_dropping(partition);
+    const auto found = contents_.branches.find(group);
+    CHECK(found != contents_.branches.end());
+    Branch& branch = found->second;
+    const bool dropping = is_dropping(branch);
     std::set<NodeId> left;
-    std::erase_if(partition.replicas, [&](const auto& at) {
+    std::erase_if(branch.replicas, [&](const auto& at) {
         const Replica& replica = at.second;
         const bool ends = replica.destroyed && (dropping || replica.role == Role::kNone);
         if (ends) {
@@ -72,16 +72,16 @@ void State::settle(GroupId group) {
         return ends;
     });
     for (const NodeId node : left) {
-        if (!holds_any(partition, node)) {
+        if (!holds_any(branch, node)) {
             by_node_[node].erase(group);
         }
     }
-    if (!partition.replicas.empty()) {
+    if (!branch.replicas.empty()) {
         return;
     }
-    const KeyspaceId keyspace = partition.keyspace;
-    forget(group, partition);
-    contents_.partitions.erase(found);
+    const KeyspaceId keyspace = branch.keyspace;
+    forget(group, branch);
+    contents_.branches.erase(found);
     const auto branches = by_region_.lower_bound({keyspace, RegionId{}});
     if (!by_slot_.contains(keyspace) &&
         (branches == by_region_.end() || branches->first.first != keyspace)) {
@@ -90,46 +90,45 @@ void State::settle(GroupId group) {
 }
 
 void State::index() {
-    for (const auto& [group, partition] : contents_.partitions) {
-        index(group, partition);
-        for (const auto& [id, replica] : partition.replicas) {
+    for (const auto& [group, branch] : contents_.branches) {
+        index(group, branch);
+        for (const auto& [id, replica] : branch.replicas) {
             by_node_[replica.node].insert(group);
         }
     }
 }
 
-void State::index(GroupId group, const Partition& partition) {
-    const auto put = [entry = std::pair(partition.slots.from, group)](BySlot& groups) {
+void State::index(GroupId group, const Branch& branch) {
+    const auto put = [entry = std::pair(branch.slots.from, group)](BySlot& groups) {
         if (!std::ranges::binary_search(groups, entry)) {
             groups.insert(std::ranges::lower_bound(groups, entry), entry);
         }
     };
-    if (partition.is_home()) {
-        put(by_slot_[partition.keyspace]);
+    if (branch.is_home()) {
+        put(by_slot_[branch.keyspace]);
     } else {
-        followers_[partition.follows].insert(group);
+        followers_[branch.follows].insert(group);
     }
-    if (partition.region != RegionId{}) {
-        put(by_region_[{partition.keyspace, partition.region}]);
+    if (branch.region != RegionId{}) {
+        put(by_region_[{branch.keyspace, branch.region}]);
     }
 }
 
-void State::forget(GroupId group, const Partition& partition) {
-    const auto erase = [entry = std::pair(partition.slots.from, group)](auto& index,
-                                                                        const auto& key) {
+void State::forget(GroupId group, const Branch& branch) {
+    const auto erase = [entry = std::pair(branch.slots.from, group)](auto& index, const auto& key) {
         const auto found = index.find(key);
         if (found != index.end() && (std::erase(found->second, entry), found->second.empty())) {
             index.erase(found);
         }
     };
-    if (partition.is_home()) {
-        erase(by_slot_, partition.keyspace);
-    } else if (const auto followed = followers_.find(partition.follows);
+    if (branch.is_home()) {
+        erase(by_slot_, branch.keyspace);
+    } else if (const auto followed = followers_.find(branch.follows);
                followed != followers_.end()) {
         followed->second.erase(group);
     }
     followers_.erase(group);
-    erase(by_region_, std::pair(partition.keyspace, partition.region));
+    erase(by_region_, std::pair(branch.keyspace, branch.region));
 }
 
 }  // namespace distkv::directory

@@ -1,10 +1,10 @@
 // How replicas of a partition come, go, and are lost.
 #include <gtest/gtest.h>
 
+#include "directory/branch.h"
 #include "directory/check.h"
 #include "directory/duty.h"
 #include "directory/history_test.h"
-#include "directory/partition.h"
 
 namespace distkv::directory::test {
 namespace {
@@ -24,15 +24,15 @@ struct Three {
                             .replication_factor = 3,
                             .created = at(9),
                             .placement = {{NodeId{1}, NodeId{2}, NodeId{3}}}});
-        const std::vector<ReplicaId> initial = partition().initial;
+        const std::vector<ReplicaId> initial = branch().initial;
         one = initial[0];
         two = initial[1];
         three = initial[2];
         must(ReportMembers{kGroup, 0, 1, voters()});
     }
 
-    [[nodiscard]] const Partition& partition() const { return *state.find(kGroup); }
-    [[nodiscard]] const Replica& at_of(ReplicaId id) const { return partition().replicas.at(id); }
+    [[nodiscard]] const Branch& branch() const { return *state.find(kGroup); }
+    [[nodiscard]] const Replica& at_of(ReplicaId id) const { return branch().replicas.at(id); }
     [[nodiscard]] Roles voters() const {
         return {{one, Role::kVoter}, {two, Role::kVoter}, {three, Role::kVoter}};
     }
@@ -69,13 +69,13 @@ struct Three {
 
 TEST(DirectoryReplicas, AMoveFromBeginningToEnd) {
     Three t;
-    EXPECT_FALSE(is_changing(t.partition()));
+    EXPECT_FALSE(is_changing(t.branch()));
     const Place move{kGroup, 1, NodeId{4}, t.three};
     const Answer answer = t.must(move);
     EXPECT_EQ(answer.number, 2);
     t.ignores(move);
     EXPECT_EQ(t.state.apply(move)->replica, answer.replica);
-    EXPECT_TRUE(is_changing(t.partition()));
+    EXPECT_TRUE(is_changing(t.branch()));
     EXPECT_EQ(t.task(NodeId{4}, answer.replica), Task::kJoin);
     EXPECT_EQ(t.task(NodeId{3}, t.three), Task::kFound) << "the group counts on it still";
     t.refuses(ReplicaGone{kGroup, t.three, NodeId{3}}, Errc::kRetry, "may still be a member");
@@ -92,7 +92,7 @@ TEST(DirectoryReplicas, AMoveFromBeginningToEnd) {
     roles[answer.replica] = Role::kVoter;
     roles.erase(t.three);
     t.must(ReportMembers{kGroup, 9, 2, roles});
-    EXPECT_FALSE(is_changing(t.partition()));
+    EXPECT_FALSE(is_changing(t.branch()));
     EXPECT_EQ(t.task(NodeId{3}, t.three), Task::kDestroy);
     EXPECT_TRUE(may_destroy(t.state, kGroup, t.three));
     t.refuses(Place{kGroup, 2, NodeId{3}, t.two}, Errc::kRetry, "not destroyed yet");
@@ -100,9 +100,9 @@ TEST(DirectoryReplicas, AMoveFromBeginningToEnd) {
 
     t.must(ReplicaGone{kGroup, t.three, NodeId{3}});
     t.ignores(ReplicaGone{kGroup, t.three, NodeId{3}});
-    EXPECT_FALSE(t.partition().replicas.contains(t.three));
+    EXPECT_FALSE(t.branch().replicas.contains(t.three));
     EXPECT_TRUE(may_destroy(t.state, kGroup, t.three)) << "should it turn up again";
-    EXPECT_TRUE(t.state.partitions_on(NodeId{3}).empty());
+    EXPECT_TRUE(t.state.branches_on(NodeId{3}).empty());
     t.ignores(move);
     t.must(Place{kGroup, 2, NodeId{3}, t.two});
 }
@@ -137,7 +137,7 @@ TEST(DirectoryReplicas, TheFactorGrowsAndShrinks) {
     t.must(Place{kGroup, 2, kNoNode, four});
     t.must(ReportMembers{kGroup, 4, 3, t.voters()});
     t.must(Place{kGroup, 3, kNoNode, t.one});
-    EXPECT_EQ(wanted_voters(t.partition()), 2);
+    EXPECT_EQ(wanted_voters(t.branch()), 2);
     t.must(ReportMembers{kGroup, 5, 4, {{t.two, Role::kVoter}, {t.three, Role::kVoter}}});
     t.refuses(Place{kGroup, 4, kNoNode, t.two}, Errc::kInvalid, "would have 1 voters");
 }
@@ -168,7 +168,7 @@ TEST(DirectoryReplicas, OneThatTheLeaderMayStillAddIsNotDestroyed) {
     const Place exchange{kGroup, 2, NodeId{5}, four};
     const ReplicaId five = t.must(exchange).replica;
     t.ignores(exchange);
-    EXPECT_EQ(wanted_voters(t.partition()), 3);
+    EXPECT_EQ(wanted_voters(t.branch()), 3);
     EXPECT_EQ(t.task(NodeId{5}, five), Task::kJoin);
     EXPECT_EQ(t.task(NodeId{4}, four), std::nullopt);
     t.refuses(ReplicaGone{kGroup, four, NodeId{4}}, Errc::kRetry, "may still be a member");
@@ -177,14 +177,14 @@ TEST(DirectoryReplicas, OneThatTheLeaderMayStillAddIsNotDestroyed) {
     t.must(ReportMembers{kGroup, 0, 3, t.voters()});
     EXPECT_EQ(t.task(NodeId{4}, four), Task::kDestroy);
     t.must(ReplicaGone{kGroup, four, NodeId{4}});
-    EXPECT_FALSE(t.partition().replicas.contains(four));
+    EXPECT_FALSE(t.branch().replicas.contains(four));
 }
 
 TEST(DirectoryReplicas, AnotherOneComesWhereOneDiedOnItsWay) {
     Three t;
     const ReplicaId four = t.must(Place{kGroup, 1, NodeId{4}, t.three}).replica;
     t.must(Remove{NodeId{4}, true});
-    EXPECT_FALSE(t.partition().replicas.contains(four)) << "nobody will speak for it";
+    EXPECT_FALSE(t.branch().replicas.contains(four)) << "nobody will speak for it";
     EXPECT_EQ(t.task(NodeId{3}, t.three), Task::kFound) << "no successor, no departure";
     t.must(Place{kGroup, 3, NodeId{5}, {}});
     t.refuses(Place{kGroup, 4, NodeId{5}, t.two}, Errc::kRetry, "changing already");
@@ -197,7 +197,7 @@ TEST(DirectoryReplicas, ALeaderIsPreferredUntilItGoes) {
     t.refuses(PreferLeader{kGroup, ReplicaId{1}}, Errc::kInvalid, "not there to lead");
     t.refuses(PreferLeader{GroupId{77}, t.one}, Errc::kNotFound, "no partition 77");
     t.must(Place{kGroup, 1, NodeId{4}, t.three});
-    EXPECT_EQ(t.partition().preferred_leader, raft::kNobody);
+    EXPECT_EQ(t.branch().preferred_leader, raft::kNobody);
     t.refuses(PreferLeader{kGroup, t.three}, Errc::kInvalid, "not there to lead");
     t.must(PreferLeader{kGroup, t.one});
     EXPECT_TRUE(t.must(PreferLeader{kGroup, {}}).changed);
@@ -214,14 +214,14 @@ TEST(DirectoryReplicas, ALostOneHasASuccessorOnItsNode) {
     EXPECT_EQ(t.task(NodeId{2}, answer.replica), std::nullopt) << "not beside the old one";
     t.must(ReplicaGone{kGroup, t.two, NodeId{2}});
     t.ignores(ReplicaGone{kGroup, t.two, NodeId{2}});
-    EXPECT_TRUE(t.partition().replicas.contains(t.two)) << "until its group knows it no longer";
+    EXPECT_TRUE(t.branch().replicas.contains(t.two)) << "until its group knows it no longer";
     EXPECT_EQ(t.task(NodeId{2}, answer.replica), Task::kJoin);
     t.must(ReportMembers{
         kGroup,
         5,
         2,
         {{t.one, Role::kVoter}, {t.three, Role::kVoter}, {answer.replica, Role::kVoter}}});
-    EXPECT_FALSE(t.partition().replicas.contains(t.two));
+    EXPECT_FALSE(t.branch().replicas.contains(t.two));
     t.ignores(lost);
 
     t.refuses(ReplicaLost{kGroup, t.one, NodeId{3}}, Errc::kInvalid, "is on node 1");
@@ -232,12 +232,12 @@ TEST(DirectoryReplicas, ALostOneHasASuccessorOnItsNode) {
 TEST(DirectoryReplicas, WhereTheMajorityIsLostPeopleDecide) {
     Three t;
     t.must(ReplicaLost{kGroup, t.two, NodeId{2}});
-    EXPECT_FALSE(has_lost_majority(t.partition()));
+    EXPECT_FALSE(has_lost_majority(t.branch()));
     EXPECT_EQ(t.must(ReplicaLost{kGroup, t.three, NodeId{3}}).replica, raft::kNobody);
-    EXPECT_TRUE(has_lost_majority(t.partition()));
+    EXPECT_TRUE(has_lost_majority(t.branch()));
     EXPECT_EQ(t.task(NodeId{3}, t.three), std::nullopt) << "kept to be looked at";
     EXPECT_FALSE(may_destroy(t.state, kGroup, t.three));
-    const std::uint64_t change = t.partition().change;
+    const std::uint64_t change = t.branch().change;
     t.refuses(Place{kGroup, change, NodeId{4}, {}}, Errc::kInvalid, "lost its majority");
     t.must(DropKeyspace{KeyspaceId{2}});
     EXPECT_EQ(t.task(NodeId{3}, t.three), Task::kDestroy);
@@ -254,9 +254,9 @@ TEST(DirectoryReplicas, AGroupMayHaveBecomeWhatIsLost) {
     t.must(ReportMembers{kGroup, 6, 4, {{t.one, Role::kVoter}, {four, Role::kLearner}}});
     // The learner may be the only voter by now.
     EXPECT_EQ(t.must(ReplicaLost{kGroup, four, NodeId{4}}).replica, raft::kNobody);
-    EXPECT_TRUE(has_lost_majority(t.partition()));
+    EXPECT_TRUE(has_lost_majority(t.branch()));
     t.must(ReportMembers{kGroup, 7, 5, {{t.one, Role::kVoter}}});
-    EXPECT_FALSE(has_lost_majority(t.partition())) << "it was not";
+    EXPECT_FALSE(has_lost_majority(t.branch())) << "it was not";
     t.must(Place{kGroup, 5, NodeId{5}, {}});
 }
 
@@ -266,13 +266,13 @@ TEST(DirectoryReplicas, ARemovedNodeGivesUpWhatItHad) {
     t.must(Remove{NodeId{2}, true});
     const Replica& gone = t.at_of(t.two);
     EXPECT_TRUE(!gone.is_wanted() && gone.lost && gone.destroyed);
-    EXPECT_EQ(t.partition().change, 2);
+    EXPECT_EQ(t.branch().change, 2);
     t.refuses(Place{kGroup, 2, NodeId{2}, {}}, Errc::kInvalid, "not active");
     t.refuses(Place{kGroup, 2, NodeId{4}, t.one}, Errc::kRetry, "changing already");
     t.must(Place{kGroup, 2, NodeId{4}, {}});
     t.refuses(Place{kGroup, 3, NodeId{5}, {}}, Errc::kRetry, "changing already");
     t.must(ReportMembers{kGroup, 4, 3, {{t.one, Role::kVoter}, {t.three, Role::kVoter}}});
-    EXPECT_FALSE(t.partition().replicas.contains(t.two));
+    EXPECT_FALSE(t.branch().replicas.contains(t.two));
 }
 
 TEST(DirectoryReplicas, AReplicaOfTheDirectoryIsReplacedToo) {
@@ -292,7 +292,7 @@ TEST(DirectoryReplicas, AReplicaOfTheDirectoryIsReplacedToo) {
 TEST(DirectoryReplicas, OnlySoManyComeAndGo) {
     Three t;
     ReplicaId last = t.three;
-    while (t.partition().replicas.size() < kReplicasMax) {
+    while (t.branch().replicas.size() < kReplicasMax) {
         last = t.must(ReplicaLost{kGroup, last, NodeId{3}}).replica;
         ASSERT_NE(last, raft::kNobody);
     }

@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
@@ -13,18 +13,18 @@ using base::fail;
 
 namespace {
 
-bool same_roles(const ReportMembers& command, const Partition& partition) {
-    return std::ranges::all_of(partition.replicas, [&](const auto& at) {
+bool same_roles(const ReportMembers& command, const Branch& branch) {
+    return std::ranges::all_of(branch.replicas, [&](const auto& at) {
         const auto reported = command.roles.find(at.first);
         return at.second.role == (reported == command.roles.end() ? Role::kNone : reported->second);
     });
 }
 
-bool is_older(const ReportMembers& command, const Partition& partition) {
-    if (command.index == partition.reported_index) {
-        return command.change <= partition.reported_change;
+bool is_older(const ReportMembers& command, const Branch& branch) {
+    if (command.index == branch.reported_index) {
+        return command.change <= branch.reported_change;
     }
-    return command.index < partition.reported_index && !MUTANT(directory_report_goes_back);
+    return command.index < branch.reported_index && !MUTANT(directory_report_goes_back);
 }
 
 std::string name_of_replica(ReplicaId replica, GroupId group) {
@@ -42,15 +42,14 @@ base::Result<Answer> absent(base::Id<Tag> id, base::Id<Tag> next, const std::str
 
 }  // namespace
 
-base::Result<void> State::check_report(const ReportMembers& command,
-                                       const Partition& partition) const {
+base::Result<void> State::check_report(const ReportMembers& command, const Branch& branch) const {
     const std::string name = "the report of partition " + to_string(command.group);
-    if (command.change > partition.change) {
+    if (command.change > branch.change) {
         return fail(Errc::kInvalid, name + " knows change " + std::to_string(command.change) +
                                         ", and there have been only " +
-                                        std::to_string(partition.change));
+                                        std::to_string(branch.change));
     }
-    if (command.change < partition.reported_change && !MUTANT(directory_report_goes_back)) {
+    if (command.change < branch.reported_change && !MUTANT(directory_report_goes_back)) {
         return fail(Errc::kInvalid, name + " knows changes up to " +
                                         std::to_string(command.change) +
                                         ", the one before it knew more: read the directory first");
@@ -61,12 +60,12 @@ base::Result<void> State::check_report(const ReportMembers& command,
         return fail(Errc::kInvalid, name + " has no voter");
     }
     for (const auto& [id, role] : command.roles) {
-        if (!partition.replicas.contains(id)) {
+        if (!branch.replicas.contains(id)) {
             return fail(Errc::kInvalid, name + " has replica " + to_string(id) +
                                             ", which is not one of its own: remove that first");
         }
     }
-    if (command.index == partition.reported_index && !same_roles(command, partition)) {
+    if (command.index == branch.reported_index && !same_roles(command, branch)) {
         return fail(Errc::kInvalid, name + " says of index " + std::to_string(command.index) +
                                         " what was said otherwise before");
     }
@@ -74,35 +73,35 @@ base::Result<void> State::check_report(const ReportMembers& command,
 }
 
 base::Result<Answer> State::run(const ReportMembers& command) {
-    const auto found = contents_.partitions.find(command.group);
-    if (found == contents_.partitions.end()) {
+    const auto found = contents_.branches.find(command.group);
+    if (found == contents_.branches.end()) {
         return absent(command.group, cluster().next_group, "partition " + to_string(command.group));
     }
-    Partition& partition = found->second;
-    if (is_dropping(partition) || is_older(command, partition)) {
+    Branch& branch = found->second;
+    if (is_dropping(branch) || is_older(command, branch)) {
         return Answer{};
     }
-    TRY(check_report(command, partition));
-    for (auto& [id, replica] : partition.replicas) {
+    TRY(check_report(command, branch));
+    for (auto& [id, replica] : branch.replicas) {
         const auto reported = command.roles.find(id);
         replica.role = reported == command.roles.end() ? Role::kNone : reported->second;
     }
-    CHECK(command.index >= partition.reported_index || MUTANT(directory_report_goes_back));
-    partition.reported_index = command.index;
-    partition.reported_change = command.change;
+    CHECK(command.index >= branch.reported_index || MUTANT(directory_report_goes_back));
+    branch.reported_index = command.index;
+    branch.reported_change = command.change;
     settle(command.group);
     return Answer{.changed = true};
 }
 
 base::Result<Answer> State::run(const ReplicaGone& command) {
-    const auto found = contents_.partitions.find(command.group);
-    if (found == contents_.partitions.end()) {
+    const auto found = contents_.branches.find(command.group);
+    if (found == contents_.branches.end()) {
         return absent(command.group, cluster().next_group, "partition " + to_string(command.group));
     }
-    Partition& partition = found->second;
+    Branch& branch = found->second;
     const std::string name = name_of_replica(command.replica, command.group);
-    const auto there = partition.replicas.find(command.replica);
-    if (there == partition.replicas.end()) {
+    const auto there = branch.replicas.find(command.replica);
+    if (there == branch.replicas.end()) {
         return absent(command.replica, cluster().next_replica, name);
     }
     Replica& replica = there->second;
@@ -118,7 +117,7 @@ base::Result<Answer> State::run(const ReplicaGone& command) {
         return Answer{};
     }
     // A lost replica is already destroyed, whatever has happened to the others since.
-    if (!replica.lost && !may_destroy(*find(partition.keyspace), partition, replica)) {
+    if (!replica.lost && !may_destroy(*find(branch.keyspace), branch, replica)) {
         return fail(Errc::kRetry, name +
                                       " may still be a member of its group: wait until the "
                                       "leader has reported that it is not");
@@ -132,14 +131,14 @@ base::Result<Answer> State::run(const ReplicaLost& command) {
     if (command.group == kDirectoryGroup) {
         return lose_of_directory(command);
     }
-    const auto found = contents_.partitions.find(command.group);
-    if (found == contents_.partitions.end()) {
+    const auto found = contents_.branches.find(command.group);
+    if (found == contents_.branches.end()) {
         return absent(command.group, cluster().next_group, "partition " + to_string(command.group));
     }
-    Partition& partition = found->second;
+    Branch& branch = found->second;
     const std::string name = name_of_replica(command.replica, command.group);
-    const auto there = partition.replicas.find(command.replica);
-    if (there == partition.replicas.end()) {
+    const auto there = branch.replicas.find(command.replica);
+    if (there == branch.replicas.end()) {
         return absent(command.replica, cluster().next_replica, name);
     }
     Replica& replica = there->second;
@@ -148,9 +147,9 @@ base::Result<Answer> State::run(const ReplicaLost& command) {
                                         to_string(command.node));
     }
     if (replica.lost) {
-        return Answer{.replica = wanted_on(partition, command.node), .number = partition.change};
+        return Answer{.replica = wanted_on(branch, command.node), .number = branch.change};
     }
-    if (partition.replicas.size() >= kReplicasMax) {
+    if (branch.replicas.size() >= kReplicasMax) {
         return fail(Errc::kRetry, "partition " + to_string(command.group) + " has " +
                                       std::to_string(kReplicasMax) +
                                       " replicas that come or go: wait for some to be gone");
@@ -158,13 +157,13 @@ base::Result<Answer> State::run(const ReplicaLost& command) {
     replica.lost = true;
     Answer answer{.changed = true};
     if (replica.is_wanted()) {
-        ++partition.change;
-        set_gone(partition, command.replica);
-        if (!has_lost_majority(partition)) {
-            answer.replica = add_replica(command.group, partition, command.node);
+        ++branch.change;
+        set_gone(branch, command.replica);
+        if (!has_lost_majority(branch)) {
+            answer.replica = add_replica(command.group, branch, command.node);
         }
     }
-    answer.number = partition.change;
+    answer.number = branch.change;
     return answer;
 }
 

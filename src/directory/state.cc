@@ -53,8 +53,8 @@ const Keyspace* State::find(KeyspaceId keyspace) const {
     return find_in(contents_.keyspaces, keyspace);
 }
 
-const Partition* State::find(GroupId group) const {
-    return find_in(contents_.partitions, group);
+const Branch* State::find(GroupId group) const {
+    return find_in(contents_.branches, group);
 }
 
 std::optional<KeyspaceId> State::keyspace_named(std::string_view name) const {
@@ -75,8 +75,8 @@ std::optional<RegionId> State::region_named(std::string_view name) const {
     return std::nullopt;
 }
 
-std::optional<GroupId> State::partition_of(KeyspaceId keyspace, model::SlotId slot,
-                                           RegionId region) const {
+std::optional<GroupId> State::branch_of(KeyspaceId keyspace, model::SlotId slot,
+                                        RegionId region) const {
     const Keyspace* found = find(keyspace);
     if (found == nullptr || found->state != KeyspaceState::kActive || slot.value >= model::kSlots) {
         return std::nullopt;
@@ -97,13 +97,13 @@ const std::set<GroupId>& State::followers_of(GroupId group) const {
     return found == followers_.end() ? none : found->second;
 }
 
-const std::set<GroupId>& State::partitions_on(NodeId node) const {
+const std::set<GroupId>& State::branches_on(NodeId node) const {
     static const std::set<GroupId> none;
     const auto found = by_node_.find(node);
     return found == by_node_.end() ? none : found->second;
 }
 
-std::vector<GroupId> State::partitions_in(KeyspaceId keyspace, RegionId region) const {
+std::vector<GroupId> State::branches_in(KeyspaceId keyspace, RegionId region) const {
     const BySlot* const found = region == RegionId{}
                                     ? find_in(by_slot_, keyspace)
                                     : find_in(by_region_, std::pair(keyspace, region));

@@ -39,24 +39,23 @@ public:
     [[nodiscard]] const Member* find(NodeId node) const;
     [[nodiscard]] const Member* find(const Incarnation& incarnation) const;
     [[nodiscard]] const Keyspace* find(KeyspaceId keyspace) const;
-    [[nodiscard]] const Partition* find(GroupId group) const;
+    [[nodiscard]] const Branch* find(GroupId group) const;
     [[nodiscard]] std::optional<KeyspaceId> keyspace_named(std::string_view name) const;
     [[nodiscard]] std::optional<RegionId> region_named(std::string_view name) const;
 
     // Returns the home of a slot in an active keyspace or, given a region, the branch there if any.
-    [[nodiscard]] std::optional<GroupId> partition_of(KeyspaceId keyspace, model::SlotId slot,
-                                                      RegionId region = {}) const;
+    [[nodiscard]] std::optional<GroupId> branch_of(KeyspaceId keyspace, model::SlotId slot,
+                                                   RegionId region = {}) const;
 
     // Returns the partitions with a replica on the node, including gone ones not yet destroyed.
-    [[nodiscard]] const std::set<GroupId>& partitions_on(NodeId node) const;
+    [[nodiscard]] const std::set<GroupId>& branches_on(NodeId node) const;
 
     // Returns the homes or, given a region, the branches there, in slot order.
-    [[nodiscard]] std::vector<GroupId> partitions_in(KeyspaceId keyspace,
-                                                     RegionId region = {}) const;
+    [[nodiscard]] std::vector<GroupId> branches_in(KeyspaceId keyspace, RegionId region = {}) const;
 
     // Returns how many voters a partition should have: its keyspace's replication factor, but no
     // more than its region has nodes that take replicas.
-    [[nodiscard]] std::uint64_t replicas_wanted(const Partition& partition) const;
+    [[nodiscard]] std::uint64_t replicas_wanted(const Branch& branch) const;
 
     // Returns the branches that follow the group.
     [[nodiscard]] const std::set<GroupId>& followers_of(GroupId group) const;
@@ -65,10 +64,10 @@ public:
     [[nodiscard]] std::optional<GroupId> home_wanted(GroupId home) const;
 
     // Whether it is deposed, and its successor may lack acknowledged writes.
-    [[nodiscard]] bool may_lose(const Partition& home) const;
+    [[nodiscard]] bool may_lose(const Branch& home) const;
 
     // Whether streaming to this branch is paused.
-    [[nodiscard]] bool is_paused(const Partition& branch) const;
+    [[nodiscard]] bool is_paused(const Branch& branch) const;
 
 private:
     // members.cc
@@ -116,7 +115,7 @@ private:
         const std::vector<std::vector<NodeId>>& placement, std::uint64_t replication_factor,
         RegionId region) const;
     KeyspaceId add_keyspace(const CreateKeyspace& command);
-    GroupId add_partition(Partition partition, const std::vector<NodeId>& nodes);
+    GroupId add_branch(Branch branch, const std::vector<NodeId>& nodes);
 
     // branches.cc
     base::Result<Answer> run(const SetRegions& command);
@@ -134,7 +133,7 @@ private:
     base::Result<Answer> run(const SetStandbys& command);
     base::Result<Answer> run(const FailOver& command);
     base::Result<Answer> run(const GiveUpCut& command);
-    base::Result<Partition*> home_at(GroupId group, std::uint64_t epoch);
+    base::Result<Branch*> home_at(GroupId group, std::uint64_t epoch);
     [[nodiscard]] base::Result<void> check_branches(GroupId home, GroupId but,
                                                     const std::vector<GroupId>& named) const;
     void begin_epoch(GroupId home, GroupId next);
@@ -143,9 +142,8 @@ private:
     // place.cc
     base::Result<Answer> run(const Place& command);
     base::Result<Answer> run(const PreferLeader& command);
-    base::Result<Partition*> active_partition(GroupId group);
-    [[nodiscard]] base::Result<void> check_place(const Place& command,
-                                                 const Partition& partition) const;
+    base::Result<Branch*> active_branch(GroupId group);
+    [[nodiscard]] base::Result<void> check_place(const Place& command, const Branch& branch) const;
 
     // report.cc: reports from groups and nodes
     base::Result<Answer> run(const ReportMembers& command);
@@ -153,19 +151,19 @@ private:
     base::Result<Answer> run(const ReplicaLost& command);
     base::Result<Answer> lose_of_directory(const ReplicaLost& command);
     [[nodiscard]] base::Result<void> check_report(const ReportMembers& command,
-                                                  const Partition& partition) const;
+                                                  const Branch& branch) const;
 
     // replicas.cc
     ReplicaId take_replica();
-    ReplicaId add_replica(GroupId group, Partition& partition, NodeId node);
-    static void set_gone(Partition& partition, ReplicaId id);
+    ReplicaId add_replica(GroupId group, Branch& branch, NodeId node);
+    static void set_gone(Branch& branch, ReplicaId id);
     void settle(GroupId group);
     void index();
-    void index(GroupId group, const Partition& partition);
-    void forget(GroupId group, const Partition& partition);
+    void index(GroupId group, const Branch& branch);
+    void forget(GroupId group, const Branch& branch);
     void forget_branches(KeyspaceId keyspace, RegionId region);
 
-    [[nodiscard]] bool is_dropping(const Partition& partition) const;
+    [[nodiscard]] bool is_dropping(const Branch& branch) const;
 
     Contents contents_;
 

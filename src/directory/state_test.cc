@@ -4,10 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include "directory/branch.h"
 #include "directory/check.h"
 #include "directory/feature_level.h"
 #include "directory/history_test.h"
-#include "directory/partition.h"
 
 namespace distkv::directory::test {
 namespace {
@@ -82,14 +82,14 @@ TEST(DirectoryState, BootstrapMakesTheFirstNodeAndTheDefaultKeyspace) {
     EXPECT_EQ(state.keyspace_named("default"), KeyspaceId{1});
     EXPECT_EQ(state.find(NodeId{1})->state, MemberState::kActive);
     EXPECT_TRUE(state.find(NodeId{1})->directory_voter);
-    EXPECT_EQ(state.partitions_in(KeyspaceId{1}),
+    EXPECT_EQ(state.branches_in(KeyspaceId{1}),
               (std::vector{GroupId{2}, GroupId{3}, GroupId{4}, GroupId{5}}));
-    EXPECT_EQ(state.partition_of(KeyspaceId{1}, model::SlotId{0}), GroupId{2});
-    EXPECT_EQ(state.partition_of(KeyspaceId{1}, model::SlotId{4095}), GroupId{2});
-    EXPECT_EQ(state.partition_of(KeyspaceId{1}, model::SlotId{4096}), GroupId{3});
-    EXPECT_EQ(state.partition_of(KeyspaceId{1}, model::SlotId{16383}), GroupId{5});
-    EXPECT_EQ(state.partition_of(KeyspaceId{1}, model::SlotId{16384}), std::nullopt);
-    EXPECT_EQ(state.partition_of(KeyspaceId{2}, model::SlotId{0}), std::nullopt);
+    EXPECT_EQ(state.branch_of(KeyspaceId{1}, model::SlotId{0}), GroupId{2});
+    EXPECT_EQ(state.branch_of(KeyspaceId{1}, model::SlotId{4095}), GroupId{2});
+    EXPECT_EQ(state.branch_of(KeyspaceId{1}, model::SlotId{4096}), GroupId{3});
+    EXPECT_EQ(state.branch_of(KeyspaceId{1}, model::SlotId{16383}), GroupId{5});
+    EXPECT_EQ(state.branch_of(KeyspaceId{1}, model::SlotId{16384}), std::nullopt);
+    EXPECT_EQ(state.branch_of(KeyspaceId{2}, model::SlotId{0}), std::nullopt);
     EXPECT_EQ(state.revision(), 1);
 
     const auto again = state.apply(bootstrap_of(4, 3));
@@ -309,12 +309,12 @@ TEST(DirectoryState, AKeyspaceIsMadeWhereItWasPlanned) {
     EXPECT_EQ(done(state, made).keyspace, KeyspaceId{2});
     unchanged(state, made);
     EXPECT_EQ(state.apply(made)->keyspace, KeyspaceId{2});
-    const Partition& second = *state.find(GroupId{4});
+    const Branch& second = *state.find(GroupId{4});
     EXPECT_EQ(second.slots, (model::SlotRange{model::SlotId{8192}, model::SlotId{16384}}));
     ASSERT_EQ(second.initial.size(), 3);
     EXPECT_EQ(second.replicas.at(second.initial[0]).node, NodeId{3});
     EXPECT_TRUE(is_changing(second)) << "until its leader reports";
-    EXPECT_EQ(state.partitions_on(NodeId{2}), (std::set{GroupId{3}, GroupId{4}}));
+    EXPECT_EQ(state.branches_on(NodeId{2}), (std::set{GroupId{3}, GroupId{4}}));
 
     CreateKeyspace other = made;
     other.created = at(10);
@@ -353,7 +353,7 @@ TEST(DirectoryState, ADroppedKeyspaceGoesWithItsLastReplica) {
     refused(state, ReplicaGone{group, replicas[0], NodeId{1}}, Errc::kInvalid, "is wanted");
     EXPECT_TRUE(done(state, DropKeyspace{keyspace}).changed);
     unchanged(state, DropKeyspace{keyspace});
-    EXPECT_EQ(state.partition_of(keyspace, model::SlotId{0}), std::nullopt);
+    EXPECT_EQ(state.branch_of(keyspace, model::SlotId{0}), std::nullopt);
     refused(state, made, Errc::kRetry, "is being dropped");
     refused(state, Place{group, 2, NodeId{2}, {}}, Errc::kInvalid, "is being dropped");
     refused(state, SetPolicy{keyspace, 1, 2}, Errc::kNotFound, "any more");

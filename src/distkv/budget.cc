@@ -59,7 +59,7 @@ void print_table(const geo::ServiceTreeReport& report, const Output& output) {
                   "timeout: of whoever calls, * suggested because none was given\n";
 }
 
-void print_json(const geo::ServiceTreeReport& report, const Output& output) {
+void print_budget_json(const geo::ServiceTreeReport& report, const Output& output) {
     const auto ms = [](time::Duration duration) { return Json(time::to_millis(duration)); };
     Json::Array rows;
     for (const geo::ServiceRow& row : report.rows) {
@@ -92,7 +92,7 @@ Exit run_budget(const PhysicsBudget& options, const Output& output) {
     }
     const bool fine = report->compliance == geo::Compliance::kCompliant;
     if (options.json) {
-        print_json(*report, output);
+        print_budget_json(*report, output);
         return fine ? Exit::kFine : Exit::kRefused;
     }
     print_table(*report, output);

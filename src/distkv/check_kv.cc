@@ -59,8 +59,8 @@ Task<void> use(World& world, const CheckKv& options, Session& session, const Out
     co_await session.users->clean_up(world);
 }
 
-void print_json(const Session& session, const PartitionHistory::Verdict& verdict,
-                std::ostream& out) {
+void print_verdict_json(const Session& session, const PartitionHistory::Verdict& verdict,
+                        std::ostream& out) {
     using wire::Json;
     const sim::Operations& operations = session.users->operations();
     out << Json(Json::Object{{"acknowledged", session.acknowledged},
@@ -110,7 +110,7 @@ Exit run_check_kv(const CheckKv& options, const Output& output) {
     }
     const auto verdict = session.users->history().judge(options.skew.count());
     if (options.json) {
-        print_json(session, verdict, output.out);
+        print_verdict_json(session, verdict, output.out);
     } else {
         print_text(session, verdict, output);
     }

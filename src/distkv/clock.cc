@@ -26,15 +26,15 @@ struct Answer {
     base::Result<time::Duration> epsilon;
 };
 
-Answer judge(const ClockQuestion& question, const ClockSight& sight) {
+Answer judge(const ClockQuestion& question, const MachineClock& machine) {
     time::EpsilonOptions options;
     options.limit = question.limit;
     options.declared = question.declared;
-    Answer answer{time::judge_sources(sight.readings, options, sight.mono, sight.wall),
+    Answer answer{time::judge_sources(machine.readings, options, machine.mono, machine.wall),
                   base::fail(base::Errc::kRetry, "")};
     answer.epsilon =
         answer.verdict.epsilon
-            ? answer.verdict.epsilon->at(sight.mono)
+            ? answer.verdict.epsilon->at(machine.mono)
             : base::Result<time::Duration>(std::unexpected(answer.verdict.epsilon.error()));
     return answer;
 }
@@ -50,11 +50,11 @@ void print_sources(const Answer& answer, const Output& output) {
     output.out << '\n';
 }
 
-void print_answer(const Answer& answer, const ClockSight& sight, const Output& output) {
+void print_answer(const Answer& answer, const MachineClock& machine, const Output& output) {
     const auto bold = [&](const char* text) {
         return painted(text, Tone::kBold, output.out_colours);
     };
-    output.out << bold("wall clock  ") << time::to_string(sight.wall) << '\n';
+    output.out << bold("wall clock  ") << time::to_string(machine.wall) << '\n';
     if (!answer.epsilon) {
         // The error repeats the table.
         output.out << bold("interval    ") << painted("none", Tone::kBad, output.out_colours)
@@ -62,7 +62,7 @@ void print_answer(const Answer& answer, const ClockSight& sight, const Output& o
                    << kAdvice;
         return;
     }
-    const auto interval = time::Interval::around(sight.wall, *answer.epsilon);
+    const auto interval = time::Interval::around(machine.wall, *answer.epsilon);
     output.out << bold("earliest    ") << time::to_string(interval.earliest) << '\n'
                << bold("latest      ") << time::to_string(interval.latest) << '\n'
                << bold("epsilon     ")
@@ -70,17 +70,17 @@ void print_answer(const Answer& answer, const ClockSight& sight, const Output& o
                << ", by " << time::name_of(answer.verdict.epsilon->source) << '\n';
 }
 
-Json json_of(const Answer& answer, const ClockSight& sight) {
+Json json_of(const Answer& answer, const MachineClock& machine) {
     Json::Array sources;
     for (const time::SourceVerdict& source : answer.verdict.sources) {
         sources.emplace_back(Json::Object{{"source", time::name_of(source.source)},
                                           {"trusted", source.trusted},
                                           {"why", printable(source.why)}});
     }
-    Json::Object object{{"wall", time::to_string(sight.wall)},
+    Json::Object object{{"wall", time::to_string(machine.wall)},
                         {"trusted", answer.epsilon.has_value()}};
     if (answer.epsilon) {
-        const auto interval = time::Interval::around(sight.wall, *answer.epsilon);
+        const auto interval = time::Interval::around(machine.wall, *answer.epsilon);
         object.emplace_back("earliest", time::to_string(interval.earliest));
         object.emplace_back("latest", time::to_string(interval.latest));
         object.emplace_back("epsilon_ms", time::to_millis(*answer.epsilon));
@@ -94,13 +94,13 @@ Json json_of(const Answer& answer, const ClockSight& sight) {
 
 }  // namespace
 
-Exit show_clock(const ClockQuestion& question, const ClockSight& sight, const Output& output) {
-    const Answer answer = judge(question, sight);
+Exit show_clock(const ClockQuestion& question, const MachineClock& machine, const Output& output) {
+    const Answer answer = judge(question, machine);
     if (question.json) {
-        output.out << json_of(answer, sight).line() << '\n';
+        output.out << json_of(answer, machine).line() << '\n';
     } else {
         print_sources(answer, output);
-        print_answer(answer, sight, output);
+        print_answer(answer, machine, output);
     }
     return answer.epsilon ? Exit::kFine : Exit::kRefused;
 }

@@ -15,7 +15,7 @@ struct ClockQuestion {
 };
 
 // What this machine shows at one moment.
-struct ClockSight {
+struct MachineClock {
     time::ClockReadings readings;
     time::MonoTime mono;
     time::WallTime wall;
@@ -24,7 +24,7 @@ struct ClockSight {
 inline constexpr time::Duration kClockLimitMax = std::chrono::hours(1);
 
 // Exit code 1 when there is no epsilon that can be trusted.
-Exit show_clock(const ClockQuestion& question, const ClockSight& sight, const Output& output);
+Exit show_clock(const ClockQuestion& question, const MachineClock& machine, const Output& output);
 
 Exit run_clock(const ClockQuestion& question, const Output& output);
 

@@ -16,14 +16,14 @@ namespace {
 namespace json = boost::json;
 using namespace std::chrono_literals;
 
-ClockSight nobody_vouches() {
+MachineClock nobody_vouches() {
     return {.readings = {}, .mono = time::MonoTime(1h), .wall = time::WallTime(1'800'000'000s)};
 }
 
-Ran show(const ClockQuestion& question, const ClockSight& sight) {
+Ran show(const ClockQuestion& question, const MachineClock& machine) {
     std::ostringstream out;
     std::ostringstream err;
-    const Exit code = show_clock(question, sight, {.out = out, .err = err});
+    const Exit code = show_clock(question, machine, {.out = out, .err = err});
     return {code, out.str(), err.str()};
 }
 
@@ -62,12 +62,12 @@ TEST(Clock, JsonSaysTheSame) {
 }
 
 TEST(Clock, AChronyThatIsNotSynchronisedOverrulesADeclaration) {
-    ClockSight sight = nobody_vouches();
+    MachineClock machine = nobody_vouches();
     time::ChronyReading reading;
-    reading.read_at = sight.mono;
-    reading.reference_time = sight.wall;
-    sight.readings.chrony = reading;  // Not synchronised, which counts against the clock.
-    EXPECT_EQ(show({.declared = 50ms}, sight).code, Exit::kRefused);
+    reading.read_at = machine.mono;
+    reading.reference_time = machine.wall;
+    machine.readings.chrony = reading;  // Not synchronised, which counts against the clock.
+    EXPECT_EQ(show({.declared = 50ms}, machine).code, Exit::kRefused);
 }
 
 TEST(Clock, RunsOnThisMachine) {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/crc32c.h"
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "distkv/asker.h"
 #include "distkv/cluster.h"
 #include "distkv/json_members.h"
@@ -28,12 +28,13 @@ namespace {
 constexpr time::Duration kSurvivorAnswersWithin = 10s;
 constexpr time::Duration kRecoveredWithin = 90s;
 
-using Remnants = std::map<std::string, node::Remnant>;  // By the endpoint that answered.
+using SurvivorStates =
+    std::map<std::string, node::SurvivorState>;  // By the endpoint that answered.
 
 // POST if there is a body, else GET.
 Task<Result<base::Bytes>> ask_survivor(world::World& world, std::string at, base::Bytes body) {
     const std::string method = body.empty() ? "GET" : "POST";
-    const node::HttpSaid said = CO_TRY(co_await node::http_call(
+    const node::HttpCallResult said = CO_TRY(co_await node::http_call(
         world,
         {.endpoint = at, .method = method, .target = node::kRecoveryPath, .body = std::move(body)},
         time::Budget::starting(world.mono_now(), kSurvivorAnswersWithin)));
@@ -43,25 +44,26 @@ Task<Result<base::Bytes>> ask_survivor(world::World& world, std::string at, base
     co_return said.body;
 }
 
-Task<Result<node::Remnant>> remnant_at(world::World& world, std::string at) {
+Task<Result<node::SurvivorState>> survivor_state_at(world::World& world, std::string at) {
     const base::Bytes bytes = CO_TRY(co_await ask_survivor(world, std::move(at), {}));
-    co_return node::decode_remnant(bytes);
+    co_return node::decode_survivor_state(bytes);
 }
 
 // Asks each node that any answer names: the first node's directory may be old.
-Task<Result<Remnants>> find_survivors(world::World& world, std::string first) {
-    const node::Remnant asked = CO_TRY(co_await remnant_at(world, first));
-    Remnants found{{first, asked}};
+Task<Result<SurvivorStates>> find_survivors(world::World& world, std::string first) {
+    const node::SurvivorState asked = CO_TRY(co_await survivor_state_at(world, first));
+    SurvivorStates found{{first, asked}};
     std::set<std::string> tried{first, ""};
     const auto ask = [&](std::string at, base::NodeId node) -> Task<void> {
-        if (auto remnant = co_await remnant_at(world, at); remnant && remnant->node == node) {
-            found.emplace(at, *std::move(remnant));
+        if (auto survivor = co_await survivor_state_at(world, at);
+            survivor && survivor->node == node) {
+            found.emplace(at, *std::move(survivor));
         }
     };
     for (std::size_t before = 0; std::exchange(before, found.size()) != found.size();) {
         world::Scope asking(world.scheduler());
-        for (const auto& [at, remnant] : found) {
-            for (const auto& [node, member] : remnant.directory.members) {
+        for (const auto& [at, survivor] : found) {
+            for (const auto& [node, member] : survivor.directory.members) {
                 const std::string& http = member.info.endpoints.http;
                 if (node != asked.node && !member.is_removed() && tried.insert(http).second) {
                     asking.spawn("ask", ask(http, node));
@@ -84,12 +86,12 @@ std::string confirmation_of(const node::Recovery& recovery) {
 
 // Homes with a majority, and branches with a majority and a whole copy.
 using Usable = std::set<base::GroupId>;
-Usable usable_groups(const node::Recovery& recovery, const Remnants& remnants) {
+Usable usable_groups(const node::Recovery& recovery, const SurvivorStates& survivors) {
     Usable usable;
-    for (const auto& [group, partition] : recovery.directory.partitions) {
+    for (const auto& [group, branch] : recovery.directory.branches) {
         const bool is_whole = std::ranges::any_of(
-            remnants, [&](const auto& at) { return at.second.whole.contains(group); });
-        if (!directory::has_lost_majority(partition) && (partition.is_home() || is_whole)) {
+            survivors, [&](const auto& at) { return at.second.whole.contains(group); });
+        if (!directory::has_lost_majority(branch) && (branch.is_home() || is_whole)) {
             usable.insert(group);
         }
     }
@@ -100,10 +102,10 @@ Json keyspace_fate(const directory::Contents& contents, const Usable& usable,
                    directory::KeyspaceId id) {
     std::uint64_t stay = 0;
     std::set<model::SlotId> living;
-    for (const auto& [group, partition] : contents.partitions) {
-        if (partition.keyspace == id && usable.contains(group)) {
-            living.insert(partition.slots.from);
-            stay += partition.is_home() ? 1 : 0;
+    for (const auto& [group, branch] : contents.branches) {
+        if (branch.keyspace == id && usable.contains(group)) {
+            living.insert(branch.slots.from);
+            stay += branch.is_home() ? 1 : 0;
         }
     }
     const directory::Keyspace& keyspace = contents.keyspaces.at(id);
@@ -165,11 +167,11 @@ Make sure that the other nodes are off and stay off: they would go on serving th
 // The lowest node goes first, so of two concurrent operators it refuses one. The others go
 // together, so that all branches are there when the new homes are chosen.
 Task<Result<void>> hand_out(world::World& world, const node::Recovery& recovery,
-                            const Remnants& remnants) {
+                            const SurvivorStates& survivors) {
     std::map<base::NodeId, std::string> waiting;
-    for (const auto& [at, remnant] : remnants) {
-        if (remnant.directory.cluster.id == recovery.from && recovery.keeps(remnant.node)) {
-            waiting[remnant.node] = at;
+    for (const auto& [at, survivor] : survivors) {
+        if (survivor.directory.cluster.id == recovery.from && recovery.keeps(survivor.node)) {
+            waiting[survivor.node] = at;
         }
     }
     Result<void> outcome;
@@ -194,17 +196,18 @@ Task<Result<void>> hand_out(world::World& world, const node::Recovery& recovery,
 }
 
 // Whether the node hears all survivors in the new cluster, and no usable branch lacks a home.
-bool has_recovered(const node::Recovery& recovery, const Usable& usable, const node::Remnant& now) {
-    const auto& partitions = now.directory.partitions;
+bool has_recovered(const node::Recovery& recovery, const Usable& usable,
+                   const node::SurvivorState& now) {
+    const auto& branches = now.directory.branches;
     return now.directory.cluster.id == recovery.directory.cluster.id &&
            std::ranges::all_of(now.directory.members,
                                [&](const auto& at) {
                                    return at.second.is_removed() || at.first == now.node ||
                                           now.hears.contains(at.first);
                                }) &&
-           std::ranges::all_of(partitions, [&](const auto& at) {
-               const auto home = partitions.find(at.second.follows);
-               return home == partitions.end() || home->second.deposed == directory::Deposed::kNo ||
+           std::ranges::all_of(branches, [&](const auto& at) {
+               const auto home = branches.find(at.second.follows);
+               return home == branches.end() || home->second.deposed == directory::Deposed::kNo ||
                       !usable.contains(at.first);
            });
 }
@@ -212,7 +215,7 @@ bool has_recovered(const node::Recovery& recovery, const Usable& usable, const n
 Task<Result<void>> await_recovery(world::World& world, const node::Recovery& recovery,
                                   const Usable& usable, std::string at) {
     for (const Stopwatch since; since.elapsed() < kRecoveredWithin;) {
-        if (const auto now = co_await remnant_at(world, at);
+        if (const auto now = co_await survivor_state_at(world, at);
             now && has_recovered(recovery, usable, *now)) {
             co_return Result<void>();
         }
@@ -228,13 +231,13 @@ Task<Result<void>> await_recovery(world::World& world, const node::Recovery& rec
 Exit run_cluster_recover(const ClusterQuestion& question, const Output& output) {
     return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
         world::World& world = asker.world();
-        const Remnants found = CO_TRY(co_await find_survivors(world, question.at));
-        std::vector<node::Remnant> remnants;
-        for (const auto& [at, remnant] : found) {
-            remnants.insert(at == question.at ? remnants.begin() : remnants.end(), remnant);
+        const SurvivorStates found = CO_TRY(co_await find_survivors(world, question.at));
+        std::vector<node::SurvivorState> survivors;
+        for (const auto& [at, survivor] : found) {
+            survivors.insert(at == question.at ? survivors.begin() : survivors.end(), survivor);
         }
         const node::Recovery recovery = CO_TRY(node::plan_recovery(
-            std::move(remnants), {world.rng().next() | 1U}, time::Hlc::at(world.wall_now())));
+            std::move(survivors), {world.rng().next() | 1U}, time::Hlc::at(world.wall_now())));
         const std::string code = confirmation_of(recovery);
         if (!question.confirm.empty() && question.confirm != code) {
             co_return base::fail(

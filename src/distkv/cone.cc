@@ -72,7 +72,7 @@ void print(const NamedEvent& a, const NamedEvent& b, const geo::ConeVerdict& ver
                << ": " << meaning(verdict) << '\n';
 }
 
-void print_json(const geo::ConeVerdict& verdict, const Output& output) {
+void print_cone_json(const geo::ConeVerdict& verdict, const Output& output) {
     output.out << Json(Json::Object{{"verdict", geo::name_of(verdict.cone)},
                                     {"first", std::int64_t{verdict.first}},
                                     {"kilometres", verdict.distance_metres / 1000},
@@ -94,7 +94,7 @@ Exit run_cone(const PhysicsCone& options, const Output& output) {
     }
     const geo::ConeVerdict verdict = geo::light_cone(a->event, b->event);
     if (options.json) {
-        print_json(verdict, output);
+        print_cone_json(verdict, output);
     } else {
         print(*a, *b, verdict, output);
     }

@@ -6,9 +6,9 @@
 #include <fstream>
 #include <vector>
 
-#include "distkv/dev_door.h"
 #include "distkv/dev_nodes.h"
 #include "distkv/dev_plan.h"
+#include "distkv/dev_proxy.h"
 #include "distkv/dev_words.h"
 #include "distkv/stopwatch.h"
 #include "node/http_call.h"
@@ -178,10 +178,10 @@ Result<void> run(const Dev& options, const Output& output) {
     os::Together together;
     const auto hearer = TRY(hear_signals(together));
     DevNodes nodes(plan, dial, together);
-    DevDoor door(plan, together);
+    DevProxy proxy(plan, together);
     Result<void> outcome = nodes.start();
     if (outcome) {
-        outcome = door.start();
+        outcome = proxy.start();
     }
     if (outcome) {
         outcome = wait_until_ready(plan, making, together);
@@ -197,7 +197,7 @@ Result<void> run(const Dev& options, const Output& output) {
     } else if (!outcome) {
         together.stop();
     }
-    if (const auto ended = door.join(); !ended) {
+    if (const auto ended = proxy.join(); !ended) {
         outcome = ended;
     }
     if (const auto ended = nodes.join(); !ended) {

@@ -104,14 +104,14 @@ Dev free_ports() {
     return options;
 }
 
-node::HttpSaid ask(const node::HttpQuestion& question) {
-    node::HttpSaid answer;
+node::HttpCallResult ask(const node::HttpQuestion& question) {
+    node::HttpCallResult answer;
     auto asker = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
     (*asker)->start([&](world::World& world) -> world::Task<void> {
         auto said = co_await node::http_call(world, question,
                                              time::Budget::starting(world.mono_now(), 40s));
         EXPECT_TRUE(said.has_value()) << question.target << ": " << said.error().detail;
-        answer = std::move(said).value_or(node::HttpSaid());
+        answer = std::move(said).value_or(node::HttpCallResult());
     });
     (*asker)->join();
     return answer;
@@ -134,7 +134,7 @@ void expect_lag(const std::string& far, base::ClusterId cluster) {
                     .target = "/read/a?certificate=true" + query,
                     .fields = {{"X-DistKV-Session", model::to_token(cluster, seen)}}});
     };
-    const auto level = [](const node::HttpSaid& said) {
+    const auto level = [](const node::HttpCallResult& said) {
         const auto json = wire::parse_json(said.body);
         const wire::Json* const found = json ? json->find("certificate") : nullptr;
         return found == nullptr
@@ -191,10 +191,10 @@ std::string heard_from(const std::string& address, const std::string& endpoint,
 }
 
 // 127.0.0.2 is in Tokyo, 127.0.0.3 in Ireland.
-void expect_networks(const std::string& door, const std::string& resp) {
+void expect_networks(const std::string& proxy, const std::string& resp) {
     const auto read = [&](const std::string& address, const std::string& field) {
         const std::string heard = heard_from(
-            address, door, "GET /read/a?level=eventual HTTP/1.1\r\nHost: a\r\n" + field + "\r\n");
+            address, proxy, "GET /read/a?level=eventual HTTP/1.1\r\nHost: a\r\n" + field + "\r\n");
         const std::size_t region = heard.find("\"region\":");
         return region == std::string::npos ? heard : heard.substr(region + 9, 9);
     };
@@ -235,13 +235,13 @@ public:
         EXPECT_NE(said_.find("nodes"), nullptr) << text.str();
     }
 
-    [[nodiscard]] std::string door() const { return *said_.find("http")->text(); }
+    [[nodiscard]] std::string proxy() const { return *said_.find("http")->text(); }
     [[nodiscard]] std::string node(std::size_t number, const char* what) const {
         return *said_.find("nodes")->items()->at(number).find(what)->text();
     }
     // Returns the output of `distkv planet WORDS`.
     [[nodiscard]] std::string fault(const std::string& words) const {
-        const Ran ran = run_line("planet " + words + " --at " + door());
+        const Ran ran = run_line("planet " + words + " --at " + proxy());
         return ran.out + ran.err;
     }
     void kill() { process_->kill(); }
@@ -256,14 +256,14 @@ TEST(Dev, IsThreeRegionsAndSaysWhere) {
     const Planet process(folder, {"--networks", "127.0.0.2 tokyo,127.0.0.3 EU-WEST"});
     EXPECT_EQ(process.node(1, "region"), "eu-west");
     const std::string near = process.node(0, "http");
-    const std::string door = process.door();
+    const std::string proxy = process.proxy();
     const std::string far = process.node(2, "http");
     EXPECT_EQ(
         ask({.endpoint = near, .method = "PUT", .target = "/v1/kv/default/a", .body = "x"}).status,
         201);
     EXPECT_EQ(ask({.endpoint = far, .target = "/v1/kv/default/a?level=strong"}).body, "x");
     const auto read = [&](const char* region) {
-        const auto json = wire::parse_json(ask({.endpoint = door,
+        const auto json = wire::parse_json(ask({.endpoint = proxy,
                                                 .target = "/read/a?level=eventual",
                                                 .fields = {{"X-Region", region}}})
                                                .body);
@@ -274,7 +274,7 @@ TEST(Dev, IsThreeRegionsAndSaysWhere) {
     }
     EXPECT_EQ(read("tokyo"), "\"ASIA-PAC\"");
     EXPECT_EQ(read("eu-west"), "\"EU-WEST\"");
-    expect_networks(door, process.node(0, "resp"));
+    expect_networks(proxy, process.node(0, "resp"));
     const auto cluster = wire::parse_json(ask({.endpoint = far, .target = "/v1/cluster"}).body);
     std::set<std::string> regions;
     for (const wire::Json& node : *cluster->find("nodes")->items()) {
@@ -294,9 +294,9 @@ TEST(Dev, IsThreeRegionsAndSaysWhere) {
 TEST(Dev, GoesOnWithoutItsFounderAndRevivesIt) {
     const Folder folder;
     const Planet planet(folder, {"--wan", "none"});
-    written(planet.door());
+    written(planet.proxy());
     EXPECT_EQ(planet.fault("kill us-east"), "us-east is dead.\n");
-    EXPECT_EQ(ask({.endpoint = planet.door(),
+    EXPECT_EQ(ask({.endpoint = planet.proxy(),
                    .target = "/v1/dev/faults",
                    .fields = {{"X-Region", "us-east"}}})
                   .status,
@@ -307,7 +307,7 @@ TEST(Dev, GoesOnWithoutItsFounderAndRevivesIt) {
         EXPECT_TRUE(planet.fault("revive us-east").contains("us-east stays dead: listen.resp"));
     }
     EXPECT_EQ(planet.fault("revive us-east"), "There are no faults.\n");
-    EXPECT_EQ(ask({.endpoint = planet.door(), .target = "/v1/kv/default/a?level=strong"}).body,
+    EXPECT_EQ(ask({.endpoint = planet.proxy(), .target = "/v1/kv/default/a?level=strong"}).body,
               "x");
 }
 
@@ -331,24 +331,25 @@ TEST(Dev, LeavesItsKeyspaceAloneWhenItStartsAgain) {
     const Folder folder;
     const auto keyspace = [](const Planet& planet) {
         const std::string told =
-            ask({.endpoint = planet.door(), .target = "/v1/keyspaces/default"}).body;
+            ask({.endpoint = planet.proxy(), .target = "/v1/keyspaces/default"}).body;
         return told.substr(0, told.find(",\"quorums\""));
     };
     Planet first(folder);
     EXPECT_TRUE(keyspace(first).contains("\"level\":\"session\"")) << keyspace(first);
     EXPECT_TRUE(keyspace(first).contains("semi-sync"));
-    EXPECT_EQ(ask({.endpoint = first.door(), .method = "PUT", .target = "/v1/kv/default/a"}).status,
-              201);
+    EXPECT_EQ(
+        ask({.endpoint = first.proxy(), .method = "PUT", .target = "/v1/kv/default/a"}).status,
+        201);
     for (const char* words : {"level=strong", "acknowledge=async", "regions=us-east,asia-pac"}) {
         const Ran ran =
-            run_line("keyspace set default " + std::string(words) + " --at " + first.door());
+            run_line("keyspace set default " + std::string(words) + " --at " + first.proxy());
         EXPECT_EQ(ran.err, "");
     }
     const std::string before = keyspace(first);
     first.kill();
     const Planet second(folder);
     EXPECT_EQ(keyspace(second), before);
-    EXPECT_EQ(ask({.endpoint = second.door(), .target = "/v1/kv/default/a"}).status, 200);
+    EXPECT_EQ(ask({.endpoint = second.proxy(), .target = "/v1/kv/default/a"}).status, 200);
 }
 
 }  // namespace

@@ -21,35 +21,35 @@ using wire::Json;
 namespace {
 
 // The first node of each region.
-std::vector<const Settings*> doors_of(const std::vector<Settings>& nodes) {
-    std::vector<const Settings*> doors;
+std::vector<const Settings*> proxies_of(const std::vector<Settings>& nodes) {
+    std::vector<const Settings*> proxies;
     for (const Settings& node : nodes) {
         const bool known = std::ranges::any_of(
-            doors, [&node](const Settings* door) { return door->region == node.region; });
+            proxies, [&node](const Settings* proxy) { return proxy->region == node.region; });
         if (!known) {
-            doors.push_back(&node);
+            proxies.push_back(&node);
         }
     }
-    return doors;
+    return proxies;
 }
 
-void print_regions(const DevPlan& plan, const std::vector<const Settings*>& doors,
+void print_regions(const DevPlan& plan, const std::vector<const Settings*>& proxies,
                    const Output& output) {
     std::vector<Column> columns{{"region"}, {"city"}, {"Redis clients"}, {"HTTP"}};
-    for (const Settings* door : doors) {
-        columns.push_back({"to " + door->region, Align::kRight});
+    for (const Settings* proxy : proxies) {
+        columns.push_back({"to " + proxy->region, Align::kRight});
     }
     Table table(std::move(columns));
-    for (const Settings* door : doors) {
-        const auto here = geo::find_place(door->region);
-        std::vector<Cell> cells{door->region, std::string(here ? here->city : ""),
-                                door->advertise_resp, door->advertise_http};
-        for (const Settings* other : doors) {
+    for (const Settings* proxy : proxies) {
+        const auto here = geo::find_place(proxy->region);
+        std::vector<Cell> cells{proxy->region, std::string(here ? here->city : ""),
+                                proxy->advertise_resp, proxy->advertise_http};
+        for (const Settings* other : proxies) {
             const auto there = geo::find_place(other->region);
-            std::string way = here && there && door != other
+            std::string way = here && there && proxy != other
                                   ? kilometres(geo::geodesic_metres(here->at, there->at))
                                   : "";
-            if (const auto took = round_trip(plan, door->region, other->region);
+            if (const auto took = round_trip(plan, proxy->region, other->region);
                 took > time::Duration::zero()) {
                 way += ", " + short_text(took);
             }
@@ -87,16 +87,16 @@ void print_commands(const std::vector<Try>& all, const Output& output) {
 
 void welcome(const DevPlan& plan, const std::string& data, time::Duration took,
              const Output& output) {
-    const auto doors = doors_of(plan.nodes);
-    const Settings& near = *doors.front();
-    const Settings& far = *doors.back();
-    const bool planet = doors.size() > 1;
-    const std::size_t each = plan.nodes.size() / doors.size();
-    output.out << (planet ? counted(doors.size(), "region") : "A cluster")
+    const auto proxies = proxies_of(plan.nodes);
+    const Settings& near = *proxies.front();
+    const Settings& far = *proxies.back();
+    const bool planet = proxies.size() > 1;
+    const std::size_t each = plan.nodes.size() / proxies.size();
+    output.out << (planet ? counted(proxies.size(), "region") : "A cluster")
                << (planet && each == 1 ? "" : " of " + counted(each, "node"))
                << (planet ? " are" : " is") << " ready after " << short_text(took) << ".\n\n";
     if (planet) {
-        print_regions(plan, doors, output);
+        print_regions(plan, proxies, output);
         output.out << "\nHTTP for all of them: " << plan.http
                    << "; X-Region says where a client is.\n"
                    << "The planet on a map: http://" << plan.http << '\n';

@@ -103,8 +103,8 @@ std::string path_of(const KeyspaceQuestion& question) {
     return "/v1/keyspaces/" + question.name;
 }
 
-void tell(const KeyspaceQuestion& question, const Output& output, const Json& json,
-          const std::string& text) {
+void print_change(const KeyspaceQuestion& question, const Output& output, const Json& json,
+                  const std::string& text) {
     output.out << (question.json ? json.line() : text) << "\n";
 }
 
@@ -191,9 +191,9 @@ Exit run_keyspace_create(const KeyspaceQuestion& question, const Output& output)
     return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
         const Json done =
             CO_TRY(co_await asker.ask("POST", "/v1/keyspaces", Json(*members).line()));
-        tell(question, output, done,
-             "Keyspace " + question.name + " is there. Over HTTP its keys are /v1/kv/" +
-                 question.name + "/KEY.");
+        print_change(question, output, done,
+                     "Keyspace " + question.name + " is there. Over HTTP its keys are /v1/kv/" +
+                         question.name + "/KEY.");
         co_return Result<void>();
     });
 }
@@ -210,10 +210,10 @@ Exit run_keyspace_set(const KeyspaceQuestion& question, const Output& output) {
                 CO_TRY(co_await asker.ask("PUT", path_of(question) + "/" + name, body.line()));
             const std::string shown =
                 value.items() == nullptr ? text_of(body, name) : list_of(body, name);
-            tell(question, output, done,
-                 "Keyspace " + question.name + (is_yes(done, "changed") ? " has " : " had ") +
-                     name + " " + printable(shown) +
-                     (is_yes(done, "changed") ? " now." : " already."));
+            print_change(question, output, done,
+                         "Keyspace " + question.name +
+                             (is_yes(done, "changed") ? " has " : " had ") + name + " " +
+                             printable(shown) + (is_yes(done, "changed") ? " now." : " already."));
         }
         co_return Result<void>();
     });
@@ -235,7 +235,7 @@ Exit run_keyspace_drop(const KeyspaceQuestion& question, const Output& output) {
                     " for ever; add --yes if that is meant");
         }
         const Json done = CO_TRY(co_await asker.ask("DELETE", path_of(question)));
-        tell(question, output, done, "Keyspace " + question.name + " is gone.");
+        print_change(question, output, done, "Keyspace " + question.name + " is gone.");
         co_return Result<void>();
     });
 }

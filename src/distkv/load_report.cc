@@ -127,7 +127,7 @@ void print_troubles(const LoadReport& report, const Output& output) {
     }
 }
 
-Json json_of(const Row& row) {
+Json row_json(const Row& row) {
     Json::Object object{{"done", row.kind.done}, {"per_second", row.per_second}};
     for (const auto& [name, share] : kShares) {
         object.emplace_back(std::string(name) + "_ms",
@@ -137,14 +137,14 @@ Json json_of(const Row& row) {
     return object;
 }
 
-void print_json(const LoadReport& report, const Output& output) {
+void print_load_json(const LoadReport& report, const Output& output) {
     const BenchLoad& options = report.options;
     const Outcome& outcome = report.outcome;
     const Tally& tally = outcome.tally;
     Json::Array endpoints(options.endpoints.begin(), options.endpoints.end());
     Json::Object operations;
     for (const Row& row : rows_of(options, outcome)) {
-        operations.emplace_back(std::string(row.name), json_of(row));
+        operations.emplace_back(std::string(row.name), row_json(row));
     }
     Json::Object errors;
     for (const auto& [word, count] : tally.errors_by_word()) {
@@ -178,7 +178,7 @@ void print_json(const LoadReport& report, const Output& output) {
 
 void print_load(const LoadReport& report, const Output& output) {
     if (report.options.json) {
-        print_json(report, output);
+        print_load_json(report, output);
         return;
     }
     const BenchLoad& options = report.options;

@@ -118,7 +118,7 @@ void print_verdict(const Inspection& found, const Output& output) {
                << '\n';
 }
 
-Json json_of(const Inspection& found) {
+Json inspection_json(const Inspection& found) {
     Json::Array groups;
     for (const auto& [id, group] : found.groups) {
         Json::Array holes;
@@ -171,7 +171,7 @@ Exit run_log_verify(const LogQuestion& question, const Output& output) {
         return complain(output, Exit::kBadUsage, found.error().detail);
     }
     if (question.json) {
-        output.out << json_of(*found).line() << '\n';
+        output.out << inspection_json(*found).line() << '\n';
     } else {
         print_groups(*found, output);
         print_verdict(*found, output);
@@ -197,7 +197,7 @@ Exit run_log_dump(const LogQuestion& question, const Output& output) {
         return complain(output, Exit::kBadUsage, found.error().detail);
     }
     if (question.json) {
-        output.out << json_of(*found).line() << '\n';
+        output.out << inspection_json(*found).line() << '\n';
     } else {
         print_verdict(*found, output);
     }

@@ -49,7 +49,7 @@ public:
 
     // Asks until the answer is as wanted, for a minute at most.
     bool says(std::size_t node, const node::HttpQuestion& question,
-              const std::function<bool(const node::HttpSaid&)>& is_wanted) {
+              const std::function<bool(const node::HttpCallResult&)>& is_wanted) {
         bool found = false;
         std::string last = "nothing";
         auto asker = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
@@ -71,25 +71,26 @@ public:
     }
     bool is_ready(std::size_t node) {
         return says(node, {.endpoint = {}, .target = "/health"},
-                    [](const node::HttpSaid& said) { return said.status == 200; });
+                    [](const node::HttpCallResult& said) { return said.status == 200; });
     }
     // Each node has a replica of everything, and votes in the directory.
     bool is_whole() {
-        return says(0, {.endpoint = {}, .target = "/v1/cluster"}, [](const node::HttpSaid& said) {
-            const auto status = wire::parse_json(said.body);
-            const wire::Json* const nodes = status ? status->find("nodes") : nullptr;
-            return nodes != nullptr && nodes->items() != nullptr &&
-                   nodes->items()->size() == kNodes &&
-                   status->find("changes_in_all")->number() == 0 &&
-                   std::ranges::all_of(*nodes->items(), [](const wire::Json& each) {
-                       return each.find("replicas")->number() == 4 &&
-                              each.find("directory_voter")->yes() == true;
-                   });
-        });
+        return says(0, {.endpoint = {}, .target = "/v1/cluster"},
+                    [](const node::HttpCallResult& said) {
+                        const auto status = wire::parse_json(said.body);
+                        const wire::Json* const nodes = status ? status->find("nodes") : nullptr;
+                        return nodes != nullptr && nodes->items() != nullptr &&
+                               nodes->items()->size() == kNodes &&
+                               status->find("changes_in_all")->number() == 0 &&
+                               std::ranges::all_of(*nodes->items(), [](const wire::Json& each) {
+                                   return each.find("replicas")->number() == 4 &&
+                                          each.find("directory_voter")->yes() == true;
+                               });
+                    });
     }
     bool has_the_key(std::size_t node) {
         return says(node, {.endpoint = {}, .target = "/v1/kv/default/greeting"},
-                    [](const node::HttpSaid& said) { return said.body == "hello"; });
+                    [](const node::HttpCallResult& said) { return said.body == "hello"; });
     }
 
 private:
@@ -109,7 +110,7 @@ TEST(MovingLong, NodesFindEachOtherWhereverTheyComeBack) {
     ASSERT_TRUE(cluster.is_whole());
     ASSERT_TRUE(cluster.says(
         0, {.endpoint = {}, .method = "PUT", .target = "/v1/kv/default/greeting", .body = "hello"},
-        [](const node::HttpSaid& said) { return said.status == 201; }));
+        [](const node::HttpCallResult& said) { return said.status == 201; }));
 
     // All nodes move at once. The settings tell two of them where the third is.
     for (std::size_t node = 0; node < kNodes; ++node) {

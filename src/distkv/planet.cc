@@ -29,7 +29,7 @@ Json as_json(const PlanetFault& wanted) {
     return members;
 }
 
-void tell(const Json& answer, const Output& output) {
+void print_planet(const Json& answer, const Output& output) {
     const Json* const faults = answer.find("faults");
     if (faults == nullptr || faults->items() == nullptr || faults->items()->empty()) {
         output.out << "There are no faults.\n";
@@ -65,7 +65,7 @@ Exit run_planet(const PlanetFault& wanted, const Output& output) {
         if (wanted.json) {
             output.out << answer.line() << "\n";
         } else {
-            tell(answer, output);
+            print_planet(answer, output);
         }
         co_return Result<void>();
     });

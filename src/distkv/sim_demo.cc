@@ -22,7 +22,7 @@ constexpr NodeId kVirginia{1};
 constexpr NodeId kTokyo{3};
 
 // Each region has one node, and they join in this order. So a region has the number of its node.
-std::string place_of(std::uint64_t number) {
+std::string region_name(std::uint64_t number) {
     constexpr const char* kPlaces[] = {"Virginia", "Ireland", "Tokyo"};
     return kPlaces[number - 1];
 }
@@ -54,13 +54,13 @@ public:
             revision_ = node.directory.state().revision();
             watch_directory(node.directory.state());
         }
-        watch_clocks(node.world.node(), node.hails.clocks().off().contains(kTokyo));
+        watch_clocks(node.world.node(), node.probes.clocks().off().contains(kTokyo));
     }
 
 private:
     void watch_directory(const directory::State& state) {
         for (const auto& [node, member] : state.contents().members) {
-            const std::string place = place_of(node.value);
+            const std::string place = region_name(node.value);
             tell_change(place,
                         place + (node == kVirginia ? " founds" : " joins") + " the cluster.");
         }
@@ -68,8 +68,8 @@ private:
         if (keyspace.regions.empty()) {
             return;
         }
-        const directory::Partition& home = *state.find(state.partitions_in(id).front());
-        const std::string place = place_of(home.region.value);
+        const directory::Branch& home = *state.find(state.branches_in(id).front());
+        const std::string place = region_name(home.region.value);
         tell_change("home", home.deposed == directory::Deposed::kNo
                                 ? "The keys have their home in " + place + "; the others follow."
                                 : "The others stop waiting for " + place + ", and fail over.");
@@ -83,7 +83,7 @@ private:
             tell(names_tokyo ? "Tokyo sees that its clock is wrong, and uses the others' time."
                              : "Tokyo uses its own clock again.");
         } else if (names_tokyo) {
-            tell(place_of(node.value) + " sees that Tokyo's clock is wrong.");
+            tell(region_name(node.value) + " sees that Tokyo's clock is wrong.");
         }
     }
 

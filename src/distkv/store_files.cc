@@ -85,8 +85,8 @@ void print_census(const storage::Inspection& inspection, const Output& output) {
     for (const auto& [group, index] : inspection.applied()) {
         output.out << "group " << group << " applied up to " << index << '\n';
     }
-    for (const auto& [shard, collected] : inspection.collected()) {
-        output.out << "shard " << shard << " keeps the past from " << to_string(collected) << '\n';
+    for (const auto& [group, collected] : inspection.collected()) {
+        output.out << "group " << group << " keeps the past from " << to_string(collected) << '\n';
     }
     if (inspection.problems_found() > 0) {
         output.out << inspection.problems_found()

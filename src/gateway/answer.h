@@ -1,4 +1,5 @@
-// Answers commands by their plans: hands their operations to the cluster, and writes its answers as replies.
+// Answers commands by their plans: hands their operations to the cluster, and writes its answers as
+// replies.
 #pragma once
 
 #include <optional>

@@ -83,7 +83,8 @@ std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpT
     return *std::move(context);
 }
 
-Result<HttpView> http_wishes(const HttpTurn& turn, time::WallTime now, model::Context& context) {
+Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
+                                   model::Context& context) {
     HttpView view = TRY(http_view(turn.target, now));
     const wire::HttpFields fields = turn.request.fields;
     if (const auto said = wire::find_field(fields, "Consistency")) {
@@ -105,7 +106,7 @@ Result<HttpView> http_wishes(const HttpTurn& turn, time::WallTime now, model::Co
     return view;
 }
 
-Result<wire::HttpTarget> http_write_wishes(const HttpTurn& turn, model::Context& context) {
+Result<wire::HttpTarget> http_write_options(const HttpTurn& turn, model::Context& context) {
     Consistency said =
         TRY(parse_consistency(wire::find_field(turn.request.fields, "Consistency").value_or("")));
     wire::HttpTarget rest;

@@ -27,12 +27,12 @@ std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpT
 
 // Reads what a GET asks for, and sets the level in `context`: the one that the request names, else
 // session if it has a token, else the one that `context` had.
-base::Result<HttpView> http_wishes(const HttpTurn& turn, time::WallTime now,
-                                   model::Context& context);
+base::Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
+                                         model::Context& context);
 
 // Makes `context` that of a write, at the write level that the request names. Returns a target
 // with the rest of the query.
-base::Result<wire::HttpTarget> http_write_wishes(const HttpTurn& turn, model::Context& context);
+base::Result<wire::HttpTarget> http_write_options(const HttpTurn& turn, model::Context& context);
 
 // Records that the client has seen what happened up to `at`.
 void note_seen(model::Context& context, time::Hlc at);

@@ -47,14 +47,14 @@ struct Asked {
 base::Result<void> take_rest(Service& service, const HttpTurn& turn, Asked& asked) {
     if (turn.request.method == "DELETE") {
         asked.removes = true;
-        return http_no_query(TRY(http_write_wishes(turn, asked.context)));
+        return http_no_query(TRY(http_write_options(turn, asked.context)));
     }
     if (turn.request.method != "PUT") {
-        asked.view = TRY(http_wishes(turn, service.world().wall_now(), asked.context));
+        asked.view = TRY(http_read_options(turn, service.world().wall_now(), asked.context));
         return {};
     }
     asked.value = turn.request.body;
-    const wire::HttpTarget rest = TRY(http_write_wishes(turn, asked.context));
+    const wire::HttpTarget rest = TRY(http_write_options(turn, asked.context));
     asked.lifetime = TRY(http_ttl(rest));
     if (wire::find_field(turn.request.fields, "Content-Range")) {
         return base::fail(base::Errc::kInvalid, "a value is written whole, not in ranges");

@@ -78,7 +78,7 @@ Result<Write> parse_write(base::ByteView body) {
 }
 
 Result<void> take_write_level(const HttpTurn& turn, model::Context& context) {
-    return http_no_query(TRY(http_write_wishes(turn, context)));
+    return http_no_query(TRY(http_write_options(turn, context)));
 }
 
 // ---- What answers say
@@ -214,7 +214,7 @@ public:
 
 private:
     [[nodiscard]] Result<HttpView> view_of(const HttpTurn& turn, model::Context& context) const {
-        HttpView view = TRY(http_wishes(turn, service_.world().wall_now(), context));
+        HttpView view = TRY(http_read_options(turn, service_.world().wall_now(), context));
         if (view.as_of || view.versions_max > 0) {
             return base::fail(base::Errc::kInvalid, "/v1/kv/default/{key} has the past");
         }

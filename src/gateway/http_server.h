@@ -2,7 +2,7 @@
 // that the caller adds.
 //
 //     HttpServer http(service, {.endpoint = "0.0.0.0:8009"},
-//                     {.waits_for = [&] { return steward.waits_for(); },
+//                     {.waits_for = [&] { return reconciler.waits_for(); },
 //                      .add_metrics = [&](metrics::MetricsText& text) { return write(text); }},
 //                     cluster_routes());
 #pragma once

@@ -56,7 +56,7 @@ void MemoryCluster::make_hash(const Bytes& key, KeyspaceId keyspace) {
 Result<std::vector<OpReply>> MemoryCluster::run(KeyspaceId keyspace, std::span<const Op> ops) {
     Keys& keys = keyspaces_[keyspace];
     commands::WholeKeys source([&](base::ByteView key) -> Result<const crdt::KeyState*> {
-        if (partition_of(keyspace, Bytes(key)) != partition_of(keyspace, ops.front().key)) {
+        if (branch_of(keyspace, Bytes(key)) != branch_of(keyspace, ops.front().key)) {
             return base::fail(Errc::kInvalid, Bytes(model::kCrossSlot));
         }
         return &keys[Bytes(key)];
@@ -113,10 +113,10 @@ Result<Reply> MemoryCluster::carry_out(KeyspaceId keyspace, std::span<const Op> 
     Keys& keys = keyspaces_.at(keyspace);
     std::set<std::uint64_t> partitions;
     for (const Op& op : ops) {
-        partitions.insert(partition_of(keyspace, op.key));
+        partitions.insert(branch_of(keyspace, op.key));
     }
     for (const model::Watched& each : watched) {
-        partitions.insert(partition_of(keyspace, each.key));
+        partitions.insert(branch_of(keyspace, each.key));
     }
     if (partitions.size() > 1) {
         return base::fail(Errc::kInvalid, Bytes(model::kCrossSlot));

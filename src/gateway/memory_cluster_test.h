@@ -82,7 +82,7 @@ public:
 private:
     using Keys = std::map<base::Bytes, crdt::KeyState>;
 
-    static std::uint64_t partition_of(model::KeyspaceId keyspace, const base::Bytes& key) {
+    static std::uint64_t branch_of(model::KeyspaceId keyspace, const base::Bytes& key) {
         return keyspace.value > 1 ? 0 : model::partition_of(model::slot_of(key), kPartitions).value;
     }
     // Returns whether a replica answers. Fails with kRedirect if it lags and no other may answer.

@@ -38,8 +38,8 @@ public:
     // Runs the operations, and adds each result to the client's session.
     world::Task<void> run(Service& service, model::Context context, Connection& client);
 
-    // Writes the reply to the next command of the pipeline, and returns the held replies that follow it.
-    // Returns nullopt once all are written; the pipeline is then empty.
+    // Writes the reply to the next command of the pipeline, and returns the held replies that
+    // follow it. Returns nullopt once all are written; the pipeline is then empty.
     std::optional<base::ByteView> say_next(wire::RespWriter& out);
 
 private:

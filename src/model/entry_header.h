@@ -1,4 +1,4 @@
-// The header before the effects in every entry of a shard's log. All parts exist from the first
+// The header before the effects in every entry of a partition's log. All parts exist from the first
 // release, so that a log written by one version can be read by the next. Most are empty in most
 // entries, and an empty part costs one bit.
 //

@@ -2,7 +2,7 @@
 //
 // A region gets a new incarnation, from the directory, whenever it may have forgotten stamps that
 // others have seen: restored from a backup, or back after having been declared dead. Within one
-// incarnation a region never makes the same stamp twice for one shard.
+// incarnation a region never makes the same stamp twice for one partition.
 #pragma once
 
 #include <compare>
@@ -33,7 +33,7 @@ struct Origin {
     static base::Result<Origin> decode(base::Decoder& in);
 };
 
-// Identifies one write: no two writes of a shard have the same dot.
+// Identifies one write: no two writes of a partition have the same dot.
 struct Dot {
     time::Hlc hlc;
     Origin origin;

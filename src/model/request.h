@@ -1,5 +1,5 @@
-// A coordinator's request to one shard, and the reply. The operations of one request take effect
-// atomically and in order; each sees what those before it did.
+// A coordinator's request to one partition, and the reply. The operations of one request take
+// effect atomically and in order; each sees what those before it did.
 //
 // Both travel in frames between nodes. Decoding enforces the limits on any sender. The maker of a
 // request calls check() first, because only there can a violation be reported to the client.

@@ -11,7 +11,7 @@ constexpr time::Duration kLookEvery = 100ms;
 
 // Shorter waits are not logged; long ones are logged again now and then.
 constexpr time::Duration kWorthTelling = 3s;
-constexpr time::Duration kAgainAfter = 30s;
+constexpr time::Duration kAnnounceAgainAfter = 30s;
 
 }  // namespace
 
@@ -22,7 +22,7 @@ Task<void> announce(world::World& world, std::function<std::string()> waits_for,
         const time::MonoTime now = world.mono_now();
         if (now >= tell_at) {
             world.log().warn("not_ready", {{"waits_for", why}});
-            tell_at = now + kAgainAfter;
+            tell_at = now + kAnnounceAgainAfter;
         }
         co_await world.sleep_for(kLookEvery);
     }

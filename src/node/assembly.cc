@@ -8,7 +8,7 @@
 #include "control/directory_machine.h"
 #include "control/hand_over.h"
 #include "control/planner.h"
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "gateway/http_planet.h"
 #include "node/announcement.h"
 #include "node/cluster_routes.h"
@@ -20,8 +20,8 @@
 #include "node/orphan_parts.h"
 #include "node/orphan_routes.h"
 #include "node/recovery_routes.h"
+#include "node/redirect_clients.h"
 #include "node/region_routes.h"
-#include "node/see_off.h"
 #include "node/served_cluster.h"
 #include "node/served_regions.h"
 #include "node/traffic.h"
@@ -35,7 +35,7 @@ namespace distkv::node {
 using base::GroupId;
 using base::NodeId;
 using base::Result;
-using shard::Host;
+using multiraft::Host;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
@@ -59,18 +59,18 @@ struct Ground {
     partition::Store store;
     control::DirectoryCopy copy;
     control::AddressBook addresses;
-    const control::Hails* hails = nullptr;  // Set later, by heed().
+    const control::Probes* probes = nullptr;  // Set later, by heed().
     world::Switchboard switchboard;
     peer::Calls calls;
     // Returns the latest stamp of that node that is believed.
     std::function<time::Hlc(NodeId)> latest_from = [](NodeId) { return time::kHlcMax; };
 
-    shard::HostServices services(clock::DurableClock& clock) {
+    multiraft::HostServices services(clock::DurableClock& clock) {
         return {
             .address_of = [this](GroupId group,
                                  raft::ReplicaId id) { return addresses.address_of(group, id); },
             .make_machine = [this](GroupId group,
-                                   raft::ReplicaId) -> std::unique_ptr<shard::Machine> {
+                                   raft::ReplicaId) -> std::unique_ptr<multiraft::Machine> {
                 if (group == control::kDirectoryGroup) {
                     return std::make_unique<control::DirectoryMachine>(world, "directory", copy,
                                                                        level_known);
@@ -79,8 +79,8 @@ struct Ground {
             },
             .has_room =
                 [this](world::Address at) {
-                    return hails == nullptr ||
-                           !hails->excuses_of(at.node).has(control::Excuse::kNoRoom);
+                    return probes == nullptr ||
+                           !probes->excuses_of(at.node).has(control::Excuse::kNoRoom);
                 },
             .close_time = [&clock] { return clock.stamp_now().value_or(time::Hlc{}); },
             .ceiling_max = [this](world::Address from) { return latest_from(from.node); },
@@ -121,7 +121,7 @@ struct Ground {
                 .partitions = partitions,
                 .clock = clock,
                 .directory = [this]() -> const directory::State& { return copy.state(); },
-                .leader_of = [this](GroupId group) { return hails->leader_of(group); }};
+                .leader_of = [this](GroupId group) { return probes->leader_of(group); }};
     }
 
     RegionWatch::Parts watch_parts(Host& host, const partition::Partitions& partitions,
@@ -134,7 +134,7 @@ struct Ground {
                 .partitions = partitions,
                 .streams = streams,
                 .copy = copy,
-                .hails = *hails,
+                .probes = *probes,
                 .failovers = failovers};
     }
 
@@ -144,9 +144,9 @@ struct Ground {
                             [&host](const world::Frame& frame) { host.receive(frame); });
     }
 
-    // The hails decide whose stamps are believed, and which groups have room.
-    void heed(const control::Hails& said, partition::Partitions& partitions) {
-        hails = &said;
+    // The probes decide whose stamps are believed, and which groups have room.
+    void heed(const control::Probes& said, partition::Partitions& partitions) {
+        probes = &said;
         latest_from = [&said](NodeId node) { return said.clocks().latest_from(node); };
         partitions.writes.set_room([&](GroupId group) { return said.has_room(group, addresses); });
     }
@@ -159,7 +159,7 @@ std::string unheard(const Running& running) {
     for (const control::Seat& seat : running.directory.addresses().seats()) {
         if (seat.node == running.world.node()) {
             here = "; others look for this one at " + seat.endpoint;
-        } else if (!running.hails.is_up(seat.node)) {
+        } else if (!running.probes.is_up(seat.node)) {
             names += (names.empty() ? ", and it does not hear node " : ", node ") +
                      to_string(seat.node) + " (" + seat.endpoint + ")";
         }
@@ -179,13 +179,13 @@ std::string waits_for(const Running& running) {
         return "this node does not know its cluster yet" + unheard(running);
     }
     const auto base = directory.keyspace_named(directory::kDefaultKeyspace);
-    for (const auto& [group, partition] : directory.contents().partitions) {
+    for (const auto& [group, branch] : directory.contents().branches) {
         // A keyspace that is being created concerns only the clients that write to it.
-        const bool is_new = partition.reported_change == 0 && partition.keyspace != base;
-        if (is_new || !directory::holds_any(partition, running.world.node())) {
+        const bool is_new = branch.reported_change == 0 && branch.keyspace != base;
+        if (is_new || !directory::holds_any(branch, running.world.node())) {
             continue;
         }
-        const NodeId leader = running.hails.leader_of(group);
+        const NodeId leader = running.probes.leader_of(group);
         if (leader == NodeId{}) {
             return "nobody is known to lead partition " + to_string(group) + unheard(running);
         }
@@ -200,13 +200,13 @@ std::string waits_for(const Running& running) {
 
 // Returns a warning for the operator about the clock or the network; empty if all is well.
 std::string warning(const Running& running) {
-    if (const auto error = running.hails.clocks().own_error()) {
+    if (const auto error = running.probes.clocks().own_error()) {
         return "the clock of this node is off by " + time::to_text(*error) +
                ": it goes by that of the others, who lead instead where they can";
     }
     const std::vector<GroupId> here = running.host.groups();
     const auto leaderless = std::ranges::count_if(
-        here, [&](GroupId group) { return running.hails.leader_of(group) == NodeId{}; });
+        here, [&](GroupId group) { return running.probes.leader_of(group) == NodeId{}; });
     return leaderless == 0 ? ""
                            : std::to_string(leaderless) + " of the " + std::to_string(here.size()) +
                                  " groups with a replica here have no leader" + unheard(running);
@@ -226,8 +226,8 @@ class Front {
 public:
     Front(Running& running, RegionWatch& watch, const AssemblyOptions& options)
         : running_(running),
-          regions_(running.world, running.coordinator, running.directory.copy(), running.hails),
-          checks_(running.world, running.directory.copy(), running.hails, watch),
+          regions_(running.world, running.coordinator, running.directory.copy(), running.probes),
+          checks_(running.world, running.directory.copy(), running.probes, watch),
           resp_(running.service, options.resp),
           cluster_(running.service, options.cluster, gateway::Clients::kWhoChooseNodes),
           http_(running.service, options.http,
@@ -277,16 +277,16 @@ private:
                                            RegionWatch& watch, const AssemblyOptions& options) {
         auto all = gateway::planet_routes(running.service, regions);
         const ClusterChange change(running.world, running.directory);
-        std::ranges::move(cluster_routes(change, running.directory, running.hails),
+        std::ranges::move(cluster_routes(change, running.directory, running.probes),
                           std::back_inserter(all));
         all.push_back(join_route(running.directory, options.peers_speak_tls));
         std::ranges::move(keyspace_routes(change, {.clock = running.clock,
                                                    .directory = running.directory,
-                                                   .hails = running.hails,
+                                                   .probes = running.probes,
                                                    .coordinator = running.coordinator,
                                                    .watch = watch}),
                           std::back_inserter(all));
-        std::ranges::move(region_routes(change, watch, running.hails), std::back_inserter(all));
+        std::ranges::move(region_routes(change, watch, running.probes), std::back_inserter(all));
         std::ranges::move(failover_routes({change, running.clock, running.failovers, watch}),
                           std::back_inserter(all));
         std::ranges::move(orphan_routes(orphan_parts(running)), std::back_inserter(all));
@@ -313,19 +313,19 @@ private:
 Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Duration farewell) {
     World& world = running.world;
     world::Scope meanwhile(world.scheduler());
-    meanwhile.spawn("see_off", see_off_when_drained(running));
+    meanwhile.spawn("see_off", redirect_clients_when_drained(running));
     while (!world.stopping()) {
         co_await world.stop_signal().wait();
     }
     const auto how_far = [&running](GroupId group, raft::ReplicaId replica) {
         const auto at = running.directory.addresses().address_of(group, replica);
-        return at && !running.hails.excuses_of(at->node).has(control::Excuse::kLeaves)
+        return at && !running.probes.excuses_of(at->node).has(control::Excuse::kLeaves)
                    ? std::optional(running.host.round_trip(*at))
                    : std::nullopt;
     };
     world.log().info("leaving", {{"node", world.node()}});
-    running.hails.excuse(control::Excuse::kLeaves, true);
-    co_await see_off_before_stop(running);
+    running.probes.excuse(control::Excuse::kLeaves, true);
+    co_await redirect_clients_before_stop(running);
     const time::MonoTime due = world.mono_now() + farewell;
     co_await control::hand_over(world, running.host, how_far, std::min(due, world.mono_now() + 1s));
     co_await front.stop();
@@ -336,13 +336,13 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Durat
     static_cast<void>(co_await world::with_deadline(
         world.scheduler(), std::min(due, world.mono_now() + 1s), calls.finish()));
     static_cast<void>(co_await world::with_deadline(
-        world.scheduler(), std::min(due, world.mono_now() + 1s), running.clock.rest()));
+        world.scheduler(), std::min(due, world.mono_now() + 1s), running.clock.stop_stamping()));
     world.log().info("left", {{"still_led", led}, {"flushed", flushed.has_value()}});
     running.host.end();
 }
 
 void tend(world::Scope& actors, Running& running) {
-    actors.spawn("hails", running.hails.run(running.directory));
+    actors.spawn("probes", running.probes.run(running.directory));
     actors.spawn("permission", running.directory.keep_current());
     actors.spawn("failovers", running.failovers.run());
     actors.spawn("room", running.room.run());
@@ -356,9 +356,9 @@ void tend(world::Scope& actors, Running& running) {
 
 // Lets other nodes lead while this one is short of room, and publishes its disk use.
 void tell_room(Running& running, Room now) {
-    running.hails.excuse(control::Excuse::kNoRoom, now != Room::kEnough);
+    running.probes.excuse(control::Excuse::kNoRoom, now != Room::kEnough);
     running.host.set_room(now != Room::kNone);
-    running.hails.grapevine().set_disk(
+    running.probes.gossip().set_disk(
         {.used_bytes = running.store.engine().stats().disk_bytes + running.host.log().bytes(),
          .free_bytes = running.room.free_bytes(),
          .is_short = now != Room::kEnough});
@@ -387,29 +387,30 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     ground.connect(*host);
 
     partition::Partitions partitions(world, *host, ground.store, clock, ground.partition_options());
-    control::Hails hails(world, *host, partitions, clock, ground.calls, ground.addresses);
-    ground.heed(hails, partitions);
+    control::Probes probes(world, *host, partitions, clock, ground.calls, ground.addresses);
+    ground.heed(probes, partitions);
     control::DirectoryClient directory(
         world, *host, ground.calls, clock, ground.copy, ground.addresses,
-        [&hails](NodeId from, const control::Hail& hail) { hails.take(from, hail); });
+        [&probes](NodeId from, const control::Probe& probe) { probes.take(from, probe); });
     stream::Streams streams(ground.stream_parts(*host, partitions, clock));
-    control::Steward steward(world, *host, ground.store, partitions, directory, hails, clock,
-                             places_in(streams), std::move(options.watch));
-    control::Planner planner(world, *host, directory, hails);
-    control::Failovers failovers({world, *host, ground.calls, clock, partitions, directory, hails});
+    control::Reconciler reconciler(world, *host, ground.store, partitions, directory, probes, clock,
+                                   places_in(streams), std::move(options.watch));
+    control::Planner planner(world, *host, directory, probes);
+    control::Failovers failovers(
+        {world, *host, ground.calls, clock, partitions, directory, probes});
     control::Auditor auditor(world, *host, ground.calls, partitions, directory,
                              options.audit_every);
     coordinator::Coordinator coordinator(
         ground.coordinator_parts(*host, partitions, clock, options.distance_share));
 
     RegionWatch watch(ground.watch_parts(*host, partitions, streams, failovers));
-    ServedCluster served(world, clock, coordinator, directory, hails,
-                         Databases(world, clock, directory, hails));
+    ServedCluster served(world, clock, coordinator, directory, probes,
+                         Databases(world, clock, directory, probes));
     gateway::Service service(world, served);
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
     Running running{world,  clock,   ground.store, *host,   partitions,  directory,
-                    hails,  auditor, failovers,    streams, coordinator, service,
+                    probes, auditor, failovers,    streams, coordinator, service,
                     served, room,    ground.calls, {}};
     tell = [&running](Room now) { tell_room(running, now); };
     Front front(running, watch, options);
@@ -429,7 +430,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
         announce(world, [&front] { return front.waits_for(); }, options.enrolment.info.endpoints));
     actors.spawn("enrolment", enrol(running, std::move(options.enrolment), enrolled));
     actors.spawn("meeting", find_others(world, directory, std::move(options.meeting)));
-    actors.spawn("steward", steward.run());
+    actors.spawn("reconciler", reconciler.run());
     actors.spawn("planner", planner.run());
     tend(actors, running);
     actors.spawn("leave", leave(running, ground.calls, front, options.farewell));

@@ -14,18 +14,18 @@
 #include "control/auditor.h"
 #include "control/enrolment.h"
 #include "control/failovers.h"
-#include "control/hails.h"
-#include "control/steward.h"
+#include "control/probes.h"
+#include "control/reconciler.h"
 #include "coordinator/coordinator.h"
 #include "gateway/http_server.h"
 #include "gateway/resp_server.h"
+#include "multiraft/host.h"
 #include "node/client_networks.h"
 #include "node/meeting.h"
 #include "node/ports.h"
 #include "node/room.h"
 #include "node/served_cluster.h"
 #include "partition/partitions.h"
-#include "shard/host.h"
 #include "stream/streams.h"
 
 namespace distkv::node {
@@ -38,7 +38,7 @@ struct AssemblyOptions {
     std::vector<control::Seat> contacts;  // Nodes to ask until the directory is here.
 
     OpenEngine open_engine;
-    shard::HostOptions host;
+    multiraft::HostOptions host;
     std::size_t tier_bytes = std::size_t{256} << 20;
 
     // Forward jumps of the wall clock up to this are believed at once.
@@ -73,7 +73,7 @@ struct AssemblyOptions {
     // How often the replicas of each partition are compared.
     time::Duration audit_every = std::chrono::hours(1);
 
-    control::StewardWatch watch;
+    control::ReconcilerWatch watch;
 };
 
 // The parts of a node that a Companion may use, for as long as the node runs.
@@ -81,10 +81,10 @@ struct Running {
     world::World& world;
     clock::DurableClock& clock;
     partition::Store& store;
-    shard::Host& host;
+    multiraft::Host& host;
     partition::Partitions& partitions;
     control::DirectoryClient& directory;
-    control::Hails& hails;
+    control::Probes& probes;
     control::Auditor& auditor;
     control::Failovers& failovers;
     stream::Streams& streams;

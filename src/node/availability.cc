@@ -27,9 +27,9 @@ bool hears_directory(const State& directory, const IsHeard& is_heard) {
     return lead > 0;
 }
 
-bool hears_partition(const directory::Partition& partition, const IsHeard& is_heard) {
+bool hears_partition(const directory::Branch& branch, const IsHeard& is_heard) {
     int lead = 0;
-    for (const auto& [id, replica] : partition.replicas) {
+    for (const auto& [id, replica] : branch.replicas) {
         if (replica.is_wanted()) {
             lead += is_heard(replica.node) ? 1 : -1;
         }
@@ -42,9 +42,9 @@ std::uint64_t oldest_us(const State& directory, const std::vector<GroupId>& grou
                         const RegionReports& reports) {
     std::uint64_t oldest = groups.empty() ? kAgeUnknown : 0;
     for (const GroupId group : groups) {
-        const directory::Partition& partition = *directory.find(group);
-        if (partition.is_home() &&
-            hears_partition(partition, [&](NodeId node) { return reports.contains(node); })) {
+        const directory::Branch& branch = *directory.find(group);
+        if (branch.is_home() &&
+            hears_partition(branch, [&](NodeId node) { return reports.contains(node); })) {
             continue;
         }
         std::uint64_t age = kAgeUnknown;
@@ -66,8 +66,8 @@ Result<void> check_majorities(const State& directory, KeyspaceInRegion asked,
     if (!hears_directory(directory, is_up)) {
         return base::fail(Errc::kRetry, "this node does not hear a majority of the directory");
     }
-    const std::vector<GroupId> here = directory.partitions_in(asked.keyspace, asked.region);
-    for (const GroupId group : here.empty() ? directory.partitions_in(asked.keyspace) : here) {
+    const std::vector<GroupId> here = directory.branches_in(asked.keyspace, asked.region);
+    for (const GroupId group : here.empty() ? directory.branches_in(asked.keyspace) : here) {
         if (!hears_partition(*directory.find(group), is_up)) {
             return base::fail(Errc::kRetry, "this node does not hear a majority of partition " +
                                                 to_string(group));
@@ -78,7 +78,7 @@ Result<void> check_majorities(const State& directory, KeyspaceInRegion asked,
 
 Result<void> check_lag(const State& directory, KeyspaceInRegion asked, const RegionReports& reports,
                        std::chrono::milliseconds tolerated) {
-    const std::vector<GroupId> here = directory.partitions_in(asked.keyspace, asked.region);
+    const std::vector<GroupId> here = directory.branches_in(asked.keyspace, asked.region);
     if (here.empty()) {
         return {};  // The region has no copy that could lag.
     }
@@ -89,7 +89,7 @@ Result<void> check_lag(const State& directory, KeyspaceInRegion asked, const Reg
         for (const directory::RegionId other : directory.find(asked.keyspace)->regions) {
             freshest = std::min(
                 freshest,
-                oldest_us(directory, directory.partitions_in(asked.keyspace, other), reports));
+                oldest_us(directory, directory.branches_in(asked.keyspace, other), reports));
         }
     }
     if (age == kAgeUnknown && freshest != kAgeUnknown) {

@@ -22,7 +22,7 @@ protected:
         const std::map<std::uint64_t, std::optional<std::uint64_t>>& ages) const {
         RegionReports reports;
         for (const auto& [region, age] : ages) {
-            for (const base::GroupId group : state_.partitions_in(test::kDefault, {region})) {
+            for (const base::GroupId group : state_.branches_in(test::kDefault, {region})) {
                 reports[{region}].branches[group] = {
                     .is_whole = true, .age_us = age.transform([](auto ms) { return ms * 1000; })};
             }

@@ -6,8 +6,8 @@
 #include "control/cluster_view.h"
 #include "directory/feature_level.h"
 #include "directory/overview.h"
+#include "node/cluster_status.h"
 #include "node/history_text.h"
-#include "node/sight.h"
 #include "placement/hot.h"
 
 namespace distkv::node {
@@ -23,10 +23,10 @@ constexpr std::size_t kChangesMax = 20;
 constexpr std::size_t kMovesMax = 1000;
 
 // Adds the facts about a node that only other nodes can report.
-void add_sight(const Sight& sight, NodeId node, Json::Object& json) {
-    const NodeSight& seen = sight.nodes.at(node);
+void add_status(const ClusterStatus& status, NodeId node, Json::Object& json) {
+    const NodeStatus& seen = status.nodes.at(node);
     Json::Array heard_by;
-    for (const auto& [other, its] : sight.nodes) {
+    for (const auto& [other, its] : status.nodes) {
         if (its.hears.contains(node)) {
             heard_by.emplace_back(other.value);
         }
@@ -40,28 +40,28 @@ void add_sight(const Sight& sight, NodeId node, Json::Object& json) {
         json.emplace_back("disk_free_bytes", seen.disk->free_bytes);
         json.emplace_back("disk_is_short", seen.disk->is_short);
     }
-    if (std::string why = why_it_stays(sight, node); !why.empty()) {
+    if (std::string why = why_it_stays(status, node); !why.empty()) {
         json.emplace_back("stays_because", std::move(why));
     }
 }
 
 std::map<NodeId, std::uint64_t> leads_by_node(const directory::State& directory,
-                                              const control::Hails& hails) {
+                                              const control::Probes& probes) {
     std::map<NodeId, std::uint64_t> leads;
-    for (const auto& [group, partition] : directory.contents().partitions) {
-        ++leads[hails.leader_of(group)];
+    for (const auto& [group, branch] : directory.contents().branches) {
+        ++leads[probes.leader_of(group)];
     }
     return leads;
 }
 
-Json node_json(const Sight& sight, const control::Hails& hails, const directory::NodeOverview& node,
-               std::uint64_t leads) {
-    const directory::State& directory = sight.directory;
+Json node_json(const ClusterStatus& status, const control::Probes& probes,
+               const directory::NodeOverview& node, std::uint64_t leads) {
+    const directory::State& directory = status.directory;
     const directory::Member& member = *directory.find(node.node);
     const directory::MemberInfo& info = member.info;
     Json::Object json{{"node", node.node.value},
                       {"state", directory::name_of(node.state)},
-                      {"up", hails.is_up(node.node)},
+                      {"up", probes.is_up(node.node)},
                       {"peer", info.endpoints.peer},
                       {"resp", info.endpoints.resp},
                       {"http", info.endpoints.http},
@@ -75,13 +75,13 @@ Json node_json(const Sight& sight, const control::Hails& hails, const directory:
                       {"leaving", std::uint64_t{node.leaving}},
                       {"leads", leads},
                       {"directory_voter", node.directory_voter},
-                      {"disk_is_full", hails.excuses_of(node.node).has(control::Excuse::kNoRoom)},
-                      {"clock_is_off", hails.clocks().off().contains(node.node)}};
-    if (const auto offset = hails.clocks().offset_of(node.node)) {
+                      {"disk_is_full", probes.excuses_of(node.node).has(control::Excuse::kNoRoom)},
+                      {"clock_is_off", probes.clocks().off().contains(node.node)}};
+    if (const auto offset = probes.clocks().offset_of(node.node)) {
         json.emplace_back("clock_ahead_us",
                           Json::Array{time::to_micros(offset->low), time::to_micros(offset->high)});
     }
-    add_sight(sight, node.node, json);
+    add_status(status, node.node, json);
     return json;
 }
 
@@ -114,15 +114,15 @@ Json change_json(const directory::ChangeOverview& change) {
 
 }  // namespace
 
-Json cluster_json(const directory::State& directory, const control::Hails& hails) {
+Json cluster_json(const directory::State& directory, const control::Probes& probes) {
     const directory::Overview overview = directory::describe(directory, kChangesMax);
     const directory::Cluster& cluster = directory.cluster();
-    std::map<NodeId, std::uint64_t> leads = leads_by_node(directory, hails);
-    const Sight sight = look(directory, hails);
-    const Verdict verdict = judge(sight);
+    std::map<NodeId, std::uint64_t> leads = leads_by_node(directory, probes);
+    const ClusterStatus status = look(directory, probes);
+    const Verdict verdict = judge(status);
     Json::Array nodes;
     for (const directory::NodeOverview& node : overview.nodes) {
-        nodes.push_back(node_json(sight, hails, node, leads[node.node]));
+        nodes.push_back(node_json(status, probes, node, leads[node.node]));
     }
     Json::Array keyspaces;
     for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {
@@ -134,7 +134,7 @@ Json cluster_json(const directory::State& directory, const control::Hails& hails
     }
     Json::Array hot;
     for (const auto& each :
-         placement::hot_partitions(control::ClusterView(directory, hails).cluster())) {
+         placement::hot_partitions(control::ClusterView(directory, probes).cluster())) {
         hot.emplace_back(Json::Object{{"keyspace", each.partition.keyspace.value},
                                       {"partition", each.partition.partition.value},
                                       {"requests_per_s", each.requests_per_s}});
@@ -150,7 +150,7 @@ Json cluster_json(const directory::State& directory, const control::Hails& hails
                                                  {"feature_level", cluster.feature_level},
                                                  {"held_back_by", std::move(held_back_by)},
                                                  {"revision", cluster.revision},
-                                                 {"leaderless", std::uint64_t{sight.leaderless}}}},
+                                                 {"leaderless", std::uint64_t{status.leaderless}}}},
                         {"nodes", std::move(nodes)},
                         {"keyspaces", std::move(keyspaces)},
                         {"hot", std::move(hot)},
@@ -158,8 +158,8 @@ Json cluster_json(const directory::State& directory, const control::Hails& hails
                         {"changes_in_all", std::uint64_t{overview.changes_in_all}}};
 }
 
-Json plan_json(const directory::State& directory, const control::Hails& hails) {
-    const control::ClusterView view(directory, hails);
+Json plan_json(const directory::State& directory, const control::Probes& probes) {
+    const control::ClusterView view(directory, probes);
     const auto node_of = [](const std::optional<NodeId>& node) {
         return node ? Json(node->value) : Json();
     };

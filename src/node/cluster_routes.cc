@@ -3,7 +3,7 @@
 #include <charconv>
 #include <utility>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "gateway/http_problem.h"
 #include "node/cluster_json.h"
 
@@ -42,12 +42,12 @@ Result<Command> move(const State& state, const Json& body) {
     const std::uint64_t partition = TRY(number_in(body, "partition", std::nullopt));
     const NodeId from{TRY(number_in(body, "from", std::nullopt))};
     const NodeId to{TRY(number_in(body, "to", std::nullopt))};
-    const auto groups = state.partitions_in(TRY(find_keyspace(state, name)));
+    const auto groups = state.branches_in(TRY(find_keyspace(state, name)));
     if (partition >= groups.size()) {
         return fail(Errc::kInvalid,
                     "'" + name + "' has partitions 0 to " + std::to_string(groups.size() - 1));
     }
-    const directory::Partition& found = *state.find(groups[partition]);
+    const directory::Branch& found = *state.find(groups[partition]);
     const raft::ReplicaId leaves = directory::wanted_on(found, from);
     if (leaves == raft::kNobody) {
         return fail(Errc::kInvalid, "node " + to_string(from) + " has no replica of partition " +
@@ -58,18 +58,18 @@ Result<Command> move(const State& state, const Json& body) {
 }
 
 // Removes a node only if no data is lost by it; ?forced=true gives up a dead node.
-Result<Command> remove(const State& state, const control::Hails& hails, const HttpTurn& turn) {
+Result<Command> remove(const State& state, const control::Probes& probes, const HttpTurn& turn) {
     const NodeId node = TRY(node_in(turn));
     const bool forced = turn.target.find("forced") == "true";
     const std::string name = "node " + to_string(node);
-    if (forced && hails.is_up(node)) {
+    if (forced && probes.is_up(node)) {
         return fail(Errc::kInvalid,
                     name +
                         " is alive: only what is dead can be given up; drain it, or stop it "
                         "first");
     }
     const directory::Member* const member = state.find(node);
-    const std::size_t holds = state.partitions_on(node).size();
+    const std::size_t holds = state.branches_on(node).size();
     if (!forced && holds > 0 && member != nullptr &&
         member->state == directory::MemberState::kActive) {
         return fail(Errc::kInvalid,
@@ -82,16 +82,16 @@ Result<Command> remove(const State& state, const control::Hails& hails, const Ht
 }
 
 HttpRoute told(base::Bytes path, base::Bytes what, const control::DirectoryClient& directory,
-               const control::Hails& hails, Json (*tell)(const State&, const control::Hails&)) {
+               const control::Probes& probes, Json (*tell)(const State&, const control::Probes&)) {
     return {.method = "GET",
             .path = std::move(path),
             .what = std::move(what),
-            .answer = [&directory, &hails, tell](const HttpTurn&) -> Task<HttpReply> {
+            .answer = [&directory, &probes, tell](const HttpTurn&) -> Task<HttpReply> {
                 if (!directory.state().exists()) {
                     co_return gateway::http_problem(gateway::Problem::kNotReady,
                                                     "this node does not know its cluster yet");
                 }
-                co_return gateway::http_json(tell(directory.state(), hails).line() + "\n");
+                co_return gateway::http_json(tell(directory.state(), probes).line() + "\n");
             }};
 }
 
@@ -107,7 +107,7 @@ std::function<Task<HttpReply>(const HttpTurn&)> about_node(const ClusterChange& 
 
 std::vector<HttpRoute> cluster_routes(const ClusterChange& change,
                                       control::DirectoryClient& directory,
-                                      const control::Hails& hails) {
+                                      const control::Probes& probes) {
     const auto drain = [](const HttpTurn& turn) -> Result<Command> {
         return directory::Drain{TRY(node_in(turn))};
     };
@@ -115,9 +115,9 @@ std::vector<HttpRoute> cluster_routes(const ClusterChange& change,
         return directory::Undrain{TRY(node_in(turn))};
     };
     return {told("/v1/cluster", "Tells how the cluster is: nodes, keyspaces, what is under way.",
-                 directory, hails, cluster_json),
+                 directory, probes, cluster_json),
             told("/v1/cluster/plan", "Tells what the cluster would move, and why.", directory,
-                 hails, plan_json),
+                 probes, plan_json),
             {.method = "POST",
              .path = "/v1/cluster/nodes/{node}/drain",
              .what = "Moves everything away from a node, so that it can be removed.",
@@ -130,8 +130,8 @@ std::vector<HttpRoute> cluster_routes(const ClusterChange& change,
              .path = "/v1/cluster/nodes/{node}",
              .what = "Removes a drained node; ?forced=true one that is dead, for ever.",
              .answer = about_node(change,
-                                  [change, &hails](const HttpTurn& turn) {
-                                      return remove(change.state(), hails, turn);
+                                  [change, &probes](const HttpTurn& turn) {
+                                      return remove(change.state(), probes, turn);
                                   }),
              .query = {{"forced", "true"}}},
             {.method = "POST",

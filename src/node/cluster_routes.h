@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "control/hails.h"
+#include "control/probes.h"
 #include "gateway/http_route.h"
 #include "node/cluster_change.h"
 
@@ -12,6 +12,6 @@ namespace distkv::node {
 // The arguments must outlive the routes.
 std::vector<gateway::HttpRoute> cluster_routes(const ClusterChange& change,
                                                control::DirectoryClient& directory,
-                                               const control::Hails& hails);
+                                               const control::Probes& probes);
 
 }  // namespace distkv::node

@@ -75,7 +75,7 @@ Task<Result<KeyspaceId>> Databases::find_or_make(KeyspaceId chosen, time::Budget
         const auto other = state.keyspace_named(directory::kDefaultKeyspace);
         NewKeyspace wanted{.name = name_of(chosen), .partitions = 1};
         wanted.replication = other ? state.find(*other)->replication_factor : wanted.replication;
-        auto create = CO_TRY(planned(std::move(wanted), clock_, state, hails_));
+        auto create = CO_TRY(planned(std::move(wanted), clock_, state, probes_));
         const auto made = co_await directory_.submit(std::move(create), budget);
         last = made ? base::Error{Errc::kRetry, "it was dropped at once"} : made.error();
     }

@@ -10,7 +10,7 @@
 
 #include "clock/durable_clock.h"
 #include "control/directory_client.h"
-#include "control/hails.h"
+#include "control/probes.h"
 #include "model/request.h"
 #include "time/budget.h"
 
@@ -19,8 +19,8 @@ namespace distkv::node {
 class Databases {
 public:
     Databases(world::World& world, clock::DurableClock& clock, control::DirectoryClient& directory,
-              const control::Hails& hails)
-        : world_(world), clock_(clock), directory_(directory), hails_(hails) {}
+              const control::Probes& probes)
+        : world_(world), clock_(clock), directory_(directory), probes_(probes) {}
 
     static model::KeyspaceId stand_in(std::uint64_t number) {
         return {model::kKeyspaceIdMax + number};
@@ -43,7 +43,7 @@ private:
     world::World& world_;
     clock::DurableClock& clock_;
     control::DirectoryClient& directory_;
-    const control::Hails& hails_;
+    const control::Probes& probes_;
 };
 
 // Returns the reply of a database that was never written to; nullopt if the operations would write.

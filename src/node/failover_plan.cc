@@ -28,7 +28,7 @@ constexpr std::uint64_t kCutTakesMs = 1000;
 std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
                                            const control::Survivors& survivors) {
     const State& state = safety.state;
-    const directory::Partition& partition = *state.find(home);
+    const directory::Branch& home_branch = *state.find(home);
     std::vector<GroupId> others;
     std::ranges::copy_if(state.followers_of(home), std::back_inserter(others),
                          [&](GroupId branch) { return survivors.contains(branch); });
@@ -37,7 +37,7 @@ std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
         return branch == others.end() ? std::pair(FailoverWay::kImpossible, RegionId{})
                                       : std::pair(way, state.find(*branch)->region);
     };
-    if (partition.deposed == directory::Deposed::kNo) {
+    if (home_branch.deposed == directory::Deposed::kNo) {
         const bool is_heard = std::ranges::any_of(others, [&](GroupId branch) {
             return survivors.at(branch).silence < control::kFailoverSilence;
         });
@@ -50,7 +50,7 @@ std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
             return to(FailoverWay::kUndecided, others.begin());
         }
     }
-    const auto standby = std::ranges::find_first_of(others, partition.standbys.confirmed);
+    const auto standby = std::ranges::find_first_of(others, home_branch.standbys.confirmed);
     return standby != others.end() ? to(FailoverWay::kLossless, standby)
                                    : to(FailoverWay::kForced, others.begin());
 }
@@ -151,7 +151,7 @@ std::vector<KeyspacePlan> plan_failover(const Safety& safety, RegionId region,
     std::vector<KeyspacePlan> plans;
     for (const auto& [id, keyspace] : safety.state.contents().keyspaces) {
         KeyspacePlan plan{.keyspace = id};
-        for (const GroupId home : safety.state.partitions_in(id)) {
+        for (const GroupId home : safety.state.branches_in(id)) {
             if (has_safety(keyspace) && safety.state.find(home)->region == region) {
                 const auto [way, to] = plan_home(safety, home, survivors);
                 plan.homes[home] = way;

@@ -12,8 +12,8 @@ protected:
     std::vector<KeyspacePlan> plan(const std::vector<std::uint64_t>& regions,
                                    time::Duration silence = control::kFailoverSilence) {
         control::Survivors survivors;
-        for (const auto& [group, partition] : state.contents().partitions) {
-            if (std::ranges::count(regions, partition.region.value) > 0) {
+        for (const auto& [group, branch] : state.contents().branches) {
+            if (std::ranges::count(regions, branch.region.value) > 0) {
                 survivors[group].silence = silence;
             }
         }
@@ -22,7 +22,7 @@ protected:
     }
 
     directory::State state = test::planet();
-    std::vector<base::GroupId> homes = state.partitions_in(test::kDefault);
+    std::vector<base::GroupId> homes = state.branches_in(test::kDefault);
 };
 
 TEST_F(FailoverPlanTest, ALivingHomeHandsOverToARegionThatFollows) {
@@ -56,7 +56,7 @@ TEST_F(FailoverPlanTest, OnlyHomesWithoutAnAnsweringStandbyAreForced) {
 TEST_F(FailoverPlanTest, ASuccessorThatHasNothingKeepsUntilNoTime) {
     test::apply(state, commands_for(state, plan({2})).at(0));
     test::apply(state, directory::MoveHome{.group = homes[0],
-                                           .to = state.partitions_in(test::kDefault, {2}).at(0),
+                                           .to = state.branches_in(test::kDefault, {2}).at(0),
                                            .epoch = state.find(homes[0])->epoch,
                                            .lossy = true});
     const std::string report = failovers_json(state).line();

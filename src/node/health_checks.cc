@@ -99,7 +99,7 @@ Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
         co_return base::fail(Errc::kNotFound, "no keyspace has this uid; GET /v1/bdbs lists them");
     }
     CO_TRY(check_majorities(directory, asked,
-                            [this](base::NodeId node) { return hails_.is_up(node); }));
+                            [this](base::NodeId node) { return probes_.is_up(node); }));
     co_return tolerated ? check_lag(directory, asked, reports_, *tolerated) : Result<void>();
 }
 

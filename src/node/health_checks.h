@@ -14,8 +14,8 @@ class HealthChecks {
 public:
     // The arguments must outlive it, and it must outlive its routes.
     HealthChecks(world::World& world, const control::DirectoryCopy& copy,
-                 const control::Hails& hails, RegionWatch& watch)
-        : world_(world), copy_(copy), hails_(hails), watch_(watch), asking_(world.scheduler()) {}
+                 const control::Probes& probes, RegionWatch& watch)
+        : world_(world), copy_(copy), probes_(probes), watch_(watch), asking_(world.scheduler()) {}
 
     std::vector<gateway::HttpRoute> routes();
 
@@ -26,7 +26,7 @@ private:
 
     world::World& world_;
     const control::DirectoryCopy& copy_;
-    const control::Hails& hails_;
+    const control::Probes& probes_;
     RegionWatch& watch_;
 
     // Every client probes every region, so probes share one round of questions to the nodes.

@@ -34,8 +34,8 @@ base::Bytes encode(const HttpQuestion& question) {
     return out;
 }
 
-HttpSaid said_in(const wire::HttpResponse& response) {
-    HttpSaid said{.status = response.status, .body = base::Bytes(response.body)};
+HttpCallResult said_in(const wire::HttpResponse& response) {
+    HttpCallResult said{.status = response.status, .body = base::Bytes(response.body)};
     for (const wire::HttpField& field : response.fields) {
         said.fields.push_back({std::string(field.name), std::string(field.value)});
     }
@@ -54,7 +54,7 @@ base::Error explain(const base::Bytes& begin, base::Error error) {
                                     "HTTP would be right"};
 }
 
-Task<Result<HttpSaid>> exchange(std::unique_ptr<world::Stream> stream, base::Bytes request) {
+Task<Result<HttpCallResult>> exchange(std::unique_ptr<world::Stream> stream, base::Bytes request) {
     CO_TRY(co_await stream->write(std::move(request)));
     wire::HttpResponseDecoder decoder;
     base::Bytes begin;
@@ -85,7 +85,7 @@ Task<Result<HttpSaid>> exchange(std::unique_ptr<world::Stream> stream, base::Byt
 
 }  // namespace
 
-std::string HttpSaid::problem() const {
+std::string HttpCallResult::problem() const {
     const auto json = wire::parse_json(body);
     const wire::Json* detail = json ? json->find("detail") : nullptr;
     const wire::Json* title = json ? json->find("title") : nullptr;
@@ -96,7 +96,8 @@ std::string HttpSaid::problem() const {
                                                         : "status " + std::to_string(status);
 }
 
-Task<Result<HttpSaid>> http_call(world::World& world, HttpQuestion question, time::Budget budget) {
+Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
+                                       time::Budget budget) {
     base::Bytes request = encode(question);
     auto stream = co_await world::with_deadline(world.scheduler(), budget.deadline(),
                                                 world.streams().connect(question.endpoint));

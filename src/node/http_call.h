@@ -25,7 +25,7 @@ struct HttpQuestion {
     std::string host = {};              // The server's name; if empty, the endpoint.
 };
 
-struct HttpSaid {
+struct HttpCallResult {
     int status = 0;
     base::Bytes body;
     std::vector<HttpText> fields = {};
@@ -35,7 +35,7 @@ struct HttpSaid {
 };
 
 // Fails with kRetry if the server cannot be reached, kUnknown if it was asked and did not answer.
-world::Task<base::Result<HttpSaid>> http_call(world::World& world, HttpQuestion question,
-                                              time::Budget budget);
+world::Task<base::Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
+                                                    time::Budget budget);
 
 }  // namespace distkv::node

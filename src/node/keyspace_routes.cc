@@ -45,12 +45,12 @@ Json names_of(const State& state, const std::vector<RegionId>& regions) {
 
 // Counts the partitions whose home is still moving to the first region.
 std::uint64_t moving_of(const State& state, KeyspaceId id) {
-    const std::vector<directory::GroupId> homes = state.partitions_in(id);
+    const std::vector<directory::GroupId> homes = state.branches_in(id);
     return static_cast<std::uint64_t>(
         std::ranges::count_if(homes, [&state](directory::GroupId home) {
-            const directory::Partition& partition = *state.find(home);
-            const auto& regions = state.find(partition.keyspace)->regions;
-            return !regions.empty() && regions.front() != partition.region;
+            const directory::Branch& branch = *state.find(home);
+            const auto& regions = state.find(branch.keyspace)->regions;
+            return !regions.empty() && regions.front() != branch.region;
         }));
 }
 
@@ -93,7 +93,7 @@ Json::Object keyspace_json(const Safety& safety, KeyspaceId id, const RegionRepo
         {"maxmemory", keyspace.limit.bytes},
         {"maxmemory-policy", model::name_of(keyspace.limit.eviction)}};
     std::ranges::move(protection_json(state, keyspace.protection), std::back_inserter(told));
-    const std::vector<directory::GroupId> homes = state.partitions_in(id);
+    const std::vector<directory::GroupId> homes = state.branches_in(id);
     told.emplace_back("quorums", quorums_of(state, homes));
     if (has_safety(keyspace)) {
         told.emplace_back("protection", kSafetyNames.at(std::to_underlying(safety.state_of(id))));
@@ -229,7 +229,7 @@ Result<Command> create(const KeyspaceRouteParts& parts, const Json& body) {
     }
     wanted.replication = TRY(number_in(body, "replication", wanted.replication));
     directory::CreateKeyspace command =
-        TRY(planned(std::move(wanted), parts.clock, parts.directory.state(), parts.hails));
+        TRY(planned(std::move(wanted), parts.clock, parts.directory.state(), parts.probes));
     command.protection = TRY(protection_in(parts.directory.state(), body, {}));
     command.limit = TRY(limit_in(body, {}));
     TRY(check_sync(command.protection, command.regions.size()));

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "control/hails.h"
+#include "control/probes.h"
 #include "coordinator/coordinator.h"
 #include "gateway/http_route.h"
 #include "node/cluster_change.h"
@@ -15,7 +15,7 @@ namespace distkv::node {
 struct KeyspaceRouteParts {
     clock::DurableClock& clock;
     control::DirectoryClient& directory;
-    const control::Hails& hails;
+    const control::Probes& probes;
     coordinator::Coordinator& coordinator;
     RegionWatch& watch;
 };

@@ -25,7 +25,7 @@ namespace {
 constexpr const char* kPath = "/v1/cluster/meet";
 constexpr std::size_t kBodyBytesMax = std::size_t{64} << 10;
 constexpr time::Duration kPatienceOfOne = 2s;
-constexpr time::Duration kAgainAfter = 1s;
+constexpr time::Duration kMeetAgainAfter = 1s;
 
 // `said` is a string: many JSON readers keep only 53 bits of a number.
 Json seats_json(const std::vector<control::Seat>& seats) {
@@ -150,7 +150,7 @@ Task<void> find_others(world::World& world, control::DirectoryClient& directory,
         if (why != std::exchange(told, why) && !why.empty()) {
             world.log().warn("others_not_found", {{"why", why}});
         }
-        co_await world.sleep_for(kAgainAfter);
+        co_await world.sleep_for(kMeetAgainAfter);
     }
 }
 

@@ -10,7 +10,7 @@ namespace distkv::node {
 
 base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
                                                 const directory::State& directory,
-                                                const control::Hails& hails) {
+                                                const control::Probes& probes) {
     if (!std::has_single_bit(wanted.partitions) || wanted.partitions > directory::kPartitionsMax) {
         return base::fail(base::Errc::kInvalid,
                           "partitions: a power of two up to " +
@@ -43,7 +43,7 @@ base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::Durab
     for (std::uint64_t i = 0; i < wanted.partitions; ++i) {
         empty.partitions.push_back({.id = {i}, .replicas = {}, .leader = {}, .load = {}});
     }
-    const control::ClusterView view(directory, hails, home);
+    const control::ClusterView view(directory, probes, home);
     for (placement::Partition& each :
          placement::placed(view.cluster(), std::move(empty)).partitions) {
         create.placement.push_back(std::move(each.replicas));

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "clock/durable_clock.h"
-#include "control/hails.h"
+#include "control/probes.h"
 #include "directory/state.h"
 
 namespace distkv::node {
@@ -24,6 +24,6 @@ struct NewKeyspace {
 
 base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
                                                 const directory::State& directory,
-                                                const control::Hails& hails);
+                                                const control::Probes& probes);
 
 }  // namespace distkv::node

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "storage/version_key.h"
 
 namespace distkv::node {
@@ -21,7 +21,7 @@ void one(MetricsText& text, base::ByteView name, Kind kind, base::ByteView help,
 }
 
 void write_groups(const Running& node, MetricsText& text) {
-    const shard::HostCounts& host = node.host.counts();
+    const multiraft::HostCounts& host = node.host.counts();
     std::uint64_t led = 0;
     for (const base::GroupId group : node.host.groups()) {
         led += node.host.find(group)->is_leader() ? 1 : 0;
@@ -92,7 +92,7 @@ void write_store(const Running& node, MetricsText& text) {
 void write_keyspaces(const Running& node, MetricsText& text) {
     std::map<model::KeyspaceId, std::int64_t> keys;
     for (const auto& [group, machine] : node.store.machines()) {
-        const shard::GroupView* const here = node.host.find(group);
+        const multiraft::GroupView* const here = node.host.find(group);
         if (here != nullptr && here->is_leader()) {
             keys[machine->now().state.keyspace] += machine->now().counts.keys;
         }
@@ -132,7 +132,7 @@ void write_clocks(const Running& node, MetricsText& text) {
     text.family("distkv_clock_ahead_seconds", Kind::kGauge,
                 "How far another node's clock is ahead of ours, between two bounds.");
     for (const base::NodeId other : node.directory.addresses().others()) {
-        if (const auto offset = node.hails.clocks().offset_of(other)) {
+        if (const auto offset = node.probes.clocks().offset_of(other)) {
             const std::string name = to_string(other);
             text.sample({{"node", name}, {"bound", "low"}},
                         std::chrono::duration<double>(offset->low).count());
@@ -141,23 +141,23 @@ void write_clocks(const Running& node, MetricsText& text) {
         }
     }
     one(text, "distkv_clocks_off", Kind::kGauge, "Nodes whose clock is provably off.",
-        node.hails.clocks().off().size());
+        node.probes.clocks().off().size());
     text.family("distkv_light_checked_total", Kind::kCounter,
                 "Answers of nodes in other regions, held against the speed of light.");
-    for (const auto& [other, counts] : node.hails.light().counts()) {
+    for (const auto& [other, counts] : node.probes.light().counts()) {
         text.sample({{"node", to_string(other)}}, counts.checked);
     }
     text.family("distkv_sooner_than_light_total", Kind::kCounter,
                 "Of these, how many came too early; proven: no error of clocks that pass for right "
                 "explains it.");
-    for (const auto& [other, counts] : node.hails.light().counts()) {
+    for (const auto& [other, counts] : node.probes.light().counts()) {
         const std::string name = to_string(other);
         text.sample({{"node", name}, {"proven", "no"}}, counts.early - counts.proven);
         text.sample({{"node", name}, {"proven", "yes"}}, counts.proven);
     }
     one(text, "distkv_regions_elsewhere", Kind::kGauge,
         "Nodes that are nearer than light allows, if their region is where its name says.",
-        node.hails.light().misplaced().size());
+        node.probes.light().misplaced().size());
 }
 
 // A scrape asks no other node, so the RPO covers only the homes that are led here.
@@ -174,9 +174,9 @@ void write_safety(const Running& node, const Safety& safety, RegionReport own, M
         for (const std::string_view name : kSafetyNames) {
             text.sample({{"keyspace", keyspace.name}, {"state", name}}, name == now ? 1 : 0);
         }
-        std::vector<base::GroupId> homes = safety.state.partitions_in(id);
+        std::vector<base::GroupId> homes = safety.state.branches_in(id);
         std::erase_if(homes, [&](base::GroupId home) {
-            return node.hails.leader_of(home) != node.world.node();
+            return node.probes.leader_of(home) != node.world.node();
         });
         if (!homes.empty()) {
             rpos[keyspace.name] = safety.rpo_of(homes, reports);

@@ -27,12 +27,12 @@ std::string filled(std::string path, bool is_there) {
 
 TEST(OpenApi, SaysWhatTheServerAnswers) {
     test::beside_a_node("", [](World& world) -> Task<void> {
-        const auto ask = [&world](std::string method, std::string target) -> Task<HttpSaid> {
+        const auto ask = [&world](std::string method, std::string target) -> Task<HttpCallResult> {
             const auto said = co_await http_call(
                 world,
                 {.endpoint = test::kHttp, .method = std::move(method), .target = std::move(target)},
                 time::Budget::starting(world.mono_now(), std::chrono::seconds(10)));
-            co_return said.value_or(HttpSaid());
+            co_return said.value_or(HttpCallResult());
         };
         static_cast<void>(co_await ask("PUT", "/v1/kv/default/a"));
         co_await world.sleep_for(std::chrono::seconds(2));  // So that there is a past.
@@ -45,7 +45,7 @@ TEST(OpenApi, SaysWhatTheServerAnswers) {
                 std::string name = method;
                 std::ranges::transform(name, name.begin(), [](char c) { return c - 'a' + 'A'; });
                 const std::string target = filled(path, reads);
-                const HttpSaid plain = co_await ask(name, target);
+                const HttpCallResult plain = co_await ask(name, target);
                 const std::string where = name + " " + target + ": " + plain.body;
                 EXPECT_TRUE(reads ? plain.status == 200 : plain.status >= 200) << where;
                 EXPECT_FALSE(plain.body.contains("no-such-path")) << where;
@@ -60,7 +60,7 @@ TEST(OpenApi, SaysWhatTheServerAnswers) {
                     const std::string query =
                         *each.find("name")->text() + "=" + *each.find("example")->text();
                     const bool is_limit = query.starts_with("limit") && path.contains("{key}");
-                    const HttpSaid said = co_await ask(
+                    const HttpCallResult said = co_await ask(
                         name, target + "?" + query + (is_limit ? "&history=true" : ""));
                     EXPECT_EQ(said.status, 200) << target << "?" << query << ": " << said.body;
                 }

@@ -12,14 +12,14 @@ orphans::Parts orphan_parts(Running& running) {
             .partitions = running.partitions,
             .clock = running.clock,
             .directory = running.directory,
-            .hails = running.hails,
+            .probes = running.probes,
             .coordinator = running.coordinator,
             .plan = [&running](const directory::Keyspace& like) {
                 return planned({.name = like.name,
                                 .partitions = 1,
                                 .replication = like.replication_factor,
                                 .regions = like.regions},
-                               running.clock, running.directory.state(), running.hails);
+                               running.clock, running.directory.state(), running.probes);
             }};
 }
 

@@ -5,7 +5,7 @@
 
 #include "base/fields.h"
 #include "directory/recover.h"
-#include "shard/machine.h"
+#include "multiraft/machine.h"
 
 namespace distkv::node {
 
@@ -34,13 +34,13 @@ Result<std::optional<Recovery>> decode_taken(base::ByteView bytes) {
     return TRY(decode_recovery(bytes));
 }
 
-bool is_unfinished(const Recovery& recovery, const std::vector<Remnant>& remnants) {
-    return std::ranges::any_of(remnants, [&](const Remnant& each) {
+bool is_unfinished(const Recovery& recovery, const std::vector<SurvivorState>& survivors) {
+    return std::ranges::any_of(survivors, [&](const SurvivorState& each) {
         return each.directory.cluster.id == recovery.from && recovery.keeps(each.node);
     });
 }
 
-bool are_a_majority(const std::set<NodeId>& nodes, const Remnant& foremost) {
+bool are_a_majority(const std::set<NodeId>& nodes, const SurvivorState& foremost) {
     return foremost.members.is_quorum([&](raft::ReplicaId replica) {
         return std::ranges::any_of(foremost.directory.members, [&](const auto& at) {
             return at.second.directory_replica == replica && nodes.contains(at.first);
@@ -63,14 +63,15 @@ void fields(auto& f, base::Like<Recovery> auto& recovery) {
             "a recovery must give the cluster another id");
 }
 
-void fields(auto& f, base::Like<Remnant> auto& remnant) {
+void fields(auto& f, base::Like<SurvivorState> auto& survivor) {
     f.version(1);
-    f(remnant.node, remnant.end.term, remnant.end.index);
-    f.nested(remnant.members, kRecoveryBytesMax, shard::decode_members, shard::encode_members);
-    directory_field(f, remnant.directory);
-    f.nested(remnant.taken, kRecoveryBytesMax, decode_taken, encode_taken);
-    f.set(remnant.hears, base::kUnbounded, "node");
-    f.set(remnant.whole, base::kUnbounded, "group");
+    f(survivor.node, survivor.end.term, survivor.end.index);
+    f.nested(survivor.members, kRecoveryBytesMax, multiraft::decode_members,
+             multiraft::encode_members);
+    directory_field(f, survivor.directory);
+    f.nested(survivor.taken, kRecoveryBytesMax, decode_taken, encode_taken);
+    f.set(survivor.hears, base::kUnbounded, "node");
+    f.set(survivor.whole, base::kUnbounded, "group");
 }
 
 base::Bytes encode(const Recovery& recovery) {
@@ -81,18 +82,19 @@ Result<Recovery> decode_recovery(base::ByteView bytes) {
     return base::from_bytes<Recovery>(bytes);
 }
 
-base::Bytes encode(const Remnant& remnant) {
-    return base::to_bytes(remnant);
+base::Bytes encode(const SurvivorState& survivor) {
+    return base::to_bytes(survivor);
 }
 
-Result<Remnant> decode_remnant(base::ByteView bytes) {
-    return base::from_bytes<Remnant>(bytes);
+Result<SurvivorState> decode_survivor_state(base::ByteView bytes) {
+    return base::from_bytes<SurvivorState>(bytes);
 }
 
-Result<Recovery> plan_recovery(std::vector<Remnant> remnants, base::ClusterId id, time::Hlc now) {
-    const NodeId asked = remnants.front().node;
-    const base::ClusterId from = remnants.front().directory.cluster.id;
-    for (const Remnant& each : remnants) {
+Result<Recovery> plan_recovery(std::vector<SurvivorState> states, base::ClusterId id,
+                               time::Hlc now) {
+    const NodeId asked = states.front().node;
+    const base::ClusterId from = states.front().directory.cluster.id;
+    for (const SurvivorState& each : states) {
         if (!each.taken || (each.taken->from != from && each.taken->directory.cluster.id != from)) {
             continue;
         }
@@ -101,18 +103,18 @@ Result<Recovery> plan_recovery(std::vector<Remnant> remnants, base::ClusterId id
                                             to_string(asked) +
                                             ": stop that node, and empty its data directory");
         }
-        if (is_unfinished(*each.taken, remnants)) {
+        if (is_unfinished(*each.taken, states)) {
             return *each.taken;
         }
     }
-    std::erase_if(remnants,
-                  [from](const Remnant& each) { return each.directory.cluster.id != from; });
+    std::erase_if(states,
+                  [from](const SurvivorState& each) { return each.directory.cluster.id != from; });
     std::set<NodeId> survivors;
-    for (const Remnant& each : remnants) {
+    for (const SurvivorState& each : states) {
         survivors.insert(each.node);
     }
     // Raft 5.4.1: this log has every committed entry that any survivor has.
-    const Remnant& foremost = *std::ranges::max_element(remnants, {}, &Remnant::end);
+    const SurvivorState& foremost = *std::ranges::max_element(states, {}, &SurvivorState::end);
     if (are_a_majority(survivors, foremost)) {
         return fail(Errc::kInvalid,
                     "a majority of the directory's voters answers, so no recovery is needed; "
@@ -122,13 +124,13 @@ Result<Recovery> plan_recovery(std::vector<Remnant> remnants, base::ClusterId id
         .from = from,
         .end = foremost.end,
         .directory = TRY(directory::recovered(foremost.directory, survivors, id, now))};
-    for (const Remnant& each : remnants) {
+    for (const SurvivorState& each : states) {
         TRY(check_recovery(recovery, each));
     }
     return recovery;
 }
 
-Result<void> check_recovery(const Recovery& recovery, const Remnant& here) {
+Result<void> check_recovery(const Recovery& recovery, const SurvivorState& here) {
     const std::string name = "node " + to_string(here.node);
     if (recovery.from != here.directory.cluster.id || !recovery.keeps(here.node)) {
         return fail(Errc::kInvalid, name + " is no member of the cluster to recover: stop it");

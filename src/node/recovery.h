@@ -37,7 +37,7 @@ base::Result<Recovery> decode_recovery(base::ByteView bytes);
 //
 //     byte version, varint node, varint term, varint index, bytes members, bytes directory,
 //     bytes recovery (empty: none), then `hears` and `whole`, each as a count and varints
-struct Remnant {
+struct SurvivorState {
     base::NodeId node;
     LogEnd end;
     raft::Membership members;
@@ -46,18 +46,18 @@ struct Remnant {
     std::set<base::NodeId> hears;
     std::set<base::GroupId> whole;  // Its replicas that are not known to wait for a copy.
 
-    bool operator==(const Remnant&) const = default;
+    bool operator==(const SurvivorState&) const = default;
 };
-base::Bytes encode(const Remnant& remnant);
-base::Result<Remnant> decode_remnant(base::ByteView bytes);
+base::Bytes encode(const SurvivorState& survivor);
+base::Result<SurvivorState> decode_survivor_state(base::ByteView bytes);
 
 // `remnants` come from all nodes that answer; the first one names the cluster. Returns the recovery
 // that only some of them have finished, else a new one with that id. An error says why a recovery
 // must not happen.
-base::Result<Recovery> plan_recovery(std::vector<Remnant> remnants, base::ClusterId id,
+base::Result<Recovery> plan_recovery(std::vector<SurvivorState> survivors, base::ClusterId id,
                                      time::Hlc now);
 
 // Refuses a recovery that is not meant for this node as it is now.
-base::Result<void> check_recovery(const Recovery& recovery, const Remnant& here);
+base::Result<void> check_recovery(const Recovery& recovery, const SurvivorState& here);
 
 }  // namespace distkv::node

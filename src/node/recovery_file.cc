@@ -6,7 +6,7 @@
 #include "base/codec.h"
 #include "base/crc32c.h"
 #include "control/directory_machine.h"
-#include "shard/refound.h"
+#include "multiraft/refound.h"
 
 namespace distkv::node {
 
@@ -51,8 +51,8 @@ Task<Result<Identity>> finish_recovery(world::World& world, Identity identity) {
         co_return identity;
     }
     const directory::Contents& contents = recovery->directory;
-    shard::GroupSpec spec{.group = directory::kDirectoryGroup,
-                          .replica = contents.members.at(self.node).directory_replica};
+    multiraft::GroupSpec spec{.group = directory::kDirectoryGroup,
+                              .replica = contents.members.at(self.node).directory_replica};
     for (const auto& [node, member] : contents.members) {
         if (!member.is_removed()) {
             auto& list = member.directory_voter ? spec.membership.voters : spec.membership.learners;
@@ -63,7 +63,7 @@ Task<Result<Identity>> finish_recovery(world::World& world, Identity identity) {
     control::DirectoryCopy copy(world);
     copy.replace(CO_TRY(directory::State::decode(contents.encode())));
     control::DirectoryMachine machine(world, "directory", copy, model::kFeatureLevelKnown);
-    CO_TRY(co_await shard::refound(world, std::move(spec), machine));
+    CO_TRY(co_await multiraft::refound(world, std::move(spec), machine));
     self.cluster = contents.cluster.id;
     std::erase_if(self.seats,
                   [&](const control::Seat& seat) { return !recovery->keeps(seat.node); });

@@ -5,9 +5,10 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
-    if (const auto remnant = node::decode_remnant({reinterpret_cast<const char*>(data), size})) {
-        CHECK(node::decode_remnant(node::encode(*remnant)).value() == *remnant);
-        static_cast<void>(node::plan_recovery({*remnant}, {1}, {}));
+    if (const auto survivor =
+            node::decode_survivor_state({reinterpret_cast<const char*>(data), size})) {
+        CHECK(node::decode_survivor_state(node::encode(*survivor)).value() == *survivor);
+        static_cast<void>(node::plan_recovery({*survivor}, {1}, {}));
     }
     return 0;
 }

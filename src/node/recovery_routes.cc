@@ -35,52 +35,53 @@ std::set<base::GroupId> whole_replicas(const Running& running) {
 
 // A node that has restarted may have acted on entries that it no longer knows to be committed. So
 // the whole log counts, as it would for a new leader.
-Task<Result<Remnant>> remnant_of(Running& running) {
+Task<Result<SurvivorState>> survivor_state_of(Running& running) {
     std::optional<Recovery> taken = CO_TRY(co_await load_recovery(running.world));
-    const shard::GroupView* const group = running.host.find(directory::kDirectoryGroup);
+    const multiraft::GroupView* const group = running.host.find(directory::kDirectoryGroup);
     if (group == nullptr) {
         co_return base::fail(Errc::kRetry, "this node has no replica of the directory");
     }
     directory::State state = running.directory.state();
-    const std::vector<base::NodeId> hears = running.hails.hears();
-    Remnant remnant{.node = running.world.node(),
-                    .end = {.term = group->applied.at.term, .index = group->applied.at.index},
-                    .members = group->core.membership(),
-                    .taken = std::move(taken),
-                    .hears = {hears.begin(), hears.end()},
-                    .whole = whole_replicas(running)};
+    const std::vector<base::NodeId> hears = running.probes.hears();
+    SurvivorState survivor{
+        .node = running.world.node(),
+        .end = {.term = group->applied.at.term, .index = group->applied.at.index},
+        .members = group->core.membership(),
+        .taken = std::move(taken),
+        .hears = {hears.begin(), hears.end()},
+        .whole = whole_replicas(running)};
     const std::uint64_t last =
         std::min(group->core.log().last_index(), running.host.log().find(group->id)->last());
-    while (remnant.end.index < last) {
+    while (survivor.end.index < last) {
         const std::vector<raft::Entry> entries = CO_TRY(co_await running.host.read_log(
             directory::kDirectoryGroup,
-            {.first = remnant.end.index + 1, .last = last, .bytes_max = kRecoveryBytesMax}));
+            {.first = survivor.end.index + 1, .last = last, .bytes_max = kRecoveryBytesMax}));
         for (const raft::Entry& entry : entries) {
             if (entry.kind == raft::EntryKind::kNormal) {
                 static_cast<void>(
                     state.apply(CO_TRY(directory::decode_command(entry.body.view()))));
             }
-            remnant.end = {.term = entry.term, .index = entry.index};
+            survivor.end = {.term = entry.term, .index = entry.index};
         }
     }
     if (!state.exists()) {
         co_return base::fail(Errc::kRetry, "this node does not know its cluster yet");
     }
-    remnant.directory = state.contents();
-    co_return remnant;
+    survivor.directory = state.contents();
+    co_return survivor;
 }
 
-Task<HttpReply> tell_remnant(Running& running) {
-    Result<Remnant> remnant = co_await remnant_of(running);
-    if (!remnant) {
-        co_return gateway::http_problem(remnant.error(), false);
+Task<HttpReply> tell_survivor_state(Running& running) {
+    Result<SurvivorState> survivor = co_await survivor_state_of(running);
+    if (!survivor) {
+        co_return gateway::http_problem(survivor.error(), false);
     }
-    remnant->directory.cluster.join_secret = {};
-    if (remnant->taken) {
-        remnant->taken->directory.cluster.join_secret = {};
+    survivor->directory.cluster.join_secret = {};
+    if (survivor->taken) {
+        survivor->taken->directory.cluster.join_secret = {};
     }
     co_return HttpReply{.fields = {{"Content-Type", "application/octet-stream"}},
-                        .body = encode(*remnant)};
+                        .body = encode(*survivor)};
 }
 
 class RecoveryTaker {
@@ -109,7 +110,7 @@ private:
         if (!start_again_) {
             co_return base::fail(Errc::kInvalid, "only nodes of `distkv server` can be recovered");
         }
-        const Remnant here = CO_TRY(co_await remnant_of(running_));
+        const SurvivorState here = CO_TRY(co_await survivor_state_of(running_));
         recovery.directory.cluster.join_secret = here.directory.cluster.join_secret;
         if (here.taken != recovery) {
             CO_TRY(check_recovery(recovery, here));
@@ -137,7 +138,7 @@ std::vector<gateway::HttpRoute> recovery_routes(Running& running,
     return {{.method = "GET",
              .path = kRecoveryPath,
              .what = "Tells `distkv cluster recover` what this node has of the directory; binary.",
-             .answer = [&running](const HttpTurn&) { return tell_remnant(running); }},
+             .answer = [&running](const HttpTurn&) { return tell_survivor_state(running); }},
             {.method = "POST",
              .path = kRecoveryPath,
              .what = "Takes a new directory from `distkv cluster recover`, and restarts the node.",

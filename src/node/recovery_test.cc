@@ -16,7 +16,7 @@ constexpr base::GroupId kEastHome{2};
 constexpr base::GroupId kWestBranch{3};
 
 // Node 1 in the east is the only voter and the home. Nodes 2 and 3 in the west are its standby.
-Remnant left_on(std::uint64_t node, LogEnd end = {2, 20}) {
+SurvivorState left_on(std::uint64_t node, LogEnd end = {2, 20}) {
     const directory::MemberInfo info{.endpoints = {.peer = "n:1"}, .feature_level = 2};
     const directory::Command commands[] = {
         directory::Bootstrap{.cluster = kBurnt,
@@ -48,23 +48,23 @@ Recovery recovery_of_the_west() {
     return plan_recovery({left_on(2), left_on(3)}, kReborn, {}).value();
 }
 
-std::string why_no_recovery(std::vector<Remnant> remnants) {
-    const auto plan = plan_recovery(std::move(remnants), kReborn, {});
+std::string why_no_recovery(std::vector<SurvivorState> survivors) {
+    const auto plan = plan_recovery(std::move(survivors), kReborn, {});
     return plan ? "" : plan.error().detail;
 }
 
 TEST(Recovery, IsRefusedWhileTheMajorityAnswersOrIsHeard) {
     EXPECT_TRUE(why_no_recovery({left_on(2), left_on(1)}).starts_with("a majority"));
-    Remnant hears = left_on(3);
+    SurvivorState hears = left_on(3);
     hears.hears = {base::NodeId{1}};
     EXPECT_TRUE(why_no_recovery({left_on(2), hears}).starts_with("node 3 still hears node 1"));
-    Remnant stranger = left_on(1);
+    SurvivorState stranger = left_on(1);
     stranger.directory.cluster.id = {8};
     EXPECT_EQ(why_no_recovery({left_on(2), stranger}), "");
 }
 
 TEST(Recovery, BeginsWithTheLogOfTheLatestTerm) {
-    Remnant foremost = left_on(3, {3, 15});
+    SurvivorState foremost = left_on(3, {3, 15});
     foremost.directory.keyspaces.at({1}).history_ms = 5;
     const Recovery plan = plan_recovery({left_on(2), foremost}, kReborn, {}).value();
     EXPECT_EQ(plan.directory.keyspaces.at({1}).history_ms, 5);
@@ -75,7 +75,7 @@ TEST(Recovery, BeginsWithTheLogOfTheLatestTerm) {
 
 TEST(Recovery, TrustsNoStandbyAndSkipsWhatMayHaveBeenGiven) {
     const directory::Contents after = recovery_of_the_west().directory;
-    const directory::Partition& home = after.partitions.at(kEastHome);
+    const directory::Branch& home = after.partitions.at(kEastHome);
     EXPECT_EQ(home.deposed, directory::Deposed::kAtAnyCost);
     EXPECT_TRUE(home.standbys.confirmed.empty());
     for (const std::uint64_t number :
@@ -90,7 +90,7 @@ TEST(Recovery, TrustsNoStandbyAndSkipsWhatMayHaveBeenGiven) {
 
 TEST(Recovery, ThatWasInterruptedIsFinishedAndNeverMadeTwice) {
     const Recovery first = recovery_of_the_west();
-    Remnant done = left_on(2);
+    SurvivorState done = left_on(2);
     done.taken = first;
     Recovery second = first;
     second.directory.cluster.id = {11};
@@ -102,35 +102,35 @@ TEST(Recovery, ThatWasInterruptedIsFinishedAndNeverMadeTwice) {
 }
 
 TEST(Recovery, IsReadAsItWasWritten) {
-    Remnant remnant = left_on(2);
-    remnant.taken = recovery_of_the_west();
-    remnant.whole = {kWestBranch};
-    remnant.hears = {base::NodeId{3}};
+    SurvivorState survivor = left_on(2);
+    survivor.taken = recovery_of_the_west();
+    survivor.whole = {kWestBranch};
+    survivor.hears = {base::NodeId{3}};
     const auto sized = [](const base::Bytes& bytes) {
         base::Encoder out;
         out.bytes(bytes);
         return std::move(out).take();
     };
-    const base::Bytes taken = "\x01\x07\x02\x14" + sized(remnant.taken->directory.encode());
-    EXPECT_EQ(encode(*remnant.taken), taken);
-    EXPECT_EQ(encode(remnant), "\x01\x02\x02\x14" + sized(remnant.members.encode()) +
-                                   sized(remnant.directory.encode()) + sized(taken) + "\1\3\1" +
-                                   static_cast<char>(kWestBranch.value));
-    EXPECT_EQ(decode_remnant(encode(remnant)).value(), remnant);
+    const base::Bytes taken = "\x01\x07\x02\x14" + sized(survivor.taken->directory.encode());
+    EXPECT_EQ(encode(*survivor.taken), taken);
+    EXPECT_EQ(encode(survivor), "\x01\x02\x02\x14" + sized(survivor.members.encode()) +
+                                    sized(survivor.directory.encode()) + sized(taken) + "\1\3\1" +
+                                    static_cast<char>(kWestBranch.value));
+    EXPECT_EQ(decode_survivor_state(encode(survivor)).value(), survivor);
 }
 
 TEST(Recovery, ANodeWithAMajorityRefusesItAndKeepsItsSecret) {
     test::beside_a_node("secret", [](world::World& world) -> world::Task<void> {
         const auto budget = time::Budget::starting(world.mono_now(), std::chrono::seconds(10));
         HttpQuestion question{.endpoint = test::kHttp, .target = kRecoveryPath};
-        const HttpSaid told = (co_await http_call(world, question, budget)).value();
-        const Remnant here = decode_remnant(told.body).value();
+        const HttpCallResult told = (co_await http_call(world, question, budget)).value();
+        const SurvivorState here = decode_survivor_state(told.body).value();
         EXPECT_EQ(here.directory.cluster.join_secret, directory::SecretHash{});
         question.method = "POST";
         question.body = encode(
             Recovery{here.directory.cluster.id, here.end,
                      directory::recovered(here.directory, {here.node}, kReborn, {}).value()});
-        const HttpSaid said = (co_await http_call(world, question, budget)).value();
+        const HttpCallResult said = (co_await http_call(world, question, budget)).value();
         EXPECT_TRUE(said.problem().contains("a majority")) << said.body;
     });
 }

@@ -108,7 +108,7 @@ Lag lag_of(const directory::State& directory, const std::vector<GroupId>& branch
 
 Json lag_json(const directory::State& directory, directory::KeyspaceId keyspace, RegionId region,
               const RegionReports& reports) {
-    const Lag lag = lag_of(directory, directory.partitions_in(keyspace, region), reports);
+    const Lag lag = lag_of(directory, directory.branches_in(keyspace, region), reports);
     const bool answers = std::ranges::any_of(reports, [&](const auto& report) {
         const directory::Member* const member = directory.find(report.first);
         return member != nullptr && member->region == region;

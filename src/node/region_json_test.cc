@@ -20,7 +20,7 @@ RegionReports reports_of(const State& state) {
     reports[{1}].round_trips_us = {{{2}, 80'200}, {{3}, 5}};
     reports[{2}].round_trips_us = {{{1}, 80'100}};
     for (const std::uint64_t region : {2, 3}) {
-        for (const GroupId branch : state.partitions_in(kDefault, {region})) {
+        for (const GroupId branch : state.branches_in(kDefault, {region})) {
             reports[{region}].branches[branch] = {.is_whole = true, .age_us = branch.value * 1000};
             reports[{1}].behind[branch] = 3;
         }
@@ -64,7 +64,7 @@ std::string lag_in(const State& state, const RegionReports& reports, std::size_t
 
 TEST(RegionJson, TellsHowFarEachRegionIsBehind) {
     const State state = planet();
-    const GroupId worst = state.partitions_in(kDefault, {2}).back();
+    const GroupId worst = state.branches_in(kDefault, {2}).back();
     const std::string age = std::to_string(worst.value);
     EXPECT_EQ(lag_in(state, reports_of(state), 0),
               R"({"region":"eu-west","state":"following","age_ms":)" + age + R"(,"behind":6})");
@@ -96,7 +96,7 @@ TEST(RegionJson, ANewBranchIsNotSilentBeforeSomebodyLeadsIt) {
     RegionReports reports = reports_of(state);
     reports[{2}].branches.clear();
     EXPECT_TRUE(lag_in(state, reports, 0).contains("copying"));
-    for (const GroupId group : state.partitions_in(kDefault, {2})) {
+    for (const GroupId group : state.branches_in(kDefault, {2})) {
         const directory::ReplicaId founder = state.find(group)->initial.front();
         apply(state, directory::ReportMembers{group, 1, 1, {{founder, directory::Role::kVoter}}});
     }

@@ -75,7 +75,7 @@ Result<ClusterChange::Commands> pause(const State& state, const HttpTurn& turn, 
 }  // namespace
 
 std::vector<gateway::HttpRoute> region_routes(const ClusterChange& change, RegionWatch& watch,
-                                              const control::Hails& hails) {
+                                              const control::Probes& probes) {
     const auto told = [&](std::function<Json(const RegionReports&)> tell) {
         return [&watch, change, tell](const HttpTurn& turn) -> Task<HttpReply> {
             if (!change.state().exists()) {
@@ -93,9 +93,9 @@ std::vector<gateway::HttpRoute> region_routes(const ClusterChange& change, Regio
     return {{.method = "GET",
              .path = "/v1/regions",
              .what = "Tells where regions are, how they are, and how far from each other.",
-             .answer = told([change, &hails](const RegionReports& reports) {
+             .answer = told([change, &probes](const RegionReports& reports) {
                  return regions_json(change.state(), reports,
-                                     [&hails](base::NodeId node) { return hails.is_up(node); });
+                                     [&probes](base::NodeId node) { return probes.is_up(node); });
              })},
             {.method = "POST",
              .path = "/v1/regions",

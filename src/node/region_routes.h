@@ -11,6 +11,6 @@ namespace distkv::node {
 
 // The arguments must outlive the routes.
 std::vector<gateway::HttpRoute> region_routes(const ClusterChange& change, RegionWatch& watch,
-                                              const control::Hails& hails);
+                                              const control::Probes& probes);
 
 }  // namespace distkv::node

@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 namespace {
 
 // Nodes that do not answer within this time are left out of the overview.
-constexpr time::Duration kPatience = 1s;
+constexpr time::Duration kReportPatience = 1s;
 
 constexpr const char* kQuestion = "\x01";
 constexpr const char* kRpoQuestion = "\x02";
@@ -87,17 +87,17 @@ RegionReport RegionWatch::own() const {
     RegionReport report;
     for (const auto& [node, member] : directory.contents().members) {
         const auto measured = parts_.host.measured_round_trip({node, {0}});
-        if (measured && parts_.hails.is_up(node)) {
+        if (measured && parts_.probes.is_up(node)) {
             report.round_trips_us[node] = micros(*measured);
         }
     }
     for (const base::GroupId group : parts_.host.groups()) {
-        const directory::Partition* const partition = directory.find(group);
+        const directory::Branch* const branch = directory.find(group);
         const partition::StoreMachine* const machine = parts_.store.find(group);
-        if (partition == nullptr || machine == nullptr || !parts_.host.find(group)->is_leader()) {
+        if (branch == nullptr || machine == nullptr || !parts_.host.find(group)->is_leader()) {
             continue;
         }
-        if (!partition->is_home()) {
+        if (!branch->is_home()) {
             const auto age = parts_.partitions.replicas.age_of(group);
             report.branches[group] = {.is_whole = machine->now().is_whole(),
                                       .age_us = age ? std::optional(micros(*age)) : std::nullopt};
@@ -107,7 +107,7 @@ RegionReport RegionWatch::own() const {
         }
         for (const base::GroupId follower : directory.followers_of(group)) {
             const auto progress = parts_.streams.progress_of(follower);
-            if (progress && progress->taken && parts_.hails.leader_of(follower) != NodeId{}) {
+            if (progress && progress->taken && parts_.probes.leader_of(follower) != NodeId{}) {
                 report.behind[follower] =
                     progress->committed - std::min(*progress->taken, progress->committed);
             }
@@ -172,16 +172,16 @@ Task<RegionReport> RegionWatch::own_for_rpo() {
     }
     std::set<NodeId> leaders;
     for (const directory::KeyspaceId id : keyspaces) {
-        for (const base::GroupId home : parts_.copy.state().partitions_in(id)) {
-            leaders.insert(parts_.hails.leader_of(home));
+        for (const base::GroupId home : parts_.copy.state().branches_in(id)) {
+            leaders.insert(parts_.probes.leader_of(home));
         }
     }
-    RegionReports reports = co_await ask(std::move(leaders), kQuestion, kPatience / 2);
+    RegionReports reports = co_await ask(std::move(leaders), kQuestion, kReportPatience / 2);
     RegionReport& report = reports[parts_.world.node()] = own();
     std::size_t bytes_left = kCountedBytesMax;
     for (const directory::KeyspaceId id : keyspaces) {
         const time::Hlc cut = safety().cut_of(id, reports);
-        for (const base::GroupId home : parts_.copy.state().partitions_in(id)) {
+        for (const base::GroupId home : parts_.copy.state().branches_in(id)) {
             const auto best = report.closed.contains(home) ? foremost(home) : std::nullopt;
             if (const auto kept = best ? parts_.streams.progress_of(*best, cut) : std::nullopt) {
                 const auto writes = co_await writes_behind(home, *kept, bytes_left);
@@ -218,7 +218,7 @@ Task<RegionReports> RegionWatch::ask_for_rpo(time::Budget budget) {
 Task<RegionReports> RegionWatch::ask_others(const char* question, time::Budget budget) {
     const auto nodes = std::views::keys(parts_.copy.state().contents().members);
     return ask({nodes.begin(), nodes.end()}, question,
-               std::min(kPatience, budget.left(parts_.world.mono_now())));
+               std::min(kReportPatience, budget.left(parts_.world.mono_now())));
 }
 
 Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* question,
@@ -234,7 +234,7 @@ Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* questio
     };
     world::Scope asking(parts_.world.scheduler());
     for (const NodeId node : nodes) {
-        if (node != parts_.world.node() && parts_.hails.is_up(node)) {
+        if (node != parts_.world.node() && parts_.probes.is_up(node)) {
             asking.spawn("ask", ask_one(node));
         }
     }

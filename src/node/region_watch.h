@@ -4,7 +4,7 @@
 #include <set>
 
 #include "control/failovers.h"
-#include "control/hails.h"
+#include "control/probes.h"
 #include "node/region_report.h"
 #include "node/safety.h"
 #include "stream/streams.h"
@@ -16,12 +16,12 @@ public:
     struct Parts {
         world::World& world;
         peer::Calls& calls;
-        shard::Host& host;
+        multiraft::Host& host;
         partition::Store& store;
         const partition::Partitions& partitions;
         const stream::Streams& streams;
         const control::DirectoryCopy& copy;
-        const control::Hails& hails;
+        const control::Probes& probes;
         const control::Failovers& failovers;
     };
     explicit RegionWatch(const Parts& parts);

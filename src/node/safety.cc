@@ -15,8 +15,8 @@ namespace {
 
 SafetyState state_of_home(const Safety& safety, GroupId home) {
     const State& state = safety.state;
-    const directory::Partition& partition = *state.find(home);
-    const directory::Keyspace& keyspace = *state.find(partition.keyspace);
+    const directory::Branch& branch = *state.find(home);
+    const directory::Keyspace& keyspace = *state.find(branch.keyspace);
     if (safety.is_silent(home)) {
         return SafetyState::kHomeSilent;
     }
@@ -66,7 +66,7 @@ void Rpo::add_to(Json::Object& json) const {
 
 RegionId actual_home(const State& state, KeyspaceId id) {
     std::map<RegionId, std::size_t> homes;
-    for (const GroupId home : state.partitions_in(id)) {
+    for (const GroupId home : state.branches_in(id)) {
         ++homes[state.find(home)->region];
     }
     const std::vector<RegionId>& regions = state.find(id)->regions;
@@ -82,13 +82,13 @@ bool is_under_way(const State& state, KeyspaceId id, const directory::Failover& 
                other.cause == failover.cause;
     };
     const auto leaves = [&](GroupId home) {
-        const directory::Partition& partition = *state.find(home);
-        return partition.region == failover.from &&
+        const directory::Branch& branch = *state.find(home);
+        return branch.region == failover.from &&
                (is_planned ? state.home_wanted(home).has_value()
-                           : partition.deposed != directory::Deposed::kNo);
+                           : branch.deposed != directory::Deposed::kNo);
     };
     return !failover.is_finished() && std::ranges::none_of(state.find(id)->failovers, overtakes) &&
-           std::ranges::any_of(state.partitions_in(id), leaves);
+           std::ranges::any_of(state.branches_in(id), leaves);
 }
 
 std::vector<GroupId> Safety::standbys_of(GroupId home) const {
@@ -101,7 +101,7 @@ std::vector<GroupId> Safety::standbys_of(GroupId home) const {
 
 std::vector<RegionId> Safety::standbys_of(KeyspaceId id) const {
     std::set<RegionId> regions;
-    for (const GroupId home : state.partitions_in(id)) {
+    for (const GroupId home : state.branches_in(id)) {
         for (const GroupId standby : standbys_of(home)) {
             regions.insert(state.find(standby)->region);
         }
@@ -115,7 +115,7 @@ SafetyState Safety::state_of(KeyspaceId id) const {
         return SafetyState::kFailingOver;
     }
     SafetyState worst = SafetyState::kProtected;
-    for (const GroupId home : state.partitions_in(id)) {
+    for (const GroupId home : state.branches_in(id)) {
         worst = std::max(worst, state_of_home(*this, home));
     }
     return worst;
@@ -123,7 +123,7 @@ SafetyState Safety::state_of(KeyspaceId id) const {
 
 time::Hlc Safety::cut_of(KeyspaceId id, const RegionReports& reports) const {
     time::Hlc cut = time::kHlcMax;
-    for (const GroupId home : state.partitions_in(id)) {
+    for (const GroupId home : state.branches_in(id)) {
         if (!standbys_of(home).empty()) {
             return time::kHlcMax;  // This partition loses nothing, so none is cut.
         }

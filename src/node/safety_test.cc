@@ -11,7 +11,7 @@ namespace {
 class SafetyTest : public testing::Test {
 protected:
     directory::State state = test::planet();
-    std::vector<base::GroupId> homes = state.partitions_in(test::kDefault);
+    std::vector<base::GroupId> homes = state.branches_in(test::kDefault);
     std::set<std::uint64_t> silent;  // Regions.
     Safety safety{state, [this](base::GroupId group) {
                       return silent.contains(state.find(group)->region.value);

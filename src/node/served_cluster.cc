@@ -59,10 +59,10 @@ gateway::Losses losses_in(const directory::State& directory) {
 }
 
 // A majority of the voters has each write. Those on their way out may have been among them.
-std::uint64_t copies_in(const directory::Partition& partition) {
+std::uint64_t copies_in(const directory::Branch& branch) {
     std::int64_t voters = 0;
     std::int64_t leaving = 0;
-    for (const auto& [id, replica] : partition.replicas) {
+    for (const auto& [id, replica] : branch.replicas) {
         if (replica.role == directory::Role::kVoter || replica.role == directory::Role::kOutgoing) {
             ++voters;
             leaving += replica.is_wanted() ? 0 : 1;
@@ -195,7 +195,7 @@ std::vector<model::SlotRange> ServedCluster::partitions(KeyspaceId chosen) {
         return {{.from = {0}, .until = {model::kSlots}}};
     }
     std::vector<model::SlotRange> slots;
-    for (const base::GroupId group : copy_.state().partitions_in(*keyspace)) {
+    for (const base::GroupId group : copy_.state().branches_in(*keyspace)) {
         slots.push_back(copy_.state().find(group)->slots);
     }
     return slots;
@@ -250,12 +250,12 @@ Task<Result<void>> ServedCluster::set_limit(KeyspaceId chosen, gateway::LimitCha
 
 // A node that does not hear the directory cannot know whether replicas have been taken away.
 std::uint64_t ServedCluster::copies_certain(KeyspaceId chosen) {
-    if (hails_.leader_of(directory::kDirectoryGroup) == NodeId()) {
+    if (probes_.leader_of(directory::kDirectoryGroup) == NodeId()) {
         return 1;
     }
     std::uint64_t copies = directory::kReplicationFactorMax;
     const KeyspaceId keyspace = databases_.known(chosen).value_or(KeyspaceId());
-    for (const base::GroupId group : copy_.state().partitions_in(keyspace)) {
+    for (const base::GroupId group : copy_.state().branches_in(keyspace)) {
         copies = std::min(copies, copies_in(*copy_.state().find(group)));
     }
     return copies;
@@ -288,15 +288,15 @@ Result<std::vector<gateway::ServedSlots>> ServedCluster::topology(KeyspaceId cho
     if (!keyspace) {
         keyspace = copy_.state().keyspace_named(gateway::kDefaultKeyspace);
     }
-    for (const base::GroupId group : copy_.state().partitions_in(keyspace.value_or(KeyspaceId()))) {
-        const directory::Partition& partition = *copy_.state().find(group);
-        const NodeId leader = hails_.leader_of(group);
-        gateway::ServedSlots served{.slots = partition.slots, .members = {}, .led = false};
+    for (const base::GroupId group : copy_.state().branches_in(keyspace.value_or(KeyspaceId()))) {
+        const directory::Branch& home_branch = *copy_.state().find(group);
+        const NodeId leader = probes_.leader_of(group);
+        gateway::ServedSlots served{.slots = home_branch.slots, .members = {}, .led = false};
         if (auto first = member(leader)) {
             served.members.push_back(*std::move(first));
             served.led = true;
         }
-        const auto add_replicas = [&](const directory::Partition& its) {
+        const auto add_replicas = [&](const directory::Branch& its) {
             for (const auto& [id, replica] : its.replicas) {
                 auto other = replica.is_wanted() && replica.node != leader ? member(replica.node)
                                                                            : std::nullopt;
@@ -305,7 +305,7 @@ Result<std::vector<gateway::ServedSlots>> ServedCluster::topology(KeyspaceId cho
                 }
             }
         };
-        add_replicas(partition);
+        add_replicas(home_branch);
         for (const base::GroupId branch : copy_.state().followers_of(group)) {
             add_replicas(*copy_.state().find(branch));  // Clients read where they are.
         }
@@ -319,8 +319,8 @@ Result<std::vector<gateway::ServedSlots>> ServedCluster::topology(KeyspaceId cho
 
 std::optional<gateway::Member> ServedCluster::led_elsewhere(KeyspaceId chosen, model::SlotId slot) {
     const auto keyspace = databases_.known(chosen);
-    const auto group = keyspace ? copy_.state().partition_of(*keyspace, slot) : std::nullopt;
-    const NodeId leader = group ? hails_.leader_of(*group) : NodeId();
+    const auto group = keyspace ? copy_.state().branch_of(*keyspace, slot) : std::nullopt;
+    const NodeId leader = group ? probes_.leader_of(*group) : NodeId();
     return leader == NodeId() || leader == world_.node() ? std::nullopt : member(leader);
 }
 
@@ -361,12 +361,12 @@ Task<Result<void>> ServedCluster::submit(directory::Command command, time::Budge
 }
 
 Task<Result<void>> ServedCluster::catch_up(time::Budget budget) {
-    constexpr time::Duration kAgainAfter = std::chrono::milliseconds(60);
+    constexpr time::Duration kCatchUpPause = std::chrono::milliseconds(60);
     while (!co_await directory_.catch_up(budget)) {
         if (budget.spent(world_.mono_now())) {
             co_return base::fail(Errc::kUnknown, "this node does not hear the directory");
         }
-        co_await world_.sleep_for(kAgainAfter);
+        co_await world_.sleep_for(kCatchUpPause);
     }
     co_return Result<void>();
 }

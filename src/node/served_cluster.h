@@ -2,7 +2,7 @@
 // node serves what comes from its copy of the directory, and from what nodes say of themselves.
 #pragma once
 
-#include "control/hails.h"
+#include "control/probes.h"
 #include "coordinator/coordinator.h"
 #include "gateway/cluster.h"
 #include "node/client_networks.h"
@@ -14,13 +14,13 @@ class ServedCluster : public gateway::Cluster {
 public:
     ServedCluster(world::World& world, clock::DurableClock& clock,
                   coordinator::Coordinator& coordinator, control::DirectoryClient& directory,
-                  const control::Hails& hails, Databases databases)
+                  const control::Probes& probes, Databases databases)
         : world_(world),
           clock_(clock),
           coordinator_(coordinator),
           directory_(directory),
           copy_(directory.copy()),
-          hails_(hails),
+          probes_(probes),
           databases_(databases) {}
 
     // Applies to clients that connect from now on.
@@ -80,7 +80,7 @@ private:
     coordinator::Coordinator& coordinator_;
     control::DirectoryClient& directory_;
     const control::DirectoryCopy& copy_;
-    const control::Hails& hails_;
+    const control::Probes& probes_;
     Databases databases_;
     ClientNetworks networks_;
     gateway::Losses losses_;

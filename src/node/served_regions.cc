@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "model/slot.h"
 #include "orphans/list.h"
 #include "world/scope.h"
@@ -28,10 +28,9 @@ std::string ServedRegions::region_of(base::NodeId node) const {
     return member == nullptr ? "" : copy_.state().cluster().regions.at(member->region).name;
 }
 
-std::map<std::string, std::size_t> ServedRegions::voters_of(
-    const directory::Partition& partition) const {
+std::map<std::string, std::size_t> ServedRegions::voters_of(const directory::Branch& branch) const {
     std::map<std::string, std::size_t> voters;
-    for (const auto& [id, replica] : partition.replicas) {
+    for (const auto& [id, replica] : branch.replicas) {
         if (replica.is_wanted()) {
             ++voters[region_of(replica.node)];
         }
@@ -43,15 +42,15 @@ std::map<std::string, std::size_t> ServedRegions::voters_of(
 // no majority.
 Spread ServedRegions::spread_of(model::KeyspaceId keyspace, base::ByteView key,
                                 std::uint64_t replicated_to) {
-    const auto group = copy_.state().partition_of(keyspace, model::slot_of(key));
+    const auto group = copy_.state().branch_of(keyspace, model::slot_of(key));
     if (!group) {
         return {};
     }
-    const directory::Partition& partition = *copy_.state().find(*group);
+    const directory::Branch& home_branch = *copy_.state().find(*group);
     const auto& regions = copy_.state().cluster().regions;
-    Spread spread{.primary = partition.region == model::RegionId{}
-                                 ? region_of(hails_.leader_of(*group))
-                                 : regions.at(partition.region).name,
+    Spread spread{.primary = home_branch.region == model::RegionId{}
+                                 ? region_of(probes_.leader_of(*group))
+                                 : regions.at(home_branch.region).name,
                   .acknowledged = {},
                   .on_the_way = {}};
     for (const base::GroupId branch : copy_.state().followers_of(*group)) {
@@ -59,10 +58,10 @@ Spread ServedRegions::spread_of(model::KeyspaceId keyspace, base::ByteView key,
         const bool has_it = (replicated_to >> region.value & 1U) != 0;
         (has_it ? spread.acknowledged : spread.on_the_way).push_back(regions.at(region).name);
     }
-    const std::size_t all = directory::wanted_voters(partition);
-    for (const auto& [region, voters] : voters_of(partition)) {
+    const std::size_t all = directory::wanted_voters(home_branch);
+    for (const auto& [region, voters] : voters_of(home_branch)) {
         if (region != spread.primary) {
-            const bool certain = all - voters <= all / 2 && !directory::is_changing(partition);
+            const bool certain = all - voters <= all / 2 && !directory::is_changing(home_branch);
             (certain ? spread.acknowledged : spread.on_the_way).push_back(region);
         }
     }
@@ -82,13 +81,13 @@ Task<PlanetFacts> ServedRegions::facts(time::Budget budget) {
         part.keys = keys ? std::optional(*keys) : std::nullopt;
     };
     world::Scope counting(world_.scheduler());
-    for (const auto& [group, partition] : copy_.state().contents().partitions) {
-        const directory::Keyspace* keyspace = copy_.state().find(partition.keyspace);
+    for (const auto& [group, home_branch] : copy_.state().contents().branches) {
+        const directory::Keyspace* keyspace = copy_.state().find(home_branch.keyspace);
         if (keyspace != nullptr && orphans::listed_by(*keyspace)) {
             continue;
         }
         Part& part = parts[group];
-        part.voters = voters_of(partition);
+        part.voters = voters_of(home_branch);
         counting.spawn("count", count(group, part));
     }
     co_await counting.join();
@@ -97,7 +96,7 @@ Task<PlanetFacts> ServedRegions::facts(time::Budget budget) {
     for (const auto& [node, member] : copy_.state().contents().members) {
         if (!member.is_removed()) {
             RegionFacts& region = regions[region_of(node)];
-            region.healthy = region.healthy || hails_.is_up(node);
+            region.healthy = region.healthy || probes_.is_up(node);
         }
     }
     PlanetFacts facts;

@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "control/hails.h"
+#include "control/probes.h"
 #include "coordinator/coordinator.h"
 #include "gateway/regions.h"
 
@@ -14,8 +14,8 @@ namespace distkv::node {
 class ServedRegions : public gateway::Regions {
 public:
     ServedRegions(world::World& world, coordinator::Coordinator& coordinator,
-                  const control::DirectoryCopy& copy, const control::Hails& hails)
-        : world_(world), coordinator_(coordinator), copy_(copy), hails_(hails) {}
+                  const control::DirectoryCopy& copy, const control::Probes& probes)
+        : world_(world), coordinator_(coordinator), copy_(copy), probes_(probes) {}
 
     std::string here() override { return region_of(world_.node()); }
     gateway::Spread spread_of(model::KeyspaceId keyspace, base::ByteView key,
@@ -26,12 +26,12 @@ private:
     [[nodiscard]] std::string region_of(base::NodeId node) const;
     // Counts the partition's voters in each region.
     [[nodiscard]] std::map<std::string, std::size_t> voters_of(
-        const directory::Partition& partition) const;
+        const directory::Branch& branch) const;
 
     world::World& world_;
     coordinator::Coordinator& coordinator_;
     const control::DirectoryCopy& copy_;
-    const control::Hails& hails_;
+    const control::Probes& probes_;
 };
 
 }  // namespace distkv::node

@@ -49,7 +49,7 @@ Task<Result<base::Bytes>> answer_fates(partition::Partitions& partitions, base::
 }
 
 Task<Result<base::Bytes>> ask_home(const Parts& parts, GroupId home, base::Bytes question) {
-    const base::NodeId leader = parts.hails.leader_of(home);
+    const base::NodeId leader = parts.probes.leader_of(home);
     if (leader == base::NodeId{}) {
         co_return base::fail(Errc::kRetry, "partition " + to_string(home) + " has no leader");
     }
@@ -80,7 +80,7 @@ Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId 
                                           std::span<const Orphan> orphans) {
     std::map<GroupId, std::vector<std::size_t>> places;
     for (std::size_t i = 0; i < orphans.size(); ++i) {
-        const auto home = parts.directory.state().partition_of(keyspace, orphans[i].slot);
+        const auto home = parts.directory.state().branch_of(keyspace, orphans[i].slot);
         if (!home) {
             co_return base::fail(Errc::kNotFound, "the keyspace of the orphans was dropped");
         }

@@ -63,14 +63,14 @@ std::vector<List> List::all(const Parts& parts) {
 
 Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch) {
     const directory::State& state = parts.directory.state();
-    const directory::Partition* const partition = state.find(branch);
-    const directory::Partition* const home =
-        partition == nullptr || partition->is_home() ? partition : state.find(partition->follows);
+    const directory::Branch* const found = state.find(branch);
+    const directory::Branch* const home =
+        found == nullptr || found->is_home() ? found : state.find(found->follows);
     if (home == nullptr) {
         co_return base::fail(Errc::kRetry, "the branch follows no home");
     }
     const KeyspaceId keyspace = home->keyspace;
-    const bool is_strong = home != partition;
+    const bool is_strong = home != found;
     directory::Keyspace wanted = *state.find(keyspace);
     wanted.name = std::string(kListPrefix) + to_string(keyspace);
     if (const auto own = state.keyspace_named(wanted.name)) {

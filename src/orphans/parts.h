@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "control/directory_client.h"
-#include "control/hails.h"
+#include "control/probes.h"
 #include "coordinator/coordinator.h"
 
 namespace distkv::orphans {
@@ -14,12 +14,12 @@ namespace distkv::orphans {
 struct Parts {
     world::World& world;
     peer::Calls& calls;
-    shard::Host& host;
+    multiraft::Host& host;
     partition::Store& store;
     partition::Partitions& partitions;
     clock::DurableClock& clock;
     control::DirectoryClient& directory;
-    const control::Hails& hails;
+    const control::Probes& probes;
     coordinator::Coordinator& coordinator;
     // Plans a keyspace of one partition with that name, regions and replication.
     std::function<base::Result<directory::CreateKeyspace>(const directory::Keyspace&)> plan;

@@ -244,7 +244,7 @@ private:
 std::uint64_t changes_of(const directory::State& state, model::KeyspaceId id) {
     const directory::Keyspace* const keyspace = state.find(id);
     std::uint64_t sum = keyspace == nullptr ? 0 : keyspace->policy_version;
-    for (const base::GroupId home : state.partitions_in(id)) {
+    for (const base::GroupId home : state.branches_in(id)) {
         sum += state.find(home)->epoch;
     }
     return sum;

@@ -30,8 +30,8 @@ constexpr std::size_t kStepBytes = std::size_t{1} << 20;
 
 // Whether the branch has its loss because it must make a cut before it becomes the home.
 bool makes_cut(const Parts& parts, GroupId branch, const Loss& loss) {
-    const directory::Partition* const partition = parts.directory.state().find(branch);
-    return partition != nullptr && partition->cut != time::Hlc{} && partition->cut == loss.cutoff;
+    const directory::Branch* const found = parts.directory.state().find(branch);
+    return found != nullptr && found->cut != time::Hlc{} && found->cut == loss.cutoff;
 }
 
 // One attempt to list the orphans of a branch.
@@ -133,7 +133,7 @@ public:
         }
         const directory::State& state = parts_.directory.state();
         for (const List& list : List::all(parts_)) {
-            const auto home = state.partition_of(list.own_keyspace(), {});
+            const auto home = state.branch_of(list.own_keyspace(), {});
             if (!home || !parts_.host.is_current(*home) || parts_.store.find(*home) == nullptr) {
                 continue;
             }
@@ -183,11 +183,11 @@ private:
 
     // The report must stop promising a cut before the branch shows what it keeps.
     Task<void> give_up_cut(GroupId branch, Loss loss, base::Error why) {
-        const directory::Partition* const partition = parts_.directory.state().find(branch);
-        if (partition == nullptr) {
+        const directory::Branch* const found = parts_.directory.state().find(branch);
+        if (found == nullptr) {
             co_return;
         }
-        const directory::GiveUpCut command{partition->keyspace, loss.cutoff};
+        const directory::GiveUpCut command{found->keyspace, loss.cutoff};
         if (co_await parts_.directory.submit(command, parts_.budget())) {
             parts_.world.mark(world::Mark::kCutGivenUp);
             parts_.world.log().warn("cut_given_up", {{"group", branch}, {"why", why}});
@@ -198,11 +198,11 @@ private:
     }
 
     Task<Result<void>> list_and_take_back(GroupId branch, Loss& loss, bool cuts) {
-        const directory::Partition* const partition = parts_.directory.state().find(branch);
-        if (partition == nullptr) {
+        const directory::Branch* const found = parts_.directory.state().find(branch);
+        if (found == nullptr) {
             co_return base::fail(Errc::kRetry, "the branch was dropped");
         }
-        Listing listing(parts_, branch, loss, partition->keyspace);
+        Listing listing(parts_, branch, loss, found->keyspace);
         const std::uint64_t count = CO_TRY(co_await listing.run());
         parts_.world.log().info("orphans_listed", {{"group", branch}, {"count", count}});
         const Result<void> undone = co_await parts_.partitions.follower.take_back(branch, loss);
@@ -236,7 +236,7 @@ private:
         if (keyspace != nullptr) {
             std::vector<model::RegionId> regions = keyspace->regions;
             // The home must move before its region can go; that takes a second command.
-            const auto home = parts_.directory.state().partition_of(list.own_keyspace(), {});
+            const auto home = parts_.directory.state().branch_of(list.own_keyspace(), {});
             const model::RegionId now = parts_.directory.state().find(home.value())->region;
             if (std::ranges::count(regions, now) == 0) {
                 regions.push_back(now);

@@ -1,6 +1,6 @@
 // Log lines go to the standard error stream, each prefixed with the time and the reactor.
 //
-//     2026-11-20T10:15:00.123456Z 7.0 info became_leader shard=7 term=42
+//     2026-11-20T10:15:00.123456Z 7.0 info became_leader group=7 term=42
 #pragma once
 
 #include <string>

@@ -205,8 +205,8 @@ TEST(LogSink, StampsLines) {
     EXPECT_EQ(rfc3339(time::WallTime(1'795'169'700'123'456'789ns)), "2026-11-20T10:15:00.123456Z");
     Lines lines;
     const base::Log log(base::LogLevel::kInfo, stamped_sink(address(7), lines.sink()));
-    log.info("became_leader", {{"shard", 7}});
-    EXPECT_TRUE(lines.contains("Z 7.0 info became_leader shard=7\n"));
+    log.info("became_leader", {{"group", 7}});
+    EXPECT_TRUE(lines.contains("Z 7.0 info became_leader group=7\n"));
 }
 
 }  // namespace

@@ -12,7 +12,7 @@
 namespace distkv::partition {
 
 // Results that say what must happen before the request is tried again:
-struct BringIn {  // These rows must be brought into memory.
+struct NeedsRows {  // These rows must be brought into memory.
     std::vector<storage::Range> rows;
     bool is_for_all = false;  // Eviction needs the rows, so all writers of the group ask for them.
 };
@@ -23,7 +23,7 @@ struct AwaitCeiling {  // The ceiling must reach this, so no later leader reads 
     time::Hlc moment;
 };
 struct AwaitClock {};  // This node's clock must be able to give stamps again.
-struct GoOn {};        // The request only yields, to give other tasks a turn.
+struct Yield {};       // The request only yields, to give other tasks a turn.
 
 // Results that end the request. This one is answered at once.
 struct Answered {
@@ -45,9 +45,9 @@ struct HeldBack {
 };
 
 struct Attempt {
-    std::variant<BringIn, AwaitApplied, AwaitCeiling, AwaitClock, GoOn, Answered, Scanned,
+    std::variant<NeedsRows, AwaitApplied, AwaitCeiling, AwaitClock, Yield, Answered, Scanned,
                  PendingWrite, HeldBack>
-        came_to;
+        result;
 };
 
 // Attempts per request, with a wait between two. If more are needed, something is wrong with the
@@ -55,7 +55,7 @@ struct Attempt {
 inline constexpr int kAttemptsMax = 1000;
 
 // The most keys that one attempt asks to bring into memory.
-inline constexpr std::size_t kBringAtOnce = 1000;
+inline constexpr std::size_t kLoadAtOnce = 1000;
 
 // Adds an answer to the reply. Returns kInvalid if the answers, `bytes` so far, exceed what a reply
 // holds: thousands of reads may each ask for the same large value.

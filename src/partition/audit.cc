@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kEvery = 1s;
+constexpr time::Duration kSumUpEvery = 1s;
 constexpr time::Duration kBreath = 2ms;  // The pause between two steps; audits are not urgent.
 
 }  // namespace
@@ -46,7 +46,7 @@ Result<Sum> Upkeep::sum_at(GroupId id, std::uint64_t index) const {
 
 Task<void> Upkeep::sum_up() {
     for (;;) {
-        co_await world_.sleep_for(kEvery);
+        co_await world_.sleep_for(kSumUpEvery);
         for (const GroupId group : host_.groups()) {
             co_await sum_up(group);
         }

@@ -1,4 +1,4 @@
-// The entries of a partition's group: the header that every shard's entries have, then
+// The entries of a partition's group: the common header (model/entry_header.h), then
 //
 //     byte    kind
 //     kind 2, configure: the group's new state (group_state.h)

@@ -33,8 +33,8 @@ Result<void> Evaluation::check_room() const {
         return base::fail(Errc::kInvalid, "the request reads more than " +
                                               std::to_string(kLoadedBytesMax) + " bytes");
     }
-    return missing_.size() < kBringAtOnce ? Result<void>()
-                                          : base::fail(Errc::kRetry, "not in memory");
+    return missing_.size() < kLoadAtOnce ? Result<void>()
+                                         : base::fail(Errc::kRetry, "not in memory");
 }
 
 Result<KeyState> Evaluation::take(storage::Load load) {

@@ -44,8 +44,8 @@ bool may_go(const commands::OpenKey& key, time::Hlc sampled, const model::Memory
 }  // namespace
 
 // Returns nullopt if there is room, else what to wait for.
-Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading, const Here& here,
-                                                 const GroupState& state,
+Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading,
+                                                 const LocalReplica& here, const GroupState& state,
                                                  const model::Request& request) {
     const model::MemoryLimit& limit = state.limit;
     const KeyCounts counts = counts_ahead(leading.cache, here.machine.now());
@@ -68,7 +68,7 @@ Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading, c
     CHECK(leading.cache.has_candidates());
     const std::uint64_t excess = counts.size() - limit.bytes + (limit.bytes / kSpareShare);
     Attempt evicted = TRY(evict(id, leading, here, state, excess));
-    const auto* const appended = std::get_if<PendingWrite>(&evicted.came_to);
+    const auto* const appended = std::get_if<PendingWrite>(&evicted.result);
     if (appended == nullptr) {
         return evicted;
     }
@@ -89,8 +89,8 @@ Result<std::optional<Attempt>> Writes::sample(Leading& leading, const GroupState
         } else {
             rows.from = cache.cursor;
         }
-        auto page = TRY(
-            storage::scan_keys(store_.engine(), rows, replicas_.time_of(leading), kPage, nullptr));
+        auto page = TRY(storage::scan_keys(store_.engine(), rows, replicas_.expiry_time(leading),
+                                           kPage, nullptr));
         for (storage::ScannedKey& key : page.items) {
             if (key.type != crdt::Type::kNone &&
                 state.limit.may_evict(key.expires_ms.has_value()) &&
@@ -100,7 +100,7 @@ Result<std::optional<Attempt>> Writes::sample(Leading& leading, const GroupState
         }
         cache.cursor = page.next.value_or(base::Bytes());
         if (!page.missing.from.empty()) {
-            return Attempt{BringIn{{std::move(page.missing)}, true}};
+            return Attempt{NeedsRows{{std::move(page.missing)}, true}};
         }
         if (!page.next && cache.has_candidates()) {
             cache.forgive_samples();
@@ -111,28 +111,28 @@ Result<std::optional<Attempt>> Writes::sample(Leading& leading, const GroupState
             return Attempt{AwaitApplied{{leading.last_index, leading.term}}};
         }
     }
-    return cache.has_candidates() ? std::nullopt : std::optional(Attempt{GoOn{}});
+    return cache.has_candidates() ? std::nullopt : std::optional(Attempt{Yield{}});
 }
 
 // A key stays if it was written since it was sampled. One that has expired is reaped instead.
-Result<Attempt> Writes::evict(GroupId id, Leading& leading, const Here& here,
+Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& here,
                               const GroupState& state, std::uint64_t bytes) {
     const auto chosen =
-        leading.cache.choose(bytes, state.limit.eviction, replicas_.time_of(leading));
+        leading.cache.choose(bytes, state.limit.eviction, replicas_.expiry_time(leading));
     model::Request request{.context = {.keyspace = state.keyspace}};
     for (const Cache::Candidate& each : chosen) {
         request.ops.push_back({.key = each.key.name.key, .action = model::Reap{}});
     }
     Evaluation evaluation(store_, state, &leading.overlay);
     if (!TRY(evaluation.open_keys(request))) {
-        return Attempt{BringIn{evaluation.missing(), true}};
+        return Attempt{NeedsRows{evaluation.missing(), true}};
     }
     model::Reply reply;
     if (auto first = TRY(take_stamps(leading, here, chosen.size(), reply.at))) {
         return *std::move(first);
     }
     commands::Workspace& keys = evaluation.workspace();
-    keys.begin(leading.looked, {reply.at, state.origin}, leading.seen);
+    keys.begin(leading.evaluated_at, {reply.at, state.origin}, leading.seen);
     keys.set_notified(options_.notified());
     for (const Cache::Candidate& each : chosen) {
         const base::Bytes& key = each.key.name.key;
@@ -141,13 +141,13 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const Here& here,
         const Result<model::OpReply> done =
             goes ? evaluation.evict(key) : keys.act(key, model::Reap{});
         if (auto missing = evaluation.missing(); !missing.empty()) {
-            return Attempt{BringIn{std::move(missing), true}};
+            return Attempt{NeedsRows{std::move(missing), true}};
         }
         static_cast<void>(TRY(done));
     }
     leading.cache.drop(chosen.size());
     if (!keys.has_changes()) {
-        return Attempt{GoOn{}};
+        return Attempt{Yield{}};
     }
     return finish(id, leading, header_of(leading, state, {}), request, evaluation,
                   std::move(reply));

@@ -49,7 +49,7 @@ Result<Leading*> Follower::lead_follower(GroupId id, GroupId source, std::uint64
     return leading;
 }
 
-void Follower::believe(GroupId id, Leading& leading, const Told& told) {
+void Follower::take_news(GroupId id, Leading& leading, const Told& told) {
     CHECK(leading.epoch == told.epoch || MUTANT(partition_follows_old_epochs));
     leading.current_at = std::max(leading.current_at, told.current_at);
     leading.closed = std::max(leading.closed, told.closed);
@@ -91,7 +91,7 @@ Task<Result<Standing>> Follower::follow(GroupId id, Followed next, Told told) {
     }
     const std::uint64_t taken = taken_from(source, *record);
     if (until > 0 && (taken >= until || MUTANT(partition_takes_a_part_for_all))) {
-        believe(id, *leading, told);
+        take_news(id, *leading, told);
     }
     co_return Standing{.taken = taken,
                        .expects = expects,

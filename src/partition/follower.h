@@ -1,6 +1,6 @@
 // The leader of a branch that follows its home. It commits what the home sends. After a failover it
-// keeps the writes that the new home lacks until they are listed as orphans (loss.h), and takes back
-// those above a cut (cut.h).
+// keeps the writes that the new home lacks until they are listed as orphans (loss.h), and takes
+// back those above a cut (cut.h).
 #pragma once
 
 #include <optional>
@@ -47,7 +47,7 @@ private:
     // follow.cc
     base::Result<Leading*> lead_follower(base::GroupId id, base::GroupId source,
                                          std::uint64_t epoch);
-    void believe(base::GroupId id, Leading& leading, const Told& told);
+    void take_news(base::GroupId id, Leading& leading, const Told& told);
 
     // loss.cc
     static base::Result<void> check_listed(Leading& leading, const Record& record,
@@ -61,7 +61,7 @@ private:
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
     world::World& world_ = replicas_.world();
-    shard::Host& host_ = replicas_.host();
+    multiraft::Host& host_ = replicas_.host();
     Store& store_ = replicas_.store();
     world::Signal followed_{world_.scheduler()};
 };

@@ -44,7 +44,7 @@ TEST(Partitions, TheRequestsOfOnePassShareAnEntryAndEachHasItsOwnOutcome) {
         std::vector<PendingWrite> begun;
         for (const Request& request : requests) {
             Attempt attempt = leader.partitions.writes.try_write(kGroup, request).value();
-            begun.push_back(std::get<PendingWrite>(std::move(attempt.came_to)));
+            begun.push_back(std::get<PendingWrite>(std::move(attempt.result)));
         }
         Request misled = requests[0];
         misled.policy_version = 2;
@@ -273,11 +273,11 @@ TEST(Partitions, WithoutRoomKeysCanStillBeReadAndRemoved) {
         co_await ask(leader, request_of({{.key = "k", .action = model::Remove{}}}, 4), replies);
         leader.partitions.writes.set_room([](GroupId) { return true; });
         co_await ask(leader, request_of({{.key = "k", .action = set}}, 5), replies);
-        std::vector<std::optional<Errc>> came_to;
+        std::vector<std::optional<Errc>> result;
         for (const Result<Reply>& reply : replies) {
-            came_to.push_back(reply ? std::nullopt : std::optional(reply.error().code));
+            result.push_back(reply ? std::nullopt : std::optional(reply.error().code));
         }
-        EXPECT_EQ(came_to,
+        EXPECT_EQ(result,
                   (std::vector<std::optional<Errc>>{{}, Errc::kFull, Errc::kFull, {}, {}, {}}));
     });
 }

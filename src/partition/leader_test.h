@@ -36,7 +36,8 @@ public:
     HeldUpMachine(Store& store, GroupId group, const bool& held_up)
         : StoreMachine(store, group), held_up_(held_up) {}
 
-    Result<void> apply(std::span<const raft::Entry> entries, const shard::Mark& after) override {
+    Result<void> apply(std::span<const raft::Entry> entries,
+                       const multiraft::Mark& after) override {
         return held_up_ ? base::fail(Errc::kRetry, "") : StoreMachine::apply(entries, after);
     }
 
@@ -47,7 +48,7 @@ private:
 // The parts of a node that leads the group.
 struct Leader {
     World& world;
-    shard::Host& host;
+    multiraft::Host& host;
     Store& store;
     Partitions& partitions;
     bool& held_up;    // While true, nothing is applied.
@@ -56,7 +57,7 @@ struct Leader {
     [[nodiscard]] const raft::Core& core() const { return host.find(kGroup)->core; }
 };
 
-inline Task<void> run_host(shard::Host& host) {
+inline Task<void> run_host(multiraft::Host& host) {
     static_cast<void>(co_await host.run());
 }
 
@@ -71,12 +72,13 @@ inline Task<void> start(World& world, std::function<Task<void>(Leader&)> story,
     const auto store = co_await open_store(world, std::move(engine), tier_bytes);
     bool held_up = false;
     bool permitted = true;
-    auto host = co_await shard::Host::open(
+    auto host = co_await multiraft::Host::open(
         world, {},
         {.address_of = [](GroupId, raft::ReplicaId replica) -> std::optional<world::Address> {
              return world::Address{{replica.value}, {0}};
          },
-         .make_machine = [&](GroupId group, raft::ReplicaId) -> std::unique_ptr<shard::Machine> {
+         .make_machine = [&](GroupId group,
+                             raft::ReplicaId) -> std::unique_ptr<multiraft::Machine> {
              return std::make_unique<HeldUpMachine>(*store, group, held_up);
          }});
     CHECK(host.has_value());

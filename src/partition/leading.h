@@ -1,5 +1,5 @@
-// What a node knows as the leader of a group, in one term and epoch. None of it is durable: the next
-// leader begins from the applied state and the group's ceiling.
+// What a node knows as the leader of a group, in one term and epoch. None of it is durable: the
+// next leader begins from the applied state and the group's ceiling.
 #pragma once
 
 #include <cstdint>
@@ -51,9 +51,10 @@ struct Leading {
     std::uint64_t clear_index = 0;
     time::Hlc past_read;  // The past was read up to this moment: no stamp may fall below.
     time::Hlc ceiling_wanted;
-    time::Hlc lived_by;  // time_of() counts on from this value, which it had at `lived_at`.
-    time::MonoTime lived_at{};
-    time::Hlc looked;  // The latest time as of which a key was found gone or was evaluated.
+    time::Hlc
+        expiry_base;  // expiry_time() counts on from this value, which it had at `expiry_base_at`.
+    time::MonoTime expiry_base_at{};
+    time::Hlc evaluated_at;  // The latest time as of which a key was found gone or was evaluated.
 
     time::Hlc acknowledged;                     // The standbys have every write up to this.
     std::map<base::GroupId, Receipt> receipts;  // At a home: the best one per branch.

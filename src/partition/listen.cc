@@ -75,8 +75,8 @@ void Reads::forget_old_events() {
 
 // An empty page must mean that nothing happened, so only a leader known to be recent answers.
 Task<Result<void>> Reads::check_recent(GroupId id, const model::EventQuery& query) {
-    static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
-    const Here replica = CO_TRY(replicas_.here(id));
+    static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
+    const LocalReplica replica = CO_TRY(replicas_.here(id));
     const Record& record = replica.machine.now();
     CO_TRY(check_route(record.state, query.keyspace, query.policy_version));
     CO_TRY(check_slot(record.state, query.slot));

@@ -16,14 +16,14 @@ using base::GroupId;
 using base::Result;
 using world::Task;
 
-LocalReplicas::LocalReplicas(world::World& world, shard::Host& host, Store& store,
+LocalReplicas::LocalReplicas(world::World& world, multiraft::Host& host, Store& store,
                              clock::DurableClock& clock, PartitionOptions options)
     : world_(world), host_(host), store_(store), clock_(clock), options_(std::move(options)) {
     store_.feature_level = options_.feature_level;
 }
 
-Result<Here> LocalReplicas::here(GroupId id) const {
-    const shard::GroupView* group = host_.find(id);
+Result<LocalReplica> LocalReplicas::here(GroupId id) const {
+    const multiraft::GroupView* group = host_.find(id);
     const StoreMachine* machine = store_.find(id);
     if (group == nullptr || machine == nullptr) {
         return base::fail(Errc::kRedirect, "group " + to_string(id) + " has no replica here");
@@ -31,11 +31,11 @@ Result<Here> LocalReplicas::here(GroupId id) const {
     if (group->loading || group->reopening) {
         return base::fail(Errc::kRetry, "the replica is receiving its state");
     }
-    return Here{*group, *machine};
+    return LocalReplica{*group, *machine};
 }
 
 // What an earlier leader has proposed must have been applied before anything is built on it.
-Result<Leading*> LocalReplicas::lead(GroupId id, const Here& here) {
+Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
     const raft::Core& core = here.group.core;
     if (core.role() != raft::Role::kLeader) {
         leading_.erase(id);
@@ -65,7 +65,7 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const Here& here) {
         }
         if (leads_on) {  // Same leader, new epoch: its promises still hold.
             leading.past_read = std::max(leading.past_read, before.past_read);
-            leading.looked = before.looked;
+            leading.evaluated_at = before.evaluated_at;
             leading.closed = before.closed;
             leading.acknowledged = before.acknowledged;
         }
@@ -73,10 +73,10 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const Here& here) {
         leading.heard_at = leads_on ? before.heard_at : world_.mono_now();
         leading.gone = LastWrites(leading.seen.newest());
         // Capped: stamps may have run far ahead, but the times at which keys were read cannot.
-        leading.lived_by =
+        leading.expiry_base =
             std::min(std::max({core.stamp_floor(), leading.seen.newest(), state.after}),
                      time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.looks_ahead_max));
-        leading.lived_at = world_.mono_now();
+        leading.expiry_base_at = world_.mono_now();
     }
     const std::uint64_t applied = here.machine.now().mark.at.index;
     leading.overlay.applied(applied);
@@ -97,7 +97,7 @@ std::uint64_t LocalReplicas::requests_of(GroupId id) const {
 
 std::optional<Freshness> LocalReplicas::freshness_of(GroupId id) const {
     const Leading* const found = leading_.find(id);
-    const shard::GroupView* const group = host_.find(id);
+    const multiraft::GroupView* const group = host_.find(id);
     if (found == nullptr || !found->current_at || group == nullptr ||
         group->core.role() != raft::Role::kLeader || group->core.term() != found->term ||
         group->life != found->life || found->epoch != store_.find(id)->now().state.epoch) {
@@ -134,18 +134,18 @@ Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry:
 // of the wall clock, it runs a tenth slower than the monotonic clock. So a wall clock that was
 // briefly an hour ahead does not stop it for an hour, and the lead that each change of the leader
 // adds does not accumulate.
-time::Hlc LocalReplicas::time_of(Leading& leading) {
+time::Hlc LocalReplicas::expiry_time(Leading& leading) {
     const time::Hlc wall = time::Hlc::at(clock_.stamping_wall());
     const time::MonoTime now = world_.mono_now();
-    const time::Duration elapsed = now - leading.lived_at;
+    const time::Duration elapsed = now - leading.expiry_base_at;
     const time::Duration lost =
         MUTANT(partition_time_stays_ahead) ? time::Duration::zero() : elapsed / 10;
-    const time::Hlc slowed = leading.lived_by.ahead_by(elapsed - lost);
+    const time::Hlc slowed = leading.expiry_base.ahead_by(elapsed - lost);
     if (wall >= slowed) {
-        leading.lived_by = wall;
-        leading.lived_at = now;
+        leading.expiry_base = wall;
+        leading.expiry_base_at = now;
     }
-    return std::max({wall, slowed, leading.looked});
+    return std::max({wall, slowed, leading.evaluated_at});
 }
 
 // The ceiling is ahead of the wall clock, so that other reads need not wait. No window is added to
@@ -157,7 +157,8 @@ time::Hlc LocalReplicas::ceiling_for(time::Hlc moment) {
 
 // Returns whether every later leader will find the key expired too: none falls behind the ceiling.
 // More keys may expire soon, so this requests the next ceiling before reads need it.
-bool LocalReplicas::stays_gone(GroupId id, const Here& here, Leading& leading, time::Hlc since) {
+bool LocalReplicas::ceiling_covers(GroupId id, const LocalReplica& here, Leading& leading,
+                                   time::Hlc since) {
     const time::Hlc ceiling = here.group.core.ceiling();
     if (since > ceiling) {
         return false;
@@ -166,7 +167,7 @@ bool LocalReplicas::stays_gone(GroupId id, const Here& here, Leading& leading, t
         leading.ceiling_wanted = ceiling_for(since);
         host_.want_ceiling(id, leading.ceiling_wanted);
     }
-    leading.looked = std::max(leading.looked, since);
+    leading.evaluated_at = std::max(leading.evaluated_at, since);
     return true;
 }
 
@@ -175,23 +176,23 @@ bool LocalReplicas::stays_gone(GroupId id, const Here& here, Leading& leading, t
 Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
                                        const model::Context& context) {
     const time::MonoTime began = world_.mono_now();
-    if (auto* needs = std::get_if<BringIn>(&attempt.came_to)) {
-        CO_TRY(co_await (needs->is_for_all ? bring_in_once(id, std::move(needs->rows))
-                                           : store_.bring_in(std::move(needs->rows))));
+    if (auto* needs = std::get_if<NeedsRows>(&attempt.result)) {
+        CO_TRY(co_await (needs->is_for_all ? load_rows_once(id, std::move(needs->rows))
+                                           : store_.load_rows(std::move(needs->rows))));
         explain(id, context, began, "waited for keys from the disk");
-    } else if (const auto* applied = std::get_if<AwaitApplied>(&attempt.came_to)) {
+    } else if (const auto* applied = std::get_if<AwaitApplied>(&attempt.result)) {
         // The outcome is ignored: the next attempt sees it.
         static_cast<void>(co_await host_.outcome(id, applied->at));
         explain(id, context, began, "waited for an earlier write");
-    } else if (const auto* ceiling = std::get_if<AwaitCeiling>(&attempt.came_to)) {
+    } else if (const auto* ceiling = std::get_if<AwaitCeiling>(&attempt.result)) {
         host_.want_ceiling(id, ceiling_for(ceiling->moment));
         CO_TRY(co_await host_.ceiling_reaches(id, ceiling->moment));
         explain(id, context, began, "waited for a promise of time");
-    } else if (std::holds_alternative<AwaitClock>(attempt.came_to)) {
+    } else if (std::holds_alternative<AwaitClock>(attempt.result)) {
         co_await clock_.ceiling_raised();
         explain(id, context, began, "waited for the clock of the node");
     } else {
-        CHECK(std::holds_alternative<GoOn>(attempt.came_to));
+        CHECK(std::holds_alternative<Yield>(attempt.result));
         co_await world_.yield();
         explain(id, context, began, "let others go first");
     }
@@ -199,10 +200,10 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
 }
 
 // One writer reads the disk. The others wait for it, and then try again.
-Task<Result<void>> LocalReplicas::bring_in_once(GroupId id, std::vector<storage::Range> rows) {
-    if (!bringing_.insert(id).second) {
-        while (bringing_.contains(id)) {
-            co_await brought_.wait();
+Task<Result<void>> LocalReplicas::load_rows_once(GroupId id, std::vector<storage::Range> rows) {
+    if (!loading_.insert(id).second) {
+        while (loading_.contains(id)) {
+            co_await loaded_.wait();
         }
         co_return Result<void>();
     }
@@ -210,12 +211,12 @@ Task<Result<void>> LocalReplicas::bring_in_once(GroupId id, std::vector<storage:
         LocalReplicas& all;
         GroupId id;
         ~End() {
-            all.bringing_.erase(id);
-            all.brought_.wake_all();
+            all.loading_.erase(id);
+            all.loaded_.wake_all();
         }
     };
     const End end{*this, id};
-    co_return co_await store_.bring_in(std::move(rows));
+    co_return co_await store_.load_rows(std::move(rows));
 }
 
 void LocalReplicas::explain(GroupId id, const model::Context& context, time::MonoTime began,
@@ -234,7 +235,7 @@ void LocalReplicas::explain(GroupId id, const model::Context& context, time::Mon
 void LocalReplicas::note_read(Leading& leading, const Record& record, base::ByteView key) {
     const model::Eviction by = record.state.limit.eviction;
     if (model::goes_by_use(by)) {
-        leading.cache.uses.note(key, by, time_of(leading), record.counts.keys);
+        leading.cache.uses.note(key, by, expiry_time(leading), record.counts.keys);
     }
 }
 

@@ -10,11 +10,11 @@
 #include "base/id_map.h"
 #include "clock/durable_clock.h"
 #include "model/feature_level.h"
+#include "multiraft/host.h"
 #include "partition/attempt.h"
 #include "partition/entry.h"
 #include "partition/leading.h"
 #include "partition/machine.h"
-#include "shard/host.h"
 #include "time/skew_guard.h"
 
 namespace distkv::partition {
@@ -50,8 +50,8 @@ struct PartitionOptions {
 };
 
 // A replica that may answer.
-struct Here {
-    const shard::GroupView& group;
+struct LocalReplica {
+    const multiraft::GroupView& group;
     const StoreMachine& machine;
 };
 
@@ -65,14 +65,14 @@ struct Freshness {
 
 class LocalReplicas {
 public:
-    LocalReplicas(world::World& world, shard::Host& host, Store& store, clock::DurableClock& clock,
-                  PartitionOptions options);
+    LocalReplicas(world::World& world, multiraft::Host& host, Store& store,
+                  clock::DurableClock& clock, PartitionOptions options);
 
     // kRedirect: the group has no replica here. kRetry: the replica is receiving its state.
-    [[nodiscard]] base::Result<Here> here(base::GroupId id) const;
+    [[nodiscard]] base::Result<LocalReplica> here(base::GroupId id) const;
 
     // kRedirect: another replica leads. kRetry: this one leads, but is not ready yet.
-    base::Result<Leading*> lead(base::GroupId id, const Here& here);
+    base::Result<Leading*> lead(base::GroupId id, const LocalReplica& here);
     base::Result<Leading*> lead_now(base::GroupId id);
 
     // Returns what lead() last returned, which may be out of date; null if there is nothing.
@@ -92,10 +92,10 @@ public:
     // Appends an entry that no client has asked for, and that has no stamp.
     base::Result<raft::Position> append_control(base::GroupId id, decltype(Entry::what) what);
 
-    [[nodiscard]] time::Hlc time_of(Leading& leading);
+    [[nodiscard]] time::Hlc expiry_time(Leading& leading);
     [[nodiscard]] time::Hlc ceiling_for(time::Hlc moment);
-    [[nodiscard]] bool stays_gone(base::GroupId id, const Here& here, Leading& leading,
-                                  time::Hlc since);
+    [[nodiscard]] bool ceiling_covers(base::GroupId id, const LocalReplica& here, Leading& leading,
+                                      time::Hlc since);
 
     // Waits for what the attempt needs before the next one.
     world::Task<base::Result<void>> wait(base::GroupId id, Attempt& attempt,
@@ -109,23 +109,23 @@ public:
     void note_read(Leading& leading, const Record& record, Evaluation& evaluation);
 
     [[nodiscard]] world::World& world() const { return world_; }
-    [[nodiscard]] shard::Host& host() const { return host_; }
+    [[nodiscard]] multiraft::Host& host() const { return host_; }
     [[nodiscard]] Store& store() const { return store_; }
     [[nodiscard]] clock::DurableClock& clock() const { return clock_; }
     [[nodiscard]] const PartitionOptions& options() const { return options_; }
 
 private:
-    world::Task<base::Result<void>> bring_in_once(base::GroupId id,
-                                                  std::vector<storage::Range> rows);
+    world::Task<base::Result<void>> load_rows_once(base::GroupId id,
+                                                   std::vector<storage::Range> rows);
 
     world::World& world_;
-    shard::Host& host_;
+    multiraft::Host& host_;
     Store& store_;
     clock::DurableClock& clock_;
     PartitionOptions options_;
     base::IdMap<base::GroupId, Leading> leading_;
-    std::set<base::GroupId> bringing_;  // Groups that are loading rows for eviction.
-    world::Signal brought_{world_.scheduler()};
+    std::set<base::GroupId> loading_;  // Groups that are loading rows for eviction.
+    world::Signal loaded_{world_.scheduler()};
 };
 
 }  // namespace distkv::partition

@@ -76,7 +76,7 @@ void Follower::note_listed(GroupId id, const Loss& loss) {
 
 // It does not wait for standbys: the only one may be the branch that asks.
 Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite> writes) {
-    const Here replica = CO_TRY(replicas_.here(id));
+    const LocalReplica replica = CO_TRY(replicas_.here(id));
     Leading& leading = *CO_TRY(replicas_.lead(id, replica));
     const Record& record = replica.machine.now();
     CO_TRY(check_takes_writes(record.state));

@@ -13,7 +13,7 @@ namespace distkv::partition {
 
 using base::Errc;
 using base::Result;
-using shard::Mark;
+using multiraft::Mark;
 using world::Task;
 
 namespace {
@@ -404,11 +404,11 @@ Task<Result<void>> StoreMachine::destroy() {
             co_return std::unexpected(opened.error());
         }
     }
-    if (!has_rows_ && !store_.going().contains(group_)) {
+    if (!has_rows_ && !store_.being_removed().contains(group_)) {
         opened_ = false;
         co_return Result<void>();  // Nothing was stored. A flush would slow the other groups.
     }
-    store_.going().insert(group_);
+    store_.being_removed().insert(group_);
     storage::Batch batch;
     batch.remove(storage::partition_key(group_));
     remove(rows_of(now_), batch);
@@ -416,7 +416,7 @@ Task<Result<void>> StoreMachine::destroy() {
     opened_ = false;  // Later flushes write no record of it.
     CO_TRY(co_await store_.apply(std::move(batch)));
     CO_TRY(co_await store_.engine().flush());
-    store_.going().erase(group_);
+    store_.being_removed().erase(group_);
     has_rows_ = false;
     co_return Result<void>();
 }

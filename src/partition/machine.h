@@ -9,32 +9,33 @@
 #include <memory>
 #include <optional>
 
+#include "multiraft/machine.h"
 #include "partition/entry.h"
 #include "partition/gone_keys.h"
 #include "partition/past.h"
 #include "partition/record.h"
 #include "partition/saved_state.h"
 #include "partition/store.h"
-#include "shard/machine.h"
 #include "storage/checksum.h"
 #include "storage/threshold.h"
 
 namespace distkv::partition {
 
-class StoreMachine : public shard::Machine {
+class StoreMachine : public multiraft::Machine {
 public:
     StoreMachine(Store& store, storage::GroupId group);
     ~StoreMachine() override;
 
-    world::Task<base::Result<shard::Mark>> open() override;
+    world::Task<base::Result<multiraft::Mark>> open() override;
     base::Result<void> apply(std::span<const raft::Entry> entries,
-                             const shard::Mark& after) override;
-    world::Task<base::Result<shard::Mark>> flush() override;
+                             const multiraft::Mark& after) override;
+    world::Task<base::Result<multiraft::Mark>> flush() override;
     [[nodiscard]] std::uint64_t durable() const override {
         return recorded_ ? recorded_->at.index : 0;
     }
-    world::Task<base::Result<shard::Mark>> save(shard::Sink& sink) override;
-    world::Task<base::Result<void>> load(shard::Source& source, const shard::Mark& mark) override;
+    world::Task<base::Result<multiraft::Mark>> save(multiraft::Sink& sink) override;
+    world::Task<base::Result<void>> load(multiraft::Source& source,
+                                         const multiraft::Mark& mark) override;
     world::Task<base::Result<void>> destroy() override;
 
     // copy() passes all rows as they are now to `take`, for a branch in another region. It returns
@@ -96,7 +97,7 @@ public:
     // For the store.
     [[nodiscard]] bool wants_record() const { return opened_ && recorded_ != now_.mark; }
     void add_record(storage::Batch& batch);
-    void recorded(const shard::Mark& mark) { recorded_ = mark; }
+    void recorded(const multiraft::Mark& mark) { recorded_ = mark; }
     // Changes when the whole state is discarded. Anything recorded before that is void.
     [[nodiscard]] std::uint64_t life() const { return life_; }
 
@@ -124,9 +125,9 @@ private:
     void begin_anew();
     void note_keys(const Staged& staged);
     void note_events(Staged& staged);
-    static void settle(Staged& staged, const shard::Mark& after, Record& record);
+    static void settle(Staged& staged, const multiraft::Mark& after, Record& record);
     static void note_past(const Staged& staged, Past& past);
-    Record add_next_record(Staged& staged, const shard::Mark& after);
+    Record add_next_record(Staged& staged, const multiraft::Mark& after);
     static void remove(std::vector<storage::Range> ranges, storage::Batch& batch);
     [[nodiscard]] std::vector<storage::Range> rows_of(const GroupState& of) const;
     [[nodiscard]] std::vector<storage::Range> rows_of(const Record& of) const;
@@ -157,7 +158,7 @@ private:
     time::Hlc past_kept_from_;       // 0: none is kept.
     base::Bytes past_written_from_;  // No row of past_rows() is before it; empty: there are none.
     Audited audited_;
-    std::optional<shard::Mark> recorded_;  // The mark of the last durable record.
+    std::optional<multiraft::Mark> recorded_;  // The mark of the last durable record.
 };
 
 }  // namespace distkv::partition

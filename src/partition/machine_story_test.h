@@ -61,7 +61,7 @@ public:
         const std::uint64_t from = machine.now().mark.at.index;
         ASSERT_LE(from, until);
         ASSERT_LE(until, entries_.size());
-        const shard::Mark after{.at = {until, 1}, .membership = {}};
+        const multiraft::Mark after{.at = {until, 1}, .membership = {}};
         EXPECT_TRUE(machine
                         .apply(std::span(entries_).subspan(static_cast<std::size_t>(from),
                                                            static_cast<std::size_t>(until - from)),

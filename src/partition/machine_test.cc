@@ -15,7 +15,7 @@ namespace {
 
 using base::Bytes;
 using base::Result;
-using shard::Mark;
+using multiraft::Mark;
 using storage_memory::MemoryEngine;
 using world::Task;
 using world::World;
@@ -69,7 +69,7 @@ std::size_t rows(Store& store) {
 }
 
 // A saved state. It can be read to its end, or can block its reader after some pieces.
-class SlowPieces : public shard::Sink, public shard::Source {
+class SlowPieces : public multiraft::Sink, public multiraft::Source {
 public:
     explicit SlowPieces(World& world) : world_(world) {}
 

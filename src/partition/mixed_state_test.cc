@@ -8,7 +8,7 @@ namespace {
 
 using namespace test;
 using base::Errc;
-using shard::Mark;
+using multiraft::Mark;
 using world::Task;
 using world::World;
 

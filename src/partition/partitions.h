@@ -11,7 +11,7 @@
 namespace distkv::partition {
 
 struct Partitions {
-    Partitions(world::World& world, shard::Host& host, Store& store, clock::DurableClock& clock,
+    Partitions(world::World& world, multiraft::Host& host, Store& store, clock::DurableClock& clock,
                PartitionOptions options)
         : replicas(world, host, store, clock, std::move(options)) {}
     Partitions(const Partitions&) = delete;

@@ -7,13 +7,13 @@
 
 #include <gtest/gtest.h>
 
-#include "shard/machine.h"
+#include "multiraft/machine.h"
 #include "sim/one_node.h"
 
 namespace distkv::partition::test {
 
 // Stores the pieces that are written, and returns them when read.
-class Pieces : public shard::Sink, public shard::Source {
+class Pieces : public multiraft::Sink, public multiraft::Source {
 public:
     world::Task<base::Result<void>> write(base::Bytes piece) override {
         pieces.push_back(std::move(piece));

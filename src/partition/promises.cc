@@ -14,7 +14,7 @@ using world::Task;
 
 // Writes the entry even if the state is unchanged, to be certain that the state is committed.
 Task<Result<void>> Writes::configure(GroupId id, GroupState state) {
-    const Here replica = CO_TRY(replicas_.here(id));
+    const LocalReplica replica = CO_TRY(replicas_.here(id));
     Leading* leading = CO_TRY(replicas_.lead(id, replica));
     CO_TRY(leading->state_proposed.value_or(replica.machine.now().state).check_next(state));
     const raft::Position at = CO_TRY(replicas_.append_control(id, Configure{state}));
@@ -33,7 +33,7 @@ Result<time::Hlc> Writes::promised(GroupId id) {
     }
     const raft::Core& core = host_.find(id)->core;
     return std::max({core.stamp_floor(), core.ceiling(), record.seen.newest(), leading.past_read,
-                     leading.looked});
+                     leading.evaluated_at});
 }
 
 // Stamps ascend along the log, and the next leader begins above the ceiling.

@@ -32,7 +32,7 @@ bool shows_the_home(const GroupState& state, const model::Context& context, bool
 
 // A replica that answers without the leader may lag, but must show a state that once existed. A
 // learner has never had everything, and after a crash there may be parts of later states.
-Result<void> check_alone(const Here& here) {
+Result<void> check_follower_read(const LocalReplica& here) {
     const bool votes = here.group.core.membership().is_voter(here.group.replica);
     if ((votes && here.machine.is_exact()) || MUTANT(partition_answers_too_early)) {
         return {};
@@ -47,7 +47,7 @@ Result<void> check_alone(const Here& here) {
 std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_version,
                                                const model::Context& context, model::SlotId slot,
                                                base::ByteView key) {
-    const Result<Here> replica = replicas_.here(id);
+    const Result<LocalReplica> replica = replicas_.here(id);
     if (!replica || context.as_of) {
         return std::nullopt;
     }
@@ -63,7 +63,7 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
         return std::nullopt;
     }
     const Result<Leading*> leading = replicas_.lead(id, *replica);
-    if ((!leading && !strong && !check_alone(*replica)) ||
+    if ((!leading && !strong && !check_follower_read(*replica)) ||
         !check_branch(id, *replica, context, strong)) {
         return std::nullopt;
     }
@@ -83,7 +83,7 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
 }
 
 std::optional<Result<Reply>> Reads::read_now(GroupId id, const Request& request) {
-    const Result<Here> replica = replicas_.here(id);
+    const Result<LocalReplica> replica = replicas_.here(id);
     if (!replica || request.context.as_of) {
         return std::nullopt;
     }
@@ -95,7 +95,7 @@ std::optional<Result<Reply>> Reads::read_now(GroupId id, const Request& request)
     if (!attempt) {
         return std::unexpected(std::move(attempt).error());
     }
-    if (auto* answered = std::get_if<Answered>(&attempt->came_to)) {
+    if (auto* answered = std::get_if<Answered>(&attempt->result)) {
         // Only on success: otherwise read() reuses the seed, so random picks do not favor memory.
         ++next_seed_;
         return std::move(answered->reply);
@@ -115,19 +115,19 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
         const bool strong = is_strong(id, CO_TRY(replicas_.here(id)), request);
         const time::MonoTime began = world_.mono_now();
         if (strong) {
-            static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
+            static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
             replicas_.explain(id, request.context, began, "was sure to lead still");
         } else if (request.context.level == model::Level::kSession) {
             CO_TRY(co_await await_session(id, request));
             replicas_.explain(id, request.context, began, "had what the client has seen");
         }
         Attempt attempt = CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, strong, seed));
-        if (auto* answered = std::get_if<Answered>(&attempt.came_to)) {
+        if (auto* answered = std::get_if<Answered>(&attempt.result)) {
             replicas_.explain(id, request.context, began, "read what is applied here",
                               answered->reply.at);
             co_return std::move(answered->reply);
         }
-        if (auto* held = std::get_if<HeldBack>(&attempt.came_to)) {
+        if (auto* held = std::get_if<HeldBack>(&attempt.result)) {
             const time::MonoTime waited_from = world_.mono_now();
             const time::Duration patience = strong ? kStandbyPermission : kStandbyPatience;
             if (!co_await world::with_deadline(world_.scheduler(), waited_from + patience,
@@ -145,14 +145,14 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
     co_return base::fail(Errc::kRetry, "the keys do not stay in memory long enough to be read");
 }
 
-bool Reads::is_strong(GroupId id, const Here& here, const Request& request) {
+bool Reads::is_strong(GroupId id, const LocalReplica& here, const Request& request) {
     return request.context.level == model::Level::kStrong ||
            (request.context.level != model::Level::kEventual &&
             here.machine.now().state.is_home() && standbys_.check_permission(id, here));
 }
 
 // The stamps of a group ascend along its log, so a replica that has one has all earlier ones.
-bool Reads::has_seen(GroupId id, const Here& here, time::Hlc seen) const {
+bool Reads::has_seen(GroupId id, const LocalReplica& here, time::Hlc seen) const {
     const Leading* const leading = replicas_.last_led(id);
     const time::Hlc closed = leading == nullptr ? time::Hlc{} : leading->closed;
     return std::max(here.machine.now().seen.newest(), closed) >= seen;
@@ -172,8 +172,8 @@ Task<Result<void>> Reads::await_session(GroupId id, const Request& request) {
 
 // A branch's answer must be as recent as the client asked, and only its leader knows its age. A
 // home without permission is like a branch of unknown age.
-Result<void> Reads::check_branch(GroupId id, const Here& here, const model::Context& context,
-                                 bool strong) {
+Result<void> Reads::check_branch(GroupId id, const LocalReplica& here,
+                                 const model::Context& context, bool strong) {
     if (shows_the_home(here.machine.now().state, context, strong)) {
         return {};
     }
@@ -196,7 +196,7 @@ Result<void> Reads::check_branch(GroupId id, const Here& here, const model::Cont
 }
 
 // Returns Reply::age_us for a read that is answered here.
-std::optional<std::uint64_t> Reads::age_us_of(GroupId id, const Here& here,
+std::optional<std::uint64_t> Reads::age_us_of(GroupId id, const LocalReplica& here,
                                               const model::Context& context, bool strong) {
     if (shows_the_home(here.machine.now().state, context, strong)) {
         const bool is_current = context.level != model::Level::kStrong &&
@@ -226,8 +226,8 @@ void explain_layer(const Request& request, base::NodeId node, bool was_in_memory
 
 // Keys expire by time, and the clocks of replicas differ. So in a strong read only the leader
 // reports a key as expired, and only if every later leader will agree.
-Result<Attempt> Reads::try_read(GroupId id, const Here& here, const Request& request, bool strong,
-                                std::uint64_t seed) {
+Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Request& request,
+                                bool strong, std::uint64_t seed) {
     TRY(check_route(here.machine.now().state, request));
     if (strong) {
         TRY(standbys_.check_permission(id, here));
@@ -236,7 +236,7 @@ Result<Attempt> Reads::try_read(GroupId id, const Here& here, const Request& req
     if (leading) {
         ++(*leading)->requests;
     } else if (!strong) {
-        TRY(check_alone(here));
+        TRY(check_follower_read(here));
     }
     TRY(check_branch(id, here, request.context, strong));
     Reply reply{.age_us = age_us_of(id, here, request.context, strong)};
@@ -249,7 +249,7 @@ Result<Attempt> Reads::try_read(GroupId id, const Here& here, const Request& req
                                                          : std::max(reply.at, host_.closed(id));
     }
     const time::Hlc now =
-        leading ? replicas_.time_of(**leading) : time::Hlc::at(clock_.stamping_wall());
+        leading ? replicas_.expiry_time(**leading) : time::Hlc::at(clock_.stamping_wall());
     if (!leading && !request.watched.empty()) {
         return std::unexpected(leading.error());  // Only a leader knows of keys that are gone.
     }
@@ -260,7 +260,7 @@ Result<Attempt> Reads::try_read(GroupId id, const Here& here, const Request& req
     evaluation.workspace().set_seed(seed);
     if (!TRY(evaluation.open_keys(request)) ||
         !TRY(evaluation.run(request, leading ? (*leading)->gone : none, reply))) {
-        return Attempt{BringIn{evaluation.missing()}};
+        return Attempt{NeedsRows{evaluation.missing()}};
     }
     for (const auto& [name, key] : evaluation.workspace().keys()) {
         if (strong && key.header.expires_ms && !leading) {
@@ -271,14 +271,14 @@ Result<Attempt> Reads::try_read(GroupId id, const Here& here, const Request& req
     const time::Hlc gone = evaluation.gone_since();
     CHECK(!strong || gone == time::Hlc{} || leading.has_value());
     if (strong && gone != time::Hlc{} && !MUTANT(partition_expires_beyond_ceiling) &&
-        !replicas_.stays_gone(id, here, **leading, gone)) {
+        !replicas_.ceiling_covers(id, here, **leading, gone)) {
         return Attempt{AwaitCeiling{gone}};
     }
     if (state.limit.is_set() && leading) {
         replicas_.note_read(**leading, here.machine.now(), evaluation);
     }
     explain_layer(request, world_.node(), store_.tier().counts().misses == misses);
-    return standbys_.show(id, here, request, std::move(reply));
+    return standbys_.finish_read(id, here, request, std::move(reply));
 }
 
 }  // namespace distkv::partition

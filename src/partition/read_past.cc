@@ -22,7 +22,7 @@ using world::Task;
 // or below it, and all writes up to it are applied here. Stamps may be ahead of the clock, and
 // their writes exist all the same, so "now" is never before the newest stamp.
 Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
-    static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
+    static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
     const time::Hlc newest = CO_TRY(replicas_.here(id)).machine.now().seen.newest();
     const time::Hlc now = std::max(time::Hlc::at(clock_.stamping_wall()), newest).end_of_micro();
     as_of = as_of == time::Hlc{} ? now : as_of.end_of_micro();
@@ -55,7 +55,7 @@ Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
 Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
     for (int n = 0; n < kAttemptsMax; ++n) {
         Attempt attempt = CO_TRY(try_read_past(id, request));
-        if (auto* answered = std::get_if<Answered>(&attempt.came_to)) {
+        if (auto* answered = std::get_if<Answered>(&attempt.result)) {
             co_return std::move(answered->reply);
         }
         CO_TRY(co_await replicas_.wait(id, attempt, {}));
@@ -64,7 +64,7 @@ Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
 }
 
 Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
-    const Here replica = TRY(replicas_.here(id));
+    const LocalReplica replica = TRY(replicas_.here(id));
     const Record& record = replica.machine.now();
     const time::Hlc as_of = request.context.as_of->end_of_micro();
     TRY(check_route(record.state, request));
@@ -99,7 +99,7 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
     for (const model::Op& op : request.ops) {
         Result<model::OpReply> answer = keys.run(op);
         if (!missing.empty()) {
-            return Attempt{BringIn{std::move(missing)}};
+            return Attempt{NeedsRows{std::move(missing)}};
         }
         TRY(add_answer(TRY(std::move(answer)), bytes, reply));
     }

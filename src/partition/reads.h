@@ -46,15 +46,16 @@ public:
 
 private:
     // read.cc
-    base::Result<Attempt> try_read(base::GroupId id, const Here& here,
+    base::Result<Attempt> try_read(base::GroupId id, const LocalReplica& here,
                                    const model::Request& request, bool strong, std::uint64_t seed);
     // A home with permission answers every level but the eventual one strongly: that costs no more.
-    [[nodiscard]] bool is_strong(base::GroupId id, const Here& here, const model::Request& request);
+    [[nodiscard]] bool is_strong(base::GroupId id, const LocalReplica& here,
+                                 const model::Request& request);
     world::Task<base::Result<void>> await_session(base::GroupId id, const model::Request& request);
-    [[nodiscard]] bool has_seen(base::GroupId id, const Here& here, time::Hlc seen) const;
-    [[nodiscard]] base::Result<void> check_branch(base::GroupId id, const Here& here,
+    [[nodiscard]] bool has_seen(base::GroupId id, const LocalReplica& here, time::Hlc seen) const;
+    [[nodiscard]] base::Result<void> check_branch(base::GroupId id, const LocalReplica& here,
                                                   const model::Context& context, bool strong);
-    [[nodiscard]] std::optional<std::uint64_t> age_us_of(base::GroupId id, const Here& here,
+    [[nodiscard]] std::optional<std::uint64_t> age_us_of(base::GroupId id, const LocalReplica& here,
                                                          const model::Context& context,
                                                          bool strong);
 
@@ -79,7 +80,7 @@ private:
     StandbyGate& standbys_;
     Follower& follower_;
     world::World& world_ = replicas_.world();
-    shard::Host& host_ = replicas_.host();
+    multiraft::Host& host_ = replicas_.host();
     Store& store_ = replicas_.store();
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();

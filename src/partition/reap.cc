@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kEvery = 1s;
+constexpr time::Duration kReapEvery = 1s;
 constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
 constexpr std::size_t kAtOnce = 100;  // Keys per entry.
 
@@ -30,7 +30,7 @@ std::uint64_t millis_of(time::Hlc now) {
 
 Task<void> Upkeep::reap() {
     for (;;) {
-        co_await world_.sleep_for(kEvery);
+        co_await world_.sleep_for(kReapEvery);
         for (const GroupId group : host_.groups()) {
             const bool is_done = (co_await reap(group)).has_value();
             if (Leading* const leading = replicas_.last_led(group);
@@ -48,7 +48,7 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     const std::uint64_t term = leading->term;
     const time::MonoTime began = world_.mono_now();
     if (!state.is_decided() || !state.is_home() || store_.find(id)->now().counts.expiring == 0 ||
-        leading->next_expiry_ms > millis_of(replicas_.time_of(*leading)) ||
+        leading->next_expiry_ms > millis_of(replicas_.expiry_time(*leading)) ||
         began < leading->reap_again) {
         co_return Result<void>();
     }
@@ -57,8 +57,8 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     storage::Range rows = storage::slots(state.space(), state.slots);
     for (bool ended = false; !ended;) {
         leading = CO_TRY(replicas_.lead_now(id));
-        auto found = CO_TRY(storage::scan_keys(store_.engine(), rows, replicas_.time_of(*leading),
-                                               kLookAtOnce, nullptr));
+        auto found = CO_TRY(storage::scan_keys(
+            store_.engine(), rows, replicas_.expiry_time(*leading), kLookAtOnce, nullptr));
         std::vector<base::Bytes> gone;
         for (storage::ScannedKey& key : found.items) {
             if (key.expired || key.has_debris) {
@@ -68,9 +68,9 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
                 next_expiry_ms = std::min(next_expiry_ms, key.expires_ms.value_or(UINT64_MAX));
             }
         }
-        CO_TRY(co_await take_away(id, state, std::move(gone)));
+        CO_TRY(co_await remove_keys(id, state, std::move(gone)));
         if (!found.missing.from.empty()) {
-            CO_TRY(co_await store_.bring_in({std::move(found.missing)}));
+            CO_TRY(co_await store_.load_rows({std::move(found.missing)}));
         }
         co_await world_.yield();
         ended = !found.next;
@@ -85,7 +85,8 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
     co_return Result<void>();
 }
 
-Task<Result<void>> Upkeep::take_away(GroupId id, GroupState state, std::vector<base::Bytes> keys) {
+Task<Result<void>> Upkeep::remove_keys(GroupId id, GroupState state,
+                                       std::vector<base::Bytes> keys) {
     std::size_t at_once = kAtOnce;
     while (!keys.empty()) {
         model::Request request{.context = {.keyspace = state.keyspace},

@@ -30,7 +30,7 @@ void fields(auto& f, base::Like<Record> auto& record) {
         f.check(record.counts.has_size(), "a record begins with an empty size");
     }
     const std::uint8_t version = f.version(record_version(record), 5);
-    f.nested(record.mark, kMarkBytesMax, shard::decode_mark, shard::encode_mark);
+    f.nested(record.mark, kMarkBytesMax, multiraft::decode_mark, multiraft::encode_mark);
     f(record.seen, record.state, record.counts.keys, record.counts.expiring);
     f.check(record.counts.is_possible(), "a partition with less than no keys");
     f(record.remembered);

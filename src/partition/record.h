@@ -5,7 +5,7 @@
 //     byte    6, then the size of the keys (key_counts.h): only if they have one
 //     byte    version: 5 with retries, 4 once the home has moved, 3 while a branch is copied,
 //             2 of one that has followed another, else 1
-//     bytes   mark (shard/machine.h)
+//     bytes   mark (multiraft/machine.h)
 //     ...     what was applied: version vector
 //     ...     state of the group (group_state.h), counts of keys (key_counts.h), remembered
 //             proposals (remembered.h)
@@ -17,13 +17,13 @@
 #pragma once
 
 #include "model/version_vector.h"
+#include "multiraft/machine.h"
 #include "partition/cut.h"
 #include "partition/group_state.h"
 #include "partition/key_counts.h"
 #include "partition/reigns.h"
 #include "partition/remembered.h"
 #include "partition/retries.h"
-#include "shard/machine.h"
 
 namespace distkv::partition {
 
@@ -34,7 +34,7 @@ inline bool has_passed(raft::Position applied, raft::Position bound) {
 }
 
 struct Record {
-    shard::Mark mark;
+    multiraft::Mark mark;
     model::VersionVector seen;  // For each origin, all writes up to that stamp are applied.
     GroupState state;
     KeyCounts counts;

@@ -9,32 +9,32 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "shard/machine.h"
+#include "multiraft/machine.h"
 
 namespace distkv::partition {
 
 class PieceWriter {
 public:
-    explicit PieceWriter(shard::Sink& sink) : sink_(sink) {}
+    explicit PieceWriter(multiraft::Sink& sink) : sink_(sink) {}
 
     // Sends a piece to the sink whenever enough bytes have gathered.
     world::Task<base::Result<void>> add(base::ByteView bytes);
     world::Task<base::Result<void>> finish();
 
 private:
-    shard::Sink& sink_;
+    multiraft::Sink& sink_;
     base::Encoder piece_;
 };
 
 class PieceReader {
 public:
-    explicit PieceReader(shard::Source& source) : source_(source) {}
+    explicit PieceReader(multiraft::Source& source) : source_(source) {}
 
     // Returns nullopt at the end, and kCorrupt if the bytes end in the middle of an item.
     world::Task<base::Result<std::optional<base::Bytes>>> next();
 
 private:
-    shard::Source& source_;
+    multiraft::Source& source_;
     base::Bytes held_;
     std::size_t used_ = 0;
 };

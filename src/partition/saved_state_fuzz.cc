@@ -15,7 +15,7 @@ namespace {
 
 using namespace distkv;
 
-class Cut : public shard::Source {
+class Cut : public multiraft::Source {
 public:
     Cut(base::ByteView bytes, std::size_t piece_bytes) : left_(bytes), piece_bytes_(piece_bytes) {}
 
@@ -31,7 +31,7 @@ private:
     std::size_t piece_bytes_;
 };
 
-class Whole : public shard::Sink {
+class Whole : public multiraft::Sink {
 public:
     world::Task<base::Result<void>> write(base::Bytes piece) override {
         bytes += piece;

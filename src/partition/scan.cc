@@ -20,11 +20,11 @@ constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
 // Once the read is confirmed, every write acknowledged before the scan is here, and the state only
 // gets newer. Only a leader may report a key as expired.
 Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
-    static_cast<void>(CO_TRY(co_await host_.read(id, shard::ReadKind::kLease)));
+    static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
     ScanWalk walk(scan);
     for (int n = 0; n < kAttemptsMax; ++n) {
         Attempt attempt = CO_TRY(try_scan(id, scan, walk));
-        if (std::holds_alternative<Scanned>(attempt.came_to)) {
+        if (std::holds_alternative<Scanned>(attempt.result)) {
             if (store_.find(id)->now().state.is_home()) {
                 CO_TRY(co_await standbys_.await_standbys(id, walk.page.at));
             }
@@ -36,7 +36,7 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
 }
 
 Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, ScanWalk& walk) {
-    const Here replica = TRY(replicas_.here(id));
+    const LocalReplica replica = TRY(replicas_.here(id));
     Leading* const leading = TRY(replicas_.lead(id, replica));
     const Record& record = replica.machine.now();
     TRY(check_route(record.state, scan.keyspace, scan.policy_version));
@@ -58,9 +58,10 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, ScanWalk& w
         return Attempt{Scanned{}};
     }
     if (walk.as_of == time::Hlc{}) {
-        walk.as_of = replicas_.time_of(*leading);
+        walk.as_of = replicas_.expiry_time(*leading);
     }
-    if (record.counts.expiring > 0 && !replicas_.stays_gone(id, replica, *leading, walk.as_of)) {
+    if (record.counts.expiring > 0 &&
+        !replicas_.ceiling_covers(id, replica, *leading, walk.as_of)) {
         return Attempt{AwaitCeiling{walk.as_of}};
     }
     storage::Range rows =
@@ -74,11 +75,11 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, ScanWalk& w
         full = !walk.take(std::move(*key));
     }
     if (full || !found.next) {
-        return walk.end() ? Attempt{Scanned{}} : Attempt{GoOn{}};
+        return walk.end() ? Attempt{Scanned{}} : Attempt{Yield{}};
     }
     walk.at = *std::move(found.next);
-    return found.missing.from.empty() ? Attempt{GoOn{}}
-                                      : Attempt{BringIn{{std::move(found.missing)}}};
+    return found.missing.from.empty() ? Attempt{Yield{}}
+                                      : Attempt{NeedsRows{{std::move(found.missing)}}};
 }
 
 }  // namespace distkv::partition

@@ -10,13 +10,13 @@ namespace distkv::partition {
 
 using base::Errc;
 using base::Result;
-using shard::Mark;
+using multiraft::Mark;
 using world::Task;
 
 namespace {
 
 constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
-constexpr std::size_t kBringBytes = std::size_t{1} << 20;
+constexpr std::size_t kSnapshotLoadBytes = std::size_t{1} << 20;
 constexpr int kRowsAtOnce = 256;        // Then the task yields.
 constexpr std::size_t kSpaceBytes = 4;  // The start of a row's name (storage/version_key.h).
 
@@ -67,7 +67,7 @@ bool StoreMachine::is_stuck() {
     return now - asked_->second >= kStuckAfter;
 }
 
-Task<Result<Mark>> StoreMachine::save(shard::Sink& sink) {
+Task<Result<Mark>> StoreMachine::save(multiraft::Sink& sink) {
     const Whole whole = CO_TRY(co_await begin_save(is_stuck() && store_.feature_level() >= 2));
     PieceWriter out(sink);
     CO_TRY(co_await out.add(encode(whole.record)));
@@ -110,7 +110,7 @@ Task<Result<void>> StoreMachine::save_rows(Store& store, storage::Range rows,
     auto place = CO_TRY(cursor->seek(rows.from));
     for (int n = 1; place != storage::Cursor::Place::kEnd; ++n) {
         if (place == storage::Cursor::Place::kWouldBlock) {
-            CO_TRY(co_await store.engine().prefetch_ranges({rows}, kBringBytes, &snapshot));
+            CO_TRY(co_await store.engine().prefetch_ranges({rows}, kSnapshotLoadBytes, &snapshot));
             place = CO_TRY(cursor->seek(rows.from));
             continue;
         }
@@ -166,7 +166,7 @@ Task<Result<void>> StoreMachine::load_rows(PieceReader& in, const Record& saved)
     co_return co_await store_.apply(std::move(batch));
 }
 
-Task<Result<void>> StoreMachine::load(shard::Source& source, const Mark& mark) {
+Task<Result<void>> StoreMachine::load(multiraft::Source& source, const Mark& mark) {
     PieceReader in(source);
     const std::optional<base::Bytes> saved = CO_TRY(co_await in.next());
     Record record = CO_TRY(decode_record(saved ? *saved : base::Bytes()));

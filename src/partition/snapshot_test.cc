@@ -9,7 +9,7 @@ using namespace test;
 using base::Bytes;
 using base::Errc;
 using base::Result;
-using shard::Mark;
+using multiraft::Mark;
 using world::Task;
 using world::World;
 

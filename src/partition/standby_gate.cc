@@ -45,7 +45,7 @@ void StandbyGate::wake_answers(GroupId id, time::Hlc until) {
 
 // ---- Permission
 
-Result<void> StandbyGate::check_permission(GroupId id, const Here& here) {
+Result<void> StandbyGate::check_permission(GroupId id, const LocalReplica& here) {
     const GroupState& state = here.machine.now().state;
     TRY(check_takes_writes(state));
     if (!state.has_branches || MUTANT(partition_needs_no_permission)) {
@@ -71,7 +71,7 @@ Result<void> StandbyGate::check_permission(GroupId id, const Here& here) {
 }
 
 bool StandbyGate::has_permission(GroupId id) {
-    const Result<Here> replica = replicas_.here(id);
+    const Result<LocalReplica> replica = replicas_.here(id);
     return replica && check_permission(id, *replica);
 }
 
@@ -133,8 +133,8 @@ bool StandbyGate::holds_reads_back(const GroupState& state, const model::Context
 }
 
 // Ends a read. It is held back only if a key that it may have read has an unacknowledged write.
-Result<Attempt> StandbyGate::show(GroupId id, const Here& here, const Request& request,
-                                  Reply reply) {
+Result<Attempt> StandbyGate::finish_read(GroupId id, const LocalReplica& here,
+                                         const Request& request, Reply reply) {
     const Record& record = here.machine.now();
     if (!holds_reads_back(record.state, request.context)) {
         return Attempt{Answered{std::move(reply)}};

@@ -20,7 +20,7 @@ public:
     explicit StandbyGate(LocalReplicas& replicas) : replicas_(replicas) {}
 
     // Fails unless the group is a home that is led here, and no other region can have taken over.
-    [[nodiscard]] base::Result<void> check_permission(base::GroupId id, const Here& here);
+    [[nodiscard]] base::Result<void> check_permission(base::GroupId id, const LocalReplica& here);
     [[nodiscard]] bool has_permission(base::GroupId id);
 
     // Tells a home that is led here what a branch has answered to a parcel.
@@ -39,8 +39,8 @@ public:
                                                const model::Context& context);
 
     // The last steps of a read, and of a write at a home with branches.
-    base::Result<Attempt> show(base::GroupId id, const Here& here, const model::Request& request,
-                               model::Reply reply);
+    base::Result<Attempt> finish_read(base::GroupId id, const LocalReplica& here,
+                                      const model::Request& request, model::Reply reply);
     world::Task<base::Result<void>> acknowledge(base::GroupId id, const GroupState& state,
                                                 const model::Context& context, model::Reply& reply);
 

@@ -10,15 +10,15 @@
 namespace distkv::partition {
 
 using base::Errc;
+using base::GroupId;
 using base::Result;
-using storage::GroupId;
 using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
 
 constexpr time::Duration kAgainAfter = 10ms;
-constexpr std::size_t kBringBytes = std::size_t{64} << 10;
+constexpr std::size_t kKeyLoadBytes = std::size_t{64} << 10;
 
 }  // namespace
 
@@ -47,8 +47,8 @@ Result<storage::Load> Store::load(const model::KeyName& name, const storage::Wan
     return load;
 }
 
-Task<Result<void>> Store::bring_in(std::vector<storage::Range> missing) {
-    return engine_->prefetch_ranges(std::move(missing), kBringBytes, nullptr);
+Task<Result<void>> Store::load_rows(std::vector<storage::Range> missing) {
+    return engine_->prefetch_ranges(std::move(missing), kKeyLoadBytes, nullptr);
 }
 
 Task<Result<void>> Store::apply(storage::Batch batch) {
@@ -85,7 +85,7 @@ Task<Result<void>> Store::flush() {
 struct Store::Recorded {
     GroupId group;
     std::uint64_t life = 0;
-    shard::Mark mark;
+    multiraft::Mark mark;
 };
 
 // Waits out a stall: a caller that loads many rows and then flushes may just have caused one.

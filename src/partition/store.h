@@ -52,7 +52,7 @@ public:
 
     // Returns a key's newest state from the tier or the engine, or what must be brought in first.
     base::Result<storage::Load> load(const model::KeyName& name, const storage::Want& want = {});
-    world::Task<base::Result<void>> bring_in(std::vector<storage::Range> missing);
+    world::Task<base::Result<void>> load_rows(std::vector<storage::Range> missing);
 
     // Applies a batch that must not be dropped: waits out a write stall or a full disk.
     world::Task<base::Result<void>> apply(storage::Batch batch);
@@ -74,7 +74,7 @@ public:
     [[nodiscard]] std::uint64_t next_life() { return ++lives_; }
     [[nodiscard]] StoreMachine* find(storage::GroupId group);
     // Groups whose removal is not durable yet: a crash would bring their rows back.
-    [[nodiscard]] std::set<storage::GroupId>& going() { return going_; }
+    [[nodiscard]] std::set<storage::GroupId>& being_removed() { return being_removed_; }
     [[nodiscard]] const base::IdMap<storage::GroupId, StoreMachine*>& machines() const {
         return machines_;
     }
@@ -92,7 +92,7 @@ private:
     lua::Interpreter interpreter_;
     std::uint64_t feature_level_known_;
     base::IdMap<storage::GroupId, StoreMachine*> machines_;
-    std::set<storage::GroupId> going_;
+    std::set<storage::GroupId> being_removed_;
     std::map<storage::GroupId, GroupEvents> events_;
     std::uint64_t lives_ = 0;
     bool flushing_ = false;

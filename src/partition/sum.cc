@@ -7,7 +7,7 @@ namespace distkv::partition {
 namespace {
 
 constexpr std::size_t kCellsAtOnce = 500;
-constexpr std::size_t kBringBytes = std::size_t{256} << 10;
+constexpr std::size_t kSumLoadBytes = std::size_t{256} << 10;
 
 }  // namespace
 
@@ -28,7 +28,7 @@ world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState sta
         }
         rows.from = *step.next;
         if (!step.missing.from.empty() || !step.missing.until.empty()) {
-            CO_TRY(co_await store.engine().prefetch_ranges({step.missing}, kBringBytes, &at));
+            CO_TRY(co_await store.engine().prefetch_ranges({step.missing}, kSumLoadBytes, &at));
         }
         co_await store.world().sleep_for(pause);
     }

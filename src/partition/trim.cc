@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kEvery = 250ms;
+constexpr time::Duration kTrimEvery = 250ms;
 
 // For a keyspace that keeps no history: long enough to read several keys as of one moment.
 constexpr time::Duration kShortHistory = 3s;
@@ -121,7 +121,7 @@ void StoreMachine::past_was_written() {
 
 Task<void> Upkeep::trim() {
     for (;;) {
-        co_await world_.sleep_for(kEvery);
+        co_await world_.sleep_for(kTrimEvery);
         reads_.forget_old_events();
         for (const GroupId group : host_.groups()) {
             // Errors are ignored: the next round resumes where this one stopped.
@@ -152,7 +152,7 @@ Task<Result<void>> Upkeep::trim(GroupId id) {
             co_return Result<void>();
         }
         if (!step.missing.from.empty()) {
-            CO_TRY(co_await store_.bring_in({std::move(step.missing)}));
+            CO_TRY(co_await store_.load_rows({std::move(step.missing)}));
         }
         co_await world_.yield();
     }

@@ -32,8 +32,8 @@ public:
 private:
     // reap.cc
     world::Task<base::Result<void>> reap(base::GroupId id);
-    world::Task<base::Result<void>> take_away(base::GroupId id, GroupState state,
-                                              std::vector<base::Bytes> keys);
+    world::Task<base::Result<void>> remove_keys(base::GroupId id, GroupState state,
+                                                std::vector<base::Bytes> keys);
     world::Task<base::Result<model::Reply>> write_for_upkeep(base::GroupId id,
                                                              const model::Request& request);
     world::Task<void> shrink(base::GroupId id);
@@ -49,7 +49,7 @@ private:
     Reads& reads_;
     Writes& writes_;
     world::World& world_ = replicas_.world();
-    shard::Host& host_ = replicas_.host();
+    multiraft::Host& host_ = replicas_.host();
     Store& store_ = replicas_.store();
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();

@@ -30,7 +30,7 @@ Task<Result<std::vector<time::Hlc>>> Reads::moments_of(GroupId id, const model::
     std::set<time::Hlc> moments;
     base::Bytes from;
     for (bool ended = false; !ended;) {
-        const Here replica = CO_TRY(replicas_.here(id));
+        const LocalReplica replica = CO_TRY(replicas_.here(id));
         const time::Hlc kept_from = replica.machine.past_kept_from();
         auto rows = CO_TRY(storage::history(store_.engine(), name, from, kRowsAtOnce, nullptr));
         for (const crdt::Effect& row : rows.items) {
@@ -47,7 +47,7 @@ Task<Result<std::vector<time::Hlc>>> Reads::moments_of(GroupId id, const model::
             moments.erase(moments.begin());
         }
         if (!rows.missing.from.empty()) {
-            CO_TRY(co_await store_.bring_in({std::move(rows.missing)}));
+            CO_TRY(co_await store_.load_rows({std::move(rows.missing)}));
         }
         co_await world_.yield();
         ended = !rows.next;

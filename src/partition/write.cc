@@ -99,7 +99,7 @@ Task<Result<Reply>> Writes::write(GroupId id, const Request& request) {
 Task<Result<PendingWrite>> Writes::begin_write(GroupId id, const Request& request) {
     for (int n = 0; n < kAttemptsMax; ++n) {
         Attempt attempt = CO_TRY(try_write(id, request));
-        if (auto* pending = std::get_if<PendingWrite>(&attempt.came_to)) {
+        if (auto* pending = std::get_if<PendingWrite>(&attempt.result)) {
             co_return std::move(*pending);
         }
         CO_TRY(co_await replicas_.wait(id, attempt, request.context));
@@ -110,7 +110,7 @@ Task<Result<PendingWrite>> Writes::begin_write(GroupId id, const Request& reques
 // Time may have passed since the write began, and its entry may be applied already.
 Task<Result<void>> Writes::await_write(GroupId id, const model::Context& context,
                                        PendingWrite& pending) {
-    const shard::GroupView* const group = host_.find(id);
+    const multiraft::GroupView* const group = host_.find(id);
     if (group == nullptr || group->life != pending.life || group->reopening) {
         co_return base::fail(Errc::kUnknown, "the replica has gone");
     }
@@ -131,7 +131,7 @@ Task<Result<void>> Writes::await_write(GroupId id, const model::Context& context
                               pending.reply.at);
         }
     }
-    const Result<Here> replica = replicas_.here(id);
+    const Result<LocalReplica> replica = replicas_.here(id);
     if (!replica || replica->machine.now().state.epoch != pending.epoch) {
         co_return base::fail(Errc::kUnknown, "the home of the partition has changed");
     }
@@ -143,7 +143,7 @@ Task<Result<void>> Writes::await_write(GroupId id, const model::Context& context
 
 // A request is remembered by the stamp in its id, so that must not be too far ahead. If the group's
 // own stamps are ahead, the id may be as late as they are.
-Result<void> Writes::check_name(const Leading& leading, const Request& request) const {
+Result<void> Writes::check_request_id(const Leading& leading, const Request& request) const {
     const time::Hlc named{request.id.sequence};
     const base::NodeId node{request.id.coordinator};
     const time::Hlc seen = leading.seen.newest();
@@ -158,7 +158,7 @@ Result<void> Writes::check_name(const Leading& leading, const Request& request) 
 // A client's write is stamped above all that the client has seen, in other partitions too. So a
 // session that sees this write also sees those earlier ones, wherever it reads.
 Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
-    const Here replica = TRY(replicas_.here(id));
+    const LocalReplica replica = TRY(replicas_.here(id));
     Leading* leading = TRY(replicas_.lead(id, replica));
     const GroupState& state =
         leading->state_proposed ? *leading->state_proposed : replica.machine.now().state;
@@ -188,7 +188,7 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
         }
         return pending(*leading, 0, TRY(decode_answer(*answer)));
     }
-    TRY(check_name(*leading, request));
+    TRY(check_request_id(*leading, request));
     if (!has_room_(id) && needs_room(request)) {
         return base::fail(Errc::kFull, "too few nodes that hold this key have room on their disks");
     }
@@ -210,7 +210,7 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
 
 // All pending entries come before the Clear, and nothing is evaluated until it is applied. So the
 // leader need not know which keys will exist by then.
-Result<Attempt> Writes::clear(GroupId id, Leading& leading, const Here& here,
+Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& here,
                               const Request& request) {
     Reply reply;
     if (auto first = TRY(take_stamps(leading, here, 1, reply.at))) {
@@ -278,11 +278,11 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
 }
 
 // Takes `count` stamps from `first` on. They are above everything stamped or read here before. They
-// are not below `looked`, the time of the evaluation, so a key found expired stays so. They need no
-// ceiling: a later leader either has the entry and begins above it, or the entry was never seen. If
-// the group is ahead of the clock, the clock does not follow, because it would pull all other
-// groups along.
-Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Here& here,
+// are not below `evaluated_at`, the time of the evaluation, so a key found expired stays so. They
+// need no ceiling: a later leader either has the entry and begins above it, or the entry was never
+// seen. If the group is ahead of the clock, the clock does not follow, because it would pull all
+// other groups along.
+Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const LocalReplica& here,
                                                    std::size_t count, time::Hlc& first) {
     const time::Hlc above =
         MUTANT(partition_stamps_go_back)
@@ -292,10 +292,10 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Here&
     if (!stamp && stamp.error().code == Errc::kRetry) {
         return Attempt{AwaitClock{}};
     }
-    leading.looked = replicas_.time_of(leading);
+    leading.evaluated_at = replicas_.expiry_time(leading);
     first = std::max(TRY(stamp), time::Hlc{above.word + 1});
     if (!MUTANT(partition_gone_keys_return)) {
-        first = std::max(first, leading.looked);
+        first = std::max(first, leading.evaluated_at);
     }
     // The past is read as of the end of a microsecond. Stay in one, so no read sees half a request.
     if (first.counter() + count > time::Hlc::kCounterMax + 1) {
@@ -305,7 +305,7 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Here&
 }
 
 // Nothing waits between the first stamp and the append, so no other request comes in between.
-Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const Here& here,
+Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplica& here,
                                  const Request& request) {
     const GroupState& state =
         leading.state_proposed ? *leading.state_proposed : here.machine.now().state;
@@ -317,24 +317,24 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const Here& here,
     }
     Evaluation evaluation(store_, state, &leading.overlay);
     if (!TRY(evaluation.open_keys(request))) {
-        return Attempt{BringIn{evaluation.missing()}};
+        return Attempt{NeedsRows{evaluation.missing()}};
     }
     Reply reply;
     if (auto first = TRY(take_stamps(leading, here, stamps_for(request), reply.at))) {
         return *std::move(first);
     }
     evaluation.workspace().set_seed(request.id.sequence);
-    evaluation.workspace().begin(leading.looked, {reply.at, state.origin}, leading.seen);
+    evaluation.workspace().begin(leading.evaluated_at, {reply.at, state.origin}, leading.seen);
     evaluation.workspace().set_notified(options_.notified());
     if (!TRY(evaluation.run(request, leading.gone, reply))) {
-        return Attempt{BringIn{evaluation.missing()}};
+        return Attempt{NeedsRows{evaluation.missing()}};
     }
     CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
     return finish(id, leading, header_of(leading, state, {}), request, evaluation,
                   std::move(reply));
 }
 
-Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const Here& here,
+Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const LocalReplica& here,
                                           const GroupState& state, const Request& request) {
     time::Hlc first;
     if (auto waits = TRY(take_stamps(leading, here, request.ops.size(), first))) {

@@ -24,7 +24,8 @@ public:
     world::Task<base::Result<model::Reply>> write(base::GroupId id, const model::Request& request);
 
     // The steps of write(), so that one task can have many writes under way. try_write() never
-    // waits: it returns a PendingWrite, or what it needs first. begin_write() repeats it until then.
+    // waits: it returns a PendingWrite, or what it needs first. begin_write() repeats it until
+    // then.
     base::Result<Attempt> try_write(base::GroupId id, const model::Request& request);
     world::Task<base::Result<PendingWrite>> begin_write(base::GroupId id,
                                                         const model::Request& request);
@@ -51,19 +52,20 @@ public:
 
 private:
     // write.cc
-    [[nodiscard]] base::Result<void> check_name(const Leading& leading,
-                                                const model::Request& request) const;
-    base::Result<Attempt> clear(base::GroupId id, Leading& leading, const Here& here,
+    [[nodiscard]] base::Result<void> check_request_id(const Leading& leading,
+                                                      const model::Request& request) const;
+    base::Result<Attempt> clear(base::GroupId id, Leading& leading, const LocalReplica& here,
                                 const model::Request& request);
-    base::Result<Attempt> evaluate(base::GroupId id, Leading& leading, const Here& here,
+    base::Result<Attempt> evaluate(base::GroupId id, Leading& leading, const LocalReplica& here,
                                    const model::Request& request);
-    base::Result<Attempt> append_plain_sets(base::GroupId id, Leading& leading, const Here& here,
-                                            const GroupState& state, const model::Request& request);
+    base::Result<Attempt> append_plain_sets(base::GroupId id, Leading& leading,
+                                            const LocalReplica& here, const GroupState& state,
+                                            const model::Request& request);
     [[nodiscard]] model::EntryHeader header_of(const Leading& leading, const GroupState& state,
                                                time::Hlc at) const;
     base::Result<std::uint64_t> append(base::GroupId id, Leading& leading, const Entry& entry,
                                        const model::Request& request);
-    base::Result<std::optional<Attempt>> take_stamps(Leading& leading, const Here& here,
+    base::Result<std::optional<Attempt>> take_stamps(Leading& leading, const LocalReplica& here,
                                                      std::size_t count, time::Hlc& first);
     static void note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation);
     base::Result<Attempt> finish(base::GroupId id, Leading& leading, model::EntryHeader header,
@@ -72,17 +74,18 @@ private:
 
     // evict.cc
     base::Result<std::optional<Attempt>> make_room(base::GroupId id, Leading& leading,
-                                                   const Here& here, const GroupState& state,
+                                                   const LocalReplica& here,
+                                                   const GroupState& state,
                                                    const model::Request& request);
     base::Result<std::optional<Attempt>> sample(Leading& leading, const GroupState& state);
-    base::Result<Attempt> evict(base::GroupId id, Leading& leading, const Here& here,
+    base::Result<Attempt> evict(base::GroupId id, Leading& leading, const LocalReplica& here,
                                 const GroupState& state, std::uint64_t bytes);
     void note_written(Leading& leading, const Record& record, Evaluation& evaluation);
 
     LocalReplicas& replicas_;
     StandbyGate& standbys_;
     world::World& world_ = replicas_.world();
-    shard::Host& host_ = replicas_.host();
+    multiraft::Host& host_ = replicas_.host();
     Store& store_ = replicas_.store();
     clock::DurableClock& clock_ = replicas_.clock();
     const PartitionOptions& options_ = replicas_.options();

@@ -85,12 +85,12 @@ void fields(auto& f, Like<Question> auto& question) {
     f.rest(question.body);
 }
 
-void fields(auto& f, Like<Errand> auto& errand) {
-    f(errand.other.node, errand.other.reactor);
-    service_field(f, errand.service);
-    f.check(errand.service != Service::kPassOn && errand.service != Service::kForAnother,
+void fields(auto& f, Like<RelayedCall> auto& relayed) {
+    f(relayed.other.node, relayed.other.reactor);
+    service_field(f, relayed.service);
+    f.check(relayed.service != Service::kPassOn && relayed.service != Service::kForAnother,
             "a question goes round by one node, not by several");
-    f.rest(errand.body);
+    f.rest(relayed.body);
 }
 
 base::Bytes encode(const Question& question) {
@@ -112,12 +112,12 @@ base::Bytes encode(const Answer& answer) {
     return std::move(out).take();
 }
 
-base::Bytes encode(const Errand& errand) {
-    return base::to_bytes(errand);
+base::Bytes encode(const RelayedCall& relayed) {
+    return base::to_bytes(relayed);
 }
 
-Result<Errand> decode_errand(base::ByteView body) {
-    return base::from_bytes<Errand>(body);
+Result<RelayedCall> decode_relayed_call(base::ByteView body) {
+    return base::from_bytes<RelayedCall>(body);
 }
 
 Result<CallFrame> decode_call(base::ByteView frame) {

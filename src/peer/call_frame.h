@@ -54,20 +54,20 @@ struct Answer {
 };
 
 // A question relayed by a third node. `other` is the target in kPassOn, the asker in kForAnother.
-struct Errand {
+struct RelayedCall {
     world::Address other;
     Service service = Service::kPartitions;
     base::Bytes body;
 
-    bool operator==(const Errand&) const = default;
+    bool operator==(const RelayedCall&) const = default;
 };
 
 using CallFrame = std::variant<Question, Answer>;
 
 base::Bytes encode(const Question& question);
 base::Bytes encode(const Answer& answer);
-base::Bytes encode(const Errand& errand);
-base::Result<Errand> decode_errand(base::ByteView body);
+base::Bytes encode(const RelayedCall& relayed);
+base::Result<RelayedCall> decode_relayed_call(base::ByteView body);
 base::Result<CallFrame> decode_call(base::ByteView frame);
 
 }  // namespace distkv::peer

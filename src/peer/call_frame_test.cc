@@ -20,12 +20,13 @@ TEST(CallFrame, GoldenBytes) {
               Bytes("\x02\x01\x02\xac\x02\x05", 6) + "gone");
 }
 
-const Errand kErrand{.other = {{300}, {2}}, .service = Service::kDirectory, .body = "who leads?"};
+const RelayedCall kRelayed{
+    .other = {{300}, {2}}, .service = Service::kDirectory, .body = "who leads?"};
 
-TEST(CallFrame, GoldenBytesOfErrands) {
-    EXPECT_EQ(encode(kErrand), Bytes("\xac\x02\x02\x02", 4) + "who leads?");
-    EXPECT_EQ(decode_errand(encode(kErrand)).value(), kErrand);
-    EXPECT_EQ(decode_errand(Bytes("\x01\0\x05", 3)).error().detail,
+TEST(CallFrame, GoldenBytesOfRelayedCalls) {
+    EXPECT_EQ(encode(kRelayed), Bytes("\xac\x02\x02\x02", 4) + "who leads?");
+    EXPECT_EQ(decode_relayed_call(encode(kRelayed)).value(), kRelayed);
+    EXPECT_EQ(decode_relayed_call(Bytes("\x01\0\x05", 3)).error().detail,
               "a question goes round by one node, not by several");
 }
 

@@ -70,29 +70,30 @@ Task<Result<Bytes>> Calls::ask(Address to, Service service, Bytes body, time::Du
     if (const auto third = detour_(to)) {
         return ask_directly(
             *third, Service::kPassOn,
-            encode(Errand{.other = to, .service = service, .body = std::move(body)}), patience);
+            encode(RelayedCall{.other = to, .service = service, .body = std::move(body)}),
+            patience);
     }
     return ask_directly(to, service, std::move(body), patience);
 }
 
 // The relay takes no detour of its own, or a question could circle for ever.
 Task<Result<Bytes>> Calls::pass_on(Address from, Bytes body, time::Budget budget) {
-    Errand errand = CO_TRY(decode_errand(body));
-    const Address to = std::exchange(errand.other, from);
+    RelayedCall relayed = CO_TRY(decode_relayed_call(body));
+    const Address to = std::exchange(relayed.other, from);
     if (detour_(to)) {
         co_return base::fail(Errc::kRedirect, "nobody reaches node " + to_string(to.node));
     }
-    co_return co_await ask_directly(to, Service::kForAnother, encode(errand),
+    co_return co_await ask_directly(to, Service::kForAnother, encode(relayed),
                                     budget.left(world_.mono_now()));
 }
 
 Task<Result<Bytes>> Calls::serve_another(Bytes body, time::Budget budget) {
-    Errand errand = CO_TRY(decode_errand(body));
-    const Handler& handler = handlers_.at(static_cast<std::size_t>(errand.service));
+    RelayedCall relayed = CO_TRY(decode_relayed_call(body));
+    const Handler& handler = handlers_.at(static_cast<std::size_t>(relayed.service));
     if (!handler) {
         co_return base::fail(Errc::kRetry, "this node has no such service");
     }
-    co_return co_await handler(errand.other, std::move(errand.body), budget);
+    co_return co_await handler(relayed.other, std::move(relayed.body), budget);
 }
 
 Task<Result<Bytes>> Calls::ask_directly(Address to, Service service, Bytes body,

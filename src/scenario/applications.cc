@@ -10,7 +10,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kConnects = 1s;
+constexpr time::Duration kApplicationConnects = 1s;
 constexpr std::size_t kFindingsMax = 5;  // Later ones mostly follow from the first.
 
 }  // namespace
@@ -50,7 +50,7 @@ Task<void> Applications::until_settled(world::World& world) const {
 Task<bool> Applications::connect(RespClient& client, std::uint64_t server,
                                  std::vector<Words> greeting) {
     if (!co_await client.connect(options_.endpoints[server % options_.endpoints.size()],
-                                 kConnects)) {
+                                 kApplicationConnects)) {
         co_return false;
     }
     if (!greeting.empty() && !std::ranges::all_of(co_await ask(client, std::move(greeting)),

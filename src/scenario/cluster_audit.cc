@@ -2,7 +2,7 @@
 // wants it.
 #include <algorithm>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "partition/sum.h"
 #include "scenario/cluster_planet.h"
 
@@ -18,9 +18,9 @@ namespace {
 constexpr time::Duration kAuditBefore = 5s;  // Before the end of the run.
 
 // Describes the replicas as the directory lists them.
-std::string replicas_of(const directory::Partition& partition) {
+std::string replicas_of(const directory::Branch& branch) {
     std::string text;
-    for (const auto& [id, replica] : partition.replicas) {
+    for (const auto& [id, replica] : branch.replicas) {
         text += " " + to_string(id) + " on node " + to_string(replica.node) + " (role " +
                 std::to_string(static_cast<int>(replica.role)) +
                 (replica.is_wanted() ? ", wanted" : "") + (replica.lost ? ", lost" : "") +
@@ -152,43 +152,41 @@ void ClusterPlanet::judge_rest() {
     if (run_.disasters) {
         judge_protection(state);
     }
-    for (const auto& [group, partition] : state.contents().partitions) {
-        if (!is_lost(partition) &&
-            (partition.is_home() || !is_lost(*state.find(partition.follows)))) {
-            judge_partition(state, group, partition);
+    for (const auto& [group, branch] : state.contents().branches) {
+        if (!is_lost(branch) && (branch.is_home() || !is_lost(*state.find(branch.follows)))) {
+            judge_partition(state, group, branch);
         }
     }
 }
 
 void ClusterPlanet::judge_partition(const directory::State& state, GroupId group,
-                                    const directory::Partition& partition) {
+                                    const directory::Branch& branch) {
     const std::string name = "group " + to_string(group);
     const std::size_t wanted = replicas_wanted();
     // An outgoing replica stays if its successor has died and every other node already has a
     // replica.
     const bool nobody_can_come = std::ranges::all_of(state.contents().members, [&](const auto& at) {
-        return at.second.is_removed() || directory::holds_any(partition, at.first) ||
-               (partition.region != directory::RegionId{} && partition.region != at.second.region);
+        return at.second.is_removed() || directory::holds_any(branch, at.first) ||
+               (branch.region != directory::RegionId{} && branch.region != at.second.region);
     });
-    if ((directory::is_changing(partition) && !nobody_can_come) ||
-        partition.replicas.size() != wanted) {
-        miss(name + " is still changing:" + replicas_of(partition));
+    if ((directory::is_changing(branch) && !nobody_can_come) || branch.replicas.size() != wanted) {
+        miss(name + " is still changing:" + replicas_of(branch));
     }
     std::set<NodeId> nodes;
-    for (const auto& [id, replica] : partition.replicas) {
+    for (const auto& [id, replica] : branch.replicas) {
         if (replica.is_wanted() && !nodes.insert(replica.node).second) {
             violate(name + " has two replicas on node " + to_string(replica.node));
         }
     }
     const auto leaders = std::ranges::count_if(up_, [&](const auto& at) {
-        const shard::GroupView* here = at.second->host.find(group);
+        const multiraft::GroupView* here = at.second->host.find(group);
         return here != nullptr && here->is_leader();
     });
     if (leaders != 1) {
         miss(name + " has " + std::to_string(leaders) + " leaders");
     }
     if (run_.branches) {
-        judge_branch(state, group, partition);
+        judge_branch(state, group, branch);
     }
 }
 

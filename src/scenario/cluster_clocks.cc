@@ -26,7 +26,7 @@ namespace {
 constexpr time::Duration kAheadMax = 2s;
 
 constexpr time::Duration kRightWithin = 100ms;  // Well within what nodes accept as right.
-constexpr time::Duration kHeardWithin = 2s;     // Several rounds of hails.
+constexpr time::Duration kHeardWithin = 2s;     // Several rounds of probes.
 
 }  // namespace
 
@@ -47,9 +47,9 @@ void ClusterPlanet::look_at_clock(node::Running& running) {
     const NodeId node = running.world.node();
     if (run_.branches && running.clock.asks()) {
         asking_.insert(node);
-    } else if (asking_.erase(node) > 0 && !running.hails.clocks().off().empty()) {
+    } else if (asking_.erase(node) > 0 && !running.probes.clocks().off().empty()) {
         misled_ = misled_ || std::ranges::none_of(good_clocks(), [&](NodeId good) {
-                      return good == node || running.hails.clocks().offset_of(good).has_value();
+                      return good == node || running.probes.clocks().offset_of(good).has_value();
                   });
     }
 }
@@ -83,7 +83,7 @@ void ClusterPlanet::judge_clocks() {
                !planet_->nemesis().broken_for_ever().contains(node);
     };
     for (const auto& [node, running] : up_) {
-        for (const auto& [peer, light] : running->hails.light().counts()) {
+        for (const auto& [peer, light] : running->probes.light().counts()) {
             counts_.sooner_than_light += light.proven;
         }
         for (const NodeId peer : enrolled_) {
@@ -102,9 +102,9 @@ time::Duration ClusterPlanet::clock_error(NodeId node) const {
 
 void ClusterPlanet::judge_offset(const node::Running& running, NodeId peer) {
     const NodeId node = running.world.node();
-    const auto offset = running.hails.clocks().offset_of(peer);
+    const auto offset = running.probes.clocks().offset_of(peer);
     const time::Duration truth = clock_error(peer) - clock_error(node);
-    if (!offset || running.hails.silence_of(peer) > kHeardWithin) {
+    if (!offset || running.probes.silence_of(peer) > kHeardWithin) {
         miss("node " + to_string(node) + " does not measure the clock of node " + to_string(peer));
     } else if (!offset->contains(truth)) {
         violate("node " + to_string(node) + " bounds the clock of node " + to_string(peer) +
@@ -122,11 +122,11 @@ void ClusterPlanet::judge_accusations(const node::Running& running, NodeId peer)
     // While some nodes are missing, a wrong time that was once agreed on may stay.
     const bool all_are_back =
         planet_->nemesis().broken_for_ever().empty() && (!run_.disasters || dead_.empty());
-    if (all_are_back && running.hails.clocks().off().contains(peer)) {
+    if (all_are_back && running.probes.clocks().off().contains(peer)) {
         violate("node " + to_string(node) + " calls the right clock of node " + to_string(peer) +
                 " wrong");
     }
-    const auto& light = running.hails.light().counts();
+    const auto& light = running.probes.light().counts();
     if (good_clocks().contains(node) && good_clocks().contains(peer) && light.contains(peer) &&
         light.at(peer).proven > 0) {
         violate("node " + to_string(node) + " says that an answer of node " + to_string(peer) +

@@ -8,7 +8,7 @@
 //  - In the end every partition has a home and standbys again, if the living regions allow it.
 #include <algorithm>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "scenario/cluster_planet.h"
 
 namespace distkv::scenario {
@@ -65,8 +65,8 @@ void ClusterPlanet::strike() {
         state->find(kStruck)->regions.empty()) {
         return;
     }
-    const std::vector<GroupId> homes = state->partitions_in(kStruck);
-    const directory::Partition& home = *state->find(homes[rng_.below(homes.size())]);
+    const std::vector<GroupId> homes = state->branches_in(kStruck);
+    const directory::Branch& home = *state->find(homes[rng_.below(homes.size())]);
     const std::vector<directory::RegionId>& regions = state->find(kStruck)->regions;
     const directory::RegionId any = regions[rng_.below(regions.size())];
     const directory::RegionId standby =
@@ -161,7 +161,7 @@ Task<void> ClusterPlanet::protect(node::Running& running) {
         } else if (run_.random_disasters && now() < (run_.length * 3 / 5).count() &&
                    running.world.rng().below(60) == 0) {
             directory::FailOver hasty{.at = time::Hlc::at(running.clock.stamping_wall())};
-            for (const GroupId home : state.partitions_in(kStruck)) {
+            for (const GroupId home : state.branches_in(kStruck)) {
                 hasty.homes[home] = state.find(home)->epoch;
             }
             static_cast<void>(co_await running.directory.submit(std::move(hasty), budget));
@@ -249,7 +249,7 @@ void ClusterPlanet::judge_cut() {
 }
 
 // A region may die before all replicas have moved to where they belong.
-bool ClusterPlanet::is_lost(const directory::Partition& branch) const {
+bool ClusterPlanet::is_lost(const directory::Branch& branch) const {
     return run_.disasters && std::ranges::any_of(dead_, [&](NodeId node) {
                return directory::holds_any(branch, node) ||
                       newest_directory()->find(node)->region == branch.region;
@@ -257,8 +257,8 @@ bool ClusterPlanet::is_lost(const directory::Partition& branch) const {
 }
 
 void ClusterPlanet::judge_protection(const directory::State& state) {
-    for (const GroupId group : state.partitions_in(kStruck)) {
-        const directory::Partition& home = *state.find(group);
+    for (const GroupId group : state.branches_in(kStruck)) {
+        const directory::Branch& home = *state.find(group);
         const auto lives = [&](GroupId branch) { return !is_lost(*state.find(branch)); };
         const bool has_standby = std::ranges::any_of(home.standbys.confirmed, lives);
         const std::string name = "group " + to_string(group);
@@ -274,7 +274,7 @@ void ClusterPlanet::judge_protection(const directory::State& state) {
                 miss(name + " has no standby");
             }
         } else if (std::ranges::any_of(ledger_.writes(), [&](const Ledger::Write& write) {
-                       return !write.at_the_end && state.partition_of(kStruck, write.slot) == group;
+                       return !write.at_the_end && state.branch_of(kStruck, write.slot) == group;
                    })) {
             miss(name + " answers no strong reads");
         }

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "scenario/cluster_planet.h"
 
 namespace distkv::scenario {
@@ -13,11 +13,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPoll = 500ms;
-constexpr time::Duration kPatience = 5s;
+constexpr time::Duration kOperatorPoll = 500ms;
+constexpr time::Duration kOperatorPatience = 5s;
 
 bool is_at_rest(const directory::State& state) {
-    return std::ranges::all_of(state.contents().partitions, [&state](const auto& at) {
+    return std::ranges::all_of(state.contents().branches, [&state](const auto& at) {
         const directory::Keyspace& keyspace = *state.find(at.second.keyspace);
         return !directory::is_changing(at.second) &&
                directory::wanted_voters(at.second) == keyspace.replication_factor;
@@ -26,7 +26,7 @@ bool is_at_rest(const directory::State& state) {
 
 // Returns whether the directory's group can survive the loss of a node.
 bool is_directory_at_rest(const node::Running& running) {
-    const shard::GroupView* const group = running.host.find(control::kDirectoryGroup);
+    const multiraft::GroupView* const group = running.host.find(control::kDirectoryGroup);
     return group != nullptr && !group->core.membership().is_joint() &&
            group->core.membership().voters.size() >= 3;
 }
@@ -38,7 +38,7 @@ Task<void> ClusterPlanet::operate(node::Running& running) {
         co_return;
     }
     for (;;) {
-        co_await running.world.sleep_for(kPoll);
+        co_await running.world.sleep_for(kOperatorPoll);
         // Wait until all nodes have joined, so that no group loses its majority.
         if (enrolled_.size() == servers()) {
             co_await shrink(running);
@@ -58,19 +58,19 @@ Task<void> ClusterPlanet::shrink(node::Running& running) {
     const bool everybody_is_there = std::ranges::none_of(
         state.contents().members,
         [](const auto& at) { return at.second.state == directory::MemberState::kJoining; });
-    const time::Budget budget = time::Budget::starting(running.world.mono_now(), kPatience);
+    const time::Budget budget = time::Budget::starting(running.world.mono_now(), kOperatorPatience);
     if (dead_.contains(leaver_)) {
         const auto removed = co_await running.directory.submit(
             directory::Remove{.node = leaver_, .forced = true}, budget);
         counts_.buried += removed && removed->changed ? 1 : 0;
     } else if (member->state == directory::MemberState::kDraining) {
-        if (state.partitions_on(leaver_).empty() && !member->directory_voter) {
+        if (state.branches_on(leaver_).empty() && !member->directory_voter) {
             const auto removed = co_await running.directory.submit(
                 directory::Remove{.node = leaver_, .forced = false}, budget);
             counts_.drained += removed && removed->changed ? 1 : 0;
         }
     } else if (everybody_is_there && is_at_rest(state) && is_directory_at_rest(running) &&
-               !state.partitions_on(NodeId{servers()}).empty()) {
+               !state.branches_on(NodeId{servers()}).empty()) {
         if (std::exchange(rots_, false)) {
             damage_log(spoiled_);  // By now other replicas have whatever this one loses.
         } else if (leaver_dies_) {
@@ -117,10 +117,10 @@ Task<void> ClusterPlanet::spoil(node::Running& running) {
     const std::int64_t ends = (run_.length * 3 / 5).count();  // Leaves time to notice it.
     co_await running.world.sleep_for(time::Duration(std::max<std::int64_t>(0, begins - now())));
     while (counts_.spoiled == 0 && now() < ends) {
-        co_await running.world.sleep_for(kPoll);
+        co_await running.world.sleep_for(kOperatorPoll);
         for (const auto& [group, machine] : running.store.machines()) {
             const partition::Record& record = machine->now();
-            const directory::Partition* wanted = running.directory.state().find(group);
+            const directory::Branch* wanted = running.directory.state().find(group);
             if (!record.state.is_decided() || wanted == nullptr || wanted->replicas.size() != 3 ||
                 directory::is_changing(*wanted)) {
                 continue;

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::uint64_t kPartitions = 8;
 constexpr std::size_t kClientMachines = 2;
-constexpr time::Duration kStartAgainAfter = 200ms;
+constexpr time::Duration kRestartServerAfter = 200ms;
 constexpr std::uint64_t kClients = 4;     // Per machine.
 constexpr std::uint64_t kTravellers = 3;  // Per machine, if the keyspace has branches.
 constexpr time::Duration kPoll = 100ms;
@@ -141,7 +141,7 @@ void ClusterPlanet::look() {
     }
     for (const auto& [group, machine] : node.store.machines()) {
         look_at_age(node, *machine, group);
-        const shard::GroupView* here =
+        const multiraft::GroupView* here =
             machine->now().state.is_home() ? node.host.find(group) : nullptr;
         if (here != nullptr && here->is_leader() && here->applied.at.term == here->core.term()) {
             look_at_stamps(ran->first, group, machine->now().seen.newest());
@@ -164,7 +164,7 @@ Task<void> ClusterPlanet::serve(World& world) {
             violate("node " + to_string(world.node()) +
                     " was given what it cannot read: " + ended.error().detail);
         }
-        co_await world.sleep_for(kStartAgainAfter);
+        co_await world.sleep_for(kRestartServerAfter);
     }
 }
 

@@ -80,7 +80,7 @@ private:
     void compare_branches();
     void judge_regions(const directory::State& state);
     void judge_branch(const directory::State& state, base::GroupId group,
-                      const directory::Partition& partition);
+                      const directory::Branch& branch);
 
     // cluster_disasters.cc
     [[nodiscard]] const directory::State* newest_directory() const;
@@ -96,7 +96,7 @@ private:
     void look_at_failovers(const directory::State& state);
     void judge_ledger();
     void judge_cut();
-    [[nodiscard]] bool is_lost(const directory::Partition& branch) const;
+    [[nodiscard]] bool is_lost(const directory::Branch& branch) const;
     void judge_protection(const directory::State& state);
 
     // cluster_operator.cc
@@ -111,7 +111,7 @@ private:
     void judge_applications();
     void judge_rest();
     void judge_partition(const directory::State& state, base::GroupId group,
-                         const directory::Partition& partition);
+                         const directory::Branch& branch);
     void violate(std::string what) { violations_.push_back(std::move(what)); }
     void miss(std::string what) { unfinished_.push_back(std::move(what)); }
 

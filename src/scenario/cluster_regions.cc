@@ -7,7 +7,7 @@
 #include <iterator>
 
 #include "crdt/merge.h"
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "scenario/cluster_planet.h"
 #include "storage/version_walk.h"
 #include "time/duration_text.h"
@@ -22,8 +22,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPoll = 200ms;
-constexpr time::Duration kPatience = 5s;
+constexpr time::Duration kRegionsPoll = 200ms;
+constexpr time::Duration kRegionsPatience = 5s;
 constexpr time::Duration kAgeMax = 5s;  // When all is well.
 constexpr model::KeyspaceId kKeyspace{1};
 constexpr std::size_t kBringBytes = std::size_t{256} << 10;
@@ -99,7 +99,7 @@ Task<void> ClusterPlanet::open_regions(node::Running& running) {
         run_.disasters ? 0 : begins + rng.between(0, (run_.length / 5).count());
     const std::size_t at_first = 2 + rng.below(run_.regions.size() - 1);
     std::int64_t moves = grows + rng.between(0, (run_.length / 3).count());
-    for (;; co_await running.world.sleep_for(kPoll)) {
+    for (;; co_await running.world.sleep_for(kRegionsPoll)) {
         const directory::State& state = running.directory.state();
         const directory::Keyspace* keyspace = state.find(kKeyspace);
         const std::size_t wanted = now() > grows ? run_.regions.size() : at_first;
@@ -108,7 +108,8 @@ Task<void> ClusterPlanet::open_regions(node::Running& running) {
         }
         const auto submit = [&running](directory::Command command) {
             return running.directory.submit(
-                std::move(command), time::Budget::starting(running.world.mono_now(), kPatience));
+                std::move(command),
+                time::Budget::starting(running.world.mono_now(), kRegionsPatience));
         };
         if (!keyspace->regions.empty()) {
             if (keyspace->level != model::Level::kSession) {
@@ -224,31 +225,31 @@ void ClusterPlanet::compare_branches() {
 }
 
 void ClusterPlanet::judge_regions(const directory::State& state) {
-    const std::size_t homes = state.partitions_in(kKeyspace).size();
+    const std::size_t homes = state.branches_in(kKeyspace).size();
     for (const std::string_view name : run_.regions) {
         const auto region = state.region_named(name);
-        if (!region || state.partitions_in(kKeyspace, *region).size() != homes) {
+        if (!region || state.branches_in(kKeyspace, *region).size() != homes) {
             miss("not all partitions have a branch in " + std::string(name));
         }
     }
 }
 
 void ClusterPlanet::judge_branch(const directory::State& state, GroupId group,
-                                 const directory::Partition& partition) {
+                                 const directory::Branch& branch) {
     const std::string name = "group " + to_string(group);
-    if (partition.region == directory::RegionId{}) {
+    if (branch.region == directory::RegionId{}) {
         miss(name + " is in no region yet");
         return;
     }
-    const std::string& region = state.cluster().regions.at(partition.region).name;
-    for (const auto& [id, replica] : partition.replicas) {
+    const std::string& region = state.cluster().regions.at(branch.region).name;
+    for (const auto& [id, replica] : branch.replicas) {
         if (replica.is_wanted() && region_of(replica.node) != region) {
             std::string where = " is in ";
             where.append(region).append(" and has a replica on node ");
             miss(name + where.append(to_string(replica.node)));
         }
     }
-    if (partition.is_home()) {
+    if (branch.is_home()) {
         return;
     }
     std::optional<time::Duration> age;

@@ -14,10 +14,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPoll = 200ms;
+constexpr time::Duration kUpgradePoll = 200ms;
 constexpr time::Duration kAskAgain = 1s;
 constexpr time::Duration kReplacing = 1s;  // Downtime while a program is replaced.
-constexpr time::Duration kPatience = 5s;
+constexpr time::Duration kUpgradePatience = 5s;
 constexpr std::uint64_t kHistoryMs = 7000;
 constexpr model::KeyspaceId kKeyspace{1};
 
@@ -79,14 +79,14 @@ void ClusterPlanet::change_program(NodeId node, bool to_this) {
 // Keeps asking, from the start, for a setting that the old program cannot read.
 Task<void> ClusterPlanet::keep_history(node::Running& running) {
     for (;;) {
-        co_await running.world.sleep_for(kPoll);
+        co_await running.world.sleep_for(kUpgradePoll);
         const directory::Keyspace* keyspace = running.directory.state().find(kKeyspace);
         if (keyspace != nullptr && keyspace->history_ms != kHistoryMs) {
             static_cast<void>(co_await running.directory.submit(
                 directory::SetHistory{.keyspace = kKeyspace,
                                       .expected_version = keyspace->policy_version,
                                       .history_ms = kHistoryMs},
-                time::Budget::starting(running.world.mono_now(), kPatience)));
+                time::Budget::starting(running.world.mono_now(), kUpgradePatience)));
         }
     }
 }

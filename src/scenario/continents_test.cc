@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "control/directory_client.h"
-#include "node/sight.h"
+#include "node/cluster_status.h"
 #include "scenario/three_nodes_test.h"
 
 namespace distkv::scenario::test {
@@ -126,7 +126,7 @@ TEST(Continents, ACutCableIsNamedAndKeepsNobodyWaiting) {
             for (std::uint64_t node = 1; node <= kServers; ++node) {
                 const node::Running& here = *its.running(node);
                 const node::Verdict said =
-                    node::judge(node::look(here.directory.state(), here.hails));
+                    node::judge(node::look(here.directory.state(), here.probes));
                 EXPECT_TRUE(said.text.starts_with("Nodes 1 and 2 do not hear each other"))
                     << "seed " << seed << ", node " << node << ": " << said.text;
             }

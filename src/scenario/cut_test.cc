@@ -167,7 +167,7 @@ TEST(Cut, AStrongWriteThatChangesNothingMakesEarlierOnesFirm) {
             (co_await one.node.coordinator.execute({.context = strong, .ops = again})).value().at;
         const directory::State& state = one.node.directory.state();
         const base::GroupId branch =
-            *state.followers_of(state.partitions_in(strong.keyspace).front()).begin();
+            *state.followers_of(state.branches_in(strong.keyspace).front()).begin();
         EXPECT_GE(shop.running(SplitBrain::kNewHome)->store.find(branch)->now().cuts.firm, at);
     });
     shop.play();

@@ -71,9 +71,9 @@ bool is_complete(const std::array<node::Running*, kServers>& servers) {
             return false;
         }
         const directory::Contents& contents = each->directory.state().contents();
-        return std::ranges::all_of(contents.partitions, [&](const auto& partition) {
+        return std::ranges::all_of(contents.branches, [&](const auto& partition) {
             return partition.second.replicas.size() == kServers &&
-                   each->hails.leader_of(partition.first) != base::NodeId{};
+                   each->probes.leader_of(partition.first) != base::NodeId{};
         });
     });
 }
@@ -174,7 +174,7 @@ TEST(Databases, FirstWritesOnAllNodesMakeOneKeyspace) {
         EXPECT_EQ(directory.contents().keyspaces.size(), 2U);
         const auto made = directory.keyspace_named("db1");
         EXPECT_TRUE(made.has_value());
-        EXPECT_EQ(directory.partitions_in(made.value_or(model::KeyspaceId())).size(), 1U);
+        EXPECT_EQ(directory.branches_in(made.value_or(model::KeyspaceId())).size(), 1U);
         EXPECT_EQ(directory.find(*made)->replication_factor, 3U);
     });
 }

@@ -80,7 +80,7 @@ TEST(Failover, TwoRegionsSurviveTheHomeWithAVoterThatHoldsNoData) {
     EXPECT_LE(planet.pause_ms(), 10'000);
     EXPECT_GT(planet.noticed(2, kStruckAt + 11s, 1h).writes, 20);
     const directory::State& state = planet.running(3)->directory.state();
-    EXPECT_EQ(state.partitions_in({1}), state.partitions_in({1}, *state.region_named("eu-west")));
+    EXPECT_EQ(state.branches_in({1}), state.branches_in({1}, *state.region_named("eu-west")));
     EXPECT_EQ(planet.running(3)->host.groups(), std::vector{directory::kDirectoryGroup});
 }
 
@@ -90,7 +90,7 @@ TEST(Failover, AStandbyThatDiesIsReplaced) {
     planet.run();
     EXPECT_LE(planet.pause_ms(), 4500);
     const directory::State& state = planet.running(3)->directory.state();
-    for (const base::GroupId home : state.partitions_in({1})) {
+    for (const base::GroupId home : state.branches_in({1})) {
         const std::vector<base::GroupId>& standbys = state.find(home)->standbys.confirmed;
         ASSERT_EQ(standbys.size(), 1);
         EXPECT_EQ(state.find(standbys.front())->region, state.region_named("asia-pac"));
@@ -107,7 +107,7 @@ TEST(Failover, APlannedOnePausesWritesForASecond) {
     constexpr std::int64_t kOneWriteMs = 212 + 80;
     EXPECT_LE(planet.pause_ms(), 1000 + 212 + kOneWriteMs);
     const directory::State& state = planet.running(3)->directory.state();
-    EXPECT_EQ(state.partitions_in({1}), state.partitions_in({1}, *state.region_named("eu-west")));
+    EXPECT_EQ(state.branches_in({1}), state.branches_in({1}, *state.region_named("eu-west")));
 }
 
 // Tokyo is the home when the directory's leader dies in another region.
@@ -234,8 +234,8 @@ TEST(Failover, AStandbyCountsOnlyOnceItHasEverything) {
 // Deposes a living home. Then a parcel of its former epoch arrives late.
 Task<void> send_late(node::Running& running, bool& taken) {
     const directory::State& state = running.directory.state();
-    const base::GroupId home = state.partitions_in({1}).front();
-    const base::GroupId here = state.partitions_in({1}, *state.region_named("eu-west")).front();
+    const base::GroupId home = state.branches_in({1}).front();
+    const base::GroupId here = state.branches_in({1}, *state.region_named("eu-west")).front();
     const std::uint64_t epoch = state.find(home)->epoch;
     EXPECT_TRUE(
         co_await running.directory.submit(directory::FailOver{.homes = {{home, epoch}}},

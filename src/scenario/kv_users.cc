@@ -17,13 +17,13 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPause = 120ms;
-constexpr time::Duration kPatience = 6s;
-constexpr time::Duration kConnects = 1s;
+constexpr time::Duration kUserPause = 120ms;
+constexpr time::Duration kUserPatience = 6s;
+constexpr time::Duration kUserConnects = 1s;
 
 // Clients move to new registers this often, to keep the search for a linearization short.
 constexpr std::int64_t kEpoch = 4'000'000'000;
-constexpr std::uint64_t kKeysAtATime = 3;
+constexpr std::uint64_t kUserKeys = 3;
 constexpr std::uint64_t kCounters = 4;
 constexpr std::uint64_t kIncrementsMax = 4;  // Of one pipeline.
 constexpr std::uint64_t kPairs = 2;
@@ -61,7 +61,7 @@ Task<void> KvUsers::be_client(World& world, std::uint64_t number) {
     base::Rng& rng = world.rng();
     for (;;) {
         co_await world.sleep_for(
-            time::Duration(rng.between(0, std::chrono::nanoseconds(kPause).count())));
+            time::Duration(rng.between(0, std::chrono::nanoseconds(kUserPause).count())));
         if (options_.is_quiet()) {
             continue;
         }
@@ -96,15 +96,16 @@ Task<void> KvUsers::use_something(Client& client) {
 Task<void> KvUsers::connect(Client& client) {
     const std::string& endpoint =
         options_.endpoints[client.world.rng().below(options_.endpoints.size())];
-    const bool connected = (co_await client.connection.connect(endpoint, kConnects)).has_value();
+    const bool connected =
+        (co_await client.connection.connect(endpoint, kUserConnects)).has_value();
     if (connected && options_.database != 0 &&
-        !co_await client.connection.ask({"SELECT", text(options_.database)}, kPatience)) {
+        !co_await client.connection.ask({"SELECT", text(options_.database)}, kUserPatience)) {
         client.connection.hang_up();  // It would use the wrong database.
     }
     // All clients' reads are judged together, so they must be strong. A keyspace with branches has
     // session reads by default.
     if (connected && options_.looks_nearby &&
-        !co_await client.connection.ask({"READWRITE"}, kPatience)) {
+        !co_await client.connection.ask({"READWRITE"}, kUserPatience)) {
         client.connection.hang_up();
     }
 }
@@ -113,7 +114,7 @@ Task<Result<RespValue>> KvUsers::ask(Client& client, Words words) {
     if (!client.connection.is_connected()) {
         co_return base::fail(Errc::kRetry, "not connected");
     }
-    auto outcome = co_await client.connection.ask(std::move(words), kPatience);
+    auto outcome = co_await client.connection.ask(std::move(words), kUserPatience);
     note(outcome);
     co_return outcome;
 }
@@ -129,7 +130,7 @@ void KvUsers::note(const Result<RespValue>& outcome) {
 Task<void> KvUsers::use_register(Client& client) {
     base::Rng& rng = client.world.rng();
     const auto epoch = static_cast<std::uint64_t>(options_.now() / kEpoch);
-    Op op{.client = client.number, .key = epoch * kKeysAtATime + rng.below(kKeysAtATime)};
+    Op op{.client = client.number, .key = epoch * kUserKeys + rng.below(kUserKeys)};
     const std::string key = options_.prefix + "r" + text(op.key);
     const std::uint64_t what = rng.below(10);
     if (what < 2) {
@@ -200,7 +201,7 @@ Task<void> KvUsers::use_counter(Client& client) {
     all.insert(all.end(), count, {.called = options_.now(), .returned = {}, .sum = 0});
     const std::vector<Words> requests(count, {"INCR", options_.prefix + "c" + text(key)});
     std::int64_t last_sum = 0;
-    for (const auto& reply : co_await client.connection.ask_all(requests, kPatience)) {
+    for (const auto& reply : co_await client.connection.ask_all(requests, kUserPatience)) {
         note(reply);
         auto& increment = history_.increments[key].at(place++);
         if (reply && reply->kind == RespValue::Kind::kInteger) {
@@ -238,7 +239,7 @@ Task<void> KvUsers::use_own_keys(Client& client) {
                                                              {"GET", other},
                                                              {"GET", one},
                                                              {"DEL", other}},
-                                                            kPatience);
+                                                            kUserPatience);
     for (const auto& reply : replies) {
         note(reply);
     }
@@ -256,14 +257,14 @@ Task<void> KvUsers::look_nearby(Client& client) {
     base::Rng& rng = client.world.rng();
     const auto epoch = static_cast<std::uint64_t>(options_.now() / kEpoch);
     const std::uint64_t key =
-        (epoch - std::min(epoch, rng.below(kLooksBack))) * kKeysAtATime + rng.below(kKeysAtATime);
+        (epoch - std::min(epoch, rng.below(kLooksBack))) * kUserKeys + rng.below(kUserKeys);
     const std::string tag = options_.prefix + "{p" + text(rng.below(kPairs)) + "}";
     const auto replies =
         co_await client.connection.ask_all({{"READONLY"},
                                             {"GET", options_.prefix + "r" + text(key)},
                                             {"MGET", tag + "a", tag + "b"},
                                             {"READWRITE"}},
-                                           kPatience);
+                                           kUserPatience);
     for (const auto& reply : replies) {
         note(reply);
     }
@@ -296,9 +297,9 @@ Task<void> KvUsers::use_lifetime(Client& client) {
     const std::int64_t called = options_.now();
     const auto reply = co_await ask(client, {"GET", name});
     if (reply) {
-        history_.sights[key].push_back({.called = called,
-                                        .returned = options_.now(),
-                                        .there = reply->kind != RespValue::Kind::kNull});
+        history_.lifetime_reads[key].push_back({.called = called,
+                                                .returned = options_.now(),
+                                                .there = reply->kind != RespValue::Kind::kNull});
     }
 }
 
@@ -306,7 +307,7 @@ Task<void> KvUsers::use_lifetime(Client& client) {
 Task<void> KvUsers::clean_up(World& world) {
     Words words{"DEL"};
     const auto epochs = static_cast<std::uint64_t>(options_.now() / kEpoch) + 1;
-    for (std::uint64_t key = 0; key < epochs * kKeysAtATime; ++key) {
+    for (std::uint64_t key = 0; key < epochs * kUserKeys; ++key) {
         words.push_back(options_.prefix + "r" + text(key));
     }
     for (std::uint64_t key = 0; key < kCounters; ++key) {
@@ -319,7 +320,8 @@ Task<void> KvUsers::clean_up(World& world) {
     Client client{world, RespClient(world), 0};
     for (std::size_t n = 0; n < 3 * options_.endpoints.size(); ++n) {
         co_await connect(client);
-        if (client.connection.is_connected() && co_await client.connection.ask(words, kPatience)) {
+        if (client.connection.is_connected() &&
+            co_await client.connection.ask(words, kUserPatience)) {
             co_return;
         }
     }

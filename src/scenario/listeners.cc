@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPause = 1s;
+constexpr time::Duration kListenerPause = 1s;
 constexpr time::Duration kPageWrittenFor = 3s;
 constexpr std::uint64_t kPagesAtATime = 2;
 constexpr time::Duration kPushesArrive = 3s;
@@ -39,7 +39,7 @@ std::string Listeners::current_page(base::Rng& rng) const {
 Task<void> Listeners::write(World& world) {
     base::Rng& rng = world.rng();
     RespClient client(world);
-    for (; !all_.is_quiet(); co_await pause(world, kPause)) {
+    for (; !all_.is_quiet(); co_await pause(world, kListenerPause)) {
         if (!client.is_connected()) {
             co_await all_.connect(client, rng.next());
         } else if (rng.below(2) == 0) {
@@ -63,7 +63,7 @@ Task<void> Listeners::publish(World& world, RespClient& client) {
 }
 
 Task<void> Listeners::subscribe(World& world) {
-    for (; !all_.is_quiet(); co_await pause(world, kPause)) {
+    for (; !all_.is_quiet(); co_await pause(world, kListenerPause)) {
         RespClient client(world);
         const Words words = split(world.rng().below(2) == 0 ? "SUBSCRIBE news" : "PSUBSCRIBE n*");
         if (!co_await all_.connect(client, world.rng().next(), {{"HELLO", "3"}, words})) {
@@ -76,7 +76,7 @@ Task<void> Listeners::subscribe(World& world) {
         };
         std::optional<time::Duration> ends;
         while (client.is_connected() && all_.now() < ends.value_or(time::Duration::max())) {
-            co_await client.listen(kPause);
+            co_await client.listen(kListenerPause);
             if (!ends && all_.is_settled()) {
                 ends = all_.now() + kPushesArrive;
             }
@@ -102,12 +102,12 @@ Task<void> Listeners::keep_cache(World& world) {
     while (!all_.is_settled()) {
         if (!client.is_connected()) {
             cache.clear();
-            co_await pause(world, kPause);
+            co_await pause(world, kListenerPause);
             co_await all_.connect(
                 client, world.rng().next(),
                 {{"HELLO", "3"}, {"CONSISTENCY", "eventual"}, {"CLIENT", "TRACKING", "ON"}});
         } else if (wanted.empty()) {
-            co_await client.listen(kPause / 2);
+            co_await client.listen(kListenerPause / 2);
             if (const std::string page = current_page(world.rng()); !cache.contains(page)) {
                 wanted.insert(page);
             }

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPause = 1100ms;
+constexpr time::Duration kOwnerPause = 1100ms;
 constexpr std::uint64_t kMovesEvery = 30;  // Steps.
 constexpr std::uint64_t kInspections = 3;
 constexpr std::size_t kShownBytes = 200;
@@ -68,7 +68,7 @@ Task<void> Owners::own(World& world) {
     base::Rng& rng = world.rng();
     std::deque<Property>& mine = properties_[world.node()];
     std::array clients{RespClient(world), RespClient(world)};
-    for (; !all_.is_quiet(); co_await pause(world, kPause)) {
+    for (; !all_.is_quiet(); co_await pause(world, kOwnerPause)) {
         if (mine.empty() || mine.back().possible.size() > 1) {
             const std::string tag = to_string(world.node()) + "." + std::to_string(mine.size());
             mine.push_back({.tag = "{owner" + tag + "}", .possible = {{}}, .tokens = {}});

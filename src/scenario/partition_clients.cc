@@ -18,9 +18,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPause = 80ms;  // The longest pause between two operations of a client.
-constexpr time::Duration kBeat = 80ms;   // Clients that send on this beat share log entries.
-constexpr time::Duration kPatience = 4s;
+constexpr time::Duration kClientPause =
+    80ms;                               // The longest pause between two operations of a client.
+constexpr time::Duration kBeat = 80ms;  // Clients that send on this beat share log entries.
+constexpr time::Duration kClientPatience = 4s;
 constexpr time::Duration kStarts = 500ms;
 
 // Clients move to new registers this often, to keep the search for a linearization short.
@@ -67,7 +68,7 @@ Task<void> PartitionCluster::client(Node& node, std::uint64_t number) {
     base::Rng& rng = node.world.rng();
     const time::MonoTime began = node.world.mono_now();
     for (;;) {
-        const time::Duration pause(rng.between(0, std::chrono::nanoseconds(kPause).count()));
+        const time::Duration pause(rng.between(0, std::chrono::nanoseconds(kClientPause).count()));
         const time::Duration to_beat = kBeat - node.world.mono_now().time_since_epoch() % kBeat;
         co_await node.world.sleep_for(rng.below(2) == 0 ? pause : to_beat);
         if (is_quiet()) {
@@ -178,7 +179,7 @@ Task<void> PartitionCluster::glance(Client& client) {
         {.keyspace = keyspace_,
          .level = model::Level::kEventual,
          .client = {},
-         .budget = time::Budget::starting(world.mono_now(), kPatience)},
+         .budget = time::Budget::starting(world.mono_now(), kClientPatience)},
         {&get, 1});
     if (const auto& seen = replies.front()) {
         history_.glances.push_back({.key = key, .read = number_in(seen->reply), .at = seen->at});
@@ -203,7 +204,7 @@ Task<void> PartitionCluster::look_back(Client& client) {
         {.context = {.keyspace = keyspace_,
                      .as_of = at,
                      .client = {},
-                     .budget = time::Budget::starting(world.mono_now(), kPatience)},
+                     .budget = time::Budget::starting(world.mono_now(), kClientPatience)},
          .ops = {{.key = "r" + text(key), .action = model::Get{}}}});
     if (!reply) {
         co_return;  // Nothing is kept of that moment, or nobody leads.
@@ -251,7 +252,7 @@ Task<void> PartitionCluster::use_lifetime(Client& client) {
     const auto reply = co_await ask(client, {{.key = "t" + text(key), .action = model::Get{}}});
     if (reply) {
         const auto& value = std::get<model::MaybeBytes>(reply->answers.at(0).answer);
-        history_.sights[key].push_back(
+        history_.lifetime_reads[key].push_back(
             {.called = called, .returned = now(), .there = value.has_value()});
     }
 }
@@ -292,9 +293,10 @@ Task<Result<Reply>> PartitionCluster::ask(Client& client, std::vector<model::Op>
         }
     }
     const std::uint64_t before = coordinator.counts().retries;
-    const model::Context context{.keyspace = keyspace_,
-                                 .client = {},
-                                 .budget = time::Budget::starting(world.mono_now(), kPatience)};
+    const model::Context context{
+        .keyspace = keyspace_,
+        .client = {},
+        .budget = time::Budget::starting(world.mono_now(), kClientPatience)};
     Task<Result<Reply>> asking =
         world.rng().below(2) == 0
             ? execute_in_pipeline(coordinator, context, std::move(ops))

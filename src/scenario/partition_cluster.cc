@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "clock/ceiling_file.h"
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "geo/geography.h"
 #include "scenario/engine.h"
 #include "storage/checksum.h"
@@ -15,8 +15,8 @@ namespace distkv::scenario {
 using base::GroupId;
 using base::NodeId;
 using base::Result;
+using multiraft::Host;
 using partition::StoreMachine;
-using shard::Host;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
@@ -26,7 +26,7 @@ namespace {
 constexpr std::uint64_t kClientsPerNode = 4;
 constexpr std::size_t kTierBytes = 64 << 10;
 constexpr time::Duration kStartAgainAfter = 200ms;
-constexpr time::Duration kStewardEvery = 50ms;
+constexpr time::Duration kReconcileEvery = 50ms;
 constexpr time::Duration kQuietBefore = 6s;  // Clients stop so long before the end.
 constexpr time::Duration kAuditBefore = 2s;  // States are compared so long before the end.
 constexpr time::Duration kLeapsBelow = 500ms;
@@ -94,7 +94,7 @@ void PartitionCluster::found_directory() {
                         .created = {1},
                         .placement = std::vector<std::vector<NodeId>>(partitions_, everyone)})
                     .keyspace;
-    groups_ = directory_.partitions_in(keyspace_);
+    groups_ = directory_.branches_in(keyspace_);
 }
 
 void PartitionCluster::settle_on(sim::Planet& planet) {
@@ -113,11 +113,11 @@ std::vector<sim::Site> PartitionCluster::sites() const {
 
 std::optional<world::Address> PartitionCluster::address_of(GroupId group,
                                                            raft::ReplicaId replica) const {
-    const directory::Partition* partition = directory_.find(group);
-    if (partition == nullptr || !partition->replicas.contains(replica)) {
+    const directory::Branch* branch = directory_.find(group);
+    if (branch == nullptr || !branch->replicas.contains(replica)) {
         return std::nullopt;
     }
-    return world::Address{partition->replicas.at(replica).node, {0}};
+    return world::Address{branch->replicas.at(replica).node, {0}};
 }
 
 partition::GroupState PartitionCluster::state_of(GroupId group) const {
@@ -177,7 +177,7 @@ Task<Result<void>> PartitionCluster::run_once(World& world) {
         {.address_of = [this](GroupId group,
                               raft::ReplicaId replica) { return address_of(group, replica); },
          .make_machine = [&store](GroupId group,
-                                  raft::ReplicaId) -> std::unique_ptr<shard::Machine> {
+                                  raft::ReplicaId) -> std::unique_ptr<multiraft::Machine> {
              return std::make_unique<StoreMachine>(store, group);
          },
          .close_time = [&clock] { return clock.stamp_now().value_or(time::Hlc{}); }}));
@@ -201,7 +201,7 @@ Task<Result<void>> PartitionCluster::run_once(World& world) {
     world::Scope people(world.scheduler());
     people.spawn("clock", clock.keep());
     people.spawn("frames", node.switchboard.run());
-    people.spawn("steward", steward(node));
+    people.spawn("reconciler", reconciler(node));
     people.spawn("auditor", auditor(node));
     people.spawn("trim", partitions.upkeep.trim());
     for (std::uint64_t i = 0; i < kClientsPerNode; ++i) {
@@ -215,19 +215,19 @@ Task<Result<void>> PartitionCluster::create_groups(World& world, Host& host) {
         if (host.find(group) != nullptr) {
             continue;
         }
-        const directory::Partition& partition = *directory_.find(group);
+        const directory::Branch& branch = *directory_.find(group);
         CO_TRY(co_await host.create({.group = group,
-                                     .replica = directory::wanted_on(partition, world.node()),
-                                     .membership = directory::founding_membership(partition)}));
+                                     .replica = directory::wanted_on(branch, world.node()),
+                                     .membership = directory::founding_membership(branch)}));
     }
     co_return Result<void>();
 }
 
 // Configures each group that this node leads and that does not know its slots yet.
-Task<void> PartitionCluster::steward(Node& node) {
+Task<void> PartitionCluster::reconciler(Node& node) {
     for (;;) {
         for (const GroupId group : groups_) {
-            const shard::GroupView* here = node.host->find(group);
+            const multiraft::GroupView* here = node.host->find(group);
             const StoreMachine* machine = node.store.find(group);
             if (here != nullptr && machine != nullptr && !machine->now().state.is_decided() &&
                 here->is_leader()) {
@@ -235,7 +235,7 @@ Task<void> PartitionCluster::steward(Node& node) {
                     co_await node.partitions->writes.configure(group, state_of(group)));
             }
         }
-        co_await node.world.sleep_for(kStewardEvery);
+        co_await node.world.sleep_for(kReconcileEvery);
     }
 }
 

@@ -43,7 +43,7 @@ private:
         partition::Store& store;
         world::Switchboard switchboard;
         peer::Calls calls;
-        shard::Host* host = nullptr;
+        multiraft::Host* host = nullptr;
         clock::DurableClock* clock = nullptr;
         partition::Partitions* partitions = nullptr;
         coordinator::Coordinator* coordinator = nullptr;
@@ -51,8 +51,8 @@ private:
 
     // partition_cluster.cc
     world::Task<base::Result<void>> run_once(world::World& world);
-    world::Task<base::Result<void>> create_groups(world::World& world, shard::Host& host);
-    world::Task<void> steward(Node& node);
+    world::Task<base::Result<void>> create_groups(world::World& world, multiraft::Host& host);
+    world::Task<void> reconciler(Node& node);
     world::Task<void> auditor(Node& node);
     void found_directory();
     [[nodiscard]] std::optional<world::Address> address_of(base::GroupId group,
@@ -82,7 +82,7 @@ private:
     PartitionRun run_;
     base::Rng rng_;
     sim::Planet* planet_ = nullptr;
-    shard::HostOptions options_;
+    multiraft::HostOptions options_;
     std::uint64_t partitions_;
     std::uint32_t would_block_ppm_;
     std::uint32_t stall_ppm_;

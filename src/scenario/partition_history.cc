@@ -134,32 +134,31 @@ void PartitionHistory::judge_increments(Verdict& verdict) const {
 
 void PartitionHistory::judge_lifetimes(std::int64_t skew, Verdict& verdict) const {
     for (const auto& [key, life] : lifetimes) {
-        const auto seen = sights.find(key);
-        if (!life.returned || seen == sights.end()) {
+        const auto seen = lifetime_reads.find(key);
+        if (!life.returned || seen == lifetime_reads.end()) {
             continue;
         }
         const std::string name = "key " + std::to_string(key);
         std::int64_t seen_gone = INT64_MAX;  // When a reply first showed the key missing.
-        for (const Sight& sight : seen->second) {
-            if (!sight.there && sight.called > *life.returned) {
-                seen_gone = std::min(seen_gone, sight.returned);
+        for (const LifetimeRead& read : seen->second) {
+            if (!read.there && read.called > *life.returned) {
+                seen_gone = std::min(seen_gone, read.returned);
             }
         }
-        for (const Sight& sight : seen->second) {
+        for (const LifetimeRead& read : seen->second) {
             ++verdict.judged;
-            const bool is_after = sight.called > *life.returned;
-            if (is_after && !sight.there &&
-                sight.returned < life.called + life.ms * kMilli - skew) {
+            const bool is_after = read.called > *life.returned;
+            if (is_after && !read.there && read.returned < life.called + life.ms * kMilli - skew) {
                 verdict.violations.push_back(
                     name + " went before its time, by " +
-                    std::to_string((life.called - sight.returned) / kMilli + life.ms) + " ms");
+                    std::to_string((life.called - read.returned) / kMilli + life.ms) + " ms");
             }
-            if (sight.there && sight.called > *life.returned + life.ms * kMilli + skew) {
+            if (read.there && read.called > *life.returned + life.ms * kMilli + skew) {
                 verdict.violations.push_back(
                     name + " was still there after its time, by " +
-                    std::to_string((sight.called - *life.returned) / kMilli - life.ms) + " ms");
+                    std::to_string((read.called - *life.returned) / kMilli - life.ms) + " ms");
             }
-            if (sight.there && sight.called > seen_gone) {
+            if (read.there && read.called > seen_gone) {
                 verdict.violations.push_back(name + " came back after it had been seen gone");
             }
         }

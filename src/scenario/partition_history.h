@@ -37,7 +37,7 @@ public:
         std::optional<std::int64_t> returned;
         std::int64_t ms = 0;
     };
-    struct Sight {  // A read of a key with a lifetime.
+    struct LifetimeRead {  // A read of a key with a lifetime.
         std::int64_t called = 0;
         std::int64_t returned = 0;
         bool there = false;
@@ -64,7 +64,7 @@ public:
     std::map<std::uint64_t, std::vector<Increment>> increments;
     // Each such key is set once.
     std::map<std::uint64_t, Lifetime> lifetimes;
-    std::map<std::uint64_t, std::vector<Sight>> sights;
+    std::map<std::uint64_t, std::vector<LifetimeRead>> lifetime_reads;
     std::vector<Glance> glances;
     std::vector<Look> looks;
     // The stamps of the acknowledged writes, by register and value.

@@ -6,9 +6,9 @@
 
 namespace distkv::scenario {
 
+using base::GroupId;
 using base::NodeId;
 using raft::ReplicaId;
-using shard::GroupId;
 using namespace std::chrono_literals;
 
 namespace {
@@ -25,10 +25,10 @@ bool RaftCluster::hears(NodeId a, NodeId b) const {
 // Returns whether a possible leader reaches enough replicas, in enough regions, to commit. Replicas
 // under repair do not count.
 bool RaftCluster::can_work(GroupId id) const {
-    const shard::GroupView* newest = nullptr;
+    const multiraft::GroupView* newest = nullptr;
     std::map<ReplicaId, NodeId> well;
     for (const auto& [node, running] : running_) {
-        const shard::GroupView* group = running->host.find(id);
+        const multiraft::GroupView* group = running->host.find(id);
         if (group == nullptr || !planet_->node(node).up()) {
             continue;
         }

@@ -7,24 +7,25 @@
 namespace distkv::scenario {
 
 using base::Errc;
+using base::GroupId;
 using base::Result;
 using history::Op;
 using history::OpKind;
-using shard::GroupId;
-using shard::Host;
-using shard::ReadKind;
+using multiraft::Host;
+using multiraft::ReadKind;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPause = 60ms;  // The longest pause between two operations of a client.
-constexpr time::Duration kPatience = 3s;
+constexpr time::Duration kRegisterPause =
+    60ms;  // The longest pause between two operations of a client.
+constexpr time::Duration kRegisterPatience = 3s;
 
 // Clients move to new keys this often, to keep the search for a linearization short.
 constexpr time::Duration kKeyLives = 4s;
-constexpr std::uint64_t kKeysAtATime = 2;
+constexpr std::uint64_t kRegistersAtATime = 2;
 
 constexpr time::Duration kCeilingAhead = 500ms;
 
@@ -44,10 +45,10 @@ bool is_quiet(sim::TrueTime now, GroupId group) {
 
 Task<void> RaftCluster::client(World& world, Host& host, GroupId group) {
     for (;;) {
-        co_await world.sleep_for(
-            time::Duration(world.rng().between(0, std::chrono::nanoseconds(kPause).count()) *
-                           static_cast<std::int64_t>(groups_)));
-        const shard::GroupView* here = host.find(group);
+        co_await world.sleep_for(time::Duration(
+            world.rng().between(0, std::chrono::nanoseconds(kRegisterPause).count()) *
+            static_cast<std::int64_t>(groups_)));
+        const multiraft::GroupView* here = host.find(group);
         if (here == nullptr) {
             continue;
         }
@@ -67,7 +68,7 @@ Task<void> RaftCluster::operate(World& world, Host& host, GroupId group, bool le
     const std::uint64_t epoch =
         static_cast<std::uint64_t>(now().time_since_epoch() / time::Duration(kKeyLives));
     const std::uint64_t key =
-        (epoch * kKeysAtATime + world.rng().below(kKeysAtATime)) * 16 + group.value;
+        (epoch * kRegistersAtATime + world.rng().below(kRegistersAtATime)) * 16 + group.value;
     Op op{.client = world.node().value, .key = key};
     const std::uint64_t what = world.rng().below(10);
     // Only a leader takes writes, but clients sometimes try a follower.
@@ -88,7 +89,7 @@ Task<void> RaftCluster::operate(World& world, Host& host, GroupId group, bool le
 
     auto work = op.kind == OpKind::kRead ? read(world, host, group, op) : write(host, group, op);
     const Result<Op> done = co_await world::with_deadline(
-        world.scheduler(), world.mono_now() + kPatience, std::move(work));
+        world.scheduler(), world.mono_now() + kRegisterPatience, std::move(work));
     const bool unknown = !done && done.error().code == Errc::kUnknown;
     ++(unknown ? operations_.unknown : operations_.definite);
     if (done) {
@@ -122,7 +123,7 @@ Task<Result<Op>> RaftCluster::read(World& world, Host& host, GroupId group, Op o
     constexpr ReadKind kKinds[] = {ReadKind::kLease, ReadKind::kReadIndex, ReadKind::kQuorum};
     const ReadKind kind = kKinds[world.rng().below(3)];
     const std::uint64_t index = CO_TRY(co_await host.read(group, kind));
-    const shard::GroupView* here = host.find(group);
+    const multiraft::GroupView* here = host.find(group);
     if (here == nullptr || here->loading || here->applied.at.index < index) {
         co_return base::fail(Errc::kRetry, "the replica is gone");
     }

@@ -11,11 +11,11 @@
 namespace distkv::scenario {
 
 using base::Errc;
+using base::GroupId;
 using base::NodeId;
 using base::Result;
+using multiraft::Host;
 using raft::ReplicaId;
-using shard::GroupId;
-using shard::Host;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
@@ -28,8 +28,8 @@ constexpr std::size_t kViolationsKept = 10;
 
 // After so many failed starts, the disk counts as lost and the node gets an empty one.
 constexpr int kStartsMax = 20;
-constexpr time::Duration kStartAgainAfter = 200ms;
-constexpr time::Duration kStewardEvery = 100ms;
+constexpr time::Duration kRestartHostAfter = 200ms;
+constexpr time::Duration kReconcileEvery = 100ms;
 
 template <class T, std::size_t N>
 T any_of(base::Rng& rng, const std::array<T, N>& values) {
@@ -82,7 +82,7 @@ void RaftCluster::settle_on(sim::Planet& planet) {
         judge_.let_disks_rot();
     }
     for (std::uint64_t g = 1; g <= groups_; ++g) {
-        shard::GroupSpec spec{.group = {g}, .replica = {}, .membership = {}};
+        multiraft::GroupSpec spec{.group = {g}, .replica = {}, .membership = {}};
         std::vector<std::pair<NodeId, raft::Member>> first;
         for (std::uint64_t node = 1; node <= run_.voters; ++node) {
             raft::Member member = new_replica(spec.group, {node});
@@ -105,7 +105,7 @@ raft::Member RaftCluster::new_replica(GroupId group, NodeId node) {
     return {.id = id, .region = raft::RegionLabel{node.value % 3}};
 }
 
-shard::HostServices RaftCluster::services(World& world) {
+multiraft::HostServices RaftCluster::services(World& world) {
     return {
         .address_of = [this](GroupId group, ReplicaId replica) -> std::optional<world::Address> {
             const auto found = directory_.find({group, replica});
@@ -122,7 +122,7 @@ shard::HostServices RaftCluster::services(World& world) {
                                    std::uint32_t sum) { judge_.applied(group, entry, sum); },
                     .has_room = [&world] { return world.rng().below(50) != 0; },
                     .loaded = [this, group](
-                                  const shard::Mark& mark,
+                                  const multiraft::Mark& mark,
                                   std::uint32_t sum) { judge_.loaded(group, mark, sum); }};
                 return std::make_unique<RegisterMachine>(world, "groups/" + to_string(group),
                                                          std::move(watch));
@@ -178,7 +178,7 @@ Task<void> RaftCluster::run_host(World& world, Host& host) {
                         [&host](const world::Frame& frame) { host.receive(frame); });
     world::Scope people(world.scheduler());
     people.spawn("frames", switchboard.run());
-    people.spawn("steward", steward(world, host));
+    people.spawn("reconciler", reconciler(world, host));
     people.spawn("director", director(world, host));
     for (std::uint64_t i = 0; i < kClientsPerGroup * groups_; ++i) {
         people.spawn("client", client(world, host, {1 + i % groups_}));
@@ -188,7 +188,7 @@ Task<void> RaftCluster::run_host(World& world, Host& host) {
 
 Task<void> RaftCluster::give_up(World& world, base::Error why) {
     const NodeId node = world.node();
-    co_await world.sleep_for(kStartAgainAfter);
+    co_await world.sleep_for(kRestartHostAfter);
     const bool hopeless = why.code == Errc::kCorrupt || why.code == Errc::kInvalid;
     if (!hopeless || ++failed_starts_[node] < kStartsMax) {
         co_return;
@@ -213,13 +213,13 @@ Task<void> RaftCluster::give_up(World& world, base::Error why) {
 }
 
 // Carries out the director's orders, and destroys the replicas that the host reports as lost.
-Task<void> RaftCluster::steward(World& world, Host& host) {
+Task<void> RaftCluster::reconciler(World& world, Host& host) {
     const NodeId node = world.node();
     for (;;) {
         co_await bury_lost(node, host);
         std::deque<Order>& orders = orders_[node];
         if (orders.empty()) {
-            co_await world.sleep_for(kStewardEvery);
+            co_await world.sleep_for(kReconcileEvery);
             continue;
         }
         const Order order = orders.front();
@@ -227,14 +227,14 @@ Task<void> RaftCluster::steward(World& world, Host& host) {
         if (done) {
             orders.pop_front();
         } else {
-            co_await world.sleep_for(kStewardEvery);
+            co_await world.sleep_for(kReconcileEvery);
         }
     }
 }
 
 Task<bool> RaftCluster::obey(Host& host, const Order& order) {
     const GroupId group = order.create.group;
-    const shard::GroupView* here = host.find(group);
+    const multiraft::GroupView* here = host.find(group);
     const bool is_it = here != nullptr && here->replica == order.create.replica;
     if (!order.destroys) {
         if (directory_.at({group, order.create.replica}).dead) {
@@ -253,7 +253,7 @@ Task<bool> RaftCluster::obey(Host& host, const Order& order) {
 
 Task<void> RaftCluster::bury_lost(NodeId node, Host& host) {
     while (!host.lost().empty()) {
-        const shard::LostReplica lost = host.lost().front();
+        const multiraft::LostReplica lost = host.lost().front();
         const bool excused = disks_rot_ || damaged_disks_.contains(node);
         if (!excused) {
             violated("group " + to_string(lost.group) + ": node " + to_string(node) +
@@ -288,7 +288,7 @@ void RaftCluster::look() {
 
 void RaftCluster::tell(const Running& running) {
     for (const GroupId id : running.host.groups()) {
-        const shard::GroupView& group = *running.host.find(id);
+        const multiraft::GroupView& group = *running.host.find(id);
         raft::Status status = group.core.status();
         std::string line = raft::to_json(status);
         std::string& told = told_[{id, group.replica}];
@@ -334,7 +334,7 @@ void RaftCluster::finish() {
     if (run_.story) {
         for (const auto& [node, running] : running_) {
             for (const GroupId id : running->host.groups()) {
-                const shard::GroupView& g = *running->host.find(id);
+                const multiraft::GroupView& g = *running->host.find(id);
                 run_.story("{\"node\":" + to_string(node) + ",\"group\":" + to_string(id) +
                            ",\"applied\":" + std::to_string(g.applied.at.index) +
 

@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "history/linearizability.h"
+#include "multiraft/host.h"
 #include "scenario/raft_judge.h"
 #include "scenario/raft_run.h"
 #include "scenario/register_machine.h"
-#include "shard/host.h"
 #include "sim/planet.h"
 
 namespace distkv::scenario {
@@ -40,22 +40,22 @@ public:
     [[nodiscard]] RaftCounts counts() const;
 
 private:
-    using Replica = std::pair<shard::GroupId, raft::ReplicaId>;
+    using Replica = std::pair<multiraft::GroupId, raft::ReplicaId>;
 
     // An order of the director to a node.
     struct Order {
-        shard::GroupSpec create;  // The replica to create or destroy.
+        multiraft::GroupSpec create;  // The replica to create or destroy.
         bool destroys = false;
     };
     struct Running {  // Registers a host while it is up.
-        Running(RaftCluster& cluster, world::World& its_world, shard::Host& its_host);
+        Running(RaftCluster& cluster, world::World& its_world, multiraft::Host& its_host);
         ~Running();
         Running(const Running&) = delete;
         Running& operator=(const Running&) = delete;
 
         RaftCluster& cluster;
         world::World& world;
-        shard::Host& host;
+        multiraft::Host& host;
         std::uint64_t boot;
     };
     struct Known {  // A replica's entry in the directory.
@@ -65,47 +65,47 @@ private:
     };
 
     // raft_cluster.cc
-    [[nodiscard]] shard::HostOptions host_options() const;
-    [[nodiscard]] shard::HostServices services(world::World& world);
-    world::Task<void> run_host(world::World& world, shard::Host& host);
-    world::Task<void> steward(world::World& world, shard::Host& host);
+    [[nodiscard]] multiraft::HostOptions host_options() const;
+    [[nodiscard]] multiraft::HostServices services(world::World& world);
+    world::Task<void> run_host(world::World& world, multiraft::Host& host);
+    world::Task<void> reconciler(world::World& world, multiraft::Host& host);
     world::Task<void> give_up(world::World& world, base::Error why);
-    world::Task<bool> obey(shard::Host& host, const Order& order);
-    world::Task<void> bury_lost(base::NodeId node, shard::Host& host);
+    world::Task<bool> obey(multiraft::Host& host, const Order& order);
+    world::Task<void> bury_lost(base::NodeId node, multiraft::Host& host);
     void violated(std::string what);
     void tell(const Running& running);
-    void tell_sent(shard::GroupId group, const raft::Message& message);
+    void tell_sent(multiraft::GroupId group, const raft::Message& message);
     [[nodiscard]] sim::TrueTime now() const { return planet_->stage().now(); }
 
     // raft_clients.cc
-    world::Task<void> client(world::World& world, shard::Host& host, shard::GroupId group);
-    world::Task<void> operate(world::World& world, shard::Host& host, shard::GroupId group,
+    world::Task<void> client(world::World& world, multiraft::Host& host, multiraft::GroupId group);
+    world::Task<void> operate(world::World& world, multiraft::Host& host, multiraft::GroupId group,
                               bool leads);
-    world::Task<base::Result<history::Op>> write(shard::Host& host, shard::GroupId group,
+    world::Task<base::Result<history::Op>> write(multiraft::Host& host, multiraft::GroupId group,
                                                  history::Op op);
-    world::Task<base::Result<history::Op>> read(world::World& world, shard::Host& host,
-                                                shard::GroupId group, history::Op op);
+    world::Task<base::Result<history::Op>> read(world::World& world, multiraft::Host& host,
+                                                multiraft::GroupId group, history::Op op);
     void judge_history();
 
     // raft_director.cc
-    world::Task<void> director(world::World& world, shard::Host& host);
-    world::Task<void> direct(world::World& world, shard::Host& host, shard::GroupId group);
+    world::Task<void> director(world::World& world, multiraft::Host& host);
+    world::Task<void> direct(world::World& world, multiraft::Host& host, multiraft::GroupId group);
     [[nodiscard]] std::optional<raft::Change> choose_change(base::Rng& rng,
-                                                            const shard::GroupView& group);
+                                                            const multiraft::GroupView& group);
     [[nodiscard]] std::optional<raft::Change> add_somebody(base::Rng& rng,
-                                                           const shard::GroupView& group);
-    world::Task<void> clear_away(shard::Host& host, shard::GroupId group);
-    [[nodiscard]] raft::Member new_replica(shard::GroupId group, base::NodeId node);
+                                                           const multiraft::GroupView& group);
+    world::Task<void> clear_away(multiraft::Host& host, multiraft::GroupId group);
+    [[nodiscard]] raft::Member new_replica(multiraft::GroupId group, base::NodeId node);
 
     // raft_alive.cc
-    [[nodiscard]] bool can_work(shard::GroupId group) const;
+    [[nodiscard]] bool can_work(multiraft::GroupId group) const;
     [[nodiscard]] bool hears(base::NodeId a, base::NodeId b) const;
     void check_alive();
 
     RaftRun run_;
     base::Rng rng_;
     sim::Planet* planet_ = nullptr;
-    shard::HostOptions options_;
+    multiraft::HostOptions options_;
     std::size_t groups_ = 1;
     bool is_lan_ = true;
     RaftJudge judge_;
@@ -122,7 +122,7 @@ private:
     std::vector<history::Op> history_;
     std::vector<bool> in_history_;  // False if it never happened, or is an unanswered read.
     std::uint64_t next_value_ = 1;
-    std::map<shard::GroupId, sim::TrueTime> last_write_;
+    std::map<multiraft::GroupId, sim::TrueTime> last_write_;
     sim::Operations operations_;
     RaftCounts counts_;
     std::map<Replica, std::string> told_;

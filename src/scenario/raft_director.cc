@@ -8,14 +8,14 @@
 
 namespace distkv::scenario {
 
+using base::GroupId;
 using base::NodeId;
 using base::Result;
+using multiraft::Host;
 using raft::Change;
 using raft::Member;
 using raft::Membership;
 using raft::ReplicaId;
-using shard::GroupId;
-using shard::Host;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
@@ -23,7 +23,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kEvery = 2s;
-constexpr time::Duration kPatience = 5s;
+constexpr time::Duration kChangePatience = 5s;
 
 // A new replica is spared for so long, because it may not have been added to its group yet.
 constexpr time::Duration kLonely = 15s;
@@ -35,7 +35,7 @@ Task<void> RaftCluster::director(World& world, Host& host) {
         co_await world.sleep_for(
             kEvery / 2 + time::Duration(world.rng().between(0, time::Duration(kEvery).count())));
         for (const GroupId id : host.groups()) {
-            const shard::GroupView* group = host.find(id);
+            const multiraft::GroupView* group = host.find(id);
             if (group != nullptr && group->is_leader()) {
                 co_await direct(world, host, id);
             }
@@ -44,8 +44,8 @@ Task<void> RaftCluster::director(World& world, Host& host) {
 }
 
 Task<void> RaftCluster::direct(World& world, Host& host, GroupId id) {
-    const auto by = [&world] { return world.mono_now() + kPatience; };
-    const shard::GroupView* group = host.find(id);
+    const auto by = [&world] { return world.mono_now() + kChangePatience; };
+    const multiraft::GroupView* group = host.find(id);
     const std::vector<Member>& voters = group->core.membership().voters;
     if (world.rng().below(5) == 0 && !planet_->nemesis().healed()) {
         const ReplicaId to = voters[world.rng().below(voters.size())].id;
@@ -66,7 +66,8 @@ Task<void> RaftCluster::direct(World& world, Host& host, GroupId id) {
         co_await world::with_deadline(world.scheduler(), by(), cleared(*this, host, id)));
 }
 
-std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::GroupView& group) {
+std::optional<Change> RaftCluster::choose_change(base::Rng& rng,
+                                                 const multiraft::GroupView& group) {
     const Membership& now_in = group.core.membership();
     Change change;
     if (now_in.is_joint()) {
@@ -125,7 +126,7 @@ std::optional<Change> RaftCluster::choose_change(base::Rng& rng, const shard::Gr
 
 // Adds a replica on a node that has none of this group. It is a learner, or may be a voter if
 // voters are missing.
-std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::GroupView& group) {
+std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const multiraft::GroupView& group) {
     std::set<NodeId> taken;
     for (const auto& [replica, known] : directory_) {
         if (replica.first == group.id && !known.dead) {
@@ -158,8 +159,8 @@ std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const shard::Gro
 // A deposed leader would not know the newest members, and would destroy them. So the leader first
 // confirms that it still leads, and then decides without waiting.
 Task<void> RaftCluster::clear_away(Host& host, GroupId id) {
-    const shard::GroupView* group = host.find(id);
-    if (group == nullptr || !co_await host.read(id, shard::ReadKind::kReadIndex)) {
+    const multiraft::GroupView* group = host.find(id);
+    if (group == nullptr || !co_await host.read(id, multiraft::ReadKind::kReadIndex)) {
         co_return;
     }
     group = host.find(id);

@@ -4,11 +4,11 @@
 
 namespace distkv::scenario {
 
+using base::GroupId;
+using multiraft::GroupView;
 using raft::Position;
 using raft::ReplicaId;
 using raft::Role;
-using shard::GroupId;
-using shard::GroupView;
 
 void RaftJudge::look(const GroupView& group, const storage_log::Log& log, std::uint64_t boot) {
     OneGroup& all = groups_[group.id];
@@ -229,7 +229,7 @@ void RaftJudge::applied(GroupId group, const raft::Entry& entry, std::uint32_t s
     compare_sum(group, entry.index, sum);
 }
 
-void RaftJudge::loaded(GroupId group, const shard::Mark& mark, std::uint32_t sum) {
+void RaftJudge::loaded(GroupId group, const multiraft::Mark& mark, std::uint32_t sum) {
     if (mark.at.index > 0) {
         compare_sum(group, mark.at.index, sum);
     }

@@ -20,7 +20,7 @@
 #include <string>
 #include <vector>
 
-#include "shard/host.h"
+#include "multiraft/host.h"
 #include "sim/planet.h"
 
 namespace distkv::scenario {
@@ -34,17 +34,17 @@ public:
     void let_disks_rot() { disks_rot_ = true; }
 
     // Checks a running replica. `log` is its host's log, and `boot` identifies that host's start.
-    void look(const shard::GroupView& group, const storage_log::Log& log, std::uint64_t boot);
+    void look(const multiraft::GroupView& group, const storage_log::Log& log, std::uint64_t boot);
 
     // Records that a follower answers reads up to this stamp.
-    void closed(shard::GroupId group, time::Hlc up_to);
+    void closed(multiraft::GroupId group, time::Hlc up_to);
 
     // Saves what the replica has on disk. Call it before the host stops or the replica is
     // destroyed.
-    void remember(const shard::GroupView& group, const storage_log::Log& log);
+    void remember(const multiraft::GroupView& group, const storage_log::Log& log);
 
-    void applied(shard::GroupId group, const raft::Entry& entry, std::uint32_t sum);
-    void loaded(shard::GroupId group, const shard::Mark& mark, std::uint32_t sum);
+    void applied(multiraft::GroupId group, const raft::Entry& entry, std::uint32_t sum);
+    void loaded(multiraft::GroupId group, const multiraft::Mark& mark, std::uint32_t sum);
 
     struct Totals {
         std::uint64_t committed = 0;
@@ -88,22 +88,22 @@ private:
         std::map<raft::ReplicaId, Durable> disks;
     };
 
-    void look_at_leader(const shard::GroupView& group, OneGroup& all);
-    void look_at_ceilings(const shard::GroupView& group, OneGroup& all);
-    void look_at_commit(const shard::GroupView& group, OneGroup& all, std::uint64_t before,
+    void look_at_leader(const multiraft::GroupView& group, OneGroup& all);
+    void look_at_ceilings(const multiraft::GroupView& group, OneGroup& all);
+    void look_at_commit(const multiraft::GroupView& group, OneGroup& all, std::uint64_t before,
                         const raft::Membership& membership_before);
-    void look_at_applied(const shard::GroupView& group);
-    void look_at_durable(const shard::GroupView& group, const storage_log::Log& log);
-    [[nodiscard]] bool has(const OneGroup& all, shard::GroupId group, raft::ReplicaId replica,
+    void look_at_applied(const multiraft::GroupView& group);
+    void look_at_durable(const multiraft::GroupView& group, const storage_log::Log& log);
+    [[nodiscard]] bool has(const OneGroup& all, multiraft::GroupId group, raft::ReplicaId replica,
                            raft::Position at) const;
-    void compare_sum(shard::GroupId group, std::uint64_t index, std::uint32_t sum);
-    void violated(shard::GroupId group, const std::string& what) {
+    void compare_sum(multiraft::GroupId group, std::uint64_t index, std::uint32_t sum);
+    void violated(multiraft::GroupId group, const std::string& what) {
         violation_("group " + to_string(group) + ": " + what);
     }
 
     Violation violation_;
     bool disks_rot_ = false;
-    std::map<shard::GroupId, OneGroup> groups_;
+    std::map<multiraft::GroupId, OneGroup> groups_;
 };
 
 }  // namespace distkv::scenario

@@ -56,15 +56,15 @@ Result<RegisterCommand> decode_command(base::ByteView bytes) {
     return command;
 }
 
-Task<Result<shard::Mark>> RegisterMachine::open() {
-    const Result<shard::Mark> mark = co_await BlobMachine::open();
+Task<Result<multiraft::Mark>> RegisterMachine::open() {
+    const Result<multiraft::Mark> mark = co_await BlobMachine::open();
     if (mark) {
         watch_.loaded(*mark, sum_);
     }
     co_return mark;
 }
 
-Task<Result<void>> RegisterMachine::load(shard::Source& source, const shard::Mark& mark) {
+Task<Result<void>> RegisterMachine::load(multiraft::Source& source, const multiraft::Mark& mark) {
     if (world_.rng().chance(kSlowLoadPpm)) {
         co_await world_.sleep_for(std::chrono::milliseconds(world_.rng().below(kLoadMillisMax)));
     }
@@ -76,7 +76,7 @@ Task<Result<void>> RegisterMachine::load(shard::Source& source, const shard::Mar
 }
 
 Result<void> RegisterMachine::apply(std::span<const raft::Entry> entries,
-                                    const shard::Mark& after) {
+                                    const multiraft::Mark& after) {
     if (!watch_.has_room()) {
         return base::fail(Errc::kRetry, "no room just now");
     }

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "history/linearizability.h"
-#include "shard/blob_machine.h"
+#include "multiraft/blob_machine.h"
 
 namespace distkv::scenario {
 
@@ -21,7 +21,7 @@ struct RegisterCommand {
 base::Bytes encode(const RegisterCommand& command);
 base::Result<RegisterCommand> decode_command(base::ByteView bytes);
 
-class RegisterMachine : public shard::BlobMachine {
+class RegisterMachine : public multiraft::BlobMachine {
 public:
     struct Watch {
         // An entry was applied, and gave this sum.
@@ -29,15 +29,16 @@ public:
         // Returns whether the machine accepts entries now. If not, the host must offer them again.
         std::function<bool()> has_room;
         // A whole state was read from a file, or from a snapshot.
-        std::function<void(const shard::Mark& mark, std::uint32_t sum)> loaded;
+        std::function<void(const multiraft::Mark& mark, std::uint32_t sum)> loaded;
     };
     RegisterMachine(world::World& world, std::string path, Watch watch)
         : BlobMachine(world, std::move(path)), world_(world), watch_(std::move(watch)) {}
 
-    world::Task<base::Result<shard::Mark>> open() override;
+    world::Task<base::Result<multiraft::Mark>> open() override;
     base::Result<void> apply(std::span<const raft::Entry> entries,
-                             const shard::Mark& after) override;
-    world::Task<base::Result<void>> load(shard::Source& source, const shard::Mark& mark) override;
+                             const multiraft::Mark& after) override;
+    world::Task<base::Result<void>> load(multiraft::Source& source,
+                                         const multiraft::Mark& mark) override;
 
     [[nodiscard]] history::Value get(std::uint64_t key) const;
 

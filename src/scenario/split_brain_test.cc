@@ -85,7 +85,7 @@ SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t r
         for (const std::string_view name : first_regions(regions)) {
             shop.regions.push_back(its.directory.state().region_named(name).value());
         }
-        auto create = node::planned(shop, its.clock, its.directory.state(), its.hails).value();
+        auto create = node::planned(shop, its.clock, its.directory.state(), its.probes).value();
         create.protection = {.acknowledge = acknowledge,
                              .failover = directory::FailoverRule::kAlways,
                              .orphans = rule};

@@ -65,7 +65,7 @@ node::AssemblyOptions options_of(const World& world, std::string region, std::ui
     };
     options.host.log.segment_bytes = 1 << 20;
     options.host.log.zeros_ahead = 4096;
-    options.host.flush_bytes = kFlushEntries * shard::kEntryBytesMin;
+    options.host.flush_bytes = kFlushEntries * multiraft::kEntryBytesMin;
     options.tier_bytes = 64 << 10;
     options.resp.endpoint = host + ":6379";
     options.http.endpoint = host + ":8009";

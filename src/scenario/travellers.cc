@@ -16,8 +16,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPause = 150ms;
-constexpr time::Duration kPatience = 6s;
+constexpr time::Duration kTravellerPause = 150ms;
+constexpr time::Duration kTravellerPatience = 6s;
 constexpr time::Duration kConnects = 1s;
 constexpr std::uint64_t kCounters = 6;      // Spread over partitions, so that one may lag.
 constexpr std::uint64_t kVisitsAtOnce = 8;  // The mean number of requests before moving on.
@@ -44,7 +44,7 @@ Task<void> Travellers::travel(World& world) {
     Traveller traveller{world, RespClient(world)};
     for (;;) {
         co_await world.sleep_for(
-            time::Duration(world.rng().between(0, time::Duration(kPause).count())));
+            time::Duration(world.rng().between(0, time::Duration(kTravellerPause).count())));
         if (options_.is_quiet()) {
             continue;
         }
@@ -68,7 +68,8 @@ Task<void> Travellers::go_on_elsewhere(Traveller& traveller) {
     }
     if (traveller.token.empty()) {
         traveller.session = ++sessions_;
-    } else if (!co_await traveller.connection.ask({"SESSION", traveller.token}, kPatience)) {
+    } else if (!co_await traveller.connection.ask({"SESSION", traveller.token},
+                                                  kTravellerPatience)) {
         traveller.connection.hang_up();
     }
 }
@@ -76,7 +77,7 @@ Task<void> Travellers::go_on_elsewhere(Traveller& traveller) {
 // The token comes in the answer's certificate, so a traveller gets both or neither.
 Task<std::optional<Travellers::Answer>> Travellers::ask(Traveller& traveller,
                                                         std::vector<std::string> words) {
-    auto reply = co_await traveller.connection.ask(std::move(words), kPatience);
+    auto reply = co_await traveller.connection.ask(std::move(words), kTravellerPatience);
     if (!reply || reply->items.size() != 2 || reply->items[0].kind == RespValue::Kind::kError) {
         co_return std::nullopt;
     }
@@ -160,8 +161,8 @@ Task<void> Travellers::look_around(Traveller& traveller) {
     const auto answer = co_await traveller.connection.ask(
         lists ? std::vector<std::string>{"KEYS", "level*"}
               : std::vector<std::string>{"ASOF", "-1ms", "GET", name_of(visit.key)},
-        kPatience);
-    const auto token = co_await traveller.connection.ask({"SESSION"}, kPatience);
+        kTravellerPatience);
+    const auto token = co_await traveller.connection.ask({"SESSION"}, kTravellerPatience);
     if (!answer || !token || answer->kind == RespValue::Kind::kError) {
         co_return;
     }

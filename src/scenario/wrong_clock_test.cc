@@ -32,7 +32,7 @@ void correct(ThreeNodes& cluster) {
 
 void expect_all_to_name(ThreeNodes& cluster, const std::set<NodeId>& off) {
     for (std::uint64_t node = 1; node <= kServers; ++node) {
-        EXPECT_EQ(cluster.running(node)->hails.clocks().off(), off) << "node " << node;
+        EXPECT_EQ(cluster.running(node)->probes.clocks().off(), off) << "node " << node;
     }
 }
 

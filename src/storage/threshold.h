@@ -1,6 +1,6 @@
-// The bound up to which old versions of a shard may be collected. It is never above what is settled
-// (crdt/merge.h says what that promises), nor above any hold: a snapshot, a backup, a stream, a
-// reader of the past. A read as of a moment below what was collected is refused.
+// The bound up to which old versions of a partition may be collected. It is never above what is
+// settled (crdt/merge.h says what that promises), nor above any hold: a snapshot, a backup, a
+// stream, a reader of the past. A read as of a moment below what was collected is refused.
 //
 // The threshold is written with the first batch that collects under it, so that after a crash no
 // read goes where versions are missing.

@@ -20,7 +20,7 @@
 
 namespace distkv::storage_log {
 
-// A Raft group, by the lineage of its shard.
+// A Raft group.
 using GroupId = base::GroupId;
 
 enum class RecordKind : std::uint8_t {

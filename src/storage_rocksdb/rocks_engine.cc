@@ -220,7 +220,7 @@ public:
     }
 
     Task<Result<void>> prefetch(std::vector<Bytes> keys, const Snapshot* at) override {
-        return keep(brought_,
+        return keep(loaded_,
                     world::off_reactor(world_, [keys = std::move(keys), state = state_at(at)] {
                         return bring_keys(state, keys);
                     }));
@@ -228,8 +228,8 @@ public:
 
     Task<Result<void>> prefetch_ranges(std::vector<Range> ranges, std::size_t bytes_max,
                                        const Snapshot* at) override {
-        return keep(brought_, world::off_reactor(world_, [state = state_at(at),
-                                                          ranges = std::move(ranges), bytes_max] {
+        return keep(loaded_, world::off_reactor(world_, [state = state_at(at),
+                                                         ranges = std::move(ranges), bytes_max] {
                         return bring_ranges(state, ranges, bytes_max);
                     }));
     }
@@ -309,7 +309,7 @@ private:
     // Drops the iterator and the pins, which would keep memtables and files alive while idle.
     void let_go() {
         walk_.reset();
-        brought_->clear();
+        loaded_->clear();
     }
 
     // Reuses one iterator, because creating one costs more than a seek. Without the upper bound it
@@ -390,7 +390,7 @@ private:
     world::World& world_;
     StoreRef store_;
     std::uint64_t applied_;
-    std::shared_ptr<Brought> brought_ = std::make_shared<Brought>(store_);
+    std::shared_ptr<Brought> loaded_ = std::make_shared<Brought>(store_);
     Bytes until_bytes_;
     rocksdb::Slice walks_until_;               // Points into until_bytes_; read by each seek.
     std::unique_ptr<rocksdb::Iterator> walk_;  // Destroyed before store_.

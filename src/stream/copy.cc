@@ -60,7 +60,7 @@ Task<void> Streams::copy(GroupId follower, Feed began) {
 // Returns the position in the home's log that the copy is as of.
 Task<Result<std::uint64_t>> Streams::copy_all(GroupId follower, const Feed& began) {
     const GroupId source = began.source;
-    const shard::GroupView* const group = parts_.host.find(source);
+    const multiraft::GroupView* const group = parts_.host.find(source);
     if (group == nullptr) {
         co_return base::fail(Errc::kRetry, "the group is not here any more");
     }

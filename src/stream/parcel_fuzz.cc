@@ -21,7 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     stream::Packer packer;
     static_cast<void>(packer.unpack(bytes));
-    static_cast<void>(stream::decode_lacking(bytes));
+    static_cast<void>(stream::decode_catch_up_requests(bytes));
     static_cast<void>(stream::decode_relayed(bytes));
     CHECK(packer.unpack(packer.pack(bytes)) == bytes);
     return 0;

@@ -5,16 +5,16 @@
 
 #include "clock/durable_clock.h"
 #include "directory/state.h"
+#include "multiraft/host.h"
 #include "partition/partitions.h"
 #include "peer/calls.h"
-#include "shard/host.h"
 
 namespace distkv::stream {
 
 struct Parts {
     world::World& world;
     peer::Calls& calls;
-    shard::Host& host;
+    multiraft::Host& host;
     partition::Store& store;
     partition::Partitions& partitions;
     const clock::DurableClock& clock;

@@ -1,7 +1,7 @@
 // The receiving end of a stream: the node that leads a branch takes in what its home sends.
 #include <utility>
 
-#include "directory/partition.h"
+#include "directory/branch.h"
 #include "stream/streams.h"
 
 namespace distkv::stream {
@@ -55,11 +55,11 @@ Task<Result<Standing>> Streams::take_part(Part part, Moment echo) {
 
 // Names the branch's leader, as far as the local replica knows.
 NotTaken Streams::not_taken(GroupId id) const {
-    const shard::GroupView* const group = parts_.host.find(id);
-    const directory::Partition* const partition = parts_.directory().find(id);
-    return group == nullptr || partition == nullptr
+    const multiraft::GroupView* const group = parts_.host.find(id);
+    const directory::Branch* const branch = parts_.directory().find(id);
+    return group == nullptr || branch == nullptr
                ? NotTaken()
-               : NotTaken{directory::node_of(*partition, group->core.leader())};
+               : NotTaken{directory::node_of(*branch, group->core.leader())};
 }
 
 Task<Result<base::Bytes>> Streams::serve_copy(base::Bytes bytes) {

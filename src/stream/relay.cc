@@ -24,7 +24,7 @@ namespace {
 constexpr time::Duration kEvery = 250ms;
 constexpr time::Duration kSilent = 1s;  // A home counts as silent after this long.
 constexpr time::Duration kGoesOn = 5s;  // Keep asking this long after a relay had newer data.
-constexpr time::Duration kPatience = 5s;
+constexpr time::Duration kRelayPatience = 5s;
 constexpr time::Duration kKeep = 30s;                       // This much of a branch's log stays.
 constexpr std::size_t kAnswerBytes = std::size_t{1} << 20;  // Unless one entry is larger.
 
@@ -56,7 +56,7 @@ Result<std::uint64_t> add_followed(const std::vector<raft::Entry>& entries, std:
 
 }  // namespace
 
-void fields(auto& f, base::Like<std::vector<Lacking>> auto& lacking) {
+void fields(auto& f, base::Like<std::vector<CatchUpRequest>> auto& lacking) {
     f.version(1);
     f.list(lacking, base::limits::kGroupsMax, "branch",
            [](auto& f, auto& one) { f(one.group, one.source, one.after); });
@@ -70,12 +70,12 @@ void fields(auto& f, base::Like<Relayed> auto& relayed) {
     f.check(relayed.parcel.parts.size() == relayed.ages.size(), "each part has an age");
 }
 
-base::Bytes encode(const std::vector<Lacking>& lacking) {
+base::Bytes encode(const std::vector<CatchUpRequest>& lacking) {
     return base::to_bytes(lacking);
 }
 
-Result<std::vector<Lacking>> decode_lacking(base::ByteView bytes) {
-    return base::from_bytes<std::vector<Lacking>>(bytes);
+Result<std::vector<CatchUpRequest>> decode_catch_up_requests(base::ByteView bytes) {
+    return base::from_bytes<std::vector<CatchUpRequest>>(bytes);
 }
 
 base::Bytes encode(const Relayed& relayed) {
@@ -96,10 +96,10 @@ Relay::Relay(Parts parts) : parts_(std::move(parts)), under_way_(parts_.world.sc
 // ---- Answering
 
 Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
-    const std::vector<Lacking> lacking = CO_TRY(decode_lacking(question));
+    const std::vector<CatchUpRequest> lacking = CO_TRY(decode_catch_up_requests(question));
     Relayed relayed;
     std::size_t bytes = 0;
-    for (const Lacking& one : lacking) {
+    for (const CatchUpRequest& one : lacking) {
         const std::set<GroupId> followers = parts_.directory().followers_of(one.source);
         for (const GroupId mine : followers) {
             if (mine == one.group || parts_.host.find(mine) == nullptr) {
@@ -130,9 +130,10 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
 }
 
 // Returns the entries after the asking branch's position, as many as fit.
-Task<Result<Part>> Relay::passed_on(const Lacking& lacking, GroupId mine, std::size_t bytes_max) {
+Task<Result<Part>> Relay::passed_on(const CatchUpRequest& lacking, GroupId mine,
+                                    std::size_t bytes_max) {
     const partition::StoreMachine* const machine = parts_.store.find(mine);
-    const shard::GroupView* const group = parts_.host.find(mine);
+    const multiraft::GroupView* const group = parts_.host.find(mine);
     if (machine == nullptr || group == nullptr ||
         machine->now().followed.source != lacking.source) {
         co_return base::fail(Errc::kNotFound, "nothing of that is here");
@@ -158,7 +159,7 @@ Task<Result<Part>> Relay::passed_on(const Lacking& lacking, GroupId mine, std::s
 // Finds the entry of the branch's log that continues after this position of the home's log. It uses
 // binary search: positions ascend along the log.
 Task<Result<std::uint64_t>> Relay::find(GroupId mine, GroupId source, std::uint64_t after) {
-    const shard::GroupView* const group = parts_.host.find(mine);
+    const multiraft::GroupView* const group = parts_.host.find(mine);
     for (const auto& [asks, place] : places_) {
         if (group != nullptr && place.life == group->life && place.source == source &&
             place.after == after && place.index > 0) {
@@ -201,15 +202,15 @@ Task<Result<std::uint64_t>> Relay::find(GroupId mine, GroupId source, std::uint6
 // ---- Asking
 
 // Returns the branches led here whose home is silent, grouped by the node to ask.
-std::map<NodeId, std::vector<Lacking>> Relay::silent_ones() {
-    std::map<NodeId, std::vector<Lacking>> silent;
+std::map<NodeId, std::vector<CatchUpRequest>> Relay::silent_ones() {
+    std::map<NodeId, std::vector<CatchUpRequest>> silent;
     const directory::State& directory = parts_.directory();
     for (const GroupId group : parts_.host.groups()) {
         const partition::StoreMachine* const machine = parts_.store.find(group);
-        const shard::GroupView* const here = parts_.host.find(group);
-        const directory::Partition* const partition = directory.find(group);
+        const multiraft::GroupView* const here = parts_.host.find(group);
+        const directory::Branch* const branch = directory.find(group);
         if (machine == nullptr || !here->is_leader() || machine->now().state.is_home() ||
-            !machine->now().is_whole() || partition == nullptr || directory.is_paused(*partition)) {
+            !machine->now().is_whole() || branch == nullptr || directory.is_paused(*branch)) {
             continue;
         }
         // A branch that heard more from another one than from the home goes on asking it.
@@ -274,10 +275,10 @@ void Relay::ask_all() {
     }
 }
 
-Task<void> Relay::ask(NodeId node, std::vector<Lacking> lacking) {
+Task<void> Relay::ask(NodeId node, std::vector<CatchUpRequest> lacking) {
     const time::MonoTime asked_at = parts_.world.mono_now();
-    const auto answer =
-        co_await parts_.calls.ask({node, {0}}, peer::Service::kRelays, encode(lacking), kPatience);
+    const auto answer = co_await parts_.calls.ask({node, {0}}, peer::Service::kRelays,
+                                                  encode(lacking), kRelayPatience);
     const Result<bool> has_more =
         answer ? co_await take(*answer, asked_at, lacking) : std::unexpected(answer.error());
     asked_.erase(node);
@@ -290,12 +291,12 @@ Task<void> Relay::ask(NodeId node, std::vector<Lacking> lacking) {
 
 // Returns whether there is more than fitted into the answer.
 Task<Result<bool>> Relay::take(base::Bytes answer, time::MonoTime asked_at,
-                               const std::vector<Lacking>& lacking) {
+                               const std::vector<CatchUpRequest>& lacking) {
     Relayed relayed = CO_TRY(decode_relayed(CO_TRY(packer_.unpack(answer))));
     bool more = false;
     for (std::size_t i = 0; i < relayed.parcel.parts.size(); ++i) {
         Part& part = relayed.parcel.parts[i];
-        if (std::ranges::find(lacking, part.group, &Lacking::group) == lacking.end()) {
+        if (std::ranges::find(lacking, part.group, &CatchUpRequest::group) == lacking.end()) {
             co_return base::fail(Errc::kCorrupt, "nobody asked for that branch");
         }
         const auto current_at =
@@ -306,7 +307,7 @@ Task<Result<bool>> Relay::take(base::Bytes answer, time::MonoTime asked_at,
         const bool is_new = until > part.what.after;
         // A branch that cannot take it must not keep the others waiting.
         const auto standing = co_await world::with_deadline(
-            parts_.world.scheduler(), parts_.world.mono_now() + kPatience,
+            parts_.world.scheduler(), parts_.world.mono_now() + kRelayPatience,
             parts_.partitions.follower.follow(part.group, std::move(part.what),
                                               {.epoch = part.epoch,
                                                .current_at = current_at,

@@ -31,15 +31,15 @@
 namespace distkv::stream {
 
 // A branch that asks for the entries after a position of the home's log.
-struct Lacking {
+struct CatchUpRequest {
     base::GroupId group;
     base::GroupId source;
     std::uint64_t after = 0;
 
-    bool operator==(const Lacking&) const = default;
+    bool operator==(const CatchUpRequest&) const = default;
 };
-base::Bytes encode(const std::vector<Lacking>& lacking);
-base::Result<std::vector<Lacking>> decode_lacking(base::ByteView bytes);
+base::Bytes encode(const std::vector<CatchUpRequest>& lacking);
+base::Result<std::vector<CatchUpRequest>> decode_catch_up_requests(base::ByteView bytes);
 
 struct Relayed {
     std::vector<time::Duration> ages;  // One per part; meaningful only if the part is_all.
@@ -74,17 +74,17 @@ private:
     };
 
     world::Task<base::Result<base::Bytes>> serve(base::Bytes question);
-    world::Task<base::Result<Part>> passed_on(const Lacking& lacking, base::GroupId mine,
+    world::Task<base::Result<Part>> passed_on(const CatchUpRequest& lacking, base::GroupId mine,
                                               std::size_t bytes_max);
     world::Task<base::Result<std::uint64_t>> find(base::GroupId mine, base::GroupId source,
                                                   std::uint64_t after);
 
-    [[nodiscard]] std::map<base::NodeId, std::vector<Lacking>> silent_ones();
+    [[nodiscard]] std::map<base::NodeId, std::vector<CatchUpRequest>> silent_ones();
     void ask_all();
     void keep_logs();
-    world::Task<void> ask(base::NodeId node, std::vector<Lacking> lacking);
+    world::Task<void> ask(base::NodeId node, std::vector<CatchUpRequest> lacking);
     world::Task<base::Result<bool>> take(base::Bytes answer, time::MonoTime asked_at,
-                                         const std::vector<Lacking>& lacking);
+                                         const std::vector<CatchUpRequest>& lacking);
 
     Parts parts_;
     Packer packer_;

@@ -8,7 +8,7 @@ namespace {
 using base::Bytes;
 using namespace std::chrono_literals;
 
-std::vector<Lacking> lacking() {
+std::vector<CatchUpRequest> lacking() {
     return {{.group = {8}, .source = {7}, .after = 20}, {.group = {10}, .source = {9}}};
 }
 
@@ -24,7 +24,7 @@ Relayed relayed() {
 TEST(Relay, GoldenBytes) {
     EXPECT_EQ(encode(lacking()), Bytes("\x01\x02\x08\x07\x14\x0a\x09\0", 8));
     EXPECT_EQ(encode(relayed()), Bytes("\x01\x01\xac\x02", 4) + encode(relayed().parcel));
-    EXPECT_EQ(decode_lacking(encode(lacking())).value(), lacking());
+    EXPECT_EQ(decode_catch_up_requests(encode(lacking())).value(), lacking());
     EXPECT_EQ(decode_relayed(encode(relayed())).value(), relayed());
 }
 
@@ -35,7 +35,7 @@ TEST(Relay, WhatIsCutOrLongerIsRefused) {
         }
         EXPECT_FALSE(read(whole + "x").has_value());
     };
-    expect_refused(encode(lacking()), decode_lacking);
+    expect_refused(encode(lacking()), decode_catch_up_requests);
     expect_refused(encode(relayed()), decode_relayed);
     Relayed without_ages = relayed();
     without_ages.ages.clear();

@@ -75,7 +75,7 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
     std::map<GroupId, Feed> feeds;
     const directory::State& directory = parts_.directory();
     for (const GroupId source : parts_.host.groups()) {
-        const shard::GroupView* const group = parts_.host.find(source);
+        const multiraft::GroupView* const group = parts_.host.find(source);
         const auto& followers = directory.followers_of(source);
         if (followers.empty() || group == nullptr || !group->is_leader() ||
             parts_.store.find(source) == nullptr) {
@@ -98,7 +98,7 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
                         .epoch = state.epoch,
                         .current_at = parts_.world.mono_now()};
                 parts_.host.keep_log(source, 0);  // Keep all until the branch's position is known.
-                trails_.erase(source);
+                histories_.erase(source);
             }
             feed.is_standby = std::ranges::binary_search(state.standbys, follower);
             if (directory.is_paused(*directory.find(follower))) {
@@ -110,13 +110,14 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
                 due[feed.leader].push_back(follower);
             }
         }
-        trails_[source].add({parts_.world.mono_now(), record.mark.at.index, record.seen.newest()});
+        histories_[source].add(
+            {parts_.world.mono_now(), record.mark.at.index, record.seen.newest()});
     }
     for (const auto& [follower, feed] : feeds_) {  // These are fed by another leader now.
         parts_.host.keep_log(feed.source, UINT64_MAX);
         parts_.host.pin_log(feed.source, UINT64_MAX);
         parts_.partitions.standbys.wake_answers(feed.source);
-        trails_.erase(feed.source);
+        histories_.erase(feed.source);
     }
     feeds_ = std::move(feeds);
     return due;
@@ -235,7 +236,7 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
     const std::uint64_t round = feed.round;
     part.what.after = after;
     part.what.until = after;
-    const shard::GroupView* source = parts_.host.find(feed.source);
+    const multiraft::GroupView* source = parts_.host.find(feed.source);
     if (source == nullptr) {
         co_return std::nullopt;
     }
@@ -354,7 +355,7 @@ void Streams::take(const Sent& sent, const Taken& taken) {
 // What a branch has taken stays taken, so every receipt counts, in whatever order they come.
 void Streams::note_progress(const Sent& sent, const Standing& standing, Feed& feed) {
     const partition::StoreMachine* const source = parts_.store.find(sent.source);
-    const directory::Partition* const branch = parts_.directory().find(sent.group);
+    const directory::Branch* const branch = parts_.directory().find(sent.group);
     if (source == nullptr || branch == nullptr ||
         standing.taken < std::max<std::uint64_t>(1, source->now().state.home_since)) {
         return;
@@ -412,7 +413,7 @@ void Streams::keep_logs() {
 
 std::optional<partition::Progress> Streams::progress_of(GroupId follower) const {
     const auto found = feeds_.find(follower);
-    const shard::GroupView* const source =
+    const multiraft::GroupView* const source =
         found == feeds_.end() ? nullptr : parts_.host.find(found->second.source);
     if (source == nullptr) {
         return std::nullopt;
@@ -430,8 +431,8 @@ std::optional<partition::Progress> Streams::progress_of(GroupId follower, time::
     if (!progress || progress->closed <= cut) {
         return progress;
     }
-    const auto trail = trails_.find(feeds_.at(follower).source);
-    const auto step = trail == trails_.end() ? std::nullopt : trail->second.before(cut);
+    const auto history = histories_.find(feeds_.at(follower).source);
+    const auto step = history == histories_.end() ? std::nullopt : history->second.before(cut);
     if (!step) {
         return std::nullopt;
     }

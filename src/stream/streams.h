@@ -18,8 +18,8 @@
 #include <optional>
 
 #include "stream/parcel.h"
+#include "stream/position_history.h"
 #include "stream/relay.h"
-#include "stream/trail.h"
 #include "world/scope.h"
 
 namespace distkv::stream {
@@ -113,8 +113,8 @@ private:
     world::Task<base::Result<void>> send(Piece piece);
 
     Parts parts_;
-    std::map<base::GroupId, Feed> feeds_;    // By the group that follows.
-    std::map<base::GroupId, Trail> trails_;  // By the home.
+    std::map<base::GroupId, Feed> feeds_;                 // By the group that follows.
+    std::map<base::GroupId, PositionHistory> histories_;  // By the home.
     std::map<base::NodeId, Way> ways_;
     int copying_ = 0;
     Packer packer_;

@@ -4,7 +4,7 @@
 // moment would leave the node ahead, and refused by its peers, for that hour. So a forward jump
 // beyond a limit (ClockWatch measures jumps against the monotonic clock) is held back: stamps go on
 // as if the wall had not jumped, until a majority of clocks agrees with ours. If the jump was right
-// (a machine that had started with a wrong date), that takes one round of hails; meanwhile
+// (a machine that had started with a wrong date), that takes one round of probes; meanwhile
 // stamps are behind, which is harmless.
 //
 // A wall that was wrong when the node started is not seen: there is nothing to compare it with.

@@ -14,7 +14,7 @@ namespace distkv::world {
 
 // These numbers are on the wire, so never reuse one for something else.
 enum class FrameFormat : std::uint8_t {
-    kGroups = 1,  // shard/frame.h
+    kGroups = 1,  // multiraft/frame.h
     kCalls = 2,   // peer/calls.h
 };
 inline constexpr std::size_t kFrameFormatsEnd = 3;

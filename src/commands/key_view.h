@@ -1,0 +1,30 @@
+// What clients see of a key at one moment. Make it once per command: it has to decode a header.
+#pragma once
+
+#include "crdt/header.h"
+#include "crdt/key_state.h"
+#include "model/op.h"
+
+namespace distkv::commands {
+
+struct KeyView {
+    const crdt::KeyState& state;
+    time::Hlc now;
+    crdt::Header header;
+    crdt::Type type = crdt::Type::kNone;  // kNone if there is no such key.
+
+    [[nodiscard]] bool exists() const { return type != crdt::Type::kNone; }
+    // Whether it may be read as a string: it is one, or it is missing.
+    [[nodiscard]] bool readable() const { return !exists() || type == crdt::Type::kString; }
+
+    [[nodiscard]] std::uint64_t now_ms() const { return now.micros() / 1000; }
+
+    // Returns the value of a string; nullopt if there is no such key.
+    [[nodiscard]] model::MaybeBytes text() const;
+
+    [[nodiscard]] model::Version version() const;
+};
+
+KeyView look_at(const crdt::KeyState& state, time::Hlc now);
+
+}  // namespace distkv::commands

@@ -1,0 +1,88 @@
+#include "control/address_gossip.h"
+
+#include <utility>
+
+namespace distkv::control {
+
+using base::NodeId;
+using base::Result;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kLookEvery = 500ms;
+constexpr time::Duration kTellEvery = 5s;
+constexpr time::Duration kGossipPatience = 1s;
+
+}  // namespace
+
+AddressGossip::AddressGossip(world::World& world, peer::Calls& calls, AddressBook& addresses,
+                             std::function<std::vector<NodeId>()> hears)
+    : world_(world),
+      calls_(calls),
+      addresses_(addresses),
+      hears_(std::move(hears)),
+      under_way_(world.scheduler()) {
+    calls_.serve(peer::Service::kNews,
+                 [this](world::Address from, base::Bytes question, time::Budget) {
+                     return serve(from.node, std::move(question));
+                 });
+}
+
+Task<void> AddressGossip::run() {
+    for (;;) {
+        take(world_.node(), own());
+        for (const NodeId node : addresses_.others()) {
+            if (is_due(node) && asked_.insert(node).second) {
+                under_way_.spawn("news", exchange(node));
+            }
+        }
+        co_await world_.sleep_for(kLookEvery);
+    }
+}
+
+bool AddressGossip::is_due(NodeId node) const {
+    const auto told = told_.find(node);
+    return told == told_.end() || told->second.revision != addresses_.revision() ||
+           told->second.hears != hears_() || world_.mono_now() - told->second.at >= kTellEvery;
+}
+
+News AddressGossip::own() const {
+    return {.disk = disk_, .hears = hears_(), .seats = addresses_.seats()};
+}
+
+const AddressGossip::Last* AddressGossip::last_of(NodeId node) const {
+    const auto found = last_.find(node);
+    return found == last_.end() ? nullptr : &found->second;
+}
+
+Task<void> AddressGossip::exchange(NodeId node) {
+    const News news = own();
+    const Told told{
+        .revision = addresses_.revision(), .hears = news.hears, .at = world_.mono_now()};
+    const auto answer =
+        co_await calls_.ask({node, {0}}, peer::Service::kNews, encode(news), kGossipPatience);
+    if (auto theirs = answer ? decode_news(*answer) : std::unexpected(answer.error())) {
+        told_[node] = told;
+        take(node, *std::move(theirs));
+    }
+    asked_.erase(node);
+}
+
+Task<Result<base::Bytes>> AddressGossip::serve(NodeId from, base::Bytes question) {
+    // Learn the news first: the answer may need the asker's new address.
+    take(from, CO_TRY(decode_news(question)));
+    co_return encode(own());
+}
+
+void AddressGossip::take(NodeId from, News news) {
+    addresses_.learn(news.seats);
+    Last& last = last_[from];
+    if (last.news.hears != news.hears) {
+        last.hears_since = world_.mono_now();
+    }
+    last.news = std::move(news);
+}
+
+}  // namespace distkv::control

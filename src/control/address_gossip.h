@@ -1,0 +1,60 @@
+// Nodes gossip their news (news.h): at once when an address has changed, otherwise periodically. So
+// nodes that have moved find each other again even without a quorum of the directory, as long as
+// each reaches a node that another one reaches too. Operators also learn which nodes each node
+// hears, which tells a dead node from a cut link.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+
+#include "control/address_book.h"
+#include "control/news.h"
+#include "peer/calls.h"
+#include "world/scope.h"
+
+namespace distkv::control {
+
+class AddressGossip {
+public:
+    // Serves Service::kNews from now on. `hears` returns the nodes that this node hears.
+    AddressGossip(world::World& world, peer::Calls& calls, AddressBook& addresses,
+                  std::function<std::vector<base::NodeId>()> hears);
+
+    // Runs until it is cancelled.
+    world::Task<void> run();
+
+    void set_disk(const DiskUse& disk) { disk_ = disk; }
+
+    // The latest news from a node, or from this one. last_of() is null if none came since startup.
+    struct Last {
+        News news;
+        time::MonoTime hears_since{};  // Since when news.hears has been unchanged.
+    };
+    [[nodiscard]] const Last* last_of(base::NodeId node) const;
+
+private:
+    struct Told {
+        std::uint64_t revision = 0;  // The address book's revision.
+        std::vector<base::NodeId> hears;
+        time::MonoTime at{};
+    };
+
+    world::Task<base::Result<base::Bytes>> serve(base::NodeId from, base::Bytes question);
+    world::Task<void> exchange(base::NodeId node);
+    [[nodiscard]] bool is_due(base::NodeId node) const;
+    void take(base::NodeId from, News news);
+    [[nodiscard]] News own() const;
+
+    world::World& world_;
+    peer::Calls& calls_;
+    AddressBook& addresses_;
+    std::function<std::vector<base::NodeId>()> hears_;
+    DiskUse disk_;
+    std::map<base::NodeId, Last> last_;
+    std::map<base::NodeId, Told> told_;
+    std::set<base::NodeId> asked_;  // Nodes that have not answered yet.
+    world::Scope under_way_;        // Declared last, so its tasks end before the members they use.
+};
+
+}  // namespace distkv::control

@@ -1,0 +1,28 @@
+// Which of a group's replicas are right, when their sums differ. Pure.
+#pragma once
+
+#include <cstddef>
+#include <map>
+
+#include "partition/sum.h"
+#include "raft/membership.h"
+
+namespace distkv::control {
+
+using Sums = std::map<raft::ReplicaId, partition::Sum>;
+
+struct ChecksumVerdict {
+    partition::Sum right;
+    bool all_agree = false;
+    // The sound replicas that agree are more than half of all voters. The group can commit without
+    // the others, so those may be given up. Later sums cannot change this.
+    bool is_decided = false;
+};
+
+// `sums` must not be empty.
+[[nodiscard]] ChecksumVerdict verdict_of(const Sums& sums, std::size_t voters);
+
+// Whether some sums differ, and it is decided which are wrong.
+[[nodiscard]] bool is_settled(const Sums& sums, std::size_t voters);
+
+}  // namespace distkv::control

@@ -1,0 +1,45 @@
+// Tests which replica is replaced when the replicas of a partition differ.
+#include "control/checksum_verdict.h"
+
+#include <gtest/gtest.h>
+
+namespace distkv::control {
+namespace {
+
+constexpr raft::ReplicaId kFirst{1};
+constexpr raft::ReplicaId kSecond{2};
+constexpr raft::ReplicaId kThird{3};
+
+partition::Sum sum(std::uint64_t keys, std::uint64_t keys_counted) {
+    partition::Sum made;
+    made.of.keys = keys;
+    made.keys_counted = keys_counted;
+    return made;
+}
+
+TEST(ChecksumVerdict, AMajorityIsRight) {
+    const ChecksumVerdict verdict =
+        verdict_of({{kFirst, sum(8, 8)}, {kSecond, sum(9, 9)}, {kThird, sum(9, 9)}}, 3);
+    EXPECT_EQ(verdict.right, sum(9, 9));
+    EXPECT_TRUE(verdict.is_decided);
+    EXPECT_FALSE(verdict.all_agree);
+}
+
+// The third voter is dead, but not yet reported as such. If the damaged one were given up too, the
+// sound one would have no quorum.
+TEST(ChecksumVerdict, ADamagedReplicaIsKeptWhileItsVoteIsNeeded) {
+    const Sums sums{{kFirst, sum(8, 9)}, {kSecond, sum(9, 9)}};
+    EXPECT_FALSE(verdict_of(sums, 3).is_decided);
+    EXPECT_FALSE(is_settled(sums, 3));
+    EXPECT_EQ(verdict_of(sums, 3).right, sum(9, 9));
+}
+
+TEST(ChecksumVerdict, ReplicasThatAreDamagedAlikeAreNotRight) {
+    const ChecksumVerdict verdict =
+        verdict_of({{kFirst, sum(8, 9)}, {kSecond, sum(8, 9)}, {kThird, sum(9, 9)}}, 3);
+    EXPECT_EQ(verdict.right, sum(9, 9));
+    EXPECT_FALSE(verdict.is_decided);
+}
+
+}  // namespace
+}  // namespace distkv::control

@@ -1,0 +1,239 @@
+#include "control/probes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "world/deadline.h"
+
+namespace distkv::control {
+
+using base::GroupId;
+using base::NodeId;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kProbeEvery = 500ms;
+constexpr std::uint64_t kTimesASecond = 2;
+static_assert(kProbeEvery * kTimesASecond == 1s);
+constexpr time::Duration kUpFor = 4s;         // Several probes may be lost in a row.
+constexpr time::Duration kTimeToStart = 10s;  // The machines of a cluster do not start all at once.
+
+// When a node dies, others come to lead many groups within a moment.
+constexpr time::Duration kGathers = 10ms;
+// While this node does not know the time it does nothing else, so it asks more often; and no longer
+// waits for those that do not answer, if it can do without them.
+constexpr time::Duration kAsksEvery = 50ms;
+constexpr time::Duration kAsksFor = 2s;
+
+}  // namespace
+
+Task<void> Probes::run(DirectoryClient& client) {
+    const auto news = [this]() -> Task<base::Result<void>> {
+        co_await news_.wait();
+        co_return base::Result<void>();
+    };
+    under_way_.spawn("gossip", gossip_.run());
+    under_way_.spawn("heed_elections", heed_elections());
+    bool has_news = false;
+    for (time::MonoTime due{};;) {
+        const time::MonoTime now = world_.mono_now();
+        const bool is_due = now >= due;
+        due = is_due ? now + kProbeEvery : due;
+        count(is_due);
+        judge_clocks(client);
+        for (const NodeId node : client.addresses().others()) {
+            if (asked_.insert(node).second || has_news) {
+                under_way_.spawn("probe", probe(client, node));
+            }
+        }
+        const time::MonoTime again = clocks_.asks() ? std::min(due, now + kAsksEvery) : due;
+        has_news = (co_await world::with_deadline(world_.scheduler(), again, news())).has_value();
+    }
+}
+
+// Others should know at once whom to ask.
+Task<void> Probes::heed_elections() {
+    for (;;) {
+        co_await host_.leads_more().wait();
+        co_await world_.sleep_for(kGathers);
+        news_.wake_all();
+    }
+}
+
+void Probes::excuse(Excuse why, bool holds) {
+    if (excuses_.has(why) != holds) {
+        excuses_.set(why, holds);
+        note_room(world_.node(), excuses_);
+        news_.wake_all();
+    }
+}
+
+void Probes::note_room(NodeId node, Excuses excuses) {
+    if (excuses.has(Excuse::kNoRoom)) {
+        full_.insert(node);
+    } else {
+        full_.erase(node);
+    }
+}
+
+bool Probes::has_room(GroupId id, const AddressBook& addresses) const {
+    const multiraft::GroupView* const group = host_.find(id);
+    if (full_.empty() || group == nullptr) {
+        return true;  // As always.
+    }
+    const auto& voters = group->core.membership().voters;
+    const auto full = std::ranges::count_if(voters, [&](const raft::Member& voter) {
+        const auto at = addresses.address_of(id, voter.id);
+        return at && full_.contains(at->node);
+    });
+    return 2 * static_cast<std::size_t>(full) < voters.size();
+}
+
+Excuses Probes::excuses_of(NodeId node) const {
+    const auto found = heard_.find(node);
+    if (node == world_.node()) {
+        return excuses_;
+    }
+    return found == heard_.end() ? Excuses() : found->second.excuses;
+}
+
+// The directory's group has all nodes, so its members say how many clocks there are, even before
+// this node knows their ids. The founder of a cluster is alone in it, whatever its contacts say.
+void Probes::judge_clocks(DirectoryClient& client) {
+    const AddressBook& addresses = client.addresses();
+    ClockRound round{.others = addresses.others(),
+                     .clocks = 1,
+                     .patient = world_.mono_now() - began_ < kAsksFor,
+                     .decides = false};
+    if (const multiraft::GroupView* const group = host_.find(kDirectoryGroup)) {
+        const raft::Membership& members = group->core.membership();
+        const std::vector<raft::ReplicaId> everyone = members.everyone();
+        if (everyone == std::vector{group->replica}) {
+            round.others.clear();
+        }
+        round.clocks = std::max(round.clocks, everyone.size());
+    }
+    round.decides = std::ranges::any_of(host_.groups(), [&](GroupId id) {
+        const multiraft::GroupView& group = *host_.find(id);
+        return settles_the_time(id, group.core.membership(), group.replica, [&](auto replica) {
+            const auto at = addresses.address_of(id, replica);
+            return at && clocks_.offset_of(at->node);
+        });
+    });
+    round.clocks = std::max(round.clocks, round.others.size() + 1);
+    clocks_.judge(round);
+}
+
+Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
+    Probe probe{.revision = client.state().revision(), .leads = {}, .excuses = excuses_};
+    for (const auto& [group, rate] : led_here_) {
+        probe.leads.push_back({.group = group, .requests_per_s = rate.per_s});
+    }
+    const time::MonoTime sent = world_.mono_now();
+    const auto answered = co_await client.probe(node, std::move(probe));
+    if (answered) {
+        answered_[node] = world_.mono_now();
+        clocks_.take(node, sent, *answered);
+        light_.take({.from = node,
+                     .sent = answered->reading.wall,
+                     .round_trip = world_.mono_now() - sent,
+                     .light_floor = light_floor(client.state(), world_.node(), node)},
+                    clocks_.off());
+        if (clocks_.asks()) {
+            judge_clocks(client);
+        }
+    } else if (answered.error().code == base::Errc::kInvalid) {
+        world_.log().debug("probe_refused", {{"by", node}, {"why", answered.error().detail}});
+    }
+    asked_.erase(node);
+}
+
+void Probes::take(NodeId from, const Probe& probe) {
+    Heard& heard = heard_[from];
+    heard = {.at = world_.mono_now(), .leads = {}, .excuses = probe.excuses};
+    note_room(from, probe.excuses);
+    for (const Led& led : probe.leads) {
+        heard.leads.emplace(led.group, led.requests_per_s);
+    }
+}
+
+bool Probes::is_up(NodeId node) const {
+    if (node == world_.node()) {
+        return true;
+    }
+    const auto found = heard_.find(node);
+    return found != heard_.end() && world_.mono_now() - found->second.at < kUpFor;
+}
+
+std::optional<time::Duration> Probes::heard_ago(NodeId node) const {
+    const auto found = heard_.find(node);
+    return found == heard_.end() ? std::nullopt
+                                 : std::optional(world_.mono_now() - found->second.at);
+}
+
+time::Duration Probes::silence_of(NodeId node) const {
+    const auto found = answered_.find(node);
+    const time::MonoTime since = found == answered_.end() ? began_ + kTimeToStart : found->second;
+    return node == world_.node() ? 0ns : std::max<time::Duration>(0ns, world_.mono_now() - since);
+}
+
+std::vector<NodeId> Probes::hears() const {
+    std::vector<NodeId> up;
+    for (const auto& [node, heard] : heard_) {
+        if (is_up(node) && !host_.is_silent({node, {0}})) {
+            up.push_back(node);
+        }
+    }
+    return up;
+}
+
+NodeId Probes::leader_of(GroupId group) const {
+    const multiraft::GroupView* here = host_.find(group);
+    if (here != nullptr && here->is_leader()) {
+        return world_.node();
+    }
+    const auto leader = last_leader(group);
+    return leader == heard_.end() ? NodeId() : leader->first;
+}
+
+// Whoever led before may not know yet that it does not: the last word counts.
+std::map<NodeId, Probes::Heard>::const_iterator Probes::last_leader(GroupId group) const {
+    auto last = heard_.end();
+    for (auto each = heard_.begin(); each != heard_.end(); ++each) {
+        const bool leads = each->second.leads.contains(group) && is_up(each->first);
+        if (leads && (last == heard_.end() || each->second.at > last->second.at)) {
+            last = each;
+        }
+    }
+    return last;
+}
+
+std::optional<std::uint64_t> Probes::requests_per_s(GroupId group) const {
+    if (const auto here = led_here_.find(group); here != led_here_.end()) {
+        return here->second.per_s;
+    }
+    const auto leader = last_leader(group);
+    return leader == heard_.end() ? std::nullopt : std::optional(leader->second.leads.at(group));
+}
+
+void Probes::count(bool is_due) {
+    std::map<GroupId, Rate> led;
+    for (const GroupId group : host_.groups()) {
+        if (!host_.find(group)->is_leader()) {
+            continue;
+        }
+        const auto before = led_here_.find(group);
+        Rate rate = before == led_here_.end() ? Rate{} : before->second;
+        if (is_due) {
+            const std::uint64_t requests = partitions_.replicas.requests_of(group);
+            const std::uint64_t since = requests - std::min(requests, rate.requests);
+            rate = {.requests = requests, .per_s = (rate.per_s * 3 + since * kTimesASecond) / 4};
+        }
+        led.emplace(group, rate);
+    }
+    led_here_ = std::move(led);
+}
+
+}  // namespace distkv::control

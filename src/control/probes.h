@@ -1,0 +1,106 @@
+// A probe is a node's periodic status message to all others. Every node tracks the probes, so a new
+// leader of the directory already knows which nodes are up, and which groups they lead.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "control/address_gossip.h"
+#include "control/directory_client.h"
+#include "control/light_watch.h"
+#include "control/peer_clocks.h"
+#include "partition/partitions.h"
+#include "world/scope.h"
+
+namespace distkv::control {
+
+class Probes {
+public:
+    Probes(world::World& world, multiraft::Host& host, const partition::Partitions& partitions,
+           clock::DurableClock& clock, peer::Calls& calls, AddressBook& addresses)
+        : world_(world),
+          host_(host),
+          partitions_(partitions),
+          clocks_(world, clock),
+          light_(world),
+          gossip_(world, calls, addresses, [this] { return hears(); }),
+          began_(world.mono_now()),
+          news_(world.scheduler()),
+          under_way_(world.scheduler()) {}
+
+    // Probes all other nodes, until it is cancelled.
+    world::Task<void> run(DirectoryClient& client);
+
+    void take(base::NodeId from, const Probe& probe);
+
+    // Sets or clears a reason for this node not to lead. All other nodes are told at once.
+    void excuse(Excuse why, bool holds);
+    [[nodiscard]] Excuses excuses_of(base::NodeId node) const;
+
+    // Whether a majority of the group's voters have room on their disks.
+    [[nodiscard]] bool has_room(base::GroupId group, const AddressBook& addresses) const;
+
+    [[nodiscard]] bool is_up(base::NodeId node) const;
+    [[nodiscard]] base::NodeId here() const { return world_.node(); }
+    [[nodiscard]] time::MonoTime now() const { return world_.mono_now(); }
+
+    // Returns the time since that node's last probe; nullopt if none came since startup.
+    [[nodiscard]] std::optional<time::Duration> heard_ago(base::NodeId node) const;
+
+    // How long a node has answered no probe, directly or by a detour. Nodes get some time to start.
+    [[nodiscard]] time::Duration silence_of(base::NodeId node) const;
+
+    // Returns all other nodes that are up and heard without a detour, ascending.
+    [[nodiscard]] std::vector<base::NodeId> hears() const;
+
+    // Returns the node that claims to lead the group; kNoNode if no node that is up does.
+    [[nodiscard]] base::NodeId leader_of(base::GroupId group) const;
+
+    // Returns the request rate at the group's leader; nullopt if no leader is known.
+    [[nodiscard]] std::optional<std::uint64_t> requests_per_s(base::GroupId group) const;
+
+    [[nodiscard]] const PeerClocks& clocks() const { return clocks_; }
+    [[nodiscard]] const LightWatch& light() const { return light_; }
+    [[nodiscard]] const AddressGossip& gossip() const { return gossip_; }
+    [[nodiscard]] AddressGossip& gossip() { return gossip_; }
+
+private:
+    struct Heard {
+        time::MonoTime at{};
+        std::map<base::GroupId, std::uint64_t> leads;  // Each with its requests per second.
+        Excuses excuses;
+    };
+    // The request rate of a group that is led here.
+    struct Rate {
+        std::uint64_t requests = 0;  // The total at the last sample.
+        std::uint64_t per_s = 0;     // Smoothed.
+    };
+
+    world::Task<void> probe(DirectoryClient& client, base::NodeId node);
+    world::Task<void> heed_elections();
+    void judge_clocks(DirectoryClient& client);
+    void count(bool is_due);
+    void note_room(base::NodeId node, Excuses excuses);
+    [[nodiscard]] std::map<base::NodeId, Heard>::const_iterator last_leader(
+        base::GroupId group) const;
+
+    world::World& world_;
+    multiraft::Host& host_;
+    const partition::Partitions& partitions_;
+    PeerClocks clocks_;
+    LightWatch light_;
+    AddressGossip gossip_;
+    time::MonoTime began_;
+    std::map<base::GroupId, Rate> led_here_;
+    std::map<base::NodeId, Heard> heard_;
+    std::map<base::NodeId, time::MonoTime> answered_;
+    std::set<base::NodeId> asked_;  // Nodes that have not answered yet.
+    Excuses excuses_;               // This node's own.
+    std::set<base::NodeId> full_;   // Nodes whose disk has no room.
+    world::Signal news_;            // Triggers a round of probes at once.
+    world::Scope under_way_;        // Declared last, so its tasks end before the members they use.
+};
+
+}  // namespace distkv::control

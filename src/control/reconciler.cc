@@ -1,0 +1,187 @@
+#include "control/reconciler.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/mutant.h"
+#include "directory/branch.h"
+#include "world/deadline.h"
+
+namespace distkv::control {
+
+using base::GroupId;
+using base::Result;
+using directory::Duty;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kReconcileEvery = 250ms;
+constexpr time::Duration kReconcilePatience = 3s;
+
+}  // namespace
+
+Reconciler::Reconciler(world::World& world, multiraft::Host& host, partition::Store& store,
+                       partition::Partitions& partitions, DirectoryClient& client,
+                       const Probes& probes, clock::DurableClock& clock, FollowerPlaces place_of,
+                       ReconcilerWatch watch)
+    : world_(world),
+      host_(host),
+      store_(store),
+      partitions_(partitions),
+      client_(client),
+      probes_(probes),
+      clock_(clock),
+      place_of_(std::move(place_of)),
+      watch_(std::move(watch)),
+      tasks_(world.scheduler()) {}
+
+Task<void> Reconciler::run() {
+    const auto changed = [this]() -> Task<Result<void>> {
+        co_await client_.copy().changed();
+        co_return Result<void>();
+    };
+    for (;;) {
+        client_.addresses().learn_from_copy();
+        tend_all();
+        co_await look();
+        static_cast<void>(co_await world::with_deadline(
+            world_.scheduler(), world_.mono_now() + kReconcileEvery, changed()));
+    }
+}
+
+Task<Result<directory::Answer>> Reconciler::submit(directory::Command command) {
+    co_return co_await client_.submit(
+        std::move(command), time::Budget::starting(world_.mono_now(), kReconcilePatience));
+}
+
+// ---- duties
+
+Task<void> Reconciler::look() {
+    if (!client_.is_fresh()) {
+        static_cast<void>(co_await world::with_deadline(
+            world_.scheduler(), world_.mono_now() + kReconcilePatience, client_.catch_up()));
+    }
+    // Read together with the duties: the copy may become fresh while an older list is processed.
+    const bool fresh = client_.is_fresh() || MUTANT(control_creates_from_a_stale_copy);
+    for (const Duty& duty : directory::duties_of(client_.state(), world_.node())) {
+        // A stale copy is trusted only about a replica that is here under the same id.
+        const multiraft::GroupView* here = host_.find(duty.group);
+        if (!fresh && (here == nullptr || here->replica != duty.replica)) {
+            continue;
+        }
+        const Result<void> done = co_await fulfil(duty);
+        if (!done) {
+            world_.log().debug("duty_not_done",
+                               {{"group", duty.group}, {"why", to_string(done.error())}});
+        }
+        tend_all();
+    }
+    const std::vector<multiraft::LostReplica> lost = host_.lost();
+    for (const multiraft::LostReplica& one : lost) {
+        static_cast<void>(co_await report_lost(one.group));
+    }
+    co_await sweep();
+}
+
+bool Reconciler::is_lost(GroupId group) const {
+    return std::ranges::any_of(host_.lost(),
+                               [group](const auto& lost) { return lost.group == group; });
+}
+
+// Nothing else creates or destroys replicas of partitions here, so what was to be created when the
+// duties were listed has not been destroyed since.
+Task<Result<void>> Reconciler::fulfil(Duty duty) {
+    switch (duty.task) {
+        case directory::Task::kFound:
+        case directory::Task::kJoin:
+            co_return co_await create(duty);
+        case directory::Task::kDestroy:
+            co_return co_await destroy(duty);
+        case directory::Task::kKeep:
+            break;
+    }
+    const GroupId group = duty.group;
+    if (host_.find(group) != nullptr || is_lost(group)) {
+        co_return Result<void>();
+    }
+    static_cast<void>(CO_TRY(co_await submit(directory::ReplicaLost{
+        .group = duty.group, .replica = duty.replica, .node = world_.node()})));
+    co_return Result<void>();
+}
+
+Task<Result<void>> Reconciler::create(Duty duty) {
+    const GroupId group = duty.group;
+    const directory::Branch* branch = client_.state().find(duty.group);
+    if (host_.find(group) != nullptr || is_lost(group) || branch == nullptr) {
+        co_return Result<void>();
+    }
+    CO_TRY(co_await host_.create({.group = group,
+                                  .replica = duty.replica,
+                                  .membership = duty.task == directory::Task::kFound
+                                                    ? directory::founding_membership(*branch)
+                                                    : raft::Membership{}}));
+    watch_.created(group, duty.replica);
+    world_.log().info("replica_created", {{"group", group}, {"replica", duty.replica}});
+    co_return Result<void>();
+}
+
+Task<Result<void>> Reconciler::destroy(Duty duty) {
+    const GroupId group = duty.group;
+    const multiraft::GroupView* here = host_.find(group);
+    // A replica without an id (lost, or half destroyed) is this node's oldest of the group: its
+    // successor is not created before it has gone.
+    if (here == nullptr || here->replica == duty.replica) {
+        const Result<void> destroyed = co_await host_.destroy(group);
+        if (!destroyed && destroyed.error().code != base::Errc::kNotFound) {
+            co_return destroyed;
+        }
+        world_.log().info("replica_destroyed", {{"group", group}, {"replica", duty.replica}});
+    }
+    watch_.destroyed(group, duty.replica);
+    static_cast<void>(CO_TRY(co_await submit(directory::ReplicaGone{
+        .group = duty.group, .replica = duty.replica, .node = world_.node()})));
+    co_return Result<void>();
+}
+
+// The host cannot tell which replica was lost. It is this node's oldest that is not destroyed,
+// because younger ones are created only after it has gone.
+Task<Result<void>> Reconciler::report_lost(GroupId group) {
+    if (!client_.is_fresh() || group == kDirectoryGroup) {
+        co_return Result<void>();
+    }
+    const directory::Branch* branch = client_.state().find(group);
+    if (branch == nullptr || !directory::holds_any(*branch, world_.node())) {
+        co_return co_await host_.destroy(group);  // The directory has erased it.
+    }
+    for (const auto& [id, replica] : branch->replicas) {
+        if (replica.node != world_.node() || replica.destroyed) {
+            continue;
+        }
+        if (!replica.lost) {
+            static_cast<void>(CO_TRY(co_await submit(
+                directory::ReplicaLost{.group = group, .replica = id, .node = world_.node()})));
+        }
+        break;
+    }
+    co_return Result<void>();
+}
+
+// Destroys replicas that are no longer needed, but appear in no duty.
+Task<void> Reconciler::sweep() {
+    for (const GroupId group : host_.leftovers()) {
+        static_cast<void>(co_await host_.destroy(group));
+    }
+    for (const GroupId group : host_.groups()) {
+        const multiraft::GroupView* here = host_.find(group);
+        if (here != nullptr && directory::may_destroy(client_.state(), group, here->replica)) {
+            const raft::ReplicaId replica = here->replica;
+            if (co_await host_.destroy(group)) {
+                watch_.destroyed(group, replica);
+            }
+        }
+    }
+}
+
+}  // namespace distkv::control

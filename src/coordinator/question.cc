@@ -1,0 +1,72 @@
+#include "coordinator/question.h"
+
+#include <tuple>
+
+#include "base/fields.h"
+#include "base/limits.h"
+
+namespace distkv::coordinator {
+
+using base::Like;
+using base::Result;
+
+// A query or its answer takes up the rest of the call, in its own format.
+template <class T>
+void call_part(auto& f, T& part) {
+    constexpr std::tuple kDecoders{&model::decode_reply,     &model::decode_scan,
+                                   &model::decode_scan_page, &model::decode_past_query,
+                                   &model::decode_past_page, &model::decode_event_query,
+                                   &model::decode_event_page};
+    f.tail(part, std::get<Result<std::remove_const_t<T>> (*)(base::ByteView)>(kDecoders));
+}
+
+void fields(auto& f, Like<Question> auto& question, std::uint8_t request_version,
+            model::Explanation* explanation) {
+    f.version(1);
+    f(question.group);
+    f.variant(question.asked, 1, "kind of question", [&]<class T>(auto& f, T& asked) {
+        if constexpr (Like<T, model::Request>) {
+            f.tail(
+                asked,
+                [&](base::ByteView bytes) { return model::decode_request(bytes, explanation); },
+                [&](const model::Request& one) { return model::encode(one, request_version); });
+        } else {
+            call_part(f, asked);
+        }
+    });
+}
+
+void fields(auto& f, Like<Answer> auto& answer) {
+    constexpr std::size_t kWhyBytesMax = 4096;
+    f.version(1);
+    f.variant(answer, 1, "kind of answer", []<class T>(auto& f, T& one) {
+        if constexpr (Like<T, Elsewhere>) {
+            f(one.node);
+            f.clipped(one.why, kWhyBytesMax);
+        } else if constexpr (Like<T, Explained>) {
+            f.nested(one.how, base::limits::kFrameBytesMax, model::decode_explanation);
+            call_part(f, one.reply);
+        } else {
+            call_part(f, one);
+        }
+    });
+}
+
+base::Bytes encode(const Question& question, std::uint8_t request_version) {
+    return base::to_bytes(question, base::fields_with(request_version, nullptr));
+}
+
+Result<Question> decode_question(base::ByteView bytes, model::Explanation* explanation) {
+    return base::from_bytes<Question>(bytes, {},
+                                      base::fields_with(model::kRequestVersion, explanation));
+}
+
+base::Bytes encode(const Answer& answer) {
+    return base::to_bytes(answer);
+}
+
+Result<Answer> decode_answer(base::ByteView bytes) {
+    return base::from_bytes<Answer>(bytes);
+}
+
+}  // namespace distkv::coordinator

@@ -1,0 +1,21 @@
+// Any bytes are decoded or refused, without a crash. What is decoded encodes to the same bytes.
+#include "coordinator/question.h"
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/check.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+    using namespace distkv;
+    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    if (const auto question = coordinator::decode_question(bytes)) {
+        const auto again = coordinator::decode_question(coordinator::encode(*question));
+        CHECK(again.has_value() && *again == *question);
+    }
+    if (const auto answer = coordinator::decode_answer(bytes)) {
+        const auto again = coordinator::decode_answer(coordinator::encode(*answer));
+        CHECK(again.has_value() && *again == *answer);
+    }
+    return 0;
+}

@@ -1,0 +1,49 @@
+// Facts derived from the replicas of one partition.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+
+#include "directory/contents.h"
+
+namespace distkv::directory {
+
+[[nodiscard]] std::size_t wanted_voters(const Branch& branch);
+
+// Whether a wanted replica is not a voter yet.
+[[nodiscard]] bool is_adding(const Branch& branch);
+
+// Whether a gone replica still belongs to the group.
+[[nodiscard]] bool is_removing(const Branch& branch);
+
+// Whether the group differs from what is wanted, or its leader has not reported the last change.
+[[nodiscard]] bool is_changing(const Branch& branch);
+
+// Whether the replicas that are not lost fall short of a quorum. No decision of the directory can
+// help then, because the group cannot agree even to its own change. Its remains are kept for
+// operators to inspect; they can drop the keyspace.
+//
+// A group is never more than one change of voters ahead of its last report (next_change.h). Both
+// the reported membership and the possible next one must have a quorum. If only the next one has
+// none, this returns true for safety, and the leader, if any, clears it by its next report.
+[[nodiscard]] bool has_lost_majority(const Branch& branch);
+
+// Whether its node may destroy the replica for good. A live one waits until the leader, knowing it
+// is gone, has reported the group without it. A lost one is kept only while the majority is lost.
+[[nodiscard]] bool may_destroy(const Keyspace& keyspace, const Branch& branch,
+                               const Replica& replica);
+
+// Find the wanted replica on that node (kNobody: none), or whether it has one in any state.
+[[nodiscard]] ReplicaId wanted_on(const Branch& branch, NodeId node);
+[[nodiscard]] bool holds_any(const Branch& branch, NodeId node);
+
+// Returns the replica's node; kNoNode if there is no such replica.
+[[nodiscard]] NodeId node_of(const Branch& branch, ReplicaId replica);
+
+// Converts a membership to the roles of a report.
+[[nodiscard]] std::map<ReplicaId, Role> roles_of(const raft::Membership& membership);
+
+// Returns a group's first membership. It depends on nothing that changes, so all founders agree.
+[[nodiscard]] raft::Membership founding_membership(const Branch& branch);
+
+}  // namespace distkv::directory

@@ -1,0 +1,31 @@
+// The HTTP port that all nodes of `distkv dev` share, on a thread of its own.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "distkv/dev_plan.h"
+#include "node/region_proxy.h"
+#include "os/node.h"
+
+namespace distkv::distkv {
+
+class DevProxy {
+public:
+    // The plan and `together` must outlive it.
+    DevProxy(const DevPlan& plan, os::Together& together) : plan_(plan), together_(together) {}
+
+    base::Result<void> start();
+    // Returns when the process has been asked to stop, or an error if the port could not be opened.
+    base::Result<void> join();
+
+private:
+    world::Task<void> run(world::World& world);
+
+    const DevPlan& plan_;
+    os::Together& together_;
+    base::Result<void> outcome_;
+    std::unique_ptr<os::Node> node_;  // Declared last, so it ends before the members it uses.
+};
+
+}  // namespace distkv::distkv

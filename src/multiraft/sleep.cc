@@ -1,0 +1,447 @@
+#include "multiraft/sleep.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "multiraft/group.h"
+
+namespace distkv::multiraft {
+
+using world::Address;
+
+namespace {
+
+// This many pulses fit into the shortest election timeout.
+constexpr int kPulsesPerElection = 4;
+
+constexpr std::uint64_t kRenewEvery = 8;  // Timeouts are recomputed every so many pulses.
+constexpr int kSilentAfter = 2 * kPulsesPerElection;
+constexpr int kChangeDivisor = 10;  // Groups hear only of changes of a tenth of election_min.
+
+// Longer round trips are ignored: the answer may be to a pulse of an earlier boot.
+constexpr time::Duration kRoundTripMax = 60s;
+
+}  // namespace
+
+Sleep::Sleep(Context& host, Loop& loop)
+    : host_(host), loop_(loop), first_pulse_(host.world.rng().next() >> 1U) {}
+
+// ---- neighbours and timeouts
+
+const Neighbour* Sleep::find(Address address) const {
+    const auto found = neighbours_.find(address);
+    return found == neighbours_.end() ? nullptr : &found->second;
+}
+
+Neighbour& Sleep::neighbour(Address address) {
+    const auto [found, is_new] = neighbours_.try_emplace(address);
+    Neighbour& there = found->second;
+    if (is_new) {
+        there.distance = host_.services.distance_to(address);
+        there.timeouts = time::suggest_timeouts(there.distance);
+        there.pulse_every = there.timeouts.election_min / kPulsesPerElection;
+    }
+    return there;
+}
+
+// A follower's timeouts grow with its distance from the leader, so the nearest one succeeds a dead
+// leader. They also cover the round trip to the nearest answering voters that are enough to commit.
+// Other voters and learners do not lengthen them.
+time::Timeouts Sleep::timeouts_of(const Group& group) {
+    const raft::Membership& members = group.core.membership();
+    time::Timeouts longest = time::suggest_timeouts({});
+    const auto cover = [&longest](const time::Timeouts& there) {
+        longest = there.election_min > longest.election_min ? there : longest;
+    };
+    // A new replica knows the leader before it knows the membership.
+    const raft::ReplicaId leader = group.core.leader();
+    if (leader != raft::kNobody && leader != group.replica) {
+        if (const auto at = host_.services.address_of(group.id, leader)) {
+            cover(neighbour(*at).timeouts);
+        }
+    }
+    std::vector<std::pair<time::Timeouts, raft::ReplicaId>> answering;
+    for (const raft::ReplicaId id : members.everyone()) {
+        const auto where = host_.services.address_of(group.id, id);
+        if (id == group.replica || !where) {
+            continue;
+        }
+        const Neighbour& there = neighbour(*where);  // From now on it is sent pulses.
+        if (members.is_voter(id) && !there.silent) {
+            answering.emplace_back(there.timeouts, id);
+        }
+    }
+    std::ranges::sort(answering, {}, [](const auto& each) {
+        return std::pair(each.first.election_min, each.second);
+    });
+    std::set<raft::ReplicaId> asked = {group.replica};
+    for (const auto& [timeouts, id] : answering) {
+        if (members.can_commit([&asked](raft::ReplicaId one) { return asked.contains(one); })) {
+            break;
+        }
+        asked.insert(id);
+        cover(timeouts);
+    }
+    return longest;
+}
+
+void Sleep::renew_timeouts(Group& group) {
+    const time::Timeouts timeouts = timeouts_of(group);
+    if (timeouts != group.timeouts) {
+        group.timeouts = timeouts;
+        group.core.set_timeouts(timeouts);
+    }
+}
+
+// ---- pulses
+
+time::Duration Sleep::pulse_interval() const {
+    time::Duration shortest = time::suggest_timeouts({}).election_min / kPulsesPerElection;
+    for (const auto& [address, there] : neighbours_) {
+        shortest = std::min(shortest, there.pulse_every);
+    }
+    return shortest;
+}
+
+void Sleep::pulse() {
+    for (auto& [address, there] : neighbours_) {
+        const time::MonoTime now = host_.world.mono_now();
+        if (now >= there.pulse_due) {
+            there.pulse_due = now + there.pulse_every;
+            send_pulse(address, there);
+        }
+        // Allow for a lost frame, which the network resends after a little over a round trip.
+        const bool silent =
+            now - there.answered > kSilentAfter * there.pulse_every + there.timeouts.rtt_p99;
+        if (silent != std::exchange(there.silent, silent)) {
+            there.round_trips.forget();  // Samples from before a silence may no longer hold.
+            there.timeouts = timeouts_for(there.distance, there.round_trips);
+            renew_all_timeouts();
+            if (silent) {
+                host_.services.fell_silent(address);
+            }
+        }
+        wake_if_silent(there);
+    }
+    host_.outboxes.flush();
+}
+
+void Sleep::send_pulse(Address to, Neighbour& there) {
+    ++there.pulses;
+    const time::Duration lease =
+        host_.options.raft.leases ? there.timeouts.election_min : time::Duration{};
+    host_.outboxes.add(to, Pulse{.number = first_pulse_ + there.pulses,
+                                 .sent_at = host_.world.mono_now(),
+                                 .lease = lease,
+                                 .digest = there.led.digest(),
+                                 .closed = host_.services.close_time()});
+}
+
+void Sleep::take(Address from, Pulse& item) {
+    Neighbour& there = neighbour(from);
+    there.heard = host_.world.mono_now();
+    const time::Duration lease = host_.options.raft.leases
+                                     ? std::min(item.lease, host_.options.raft.lease_max)
+                                     : time::Duration{};
+    there.promised_until = std::max(there.promised_until, there.heard + lease);
+    PulseAnswer answer{.number = item.number,
+                       .sent_at = item.sent_at,
+                       .lease = lease,
+                       .matches = item.digest == there.followed.digest(),
+                       .asleep = {}};
+    if (answer.matches) {
+        there.closed = std::max(there.closed, item.closed);
+        there.closed_at = there.heard;
+    } else {
+        const auto& sleepers = there.followed.sleepers();
+        answer.asleep.assign(sleepers.begin(), sleepers.end());
+    }
+    host_.outboxes.send_now(from, answer);
+}
+
+void Sleep::take(Address from, PulseAnswer& item) {
+    const auto found = neighbours_.find(from);
+    const time::Duration rtt = host_.world.mono_now() - item.sent_at;
+    if (found == neighbours_.end() || rtt < time::Duration{} || rtt > kRoundTripMax ||
+        item.number <= first_pulse_ || item.number > first_pulse_ + found->second.pulses) {
+        return;
+    }
+    Neighbour& there = found->second;
+    there.answered = host_.world.mono_now();
+    there.round_trips.add(rtt);
+    if (item.number % kRenewEvery == 0) {
+        renew_timeouts(there);
+    }
+    if (!item.matches) {
+        compare_lists(from, there, item);
+        return;
+    }
+    there.missing.clear();
+    if (item.sent_at > there.vouched_sent_at) {
+        there.vouched_sent_at = item.sent_at;
+        there.vouched_lease = item.lease;
+    }
+}
+
+// Round trips always vary a little. The groups, perhaps a thousand, hear only of large changes.
+void Sleep::renew_timeouts(Neighbour& there) {
+    const time::Timeouts renewed = timeouts_for(there.distance, there.round_trips);
+    const time::Duration change =
+        std::chrono::abs(renewed.election_min - there.timeouts.election_min);
+    if (change * kChangeDivisor < there.timeouts.election_min) {
+        return;
+    }
+    there.timeouts = renewed;
+    renew_all_timeouts();
+}
+
+void Sleep::renew_all_timeouts() {
+    for (const auto& [id, group] : host_.groups) {
+        renew_timeouts(*group);
+    }
+}
+
+// Handles an answer whose digest did not match: the two ends disagree about which groups sleep.
+void Sleep::compare_lists(Address from, Neighbour& there, const PulseAnswer& answer) {
+    Rouse rouse;
+    const std::set<Sleeper> listed(answer.asleep.begin(), answer.asleep.end());
+    for (const Sleeper& sleeper : listed) {
+        if (!there.led.sleepers().contains(sleeper)) {
+            rouse.groups.push_back(sleeper.group);
+            continue;
+        }
+        Group& group = group_of(sleeper);
+        there.missing.erase(sleeper.group);
+        if (group.sleep.since >= answer.sent_at) {
+            continue;
+        }
+        for (const Peer& member : group.sleep.peers) {
+            if (member.at == from) {
+                group.core.step(host_.world.mono_now(), raft::PeerContact{.peer = member.replica,
+                                                                          .sent_at = answer.sent_at,
+                                                                          .lease = answer.lease});
+            }
+        }
+    }
+    std::vector<Group*> missing_twice;
+    for (const Sleeper& sleeper : there.led.sleepers()) {
+        Group& group = group_of(sleeper);
+        if (listed.contains(sleeper) || group.sleep.since >= answer.sent_at) {
+            continue;
+        }
+        const auto [since, first_time] = there.missing.try_emplace(sleeper.group, answer.number);
+        if (!first_time && since->second != answer.number) {
+            missing_twice.push_back(&group);
+        }
+    }
+    for (Group* group : missing_twice) {
+        there.missing.erase(group->id);
+        host_.world.mark(world::Mark::kGroupWokenByList);
+        wake(*group);
+    }
+    if (!rouse.groups.empty()) {
+        host_.outboxes.send_now(from, rouse);
+    }
+}
+
+void Sleep::take(Address from, Rouse& item) {
+    for (const GroupId id : item.groups) {
+        Group* group = host_.find(id);
+        if (group != nullptr && group->sleep.is_listed && !group->sleep.leads &&
+            group->sleep.peers.front().at == from) {
+            wake(*group);
+        }
+    }
+}
+
+std::optional<Address> Sleep::detour_to(Address silent) {
+    const Neighbour* const found = find(silent);
+    if (found == nullptr || found->pulses <= std::uint64_t{kSilentAfter} || !found->silent) {
+        return std::nullopt;
+    }
+    std::vector<Address> heard;
+    for (const auto& [address, there] : neighbours_) {
+        if (address != silent && !there.silent) {
+            heard.push_back(address);
+        }
+    }
+    return heard.empty() ? std::nullopt
+                         : std::optional(heard[host_.world.rng().below(heard.size())]);
+}
+
+// Wakes the groups that rely on a host that has been silent for an election timeout.
+void Sleep::wake_if_silent(Neighbour& there) {
+    const time::MonoTime now = host_.world.mono_now();
+    const auto silent_since = [&](const std::set<Sleeper>& sleepers, time::MonoTime heard) {
+        std::vector<Group*> alone;
+        if (now - heard <= there.timeouts.election_min) {
+            return alone;  // The usual case, which must not walk a thousand groups.
+        }
+        for (const Sleeper& sleeper : sleepers) {
+            Group* group = &group_of(sleeper);
+            if (now - std::max(heard, group->sleep.since) > group->timeouts.election_min) {
+                alone.push_back(group);
+            }
+        }
+        return alone;
+    };
+    for (Group* group : silent_since(there.led.sleepers(), there.answered)) {
+        host_.world.mark(world::Mark::kGroupWokenBySilence);
+        wake(*group);
+    }
+    for (Group* group : silent_since(there.followed.sleepers(), there.heard)) {
+        host_.world.mark(world::Mark::kGroupWokenBySilence);
+        wake(*group);
+    }
+}
+
+// A leader falls asleep with everything committed, and its sleeping followers have all entries. It
+// stamps nothing more up to its closed stamp, and no later leader stamps up to its ceiling.
+time::Hlc Sleep::closed(const Group& group) const {
+    if (!group.sleep.is_listed || group.sleep.leads || group.sleep.peers.empty() ||
+        group.applied.at.index < group.core.log().last_index()) {
+        return {};
+    }
+    const Neighbour& there = neighbours_.at(group.sleep.peers.front().at);
+    if (MUTANT(multiraft_closes_beyond_ceiling)) {
+        return there.closed;
+    }
+    return there.closed_at > group.sleep.since ? std::min(there.closed, group.core.slept_ceiling())
+                                               : time::Hlc{};
+}
+
+// ---- one group
+
+void Sleep::add(Group& group) {
+    keep_awake(group);
+    group.timeouts = timeouts_of(group);
+    group.core.set_timeouts(group.timeouts);
+}
+
+void Sleep::keep_awake(Group& group) const {
+    group.sleep.active_at = host_.world.mono_now();
+}
+
+Group& Sleep::group_of(Sleeper sleeper) const {
+    Group* const group = host_.find(sleeper.group);
+    CHECK(group != nullptr && group->sleep.is_listed);
+    return *group;
+}
+
+void Sleep::after_step(Group& group) {
+    // An awake core makes its own promises, so the host stops making them in its name.
+    if (!group.core.is_asleep()) {
+        unlist(group);
+    }
+    // The leader's address may become known later than its id.
+    const raft::ReplicaId leader = group.core.leader();
+    const TimedFor& before = group.sleep.timed_for;
+    const bool is_known = leader == raft::kNobody || leader == group.replica ||
+                          (before.leader == leader && before.is_leader_found) ||
+                          host_.services.address_of(group.id, leader);
+    const TimedFor timed_for{leader, is_known, group.core.membership_index()};
+    if (timed_for != std::exchange(group.sleep.timed_for, timed_for)) {
+        renew_timeouts(group);
+    }
+}
+
+void Sleep::after_tick(Group& group) {
+    const time::MonoTime now = host_.world.mono_now();
+    if (now - group.sleep.active_at < host_.options.sleep_after || !group.core.can_sleep() ||
+        group.applied.at.index < group.core.commit()) {
+        return;
+    }
+    for (const raft::ReplicaId id : group.core.membership().everyone()) {
+        const auto where = host_.services.address_of(group.id, id);
+        if (id == group.replica) {
+            continue;
+        }
+        if (!where || now - neighbour(*where).answered > group.timeouts.election_min) {
+            return;  // It would be woken at once.
+        }
+    }
+    loop_.step(group, raft::Sleep{});
+}
+
+// The core may have fallen asleep, or woken up.
+void Sleep::after_pass(Group& group) {
+    const bool stayed = group.core.is_asleep() && group.sleep.is_listed &&
+                        group.sleep.term == group.core.term() &&
+                        group.sleep.leads == group.is_leader();
+    if (stayed || (!group.sleep.is_listed && !group.core.is_asleep())) {
+        return;
+    }
+    unlist(group);
+    if (group.core.is_asleep()) {
+        list(group);
+    }
+}
+
+void Sleep::unlist(Group& group) {
+    if (!group.sleep.is_listed) {
+        return;
+    }
+    for (const Peer& other : group.sleep.peers) {
+        Neighbour& there = neighbour(other.at);
+        (group.sleep.leads ? there.led : there.followed).leave({group.id, group.sleep.term});
+    }
+    group.sleep.is_listed = false;
+    --listed_;
+}
+
+void Sleep::list(Group& group) {
+    CHECK(!group.sleep.is_listed);
+    group.sleep.is_listed = true;
+    ++listed_;
+    host_.world.mark(world::Mark::kGroupSlept);
+    group.sleep.since = host_.world.mono_now();
+    group.sleep.term = group.core.term();
+    group.sleep.leads = group.is_leader();
+    group.sleep.peers.clear();
+    const std::vector<raft::ReplicaId> others =
+        group.sleep.leads ? group.core.membership().everyone()
+                          : std::vector<raft::ReplicaId>{group.core.leader()};
+    for (const raft::ReplicaId id : others) {
+        const auto where = host_.services.address_of(group.id, id);
+        const bool is_new =
+            where && std::ranges::none_of(group.sleep.peers,
+                                          [&](const auto& other) { return other.at == *where; });
+        if (id == group.replica || !is_new) {
+            continue;
+        }
+        group.sleep.peers.push_back({*where, id});
+        Neighbour& there = neighbour(*where);
+        (group.sleep.leads ? there.led : there.followed).enter({group.id, group.sleep.term});
+    }
+    if (!group.sleep.leads && group.sleep.peers.empty()) {
+        wake(group);  // The leader's address is unknown, so its silence would go unnoticed.
+    }
+}
+
+void Sleep::wake(Group& group) {
+    loop_.step(group, raft::Wake{});
+}
+
+// Only contacts count that came after it fell asleep and that covered this group.
+void Sleep::update_core(Group& group) {
+    if (!group.sleep.is_listed || !group.core.is_asleep()) {
+        return;
+    }
+    const time::MonoTime now = host_.world.mono_now();
+    for (const Peer& other : group.sleep.peers) {
+        const Neighbour& there = neighbour(other.at);
+        if (group.sleep.leads && there.vouched_sent_at > group.sleep.since) {
+            group.core.step(now, raft::PeerContact{.peer = other.replica,
+                                                   .sent_at = there.vouched_sent_at,
+                                                   .lease = there.vouched_lease});
+        }
+        if (!group.sleep.leads && there.heard >= group.sleep.since) {
+            group.core.step(now, raft::LeaderContact{.heard_at = there.heard,
+                                                     .lease = there.promised_until - there.heard});
+        }
+    }
+}
+
+}  // namespace distkv::multiraft

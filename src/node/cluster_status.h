@@ -1,0 +1,44 @@
+// The cluster as one of its nodes sees it, and the first thing that an operator should know.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "control/probes.h"
+#include "directory/overview.h"
+
+namespace distkv::node {
+
+struct NodeStatus {
+    std::set<base::NodeId> hears;             // The nodes that it last said it hears.
+    time::Duration hears_for{};               // How long it has been saying so.
+    std::optional<time::Duration> heard_ago;  // By ClusterStatus::here; nullopt: never, or itself.
+    std::optional<control::DiskUse> disk;     // nullopt if it has not said.
+    bool clock_is_off = false;
+};
+
+struct ClusterStatus {
+    const directory::State& directory;
+    base::NodeId here;                         // The observing node.
+    std::map<base::NodeId, NodeStatus> nodes;  // All members; only those that are up have `hears`.
+    std::size_t leaderless = 0;                // Partitions whose home has no known leader.
+    std::size_t leaderless_branches = 0;       // Branches that follow a home and have none.
+
+    // Whether any node hears it.
+    [[nodiscard]] bool is_up(base::NodeId node) const;
+};
+
+ClusterStatus look(const directory::State& directory, const control::Probes& probes);
+
+struct Verdict {
+    bool healthy = true;
+    std::string text;  // A sentence or two: what is wrong, and what to do.
+};
+Verdict judge(const ClusterStatus& status);
+
+// Says why a draining node cannot give its replicas away, and what would help; empty if it can.
+std::string why_it_stays(const ClusterStatus& status, base::NodeId node);
+
+}  // namespace distkv::node

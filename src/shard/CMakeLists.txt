@@ -1,1 +1,0 @@
-distkv_module(shard TEST_DEPS sim)
