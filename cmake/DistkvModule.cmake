@@ -149,7 +149,7 @@ function(distkv_compiled target kind sources libraries extern)
   endif()
 endfunction()
 
-# Compiles up to a dozen files as one translation unit, which cuts a clean build to a third.
+# Compiles up to 16 files as one translation unit, which cuts a clean build to a third.
 # Only `./dev tidy` checks that a file also compiles alone, and only for touched files.
 function(distkv_together target)
   if(DISTKV_PRESET STREQUAL "lint")

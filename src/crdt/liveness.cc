@@ -69,10 +69,10 @@ Sum sum_of(Group amounts, const Header& header, std::int64_t base) {
             sum.amount.real += left->real;
         }
     }
-    using Limits = std::numeric_limits<std::int64_t>;
-    sum.amount.whole = whole > Limits::max()   ? Limits::max()
-                       : whole < Limits::min() ? Limits::min()
-                                               : static_cast<std::int64_t>(whole);
+    using Int64 = std::numeric_limits<std::int64_t>;
+    sum.amount.whole = whole > Int64::max()   ? Int64::max()
+                       : whole < Int64::min() ? Int64::min()
+                                              : static_cast<std::int64_t>(whole);
     return sum;
 }
 

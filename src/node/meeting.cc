@@ -39,7 +39,7 @@ Json seats_json(const std::vector<control::Seat>& seats) {
     return all;
 }
 
-std::uint64_t number_in(const Json& object, std::string_view name) {
+std::uint64_t number_or_zero(const Json& object, std::string_view name) {
     const Json* const found = object.find(name);
     std::uint64_t number = 0;
     if (found != nullptr && found->text() != nullptr) {
@@ -64,10 +64,10 @@ Result<std::vector<control::Seat>> seats_in(const Json& body) {
     }
     std::vector<control::Seat> seats;
     for (const Json& each : *found->items()) {
-        seats.push_back({.node = {number_in(each, "node")},
-                         .replica = {number_in(each, "replica")},
+        seats.push_back({.node = {number_or_zero(each, "node")},
+                         .replica = {number_or_zero(each, "replica")},
                          .endpoint = text_or_empty(each, "endpoint"),
-                         .said = {number_in(each, "said")}});
+                         .said = {number_or_zero(each, "said")}});
         if (seats.back().node == base::NodeId{} || !world::parse_endpoint(seats.back().endpoint)) {
             return fail(Errc::kInvalid, "seats: each has a node, and an endpoint like \"host:1\"");
         }
@@ -76,7 +76,7 @@ Result<std::vector<control::Seat>> seats_in(const Json& body) {
 }
 
 HttpReply meet(const Meeting& meeting, control::DirectoryClient& directory, const Json& body) {
-    if (number_in(body, "cluster") != meeting.cluster.value) {
+    if (number_or_zero(body, "cluster") != meeting.cluster.value) {
         return gateway::http_problem(gateway::Problem::kMalformed,
                                      "this node belongs to another cluster");
     }

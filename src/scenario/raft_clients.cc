@@ -120,8 +120,8 @@ Task<Result<Op>> RaftCluster::write(Host& host, GroupId group, Op op) {
 }
 
 Task<Result<Op>> RaftCluster::read(World& world, Host& host, GroupId group, Op op) {
-    constexpr ReadKind kKinds[] = {ReadKind::kLease, ReadKind::kReadIndex, ReadKind::kQuorum};
-    const ReadKind kind = kKinds[world.rng().below(3)];
+    constexpr ReadKind kReadKinds[] = {ReadKind::kLease, ReadKind::kReadIndex, ReadKind::kQuorum};
+    const ReadKind kind = kReadKinds[world.rng().below(3)];
     const std::uint64_t index = CO_TRY(co_await host.read(group, kind));
     const multiraft::GroupView* here = host.find(group);
     if (here == nullptr || here->loading || here->applied.at.index < index) {
