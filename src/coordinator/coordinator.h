@@ -116,9 +116,9 @@ private:
     [[nodiscard]] base::Result<model::SlotId> common_slot(
         model::KeyspaceId keyspace, std::span<const model::Op> ops,
         std::span<const model::Watched> watched) const;
-    [[nodiscard]] base::NodeId guess(base::GroupId group);
+    [[nodiscard]] base::NodeId likely_leader(base::GroupId group);
     // Picks a node for a read that needs no leader: this one if it is a voter, else a random voter.
-    [[nodiscard]] base::NodeId nearest(base::GroupId group) const;
+    [[nodiscard]] base::NodeId any_voter(base::GroupId group) const;
     // Records the answer's level, age and node in the context's certificate, if it has one.
     void certify(const model::Context& context, base::NodeId node, const model::Reply& reply) const;
     void forget_guess(base::GroupId group, base::NodeId tried);
@@ -133,10 +133,10 @@ private:
 
     // execute.cc
     // Whether all nodes know feature level 2, which brought reads of the past. kInvalid if not.
-    [[nodiscard]] bool has_level_2() const {
+    [[nodiscard]] bool has_feature_level_2() const {
         return parts_.directory().cluster().feature_level >= 2;
     }
-    [[nodiscard]] base::Result<void> check_has_level_2() const;
+    [[nodiscard]] base::Result<void> check_feature_level_2() const;
     [[nodiscard]] base::Result<void> check_feasible(model::SlotId slot,
                                                     const model::Request& request) const;
     [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;

@@ -53,8 +53,8 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
 
 }  // namespace
 
-// A write gets an id, so that it takes effect once, however often it is tried. The session level
-// makes the leader stamp it above all that the client has seen.
+// A write gets an id, so that it takes effect once, however often it is tried. It travels at the
+// session level, because only that level sends Context::seen: the leader stamps above it.
 Task<Result<Reply>> Coordinator::execute(Request request) {
     const model::SlotId slot =
         request.clears
@@ -62,7 +62,7 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
             : CO_TRY(common_slot(request.context.keyspace, request.ops, request.watched));
     CO_TRY(model::check(request));
     const time::Budget budget = request.context.budget;
-    const bool is_new = request.id == model::ProposalId{};
+    const bool is_new = request.id.sequence == 0;
     if (is_new) {  // Otherwise it may have happened, and must not be refused as if it had not.
         ++counts_.requests;
         CO_TRY(check_feasible(slot, request));
@@ -88,9 +88,9 @@ Result<void> Coordinator::check_feasible(model::SlotId slot, const Request& requ
         TRY(check_deadline(parts_, home, request, left));
     }
     if (request.context.as_of) {
-        TRY(check_has_level_2());
+        TRY(check_feature_level_2());
     }
-    if (!has_level_2() && request.has_call()) {
+    if (!has_feature_level_2() && request.has_call()) {
         return base::fail(Errc::kRetry,
                           "this command works once all nodes run a program of feature level 2; "
                           "distkv cluster status says which do not");
@@ -98,8 +98,8 @@ Result<void> Coordinator::check_feasible(model::SlotId slot, const Request& requ
     return {};
 }
 
-Result<void> Coordinator::check_has_level_2() const {
-    return has_level_2()
+Result<void> Coordinator::check_feature_level_2() const {
+    return has_feature_level_2()
                ? Result<void>()
                : base::fail(Errc::kInvalid,
                             "the past can be read once all nodes run a program of feature level 2; "
@@ -108,7 +108,7 @@ Result<void> Coordinator::check_has_level_2() const {
 
 Task<Result<model::PastPage>> Coordinator::versions(const model::Context& context, base::Bytes key,
                                                     time::Hlc until, std::uint64_t versions_max) {
-    CO_TRY(check_has_level_2());
+    CO_TRY(check_feature_level_2());
     const model::SlotId slot = model::slot_of(key);
     model::PastQuery query{.keyspace = context.keyspace,
                            .policy_version = 0,

@@ -124,7 +124,8 @@ bool answers(const Answer& answer, const Asked& asked) {
     }
     const auto* reply = std::get_if<model::Reply>(&answer);
     return reply != nullptr &&
-           (reply->watched_changed || reply->answers.size() == request->ops.size());
+           (reply->watched_changed ? !request->watched.empty()
+                                   : reply->answers.size() == request->ops.size());
 }
 
 }  // namespace
@@ -145,7 +146,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         const Route where = nearby ? CO_TRY(route_nearby(request->context, slot)) : home;
         std::visit([&](auto& each) { each.policy_version = where.policy_version; }, asked);
         const bool any_replica = nearby && request->context.level == model::Level::kEventual;
-        const NodeId node = any_replica ? nearest(where.group) : guess(where.group);
+        const NodeId node = any_replica ? any_voter(where.group) : likely_leader(where.group);
         const time::MonoTime began = parts_.world.mono_now();
         Result<Answered> answer = co_await attempt(node, where.group, asked, budget);
         const time::Duration took = parts_.world.mono_now() - began;
@@ -179,7 +180,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         if (nearby) {
             // The first node may have answered only that another one leads the branch.
             const bool is_misled =
-                n == 0 && last.code == Errc::kRedirect && guess(where.group) != node;
+                n == 0 && last.code == Errc::kRedirect && likely_leader(where.group) != node;
             const Next next = where.group == home.group ? Next::kHome
                               : is_misled               ? Next::kNearby
                                                         : after_lag(request->context);
@@ -202,14 +203,14 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
 
 // The first node of a branch may answer only that another one leads it.
 Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
-    CO_TRY(check_has_level_2());
+    CO_TRY(check_feature_level_2());
     const model::Context context{.keyspace = query.keyspace};
     Result<Answered> answer;
     for (const bool nearby : {true, true, false}) {
         const Route where =
             CO_TRY(nearby ? route_nearby(context, query.slot) : route(query.keyspace, query.slot));
         query.policy_version = where.policy_version;
-        answer = co_await attempt(guess(where.group), where.group, query,
+        answer = co_await attempt(likely_leader(where.group), where.group, query,
                                   time::Budget::starting(parts_.world.mono_now(), time::kPatience));
         if (answer) {
             break;
@@ -260,7 +261,7 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
         }
         co_return answer;
     }
-    const std::uint8_t version = has_level_2() ? model::kRequestVersion : 1;
+    const std::uint8_t version = has_feature_level_2() ? model::kRequestVersion : 1;
     const auto bytes = co_await parts_.calls.ask({node, {0}}, peer::Service::kPartitions,
                                                  encode(Question{group, asked}, version), patience);
     if (!bytes) {

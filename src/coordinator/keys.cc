@@ -68,7 +68,8 @@ Task<Result<std::uint64_t>> Coordinator::count_keys_of(base::GroupId group, time
         .policy_version = parts_.directory().find(branch->keyspace)->policy_version,
         .from = ScanPlace::at(branch->slots.from),
         .keys_min = 0};
-    co_return std::get<ScanPage>(CO_TRY(co_await attempt(guess(group), group, scan, budget)))
+    co_return std::get<ScanPage>(
+        CO_TRY(co_await attempt(likely_leader(group), group, scan, budget)))
         .keys_there;
 }
 

@@ -111,7 +111,7 @@ Result<model::SlotId> Coordinator::common_slot(model::KeyspaceId keyspace,
 }
 
 // Prefers what the local replica knows, then the last guess, the preferred leader, and any replica.
-NodeId Coordinator::guess(GroupId group) {
+NodeId Coordinator::likely_leader(GroupId group) {
     const NodeId known = leader_of(group);
     if (known != NodeId{}) {
         return known;
@@ -134,7 +134,7 @@ NodeId Coordinator::guess(GroupId group) {
     return guesses_[group] = any->second.node;
 }
 
-NodeId Coordinator::nearest(GroupId group) const {
+NodeId Coordinator::any_voter(GroupId group) const {
     const directory::Branch* branch = parts_.directory().find(group);
     const multiraft::GroupView* const here = parts_.host.find(group);
     if ((here != nullptr && here->core.membership().is_voter(here->replica)) || branch == nullptr) {

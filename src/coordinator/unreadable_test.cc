@@ -52,7 +52,7 @@ directory::State directory_of_two(model::KeyspaceId& keyspace) {
 
 // Returns the error that a client of node 1 gets for these operations if node 2 sends `answer`.
 Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
-              std::vector<Bytes>* questions = nullptr) {
+              std::vector<Bytes>* questions = nullptr, model::ProposalId id = {}) {
     std::optional<Errc> heard;
     model::KeyspaceId keyspace;
     const directory::State directory = directory_of_two(keyspace);
@@ -85,6 +85,7 @@ Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
             {.context = {.keyspace = keyspace,
                          .client = {},
                          .budget = time::Budget::starting(world.mono_now(), 2s)},
+             .id = id,
              .ops = ops});
         heard = reply ? std::nullopt : std::optional(reply.error().code);
     };
@@ -135,6 +136,20 @@ TEST(Coordinator, AnAnswerToOtherOperationsSaysNothing) {
     const Bytes of_none = encode(Answer(model::Reply{}));
     EXPECT_EQ(error_of(kWrite, of_none), Errc::kUnknown);
     EXPECT_EQ(error_of(kRead, of_none), Errc::kRetry);
+}
+
+TEST(Coordinator, AnAnswerAboutKeysThatWereNotWatchedSaysNothing) {
+    EXPECT_EQ(error_of(kWrite, encode(Answer(model::Reply{.watched_changed = true}))),
+              Errc::kUnknown);
+}
+
+// The id of an orphan's repair is read from a key that clients can write.
+TEST(Coordinator, AWriteWithHalfAnIdGetsAWholeOne) {
+    std::vector<Bytes> questions;
+    error_of(kWrite, "?", &questions, {.coordinator = 1, .incarnation = 1, .sequence = 0});
+    ASSERT_FALSE(questions.empty());
+    EXPECT_NE(std::get<model::Request>(decode_question(questions[0], nullptr)->asked).id.sequence,
+              0U);
 }
 
 TEST(Coordinator, WhoeverSaysThatSomebodyElseLeadsHasDoneNothing) {

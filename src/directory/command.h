@@ -265,7 +265,7 @@ struct ReplicaGone {
 // This is safe because the lost replica never answers again. Like a dead one, it is missing from
 // every quorum of the present membership, and leaves only by a change that such a quorum agrees to.
 // So it gets a successor only while the others are a quorum. Otherwise the partition has lost its
-// majority (partition.h), none of its replicas is destroyed, and an operator decides.
+// majority (branch.h), none of its replicas is destroyed, and an operator decides.
 struct ReplicaLost {
     GroupId group;  // May be the directory's own group.
     ReplicaId replica;

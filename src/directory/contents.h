@@ -87,7 +87,7 @@ struct Region {
     // The incarnation of the region as a writer (model/origin.h). A region that has lost its
     // writes, or was cut off for too long, comes back as another writer.
     std::uint64_t incarnation = 1;
-    std::string at;  // "50.11,8.68"; empty: where the gazetteer (time/geography.h) has its name.
+    std::string at;  // "50.11,8.68"; empty: where the gazetteer (geo/geography.h) has its name.
 
     bool operator==(const Region&) const = default;
 };

@@ -1,5 +1,5 @@
 // Resolves names of regions, and finds their locations. It uses the cluster's regions and the
-// gazetteer (time/geography.h), which knows other names of the same places.
+// gazetteer (geo/geography.h), which knows other names of the same places.
 //
 // Use it to build commands and answers, never to apply commands: the gazetteer may differ between
 // versions of the program.

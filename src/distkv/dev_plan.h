@@ -16,7 +16,7 @@
 
 namespace distkv::distkv {
 
-// Names of the gazetteer (time/geography.h).
+// Names of the gazetteer (geo/geography.h).
 inline constexpr std::array<std::string_view, 3> kDevRegions{"us-east", "eu-west", "asia-pac"};
 
 // Fills in unset options from the data directory. Returns kInvalid if that has other nodes.

@@ -199,7 +199,7 @@ bool Host::is_current(GroupId id) {
     return parts_->is_current(parts_->find(id));
 }
 
-std::optional<std::uint64_t> Host::read_now(GroupId id) {
+std::optional<std::uint64_t> Host::lease_index(GroupId id) {
     Group* const group = parts_->find(id);
     if (!parts_->is_current(group)) {
         return std::nullopt;

@@ -182,7 +182,7 @@ public:
 
     // Like read(kLease), but returns nullopt instead of waiting. It succeeds if this replica holds
     // the lease and has applied all committed entries.
-    [[nodiscard]] std::optional<std::uint64_t> read_now(GroupId id);
+    [[nodiscard]] std::optional<std::uint64_t> lease_index(GroupId id);
 
     // Returns when the transfer has begun.
     world::Task<base::Result<void>> transfer(GroupId id, raft::ReplicaId to);

@@ -32,7 +32,7 @@ bool shows_the_home(const GroupState& state, const model::Context& context, bool
 
 // A replica that answers without the leader may lag, but must show a state that once existed. A
 // learner has never had everything, and after a crash there may be parts of later states.
-Result<void> check_follower_read(const LocalReplica& here) {
+Result<void> check_non_leader_read(const LocalReplica& here) {
     const bool votes = here.group.core.membership().is_voter(here.group.replica);
     if ((votes && here.machine.is_exact()) || MUTANT(partition_answers_too_early)) {
         return {};
@@ -58,12 +58,12 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
     }
     const bool strong = context.level != model::Level::kEventual && state.is_home() &&
                         standbys_.check_permission(id, *replica);
-    if (strong ? !host_.read_now(id) && !MUTANT(partition_gets_without_lease)
+    if (strong ? !host_.lease_index(id) && !MUTANT(partition_gets_without_lease)
                : context.level == model::Level::kStrong) {
         return std::nullopt;
     }
     const Result<Leading*> leading = replicas_.lead(id, *replica);
-    if ((!leading && !strong && !check_follower_read(*replica)) ||
+    if ((!leading && !strong && !check_non_leader_read(*replica)) ||
         !check_branch(id, *replica, context, strong)) {
         return std::nullopt;
     }
@@ -88,7 +88,7 @@ std::optional<Result<Reply>> Reads::read_now(GroupId id, const Request& request)
         return std::nullopt;
     }
     const bool strong = is_strong(id, *replica, request);
-    if (strong && !host_.read_now(id)) {
+    if (strong && !host_.lease_index(id)) {
         return std::nullopt;
     }
     Result<Attempt> attempt = try_read(id, *replica, request, strong, next_seed_);
@@ -170,8 +170,8 @@ Task<Result<void>> Reads::await_session(GroupId id, const Request& request) {
     co_return Result<void>();
 }
 
-// A branch's answer must be as recent as the client asked, and only its leader knows its age. A
-// home without permission is like a branch of unknown age.
+// A following branch must be as recent as the client asked, and only its leader knows its age. A
+// home without permission counts as a following branch of unknown age.
 Result<void> Reads::check_branch(GroupId id, const LocalReplica& here,
                                  const model::Context& context, bool strong) {
     if (shows_the_home(here.machine.now().state, context, strong)) {
@@ -192,7 +192,7 @@ Result<void> Reads::check_branch(GroupId id, const LocalReplica& here,
     }
     return base::fail(Errc::kRedirect,
                       age_us ? "what is here may be " + std::to_string(*age_us / 1000) + " ms old"
-                             : "nobody knows how old it is what is here");
+                             : "the age of this copy is unknown");
 }
 
 // Returns Reply::age_us for a read that is answered here.
@@ -236,12 +236,12 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     if (leading) {
         ++(*leading)->requests;
     } else if (!strong) {
-        TRY(check_follower_read(here));
+        TRY(check_non_leader_read(here));
     }
     TRY(check_branch(id, here, request.context, strong));
     Reply reply{.age_us = age_us_of(id, here, request.context, strong)};
-    // Every write stamped up to this is applied here. A follower may know a later stamp up to which
-    // nothing was written. (Not at a branch, whose writes are made elsewhere.)
+    // Every write stamped up to this is applied here. A non-leader may know a later stamp up to
+    // which nothing was written. (Only at the home, where the writes are made.)
     reply.at = here.machine.now().seen.newest();
     const GroupState& state = here.machine.now().state;
     if (!leading && state.is_home() && !state.sealed) {

@@ -369,7 +369,7 @@ Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader 
     const bool is_strong = request.context.write_level == model::WriteLevel::kStrong;
     if (!evaluation.workspace().has_changes() && !evaluation.rests_on_overlay() && !may_be_retry &&
         !is_strong && evaluation.gone_since() <= host_.find(id)->core.ceiling() &&
-        host_.read_now(id)) {
+        host_.lease_index(id)) {
         reply.at = record.seen.newest();  // It leaves no stamp of its own.
         return pending(leading, 0, std::move(reply));
     }

@@ -94,7 +94,7 @@ void fields(auto& f, Like<Taken> auto& taken) {
     });
 }
 
-void fields(auto& f, Like<Receipt> auto& receipt) {
+void fields(auto& f, Like<ParcelReply> auto& receipt) {
     f.version(1);
     f(receipt.now);
     f.list(receipt.parts, base::limits::kGroupsMax, "part");
@@ -116,12 +116,12 @@ Result<Parcel> decode_parcel(base::ByteView bytes) {
     return base::from_bytes<Parcel>(bytes);
 }
 
-base::Bytes encode(const Receipt& receipt) {
+base::Bytes encode(const ParcelReply& receipt) {
     return base::to_bytes(receipt);
 }
 
-Result<Receipt> decode_receipt(base::ByteView bytes) {
-    return base::from_bytes<Receipt>(bytes);
+Result<ParcelReply> decode_parcel_reply(base::ByteView bytes) {
+    return base::from_bytes<ParcelReply>(bytes);
 }
 
 }  // namespace distkv::stream

@@ -81,11 +81,11 @@ struct NotTaken {
 };
 using Taken = std::variant<NotTaken, partition::Standing>;
 
-struct Receipt {
+struct ParcelReply {
     Moment now;
     std::vector<Taken> parts;
 
-    bool operator==(const Receipt&) const = default;
+    bool operator==(const ParcelReply&) const = default;
 };
 
 struct Piece {
@@ -100,7 +100,7 @@ base::Bytes encode(const Piece& piece);
 base::Result<Piece> decode_piece(base::ByteView bytes);
 base::Bytes encode(const Parcel& parcel);
 base::Result<Parcel> decode_parcel(base::ByteView bytes);
-base::Bytes encode(const Receipt& receipt);
-base::Result<Receipt> decode_receipt(base::ByteView bytes);
+base::Bytes encode(const ParcelReply& receipt);
+base::Result<ParcelReply> decode_parcel_reply(base::ByteView bytes);
 
 }  // namespace distkv::stream

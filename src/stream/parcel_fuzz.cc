@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (const auto parcel = stream::decode_parcel(bytes)) {
         CHECK(stream::encode(*parcel) == bytes);
     }
-    if (const auto receipt = stream::decode_receipt(bytes)) {
+    if (const auto receipt = stream::decode_parcel_reply(bytes)) {
         CHECK(stream::encode(*receipt) == bytes);
     }
     if (const auto piece = stream::decode_piece(bytes)) {

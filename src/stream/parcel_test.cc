@@ -20,14 +20,14 @@ Parcel parcel() {
                 {.group = {10}, .what = {.source = {9}}, .began = partition::Joined{{9}, 4, {}}}}};
 }
 
-Receipt receipt() {
+ParcelReply receipt() {
     return {
         .now = {.life = 5, .at = time::MonoTime(time::Duration(300))},
         .parts = {partition::Standing{.taken = 20, .expects = 22, .newest = {6}, .permits = true},
                   NotTaken()}};
 }
 
-Receipt led_by_nine() {
+ParcelReply led_by_nine() {
     return {.now = {}, .parts = {NotTaken{.leader = {9}}}};
 }
 
@@ -44,14 +44,14 @@ TEST(Parcel, GoldenBytes) {
                                     Bytes("\x09\x04\x01\0\0\0\0\0", 8));
     EXPECT_EQ(encode(receipt()), "\x01\x05\xac\x02\x02\x03\x14\x16" + stamp(6) + '\0');
     EXPECT_EQ(encode(led_by_nine()), Bytes("\x01\0\0\x01\x02\x09", 6));
-    EXPECT_EQ(decode_receipt(encode(led_by_nine())).value(), led_by_nine());
+    EXPECT_EQ(decode_parcel_reply(encode(led_by_nine())).value(), led_by_nine());
     EXPECT_EQ(decode_parcel(encode(parcel())).value(), parcel());
-    EXPECT_EQ(decode_receipt(encode(receipt())).value(), receipt());
+    EXPECT_EQ(decode_parcel_reply(encode(receipt())).value(), receipt());
     EXPECT_EQ(decode_piece(encode(piece())).value(), piece());
     EXPECT_EQ(encode(piece()), Bytes("\1\x08\0\1\0\0\7\7\x14\0\1\0\1k\1v\0\0\0", 19));
-    const Receipt no_permission{.parts = {partition::Standing{.taken = 2, .expects = 3}}};
+    const ParcelReply no_permission{.parts = {partition::Standing{.taken = 2, .expects = 3}}};
     EXPECT_EQ(encode(no_permission), Bytes("\1\0\0\1\1\2\3", 7) + stamp(0));
-    EXPECT_EQ(decode_receipt(encode(no_permission)).value(), no_permission);
+    EXPECT_EQ(decode_parcel_reply(encode(no_permission)).value(), no_permission);
     Parcel only_all = parcel();
     only_all.parts.front().asks_permission = false;
     EXPECT_EQ(encode(only_all), encode(parcel()).replace(10, 1, "\1"));
@@ -65,8 +65,8 @@ TEST(Parcel, WhatIsCutOrLongerIsRefused) {
         EXPECT_FALSE(read(whole + "x").has_value());
     };
     expect_refused(encode(parcel()), decode_parcel);
-    expect_refused(encode(receipt()), decode_receipt);
-    expect_refused(encode(led_by_nine()), decode_receipt);
+    expect_refused(encode(receipt()), decode_parcel_reply);
+    expect_refused(encode(led_by_nine()), decode_parcel_reply);
     expect_refused(encode(piece()), decode_piece);
 }
 

@@ -14,7 +14,7 @@ using world::Task;
 Task<Result<base::Bytes>> Streams::serve(base::Bytes bytes) {
     Parcel parcel = CO_TRY(decode_parcel(CO_TRY(packer_.unpack(bytes))));
     const std::uint64_t life = parts_.clock.incarnation();
-    Receipt receipt;
+    ParcelReply receipt;
     receipt.parts.resize(parcel.parts.size());
     const auto take = [&](std::size_t place) -> Task<void> {
         const GroupId group = parcel.parts[place].group;

@@ -301,14 +301,15 @@ Task<void> Streams::deliver(NodeId node, Packed packed) {
     CHECK(sent.size() == packed.parcel.parts.size());
     const auto answer = co_await parts_.calls.ask({node, {0}}, peer::Service::kStreams,
                                                   packer_.pack(encode(packed.parcel)), kPatience);
-    Result<Receipt> receipt = answer ? decode_receipt(*answer) : std::unexpected(answer.error());
+    Result<ParcelReply> receipt =
+        answer ? decode_parcel_reply(*answer) : std::unexpected(answer.error());
     Way& way = ways_[node];
     CHECK(way.under_way > 0);
     CHECK(way.bytes >= packed.bytes);
     --way.under_way;
     way.bytes -= packed.bytes;
     if (!receipt || receipt->parts.size() != sent.size()) {
-        receipt = Receipt{.now = {}, .parts = {}};
+        receipt = ParcelReply{.now = {}, .parts = {}};
         receipt->parts.resize(sent.size());
     }
     const bool is_first = way.said == Moment{} && receipt->now != Moment{};
