@@ -31,6 +31,7 @@ public:
     base::Result<std::size_t> take(std::span<const base::ByteView> words, std::size_t at);
 
     [[nodiscard]] bool is_given(model::Lifetime::Kind kind) const { return kind_ == kind; }
+    [[nodiscard]] base::ByteView amount() const { return amount_; }  // As the client wrote it.
     // The kind is kStays if none was given.
     [[nodiscard]] base::Result<model::Lifetime> value(base::ByteView command) const;
 

@@ -112,8 +112,8 @@ Result<void> getex(Words words, Plan& plan) {
     const auto lifetime = options.value("getex");
     if (!lifetime) {
         plan.ops.push_back({Bytes(words[1]), model::Get{}});
-        plan.say = lifetime.error().detail == kNotAnInteger ? wrong_time_if_there<false>
-                                                            : wrong_time_if_there<true>;
+        plan.say =
+            integer_in(options.amount()) ? wrong_time_if_there<true> : wrong_time_if_there<false>;
         return {};
     }
     plan.ops.push_back({Bytes(words[1]), model::GetAndExpire{*lifetime}});

@@ -9,7 +9,6 @@
 #include <optional>
 #include <set>
 #include <span>
-#include <string_view>
 #include <vector>
 
 #include "clock/durable_clock.h"
@@ -21,10 +20,6 @@
 #include "time/budget.h"
 
 namespace distkv::coordinator {
-
-// The detail of the kInvalid that refuses keys of several partitions.
-inline constexpr std::string_view kKeysApart =
-    "the keys of one request must be in one partition: give them the same {hash tag}";
 
 struct CoordinatorCounts {
     std::uint64_t requests = 0;

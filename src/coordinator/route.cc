@@ -94,7 +94,7 @@ Result<model::SlotId> Coordinator::common_slot(model::KeyspaceId keyspace,
         first = first.value_or(slot);
         if (slot != *first &&
             TRY(route(keyspace, slot)).group != TRY(route(keyspace, *first)).group) {
-            return base::fail(Errc::kInvalid, std::string(kKeysApart));
+            return base::fail(Errc::kInvalid, std::string(model::kCrossSlot));
         }
         return {};
     };

@@ -22,16 +22,6 @@ using world::Task;
 
 namespace {
 
-// Translates an error into the one that clients of Redis Cluster know.
-template <class T>
-Result<T> in_words_of_clients(Result<T> result) {
-    if (!result && result.error().code == Errc::kInvalid &&
-        result.error().detail == coordinator::kKeysApart) {
-        result.error().detail = model::kCrossSlot;
-    }
-    return result;
-}
-
 model::Context in_keyspace(model::Context context, KeyspaceId keyspace) {
     context.keyspace = keyspace;
     return context;
@@ -86,8 +76,8 @@ Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> o
         keyspace = CO_TRY(co_await databases_.find_or_make(context.keyspace, context.budget));
     }
     context.keyspace = *keyspace;
-    co_return in_words_of_clients(co_await coordinator_.execute(
-        {.context = std::move(context), .watched = std::move(watched), .ops = std::move(ops)}));
+    co_return co_await coordinator_.execute(
+        {.context = std::move(context), .watched = std::move(watched), .ops = std::move(ops)});
 }
 
 std::optional<Result<Reply>> ServedCluster::read_now(const model::Context& context,
@@ -96,10 +86,9 @@ std::optional<Result<Reply>> ServedCluster::read_now(const model::Context& conte
     if (!keyspace) {
         return std::nullopt;
     }
-    auto reply = *keyspace == context.keyspace
-                     ? coordinator_.read_now(context, ops)
-                     : coordinator_.read_now(in_keyspace(context, *keyspace), ops);
-    return reply ? std::optional(in_words_of_clients(*std::move(reply))) : std::nullopt;
+    return *keyspace == context.keyspace
+               ? coordinator_.read_now(context, ops)
+               : coordinator_.read_now(in_keyspace(context, *keyspace), ops);
 }
 
 std::optional<model::ValueView> ServedCluster::get_now(const model::Context& context,
