@@ -75,7 +75,7 @@ TEST(Recovery, BeginsWithTheLogOfTheLatestTerm) {
 
 TEST(Recovery, TrustsNoStandbyAndSkipsWhatMayHaveBeenGiven) {
     const directory::Contents after = recovery_of_the_west().directory;
-    const directory::Branch& home = after.partitions.at(kEastHome);
+    const directory::Branch& home = after.branches.at(kEastHome);
     EXPECT_EQ(home.deposed, directory::Deposed::kAtAnyCost);
     EXPECT_TRUE(home.standbys.confirmed.empty());
     for (const std::uint64_t number :
@@ -84,7 +84,7 @@ TEST(Recovery, TrustsNoStandbyAndSkipsWhatMayHaveBeenGiven) {
         EXPECT_GT(number, directory::kRecoveryGap);
     }
     const Recovery alone = plan_recovery({left_on(2)}, kReborn, {}).value();
-    EXPECT_EQ(alone.directory.partitions.at(kEastHome).deposed, directory::Deposed::kNo)
+    EXPECT_EQ(alone.directory.branches.at(kEastHome).deposed, directory::Deposed::kNo)
         << "half a branch cannot succeed it";
 }
 

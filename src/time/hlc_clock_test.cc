@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/mutant.h"
 #include "base/rng.h"
 #include "time/error_of.h"
 
