@@ -35,7 +35,7 @@ ReplicaId State::take_replica() {
 
 ReplicaId State::add_replica(GroupId group, Branch& branch, NodeId node) {
     const ReplicaId id = take_replica();
-    CHECK(!branch.replicas.contains(id));
+    CHECK(!branch.replicas.contains(id) || MUTANT(directory_reuses_replica_ids));
     CHECK(branch.replicas.size() < kReplicasMax);
     branch.replicas[id] = {.node = node, .since = branch.change};
     by_node_[node].insert(group);

@@ -162,11 +162,18 @@ Task<void> PartitionCluster::use_counter(Client& client) {
     all.push_back({.called = now(), .returned = {}, .sum = 0});
     const auto reply =
         co_await ask(client, {{.key = "c" + text(key), .action = model::Increment{1}}});
-    if (reply) {
-        auto& its = history_.increments[key].at(place);
-        its.returned = now();
-        its.sum = std::get<std::int64_t>(reply->answers.at(0).answer);
+    if (!reply) {
+        co_return;
     }
+    const auto* const sum = std::get_if<std::int64_t>(&reply->answers.at(0).answer);
+    if (sum == nullptr) {
+        violations_.push_back("counter " + text(key) +
+                              ": an increment was answered with no number");
+        co_return;
+    }
+    auto& its = history_.increments[key].at(place);
+    its.returned = now();
+    its.sum = *sum;
 }
 
 // Makes an eventual read, and records the value with the stamp that the replica reports.
