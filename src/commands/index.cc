@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "base/codec.h"
+#include "base/fields.h"
 #include "base/limits.h"
 #include "commands/sweep.h"
 
@@ -15,7 +15,6 @@ using crdt::Tag;
 
 namespace {
 
-constexpr std::uint8_t kNodeVersion = 1;
 // Each change writes a node of every level, so nodes are small.
 constexpr std::size_t kNodeBytes = 512;
 constexpr std::size_t kSplitFrom = 6;  // Entries.
@@ -76,28 +75,25 @@ std::unexpected<base::Error> broken_index() {
 
 }  // namespace
 
+void fields(auto& f, base::Like<Index::Node> auto& node) {
+    f.version(1);
+    f(node.height, node.last_number);
+    if constexpr (!std::is_const_v<std::remove_reference_t<decltype(node)>>) {
+        node.entries.reserve(kNodeBytes / 8);
+    }
+    f.until_end(node.entries, [&node](auto& f, auto& entry) {
+        f.bytes(entry.sort_key, base::limits::kValueBytesMax);
+        if (node.height > 0) {
+            f(entry.child, entry.count);
+        }
+    });
+}
+
 // The header hides no node: a sweep reads those of deleted collections.
 Result<Index::Node> Index::read(std::uint64_t number) {
     const Part& part = *TRY(keys_.part(key_, Tag::kIndex, node_name(number)));
     const crdt::Effect* const cell = crdt::winner(part.cells.all(), {});
-    Node node;
-    if (cell == nullptr) {
-        return node;
-    }
-    base::Decoder in(cell->cell.value);
-    static_cast<void>(TRY(in.version(kNodeVersion)));
-    node.height = TRY(in.fixed<std::uint8_t>());
-    node.last_number = TRY(in.varint());
-    node.entries.reserve(kNodeBytes / 8);
-    while (!in.rest().empty()) {
-        Entry& entry = node.entries.emplace_back();
-        entry.sort_key = TRY(in.bytes(base::limits::kValueBytesMax));
-        if (node.height > 0) {
-            entry.child = TRY(in.varint());
-            entry.count = TRY(in.varint());
-        }
-    }
-    return node;
+    return cell == nullptr ? Node() : base::from_bytes<Node>(cell->cell.value);
 }
 
 // A node is either new or has been read, so nothing is loaded.
@@ -109,16 +105,7 @@ Result<void> Index::write(std::uint64_t number, const Node& node) {
                            crdt::remove_value(part.cells, Tag::kIndex, name, keys_.writer()));
     }
     base::Encoder out(kNodeBytes + kNodeBytes / 4);
-    out.fixed(kNodeVersion);
-    out.fixed(node.height);
-    out.varint(node.last_number);
-    for (const Entry& entry : node.entries) {
-        out.bytes(entry.sort_key);
-        if (node.height > 0) {
-            out.varint(entry.child);
-            out.varint(entry.count);
-        }
-    }
+    base::write_fields(out, node);
     return keys_.write(
         key_, part,
         crdt::set_value(part.cells, Tag::kIndex, name, keys_.writer(), std::move(out).take()));

@@ -1,6 +1,6 @@
 #include "commands/sweep.h"
 
-#include "base/codec.h"
+#include "base/fields.h"
 #include "base/mutant.h"
 #include "commands/collection.h"
 #include "commands/index.h"
@@ -12,7 +12,6 @@ using crdt::Tag;
 
 namespace {
 
-constexpr std::uint8_t kDebrisVersion = 1;
 // Some 250 short elements in one request.
 constexpr std::size_t kSweptBytesMax = std::size_t{32} << 10;
 constexpr std::size_t kSweptBytesOfElement = 100;
@@ -22,40 +21,31 @@ struct Debris {
     std::vector<std::pair<crdt::Type, std::uint64_t>> nodes;
 };
 
+constexpr auto kDebrisFields = [](auto& f, auto& debris) {
+    f.version(1);
+    f(debris.last_number);
+    f.until_end(debris.nodes, [](auto& f, auto& node) {
+        f.choice(node.first, static_cast<crdt::Type>(crdt::kTypes - 1), "type of debris");
+        f(node.second);
+    });
+};
+
 Result<Debris> debris_of(const OpenKey& key) {
-    Debris debris;
-    if (const crdt::Effect* const cell = crdt::winner(key.core.group(Tag::kDebris), {})) {
-        base::Decoder in(cell->cell.value);
-        static_cast<void>(TRY(in.version(kDebrisVersion)));
-        debris.last_number = TRY(in.varint());
-        while (!in.rest().empty()) {
-            const std::uint8_t type = TRY(in.fixed<std::uint8_t>());
-            if (type >= crdt::kTypes) {
-                return base::fail(base::Errc::kCorrupt, "debris of an unknown type");
-            }
-            debris.nodes.emplace_back(static_cast<crdt::Type>(type), TRY(in.varint()));
-        }
-    }
-    return debris;
+    const crdt::Effect* const cell = crdt::winner(key.core.group(Tag::kDebris), {});
+    return cell == nullptr ? Debris()
+                           : base::from_bytes<Debris>(cell->cell.value, {}, kDebrisFields);
 }
 
 Result<void> write_debris(Workspace& keys, OpenKey& key, const Debris& debris) {
     if (debris.nodes.empty() && !crdt::has_debris(key.core)) {
         return {};
     }
-    base::Encoder out;
-    out.fixed(kDebrisVersion);
-    out.varint(debris.last_number);
-    for (const auto& [type, number] : debris.nodes) {
-        out.fixed(static_cast<std::uint8_t>(type));
-        out.varint(number);
-    }
     Part& part = *TRY(keys.part(key, Tag::kDebris, {}));
-    return keys.write(
-        key, part,
-        debris.nodes.empty()
-            ? crdt::remove_value(part.cells, Tag::kDebris, {}, keys.writer())
-            : crdt::set_value(part.cells, Tag::kDebris, {}, keys.writer(), std::move(out).take()));
+    return keys.write(key, part,
+                      debris.nodes.empty()
+                          ? crdt::remove_value(part.cells, Tag::kDebris, {}, keys.writer())
+                          : crdt::set_value(part.cells, Tag::kDebris, {}, keys.writer(),
+                                            base::to_bytes(debris, kDebrisFields)));
 }
 
 Result<void> sweep_last_node(Workspace& keys, OpenKey& key, Debris& debris, std::size_t& bytes) {

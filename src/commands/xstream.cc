@@ -2,6 +2,7 @@
 
 #include "base/limits.h"
 #include "commands/words.h"
+#include "commands/xstream_fields.h"
 
 namespace distkv::commands {
 
@@ -11,85 +12,46 @@ using base::Result;
 
 namespace {
 
-constexpr std::uint8_t kVersion = 1;
 constexpr std::size_t kIdBytes = 16;
 constexpr const char* kFacts = "m";
 constexpr const char* kEntry = "x";
 
-EntryId id_from(base::Decoder& in, bool& is_sound) {
-    const Result<std::uint64_t> ms = in.fixed<std::uint64_t>();
-    const Result<std::uint64_t> sequence = in.fixed<std::uint64_t>();
-    is_sound = is_sound && ms && sequence;
-    return {std::byteswap(ms.value_or(0)), std::byteswap(sequence.value_or(0))};
-}
+constexpr auto kFieldsAndValues = [](auto& f, auto& words) {
+    f.until_end(words, [&words](auto& f, auto& word) {
+        f.bytes(word, base::limits::kValueBytesMax);
+        f.check(words.size() <= base::limits::kRespArgumentsMax, "too many fields");
+    });
+    f.check(words.size() % 2 == 0, "a field has no value");
+};
 
 }  // namespace
 
 // ---- Bytes
+
+void fields(auto& f, base::Like<StreamFacts> auto& facts) {
+    f(facts.last_id, facts.deleted_id_max, facts.removed);
+}
 
 std::string EntryId::text() const {
     return std::to_string(ms) + "-" + std::to_string(sequence);
 }
 
 Bytes EntryId::bytes() const {
-    base::Encoder out;
-    out.fixed(std::byteswap(ms));
-    out.fixed(std::byteswap(sequence));
-    return std::move(out).take();
+    return base::to_bytes(*this);
 }
 
 std::unexpected<base::Error> damaged_stream() {
     return refuse("ERR the stream is damaged, or was written by a later version");
 }
 
-base::Encoder begin_stream_value() {
-    base::Encoder out;
-    out.fixed(kVersion);
-    return out;
-}
-
-template <class T>
-T StreamValue::checked(Result<T> read) {
-    is_sound_ = is_sound_ && read;
-    return read.value_or(T{});
-}
-
-StreamValue::StreamValue(ByteView stored) : in_(stored) {
-    checked(in_.version(kVersion));
-}
-
-std::uint64_t StreamValue::number() {
-    return checked(in_.varint());
-}
-
-ByteView StreamValue::bytes() {
-    return checked(in_.bytes(base::limits::kValueBytesMax));
-}
-
-EntryId StreamValue::id() {
-    return id_from(in_, is_sound_);
-}
-
-Result<void> StreamValue::finish() const {
-    return is_sound_ && in_.rest().empty() ? Result<void>() : damaged_stream();
-}
-
 Result<EntryId> id_at_end_of(ByteView element) {
-    bool is_sound = true;
-    base::Decoder in(element.substr(element.size() - std::min(element.size(), kIdBytes)));
-    const EntryId id = id_from(in, is_sound);
-    return is_sound ? Result<EntryId>(id) : damaged_stream();
+    const auto id = base::from_bytes<EntryId>(
+        element.substr(element.size() - std::min(element.size(), kIdBytes)));
+    return id ? id : damaged_stream();
 }
 
 Result<std::vector<ByteView>> fields_and_values_in(ByteView stored) {
-    StreamValue in(stored);
-    std::vector<ByteView> words;
-    while (in.has_more() && words.size() < base::limits::kRespArgumentsMax) {
-        words.push_back(in.bytes());
-        words.push_back(in.bytes());
-    }
-    TRY(in.finish());
-    return words;
+    return from_stream_value<std::vector<ByteView>>(stored, kFieldsAndValues);
 }
 
 // ---- The stream
@@ -120,9 +82,7 @@ Result<StreamFacts> XStream::facts() {
         return facts;
     }
     if (const model::MaybeBytes stored = TRY(all_.get(kFacts))) {
-        StreamValue in(*stored);
-        facts = {.last_id = in.id(), .deleted_id_max = in.id(), .removed = in.number()};
-        TRY(in.finish());
+        facts = TRY(from_stream_value<StreamFacts>(*stored));
     }
     for (const Item& last : TRY(all_.elements(all_.size() - 1, 1))) {
         if (last.element >= kEntry) {
@@ -133,11 +93,7 @@ Result<StreamFacts> XStream::facts() {
 }
 
 Result<void> XStream::put(const StreamFacts& facts) {
-    base::Encoder out = begin_stream_value();
-    out.raw(facts.last_id.bytes());
-    out.raw(facts.deleted_id_max.bytes());
-    out.varint(facts.removed);
-    static_cast<void>(TRY(all_.put(kFacts, out.view())));
+    static_cast<void>(TRY(all_.put(kFacts, to_stream_value(facts))));
     return {};
 }
 
@@ -180,11 +136,8 @@ void XStream::want(EntryId id) {
 }
 
 Result<void> XStream::add(EntryId id, wire::RespArguments fields_and_values) {
-    base::Encoder out = begin_stream_value();
-    for (const ByteView word : fields_and_values) {
-        out.bytes(word);
-    }
-    static_cast<void>(TRY(all_.put(kEntry + id.bytes(), out.view())));
+    static_cast<void>(
+        TRY(all_.put(kEntry + id.bytes(), to_stream_value(fields_and_values, kFieldsAndValues))));
     return {};
 }
 

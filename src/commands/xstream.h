@@ -15,7 +15,6 @@
 
 #include <compare>
 
-#include "base/codec.h"
 #include "commands/ordered.h"
 
 namespace distkv::commands {
@@ -53,27 +52,7 @@ struct StreamFacts {
     std::uint64_t removed = 0;  // With the length, it tells how many entries were ever added.
 };
 
-// For all that is stored in a stream. Each value begins with the version byte.
 std::unexpected<base::Error> damaged_stream();
-base::Encoder begin_stream_value();
-// Decodes a value. After an error it returns zeros, and finish() reports the error.
-class StreamValue {
-public:
-    explicit StreamValue(base::ByteView stored);
-
-    std::uint64_t number();
-    base::ByteView bytes();
-    EntryId id();
-    [[nodiscard]] bool has_more() const { return is_sound_ && !in_.rest().empty(); }
-    [[nodiscard]] base::Result<void> finish() const;
-
-private:
-    template <class T>
-    T checked(base::Result<T> read);
-
-    base::Decoder in_;
-    bool is_sound_ = true;
-};
 // Returns the id with which an element ends.
 base::Result<EntryId> id_at_end_of(base::ByteView element);
 base::Result<std::vector<base::ByteView>> fields_and_values_in(base::ByteView stored);

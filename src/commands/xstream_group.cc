@@ -1,7 +1,9 @@
 #include "commands/xstream_group.h"
 
+#include "base/codec.h"
 #include "base/limits.h"
 #include "commands/words.h"
+#include "commands/xstream_fields.h"
 
 namespace distkv::commands {
 
@@ -20,6 +22,18 @@ constexpr char kPending = 'p';
 constexpr std::size_t kNameOfReaderBytesMax = base::limits::kElementBytesMax / 4;
 
 }  // namespace
+
+void fields(auto& f, base::Like<GroupFacts> auto& facts) {
+    std::uint64_t read = facts.entries_read ? *facts.entries_read + 1 : 0;
+    f(facts.last_id, read);
+    f.derive(facts.entries_read, read > 0 ? std::optional(read - 1) : std::nullopt);
+}
+
+// Its id is in the name of the element.
+void fields(auto& f, base::Like<PendingEntry> auto& entry) {
+    f.bytes(entry.consumer, base::limits::kValueBytesMax);
+    f(entry.delivered_ms, entry.deliveries);
+}
 
 std::int64_t idle_ms(const Workspace& keys, std::uint64_t since_ms) {
     return static_cast<std::int64_t>(keys.now_ms() - std::min(keys.now_ms(), since_ms));
@@ -104,20 +118,11 @@ Result<std::optional<GroupFacts>> StreamGroup::facts() {
     if (!stored) {
         return std::nullopt;
     }
-    StreamValue in(*stored);
-    GroupFacts facts{.last_id = in.id()};
-    if (const std::uint64_t read = in.number(); read > 0) {
-        facts.entries_read = read - 1;
-    }
-    TRY(in.finish());
-    return facts;
+    return TRY(from_stream_value<GroupFacts>(*stored));
 }
 
 Result<void> StreamGroup::put(const GroupFacts& facts) {
-    base::Encoder out = begin_stream_value();
-    out.raw(facts.last_id.bytes());
-    out.varint(facts.entries_read ? *facts.entries_read + 1 : 0);
-    static_cast<void>(TRY(stream_.all().put(kGroup + name_, out.view())));
+    static_cast<void>(TRY(stream_.all().put(kGroup + name_, to_stream_value(facts))));
     return {};
 }
 
@@ -142,9 +147,8 @@ Result<std::vector<Consumer>> StreamGroup::read_consumers() {
     const std::size_t prefix_bytes = prefix(kConsumer).size();
     std::vector<Consumer> found;
     for (const Item& item : TRY(stream_.all().items(ranks.from, ranks.count))) {
-        StreamValue in(item.value);
-        found.push_back({item.element.substr(prefix_bytes), in.number()});
-        TRY(in.finish());
+        found.push_back(
+            {item.element.substr(prefix_bytes), TRY(from_stream_value<std::uint64_t>(item.value))});
     }
     return found;
 }
@@ -154,9 +158,8 @@ Result<bool> StreamGroup::has_consumer(ByteView consumer) {
 }
 
 Result<void> StreamGroup::see(Workspace& keys, ByteView key, ByteView consumer) {
-    base::Encoder out = begin_stream_value();
-    out.varint(keys.now_ms());
-    if (TRY(stream_.all().put(prefix(kConsumer).append(consumer), out.view()))) {
+    if (TRY(stream_.all().put(prefix(kConsumer).append(consumer),
+                              to_stream_value(keys.now_ms())))) {
         keys.notify('t', "xgroup-createconsumer", key);
     }
     return {};
@@ -202,12 +205,8 @@ Result<std::optional<PendingEntry>> StreamGroup::read(EntryId id) {
     if (!stored) {
         return std::nullopt;
     }
-    StreamValue in(*stored);
-    PendingEntry entry{.id = id,
-                       .consumer = Bytes(in.bytes()),
-                       .delivered_ms = in.number(),
-                       .deliveries = in.number()};
-    TRY(in.finish());
+    PendingEntry entry = TRY(from_stream_value<PendingEntry>(*stored));
+    entry.id = id;
     return entry;
 }
 
@@ -222,14 +221,11 @@ Result<void> StreamGroup::put(const PendingEntry& entry) {
     if (before && before->consumer != entry.consumer) {
         static_cast<void>(TRY(all.remove(prefix_of_owner(before->consumer) + id)));
     }
-    base::Encoder out = begin_stream_value();
     if (!before || before->consumer != entry.consumer) {
-        static_cast<void>(TRY(all.put(prefix_of_owner(entry.consumer) + id, out.view())));
+        static_cast<void>(
+            TRY(all.put(prefix_of_owner(entry.consumer) + id, to_stream_value(std::monostate()))));
     }
-    out.bytes(entry.consumer);
-    out.varint(entry.delivered_ms);
-    out.varint(entry.deliveries);
-    static_cast<void>(TRY(all.put(prefix(kPending) + id, out.view())));
+    static_cast<void>(TRY(all.put(prefix(kPending) + id, to_stream_value(entry))));
     return {};
 }
 

@@ -5,12 +5,11 @@
 #include <span>
 
 #include "base/check.h"
+#include "base/fields.h"
 
 namespace distkv::raft {
 
 namespace {
-
-constexpr std::uint8_t kVersion = 1;
 
 using Members = std::vector<Member>;
 
@@ -62,38 +61,15 @@ std::uint64_t regions_reached(const Membership& membership,
     return best[wanted - 1].second;
 }
 
-void encode_members(const Members& members, base::Encoder& out) {
-    out.varint(members.size());
-    for (const Member& member : members) {
-        out.varint(member.id.value);
-        out.fixed(std::uint8_t{0});  // No flags are defined.
-        out.varint(member.region.value);
-        out.varint(member.priority);
-    }
-}
-
-base::Result<Members> decode_members(base::Decoder& in) {
-    Members members;
-    const std::uint64_t count = TRY(in.varint());
-    if (count > kMembersMax) {
-        return base::fail(base::Errc::kCorrupt, "a membership of " + std::to_string(count) +
-                                                    " members, the most is " +
-                                                    std::to_string(kMembersMax));
-    }
-    for (std::uint64_t i = 0; i < count; ++i) {
-        Member member;
-        member.id = ReplicaId{TRY(in.varint())};
-        const auto flags = TRY(in.fixed<std::uint8_t>());
-        member.region = RegionLabel{TRY(in.varint())};
-        member.priority = TRY(in.varint());
-        const bool ascends = members.empty() || members.back().id < member.id;
-        if (member.id == kNobody || !ascends || flags != 0) {
-            return base::fail(base::Errc::kCorrupt,
-                              "members must ascend from replica 1, and have no flags");
-        }
-        members.push_back(member);
-    }
-    return members;
+void member_fields(auto& f, auto& members) {
+    ReplicaId before = kNobody;
+    f.list(members, kMembersMax, "member", [&before](auto& f, auto& member) {
+        std::uint8_t flags = 0;  // None are defined.
+        f(member.id, flags, member.region, member.priority);
+        f.check(before < member.id && flags == 0,
+                "members must ascend from replica 1, and have no flags");
+        before = member.id;
+    });
 }
 
 void append_text(std::string& out, std::string_view title, const Members& members) {
@@ -153,33 +129,22 @@ std::uint64_t Membership::committed(const std::function<std::uint64_t(ReplicaId)
     return regions_min < 2 ? by_majority : std::min(by_majority, regions_reached(*this, of));
 }
 
+void fields(auto& f, base::Like<Membership> auto& membership) {
+    f.version(1);
+    member_fields(f, membership.voters);
+    member_fields(f, membership.outgoing);
+    member_fields(f, membership.learners);
+    f(membership.regions_min);
+    f.flag(membership.auto_leave, "auto_leave");
+    f.check(!membership.voters.empty(), "a membership has at least one voter");
+}
+
 base::Bytes Membership::encode() const {
-    base::Encoder out;
-    out.fixed(kVersion);
-    encode_members(voters, out);
-    encode_members(outgoing, out);
-    encode_members(learners, out);
-    out.varint(regions_min);
-    out.fixed(auto_leave ? std::uint8_t{1} : std::uint8_t{0});
-    return std::move(out).take();
+    return base::to_bytes(*this);
 }
 
 base::Result<Membership> Membership::decode(base::ByteView bytes) {
-    base::Decoder in(bytes);
-    static_cast<void>(TRY(in.version(kVersion)));
-    Membership membership;
-    membership.voters = TRY(decode_members(in));
-    membership.outgoing = TRY(decode_members(in));
-    membership.learners = TRY(decode_members(in));
-    membership.regions_min = TRY(in.varint());
-    const auto auto_leave = TRY(in.fixed<std::uint8_t>());
-    if (membership.voters.empty() || auto_leave > 1) {
-        return base::fail(base::Errc::kCorrupt,
-                          "a membership has at least one voter, and says 0 or 1 to auto_leave");
-    }
-    membership.auto_leave = auto_leave == 1;
-    TRY(in.finish());
-    return membership;
+    return base::from_bytes<Membership>(bytes);
 }
 
 std::string to_string(const Membership& membership) {

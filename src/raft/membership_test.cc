@@ -220,15 +220,15 @@ TEST(Membership, MalformedOnesAreCorruptAndSayWhy) {
         {"\x02\x01\x01\x00\x00\x01\x00\x00\x00\x01"sv, "version 2"},
         {"\x00\x01\x01\x00\x00\x01\x00\x00\x00\x01"sv, "version 0"},
         {"\x01\x00\x00\x00\x00\x01"sv, "at least one voter"},
-        {"\x01\x01\x01\x00\x00\x01\x00\x00\x00\x02"sv, "0 or 1 to auto_leave"},
+        {"\x01\x01\x01\x00\x00\x01\x00\x00\x00\x02"sv, "auto_leave: 2 is above 1"},
         {"\x01\x01\x00\x00\x00\x01\x00\x00\x00\x01"sv, kAscend},  // Nobody.
         {"\x01\x01\x01\x01\x00\x01\x00\x00\x00\x01"sv, kAscend},  // Flag 1 meant a witness.
         {"\x01\x01\x01\x02\x00\x01\x00\x00\x00\x01"sv, kAscend},  // An unknown flag.
         {"\x01\x02\x02\x00\x00\x01\x01\x00\x00\x01\x00\x00\x00\x01"sv, kAscend},
         {"\x01\x02\x02\x00\x00\x01\x02\x00\x00\x01\x00\x00\x00\x01"sv, kAscend},
-        {"\x01\x21"sv, "a membership of 33 members, the most is 32"},
+        {"\x01\x21"sv, "member count: 33 is above 32"},
         {"\x01\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01"sv,
-         "a membership of 18446744073709551615 members"},
+         "member count: 18446744073709551615 is above 32"},
         {"\x01\x01\x81\x00\x00\x00\x01\x00\x00\x00\x01"sv, ""},  // Not the shortest number.
     };
     for (const auto& [bytes, why] : cases) {
