@@ -4,7 +4,7 @@
 Touched files are read as the lint preset has them: alone and without precompiled headers. So a file
 that does not include what it uses is reported. A header without a source file gets a generated one.
 
---all reads the files as the dev preset compiles them, a dozen together, which takes a fifth of the
+--all reads the files as the dev preset compiles them, sixteen together, which takes a fifth of the
 time. It skips the tests, which would double the time. It also skips the checks of style and a few
 others, which take three quarters of the rest.
 
