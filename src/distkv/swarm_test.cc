@@ -73,7 +73,10 @@ TEST(Swarm, PeopleGetTablesAndAVerdict) {
         EXPECT_NE(ran.out.find(text), std::string::npos) << text;
     }
     EXPECT_EQ(ran.out.find('\x1b'), std::string::npos) << "colours are for terminals";
-    EXPECT_EQ(ran.err, "");
+    std::istringstream err(ran.err);
+    for (std::string line; std::getline(err, line);) {
+        EXPECT_TRUE(line.starts_with("seeds ")) << line;  // Only progress, on a slow machine.
+    }
 }
 
 TEST(Swarm, CalmRunsHaveNoFaults) {
