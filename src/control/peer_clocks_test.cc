@@ -89,7 +89,7 @@ TEST(PeerClocks, OurOwnIsNamedWhenAllOthersAgreeAndWeGoByThem) {
         EXPECT_EQ(clocks.off(), std::set<NodeId>{world.node()});
         EXPECT_LT(std::chrono::abs(*clocks.own_error() - 1h), 2 * kWay);
         EXPECT_LT(std::chrono::abs(error_of(world, clock) - 1h), 2 * kWay);
-        co_await probe(world, clock, clocks, {2}, 0s);  // Somebody has repaired ours.
+        co_await probe(world, clock, clocks, {2}, 0s);  // Our clock is right again.
         co_await probe(world, clock, clocks, {3}, 0s);
         clocks.judge(round);
         EXPECT_TRUE(clocks.off().empty());

@@ -37,7 +37,7 @@ public:
         return server;
     }
 
-    // etcd logs a lot when the disk is slow. It logs to a file, because nobody reads its pipe.
+    // etcd logs a lot when the disk is slow. It logs to a file, because a pipe would fill up.
     static std::unique_ptr<Server> etcd() {
         auto server = std::make_unique<Server>();
         const std::string client = "http://127.0.0.1:" + server->port_;

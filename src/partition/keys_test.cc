@@ -46,7 +46,7 @@ Task<void> nothing(int /*pages*/) {
     co_return;
 }
 
-// The time left must fall even if nobody writes to the partition.
+// The time left must fall even if the partition gets no writes.
 TEST(Keys, HaveLessAndLessTimeLeft) {
     on_a_leader([](Leader& leader) -> Task<void> {
         co_await set(leader, "k", {model::Lifetime::Kind::kFor, 100'000});

@@ -260,7 +260,7 @@ TEST(Partitions, ARequestMayNeedManyKeysThatAreNotInMemory) {
     });
 }
 
-// Otherwise nobody could free any space.
+// Otherwise users could not free any space.
 TEST(Partitions, WithoutRoomKeysCanStillBeReadAndRemoved) {
     on_a_leader([](Leader& leader) -> Task<void> {
         std::vector<Result<Reply>> replies;

@@ -1,5 +1,5 @@
 // Checks that a request has come to the right group. kRedirect: the sender's copy of the directory
-// is out of date, or this group's state is. kRetry: nobody can serve the request right now.
+// is out of date, or this group's state is. kRetry: the group cannot serve the request yet.
 #pragma once
 
 #include <cstdint>

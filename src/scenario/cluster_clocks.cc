@@ -2,7 +2,7 @@
 //
 // After every event:
 //   - A node's hybrid clock never goes back, even across a restart.
-//   - No group is stamped far ahead of the true time, so a wrong clock contaminates nobody.
+//   - No group is stamped far ahead of the true time, so a wrong clock does not spread.
 // At the end, for each pair of nodes that the healing has repaired:
 //   - Each has measured the other's clock, and the bounds contain the true offset.
 //   - Neither calls a clock wrong that is right.
