@@ -37,6 +37,7 @@ Exit print_help(const CLI::App& app, const Output& output) {
 class CommandLine {
 public:
     CommandLine() : app_(std::string(help::kProgram), "distkv") {
+        app_.require_subcommand(0, 1);  // Else `bench clock` would run `clock`.
         app_.footer(std::string(help::kProgramExamples));
         app_.set_version_flag("--version", "distkv " + std::string(base::kVersion),
                               "Print the version");

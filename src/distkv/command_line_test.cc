@@ -19,6 +19,7 @@ TEST(CommandLine, RefusesWithAReason) {
              {"--bogus", "distkv has no option '--bogus'; distkv --help lists what there is"},
              {"help phsyics", "distkv has no verb 'phsyics'; did you mean 'physics'?"},
              {"help sim clustr", "distkv sim has no verb 'clustr'; did you mean 'cluster'?"},
+             {"bench raft", "distkv bench has no verb 'raft'"},
              {"sim clustr", "distkv sim has no verb 'clustr'; did you mean 'cluster'?"},
              {"sim cluster --nodse 3", "has no option '--nodse'; did you mean '--nodes'?"},
              {"sim cluster --sed=3", "has no option '--sed=3'; did you mean '--seed'?"},
