@@ -118,6 +118,11 @@ Task<void> ClusterPlanet::spoil(node::Running& running) {
     co_await running.world.sleep_for(time::Duration(std::max<std::int64_t>(0, begins - now())));
     while (counts_.spoiled == 0 && now() < ends) {
         co_await running.world.sleep_for(kOperatorPoll);
+        // Three replicas survive the loss of one. The audit gives up a spoiled replica if the two
+        // others agree, so neither of them may die just then. One that is dead already gives no sum.
+        if (leaver_dies_ && !dead_.contains(leaver_)) {
+            continue;
+        }
         for (const auto& [group, machine] : running.store.machines()) {
             const partition::Record& record = machine->now();
             const directory::Branch* wanted = running.directory.state().find(group);
