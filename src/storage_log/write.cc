@@ -18,12 +18,12 @@ using world::Task;
 
 namespace {
 
-// Submissions of a durable block that are answered before other tasks get a turn.
+// Submissions of a durable block that are answered in one go.
 constexpr std::size_t kToldAtOnce = 32;
 
 // With no block in flight, this many submissions (or half of the block's, if that is more) are
-// answered before the next block is closed. The few that their callers add cost the disk less than
-// a block of their own would. With more writers than that, half of them keep the disk busy.
+// answered before the next block is closed. With more writers than that, half of them keep the disk
+// busy.
 constexpr std::size_t kToldFirst = 64;
 
 }  // namespace
@@ -123,7 +123,11 @@ Task<Error> Log::run() {
             if (landed->all_told()) {
                 landed.reset();
             }
-            co_await world_.yield();  // The answered callers may have more to write.
+            // The answered callers may have more to write. But a yield lasts until the reactor has
+            // sent its replies, and the disk must not idle that long if a block can begin.
+            if (!may_launch(in_flight, landed)) {
+                co_await world_.yield();
+            }
         } else if (!in_flight.empty() && !in_flight.front().outcome) {
             co_await work_.wait();
         } else if (!in_flight.empty() && *in_flight.front().outcome) {

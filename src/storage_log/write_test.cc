@@ -71,6 +71,24 @@ TEST(LogWrite, ACancelledWriterIsNotToldAndItsNeighboursAre) {
     });
 }
 
+TEST(LogWrite, TheNextBlockDoesNotWaitForThoseWhoWereJustAnswered) {
+    on_a_node([](World& world, sim::DiskImage&) -> Task<void> {
+        auto log = co_await Log::open(world, {});
+        std::string heard;
+        world::Scope running(world.scheduler());
+        running.spawn("log", run_log(**log));
+        const std::uint64_t before = (*log)->counts().blocks;
+        world::Scope writers(world.scheduler());
+        (*log)->submit(at(1, "x"),
+                       [&](const Result<void>&) { writers.spawn("3", write(**log, 3, heard)); });
+        co_await world.sleep_for(10us);  // The first write is in flight.
+        writers.spawn("2", write(**log, 2, heard));
+        co_await writers.join();
+        EXPECT_EQ(heard, "23");
+        EXPECT_EQ((*log)->counts().blocks - before, 3U) << "2 has waited for 3";
+    });
+}
+
 TEST(LogWrite, WithoutSpaceBothBlocksInTheAirAreRefusedAndNeitherHappened) {
     on_a_node([](World& world, sim::DiskImage& disk) -> Task<void> {
         std::string heard;
