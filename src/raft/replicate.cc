@@ -139,8 +139,10 @@ void Core::send_heartbeat(ReplicaId to, Progress& progress, bool wants_answer) {
     send_now(std::move(m));
 }
 
+// Heartbeats are due at multiples of their interval, so those of a node's groups share a frame.
 void Core::send_heartbeats() {
-    heartbeat_due_ = now_ + options_.timeouts.heartbeat;
+    const time::Duration every = options_.timeouts.heartbeat;
+    heartbeat_due_ = now_ + (every - now_.time_since_epoch() % every);
     held_by_all_ = std::min(durable_last_, held_for_others_);
     for (const auto& [id, progress] : progress_) {
         held_by_all_ = std::min(held_by_all_, progress.match);
