@@ -64,12 +64,4 @@ void Mailbox::awake() {
     asleep_ = false;
 }
 
-// The edge has woken us; the counter is reset so that it cannot fill up in 2^64 posts.
-void Mailbox::on_ready(Ready ready) {
-    std::uint64_t count = 0;
-    if (ready.readable && ::read(event_.get(), &count, sizeof count) < 0) {
-        CHECK(errno == EAGAIN);
-    }
-}
-
 }  // namespace distkv::os

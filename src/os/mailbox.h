@@ -33,12 +33,13 @@ public:
     // Only the reactor may call the rest. Returns the work posted since the last call.
     std::vector<Work> take();
 
-    // Returns false if there is work to take. Otherwise a later post makes fd() readable.
+    // Returns false if there is work to take. Otherwise a later post is an edge on fd().
     [[nodiscard]] bool may_sleep();
     void awake();
 
     [[nodiscard]] int fd() const { return event_.get(); }
-    void on_ready(Ready ready) override;
+    // Each write is a new edge, so the counter need not be read. It takes 2^64 posts to fill.
+    void on_ready(Ready /*ready*/) override {}
 
 private:
     void append(Work work, std::unique_lock<std::mutex> held);
