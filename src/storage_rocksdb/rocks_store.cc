@@ -83,8 +83,10 @@ rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::
     // would bring the next compaction nearer, which rewrites the level below.
     chosen.level0_file_num_compaction_trigger = 8;
     chosen.max_bytes_for_level_base = 8 * options.memtable_bytes;
-    chosen.compression = rocksdb::kLZ4Compression;
-    chosen.bottommost_compression = rocksdb::kZSTD;
+    // For level 0 and the levels in use below it; the last holds for all deeper ones. The upper
+    // levels are rewritten all the time, even if they are the bottom of a small store.
+    chosen.compression_per_level = {rocksdb::kLZ4Compression, rocksdb::kLZ4Compression,
+                                    rocksdb::kLZ4Compression, rocksdb::kZSTD};
     chosen.bytes_per_sync = 1 << 20;
     // All files stay open: a lookup must never have to open one.
     chosen.max_open_files = -1;
