@@ -18,6 +18,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kUserPause = 120ms;
+constexpr time::Duration kRushEvery = 500ms;
 constexpr time::Duration kUserPatience = 6s;
 constexpr time::Duration kUserConnects = 1s;
 
@@ -60,8 +61,10 @@ Task<void> KvUsers::be_client(World& world, std::uint64_t number) {
     Client client{world, RespClient(world), number};
     base::Rng& rng = world.rng();
     for (;;) {
-        co_await world.sleep_for(
-            time::Duration(rng.between(0, std::chrono::nanoseconds(kUserPause).count())));
+        // In a rush all clients increment one counter at once, so that they share log entries.
+        const time::Duration pause(rng.between(0, kUserPause.count()));
+        const time::Duration until_rush = kRushEvery - time::Duration(options_.now()) % kRushEvery;
+        co_await world.sleep_for(std::min(pause, until_rush));
         if (options_.is_quiet()) {
             continue;
         }
@@ -70,7 +73,7 @@ Task<void> KvUsers::be_client(World& world, std::uint64_t number) {
             continue;
         }
         const Busy busy(busy_);
-        co_await use_something(client);
+        co_await (pause < until_rush ? use_something(client) : use_counter(client, 0));
     }
 }
 
@@ -85,7 +88,7 @@ Task<void> KvUsers::use_something(Client& client) {
     } else if (what < 5) {
         co_await use_register(client);
     } else if (what < 7) {
-        co_await use_counter(client);
+        co_await use_counter(client, client.world.rng().below(kCounters));
     } else if (what < 8) {
         co_await use_pair(client);
     } else {
@@ -192,9 +195,8 @@ Task<void> KvUsers::swap_register(Client& client, Op op, std::string key) {
 }
 
 // The increments of one pipeline travel as one request. Their sums must ascend.
-Task<void> KvUsers::use_counter(Client& client) {
+Task<void> KvUsers::use_counter(Client& client, std::uint64_t key) {
     base::Rng& rng = client.world.rng();
-    const std::uint64_t key = rng.below(kCounters);
     const std::size_t count = options_.pipelines_increments ? 1 + rng.below(kIncrementsMax) : 1;
     auto& all = history_.increments[key];
     std::size_t place = all.size();

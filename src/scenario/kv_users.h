@@ -50,7 +50,7 @@ private:
     world::Task<void> use_something(Client& client);
     world::Task<void> use_register(Client& client);
     world::Task<void> swap_register(Client& client, history::Op op, std::string key);
-    world::Task<void> use_counter(Client& client);
+    world::Task<void> use_counter(Client& client, std::uint64_t key);
     world::Task<void> use_pair(Client& client);
     world::Task<void> use_lifetime(Client& client);
     world::Task<void> use_own_keys(Client& client);

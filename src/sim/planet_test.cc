@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -89,6 +90,28 @@ TEST(Planet, MessagesBetweenReactorsKeepTheirOrderWhenSomeAreLate) {
     EXPECT_GT(planet.stage().count(Fault::kReactorDelay), 0U);
     EXPECT_EQ(arrived.size(), 50U);
     EXPECT_TRUE(std::ranges::is_sorted(arrived));
+}
+
+TEST(Planet, WhatIsDueWhileAReactorIsBusyHappensInOnePass) {
+    PlanetOptions options = two_sites(1s);
+    options.weather->pass_max = 10ms;
+    std::vector<time::MonoTime> woken;
+    const auto sleep = [&woken](World& world, time::Duration span) -> Task<void> {
+        co_await world.sleep_for(span);
+        woken.push_back(world.mono_now());
+    };
+    Planet planet(options, [&](World& world) -> Task<void> {
+        world::Scope sleepers(world.scheduler());
+        if (world.node() == base::NodeId{1} && world.reactors().self() == base::ReactorId{0}) {
+            for (int n = 1; n <= 100; ++n) {
+                sleepers.spawn("sleep", sleep(world, n * 1ms));
+            }
+        }
+        co_await until_asked_to_stop(world);
+    });
+    planet.run();
+    EXPECT_EQ(woken.size(), 100U);
+    EXPECT_LT(std::set(woken.begin(), woken.end()).size(), 50U);
 }
 
 TEST(Planet, ACancelledCallLeavesNothingBehind) {

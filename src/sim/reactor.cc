@@ -141,6 +141,13 @@ void Reactor::run() {
     if (node_.paused_) {
         return;
     }
+    if (stage_.now() < busy_until_) {
+        wake_at(busy_until_);
+        return;
+    }
+    if (stage_.weather.pass_max > time::Duration::zero()) {
+        busy_until_ = stage_.now() + stage_.up_to(stage_.weather.pass_max);
+    }
     stage_.trace.add(stage_.now(), TraceKind::kWake, node_.id(), index_);
     std::uint64_t steps = 0;
     do {
@@ -164,17 +171,20 @@ void Reactor::run() {
 }
 
 void Reactor::schedule_wake() {
-    std::optional<TrueTime> next;
     if (scheduler().has_ready()) {
-        next = stage_.now();
+        wake_at(stage_.now());
     } else if (const auto due = scheduler().next_due()) {
-        next = std::max(node_.clock_.when_mono(*due), stage_.now() + kPassTakes);
+        wake_at(std::max(node_.clock_.when_mono(*due), stage_.now() + kPassTakes));
     }
-    if (!next || (wake_at_ && *wake_at_ <= *next)) {
-        return;  // Nothing to wait for, or woken soon enough already.
+}
+
+void Reactor::wake_at(TrueTime at) {
+    at = std::max(at, busy_until_);
+    if (wake_at_ && *wake_at_ <= at) {
+        return;  // It is woken soon enough already.
     }
-    wake_at_ = next;
-    stage_.events.schedule(*next, [at = *next, ref = ref()] {
+    wake_at_ = at;
+    stage_.events.schedule(at, [at, ref = ref()] {
         Reactor* reactor = ref.find();
         if (reactor != nullptr && reactor->wake_at_ == at) {
             reactor->wake_at_.reset();

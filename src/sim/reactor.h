@@ -1,5 +1,6 @@
 // One reactor of a simulated node: the world that its tasks see, and the loop that runs them. A
 // reactor runs in no virtual time; whatever it asks for (a timer, a disk, a frame) takes some.
+// In some weather it is busy for a while after each pass, so that requests meet in the next one.
 #pragma once
 
 #include <cstddef>
@@ -67,6 +68,7 @@ private:
     void send_to(base::ReactorId to, Work work);
     void take_messages();
     void schedule_wake();
+    void wake_at(TrueTime at);
 
     // Events outlive reactors, so an event holds its reactor by a Ref, and does nothing once the
     // reactor is gone.
@@ -91,6 +93,7 @@ private:
     std::size_t messages_on_the_way_ = 0;
     std::vector<TrueTime> last_message_at_;  // To each sibling; keeps order.
     std::optional<TrueTime> wake_at_;
+    TrueTime busy_until_{};
     bool program_ended_ = false;
 };
 

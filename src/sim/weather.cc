@@ -59,6 +59,9 @@ Weather Weather::draw(base::Rng rng, Duration run_length) {
     if (rng.chance(500'000)) {
         weather.sector_bytes = 8;  // Persistent memory. Small files can be torn as well.
     }
+    if (rng.chance(500'000)) {
+        weather.pass_max = rng.chance(500'000) ? 1ms : 10ms;
+    }
     return weather;
 }
 

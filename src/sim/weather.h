@@ -33,6 +33,7 @@ struct Weather {
     // Knobs that are no faults, but whose values shift what can happen.
     std::size_t outbox_bytes_max = 0;
     std::size_t sector_bytes = 512;  // The unit that a device writes atomically.
+    time::Duration pass_max{};  // A reactor is busy up to this long. What arrives meanwhile waits.
 
     [[nodiscard]] bool has(Fault fault) const { return on[static_cast<std::size_t>(fault)]; }
 
