@@ -68,7 +68,7 @@ base::Result<time::Duration> parse_span(std::string_view text, SpanRange range) 
     const auto wrong = [&](std::string_view what) {
         return fail(Errc::kInvalid, in_quotes(text) + std::string(what) + "; " +
                                         exact_text(range.min) + " to " + exact_text(range.max) +
-                                        " would be right, like 250ms, 10m or 1h30m");
+                                        " would be right (units: ms, s, m, h)");
     };
     if (text.empty() || text.size() > kSpanBytesMax) {
         return wrong(" is not a duration");
