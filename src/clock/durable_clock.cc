@@ -115,7 +115,7 @@ Task<void> DurableClock::begin() {
         co_await wanted_.wait();
     }
     co_await catch_up();
-    may_stamp_ = true;
+    may_stamp_ = rest_ == Rest::kNotWanted;  // It may have been stopped meanwhile.
 }
 
 // Returns false if the write failed, after a pause that lets the disk recover.

@@ -87,5 +87,22 @@ TEST(DurableClock, AfterARestTheNextStartNeedNotWait) {
     }));
 }
 
+// It would stamp above the ceiling that it saves, and the next start would repeat those stamps.
+TEST(DurableClock, OneThatIsStoppedWhileItCatchesUpNeverBegins) {
+    EXPECT_TRUE(sim::run_on_one_node([&](World& world) -> Task<void> {
+        CeilingFile file(world, "clock");
+        EXPECT_TRUE((co_await file.load()).has_value());
+        const time::Hlc floor = time::Hlc::at(world.wall_now()).ahead_by(200ms);
+        DurableClock clock(world, std::move(file), floor, 500ms);
+        clock.ask_first();
+        world::Scope scope(world.scheduler());
+        scope.spawn("keep", clock.keep());
+        clock.use_cluster_time(time::Standing::kAgreed, 0s);
+        co_await world.sleep_for(50ms);
+        EXPECT_TRUE((co_await clock.stop_stamping()).has_value());
+        EXPECT_FALSE(clock.stamp_now());
+    }));
+}
+
 }  // namespace
 }  // namespace distkv::clock
