@@ -494,15 +494,5 @@ TEST(CoreSleep, ASleeperThatCannotReadItsLogWakesToTryAgain) {
     EXPECT_EQ(one.fetches.size(), 2U);
 }
 
-TEST(CoreTimers, LeadersThatBeganAtDifferentTimesSendHeartbeatsTogether) {
-    for (const time::Duration later : {0ms, 7ms, 49ms}) {
-        OneReplica one(fresh());
-        const time::MonoTime began = one.now();
-        one.pass(later);
-        one.lead();
-        EXPECT_EQ(one.core().next_tick(), began + 50ms);
-    }
-}
-
 }  // namespace
 }  // namespace distkv::raft

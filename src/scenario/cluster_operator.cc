@@ -119,7 +119,7 @@ Task<void> ClusterPlanet::spoil(node::Running& running) {
     while (counts_.spoiled == 0 && now() < ends) {
         co_await running.world.sleep_for(kOperatorPoll);
         // Three replicas survive the loss of one. The audit gives up a spoiled replica if the two
-        // others agree, so neither of them may die just then. One that is dead already gives no sum.
+        // others agree, so neither of them may die just then. A dead one gives no sum.
         if (leaver_dies_ && !dead_.contains(leaver_)) {
             continue;
         }
