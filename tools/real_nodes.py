@@ -154,7 +154,8 @@ def is_free(port):
 
 def ports_for_planet():
     """Returns free first ports for RESP and HTTP. `distkv dev` counts up from them."""
-    for resp in range(24000, 50000, 200):
+    # All stay below 32768. From there on the kernel gives ports to outgoing connections.
+    for resp in range(20000, 22600, 200):
         if all(map(is_free, [*range(resp, resp + 60), *range(resp + 100, resp + 103),
                              *range(resp + 10000, resp + 10003)])):
             return resp, resp + 50
