@@ -14,6 +14,7 @@ import re
 import shlex
 import subprocess
 import sys
+import uuid
 
 from real_nodes import (PATIENCE, ROOT, Redis, expect, free_ports, is_free, settle, start_nodes,
                         wait)
@@ -37,6 +38,24 @@ def notify(ports, classes):
         {Redis(port).ask(["CONFIG", "GET", setting])[2] for port in ports}))
 
 
+def connect(port):
+    client = Redis(port, patience=PATIENCE)
+    client.ask(["SELECT", "1"])
+    return client
+
+
+def catch_up(ports):
+    """Returns when each node has heard of all changes. They come in order, so a mark is enough."""
+    mark = uuid.uuid4().hex
+    for port in ports:
+        listener, writer = connect(port), connect(port)
+        listener.ask(["HELLO", "3"])
+        listener.ask(["CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", mark])
+        writer.ask(["INCR", mark])
+        while mark not in str(listener.read()):  # The push of a FLUSHALL may cover the mark.
+            writer.ask(["INCR", mark])
+
+
 def play(ports, lines, is_spread=False):
     """Returns all that the connections hear. stories.txt explains the lines."""
     clients, ids, heard = {}, {}, []
@@ -45,11 +64,6 @@ def play(ports, lines, is_spread=False):
     def port_of(name):
         place = ord(together[-1] if name in together else name) - ord("a")
         return ports[place % len(ports) if is_spread else 0]
-
-    def connect(port):
-        client = Redis(port, patience=PATIENCE)
-        client.ask(["SELECT", "1"])
-        return client
 
     def hear(name, line, until=""):
         while True:
@@ -69,6 +83,9 @@ def play(ports, lines, is_spread=False):
             continue
         if line.startswith("notify "):
             notify(ports, line.split()[1])
+            continue
+        if line == "catch up":
+            catch_up(ports)
             continue
         name, verb, text = re.fullmatch(r"(\w)(| waits| hears): (.*)", line).groups()
         if name not in clients:
