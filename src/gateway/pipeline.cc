@@ -60,6 +60,9 @@ bool Pipeline::is_full() const {
 Task<void> Pipeline::run(Service& service, model::Context context, Connection& client) {
     done_ = co_await service.cluster().run_each(context, ops_);
     CHECK(done_.size() == ops_.size());
+    if (!std::ranges::all_of(done_, &Result<Done>::has_value)) {
+        co_await repeat_what_needs_no_room(service, context);
+    }
     for (std::size_t i = 0; i < ops_.size(); ++i) {
         if (!done_[i] && done_[i].error().code == Errc::kInvalid && ops_.size() > 1) {
             // One partition's operations were too large together, and none has happened.
@@ -73,6 +76,26 @@ Task<void> Pipeline::run(Service& service, model::Context context, Connection& c
         if (done_[i]) {
             learn(client, ops_[i].action, waiting_[i].slot, *done_[i]);
         }
+    }
+}
+
+// A partition without room refuses all its operations together, also the reads and removals.
+Task<void> Pipeline::repeat_what_needs_no_room(Service& service, model::Context context) {
+    std::vector<std::size_t> places;
+    std::vector<model::Op> ops;
+    for (std::size_t i = 0; i < ops_.size(); ++i) {
+        if (!done_[i] && done_[i].error().code == Errc::kFull &&
+            !model::needs_room(ops_[i].action)) {
+            places.push_back(i);
+            ops.push_back(ops_[i]);
+        }
+    }
+    if (ops.empty()) {
+        co_return;
+    }
+    auto again = co_await service.cluster().run_each(std::move(context), ops);
+    for (std::size_t i = 0; i < places.size(); ++i) {
+        done_[places[i]] = std::move(again[i]);
     }
 }
 

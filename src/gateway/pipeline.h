@@ -50,6 +50,8 @@ private:
         std::size_t answered_from;  // Where the replies after its own begin in `answered_`.
     };
 
+    world::Task<void> repeat_what_needs_no_room(Service& service, model::Context context);
+
     std::vector<model::Op> ops_;
     std::vector<Waiting> waiting_;
     std::vector<base::Result<model::Done>> done_;

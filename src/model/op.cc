@@ -33,6 +33,16 @@ bool writes(const Action& action) {
     return !std::visit(reads, action);
 }
 
+bool needs_room(const Action& action) {
+    if (const auto* const call = std::get_if<Call>(&action)) {
+        return call->needs_room;
+    }
+    return writes(action) && !std::holds_alternative<Remove>(action) &&
+           !std::holds_alternative<GetAndRemove>(action) &&
+           !std::holds_alternative<Expire>(action) &&
+           !std::holds_alternative<GetAndExpire>(action) && !std::holds_alternative<Reap>(action);
+}
+
 std::string_view name_of(const Action& action) {
     return kNames.at(action.index());
 }

@@ -32,16 +32,7 @@ constexpr std::size_t kBundleBytesMax = std::size_t{64} << 10;
 constexpr time::Duration kStampedAheadMax = std::chrono::seconds(2);
 
 bool needs_room(const Request& request) {
-    return std::ranges::any_of(request.ops, [](const model::Op& op) {
-        if (const auto* const call = std::get_if<model::Call>(&op.action)) {
-            return call->needs_room;
-        }
-        return model::writes(op.action) && !std::holds_alternative<model::Remove>(op.action) &&
-               !std::holds_alternative<model::GetAndRemove>(op.action) &&
-               !std::holds_alternative<model::Expire>(op.action) &&
-               !std::holds_alternative<model::GetAndExpire>(op.action) &&
-               !std::holds_alternative<model::Reap>(op.action);
-    });
+    return std::ranges::any_of(request.ops, model::needs_room, &model::Op::action);
 }
 
 // A call may take several stamps, a script any number.

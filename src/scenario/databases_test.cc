@@ -151,6 +151,25 @@ TEST(Databases, SettingsAndLimitsAreTheSameOnEveryNode) {
     });
 }
 
+TEST(Databases, ReadsAndRemovalsGoOnBesideAWriteThatFindsNoRoom) {
+    play([](Stage stage) -> Task<void> {
+        for (std::size_t at = 0; at < kServers; ++at) {
+            RespClient client = co_await stage.client(at, std::to_string(1 + at));
+            EXPECT_EQ(co_await Stage::say(client, {"MSET", "a", "old", "b", "stays"}), "OK");
+            EXPECT_EQ(co_await Stage::say(client, {"CONFIG", "SET", "maxmemory", "1"}), "OK");
+            co_await stage.world.sleep_for(5s);
+            const std::vector<std::vector<std::string>> pipeline{
+                {"SET", "a", "new"}, {"GET", "a"}, {"DEL", "a"}, {"INCR", "a"}, {"GET", "a"}};
+            std::string said;
+            for (const auto& reply : co_await client.ask_all(pipeline, kPatience)) {
+                const std::string text = reply ? to_string(*reply) : reply.error().detail;
+                said += (text.contains("OOM") ? "OOM" : text) + " ";
+            }
+            EXPECT_EQ(said, "OOM \"old\" 1 OOM (nil) ");
+        }
+    });
+}
+
 TEST(Databases, FirstWritesOnAllNodesMakeOneKeyspace) {
     play([](Stage stage) -> Task<void> {
         world::Scope all(stage.world.scheduler());
