@@ -104,6 +104,11 @@ std::unexpected<base::Error> giving_up(const base::Error& last, bool may_have_ha
     return base::fail(is_final ? last.code : Errc::kRetry, last.detail);
 }
 
+template <class T>
+Result<T> keeping_doubt(Result<T> result, bool may_have_happened) {
+    return result || !may_have_happened ? std::move(result) : giving_up(result.error(), true);
+}
+
 struct KeyspaceOf {
     model::KeyspaceId operator()(const model::Request& asked) const {
         return asked.context.keyspace;
@@ -142,7 +147,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     TimeUsed used(parts_.world.mono_now());
     for (int n = 0; !budget.spent(parts_.world.mono_now()); ++n) {
         // Route again each time: the directory may have changed.
-        const Route home = CO_TRY(route(keyspace, slot));
+        const Route home = CO_TRY(keeping_doubt(route(keyspace, slot), may_have_happened));
         const Route where = nearby ? CO_TRY(route_nearby(request->context, slot)) : home;
         std::visit([&](auto& each) { each.policy_version = where.policy_version; }, asked);
         const bool any_replica = nearby && request->context.level == model::Level::kEventual;

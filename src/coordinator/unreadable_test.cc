@@ -52,10 +52,11 @@ directory::State directory_of_two(model::KeyspaceId& keyspace) {
 
 // Returns the error that a client of node 1 gets for these operations if node 2 sends `answer`.
 Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
-              std::vector<Bytes>* questions = nullptr, model::ProposalId id = {}) {
+              std::vector<Bytes>* questions = nullptr, model::ProposalId id = {},
+              bool drops_keyspace = false) {
     std::optional<Errc> heard;
     model::KeyspaceId keyspace;
-    const directory::State directory = directory_of_two(keyspace);
+    directory::State directory = directory_of_two(keyspace);
     const auto ask = [&](World& world) -> Task<void> {
         clock::DurableClock clock(world, clock::CeilingFile(world, "clock"), {}, 500ms);
         partition::Store store(world,
@@ -97,6 +98,9 @@ Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
                         if (questions != nullptr) {
                             questions->push_back(std::move(question));
                         }
+                        if (drops_keyspace) {
+                            directory = {};
+                        }
                         co_return answer;
                     });
         co_await switchboard.run();
@@ -109,12 +113,17 @@ Errc error_of(const std::vector<model::Op>& ops, const Bytes& answer,
          .weather = sim::Weather::calm(),
          .reactors_per_node = 1},
         [&](World& world) { return world.node() == NodeId{1} ? ask(world) : serve(world); });
-    planet.run();
+    planet.run([&heard] { return heard.has_value(); });
     return heard.value();
 }
 
 const std::vector<model::Op> kWrite{{.key = "k", .action = model::Set{.value = "v"}}};
 const std::vector<model::Op> kRead{{.key = "k", .action = model::Get{}}};
+
+TEST(Coordinator, AWriteStaysInDoubtWhenItsKeyspaceGoes) {
+    EXPECT_EQ(error_of(kWrite, "?", nullptr, {}, /*drops_keyspace=*/true), Errc::kUnknown);
+    EXPECT_EQ(error_of(kRead, "?", nullptr, {}, /*drops_keyspace=*/true), Errc::kNotFound);
+}
 
 TEST(Coordinator, AnAnswerThatCannotBeReadSaysNothing) {
     EXPECT_EQ(error_of(kWrite, "?"), Errc::kUnknown);
