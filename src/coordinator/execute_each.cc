@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/outstanding.h"
 #include "model/slot.h"
@@ -128,6 +129,12 @@ struct Coordinator::Batch {
 
     void settle(const Part& part, Result<Reply> reply) {
         CHECK(!reply || reply->answers.size() == part.places.size());
+        if (MUTANT(coordinator_answers_the_neighbour) && reply &&
+            std::ranges::all_of(reply->answers, [](const model::OpReply& each) {
+                return std::holds_alternative<std::int64_t>(each.answer);
+            })) {
+            std::ranges::reverse(reply->answers);
+        }
         for (std::size_t i = 0; i < part.places.size(); ++i) {
             if (reply) {
                 done[part.places[i].op] =

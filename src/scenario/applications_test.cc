@@ -88,6 +88,11 @@ TEST(PlantedBugs, ASweepThatTakesTheLivingIsNoticed) {
     EXPECT_TRUE(is_found("and the model"));
 }
 
+TEST(PlantedBugs, AnAnswerGivenToTheNeighbourIsNoticed) {
+    const base::PlantedBug bug("coordinator_answers_the_neighbour");
+    EXPECT_TRUE(is_found("commands of one pipeline"));
+}
+
 TEST(PlantedBugs, AStaleCacheIsNoticed) {
     const base::PlantedBug bug("gateway_tracks_stale_reads");
     EXPECT_TRUE(is_found("is cached as"));
