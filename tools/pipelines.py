@@ -1,9 +1,13 @@
 """Clients with many writes in flight, for the tools that kill nodes and cut their power.
 
-A pipeline's keys share a hash tag, so that its writes can share a log entry. Each key is written
-once, so no later write hides a loss. Each key gets a number of its own, half of them by INCRBY.
-That reveals a write that happened twice, and an answer that was meant for another write.
+Three kinds of pipeline take turns, and each write has a number of its own:
+- The keys share a hash tag, and so a log entry. Half of them get their number by INCRBY. That
+  reveals a write that happened twice, and an answer that was meant for another write.
+- Plain SETs make new keys in all partitions.
+- Plain SETs overwrite those keys at once, while the old rows are still on their way to the store.
+No key is written after that, so no later write hides a loss.
 """
+import collections
 import random
 import threading
 
@@ -23,11 +27,15 @@ class Pipeline(threading.Thread):
         self.nodes, self.network = nodes, network
         self.enough = threading.Event()
         self.answers = []  # By the number of the write; "": none came.
-        self.found = []  # By the number of the write: the value at the end.
+        self.found = {}  # By key: the value at the end.
         self.start()
 
-    def key(self, number):
-        return f"{{{self.name}:{number // DEPTH}}}{number}"
+    def command(self, number):
+        pipeline = number // DEPTH
+        if pipeline % 3 == 0:
+            verb = "INCRBY" if number % 2 else "SET"
+            return [verb, f"{{{self.name}:{pipeline}}}{number}", str(number)]
+        return ["SET", f"{self.name}:{pipeline // 3}:{number % DEPTH}", str(number)]
 
     def connect(self):
         node = random.choice(self.nodes)
@@ -48,7 +56,7 @@ class Pipeline(threading.Thread):
     def write(self, link):
         numbers = range(len(self.answers), len(self.answers) + DEPTH)
         self.answers += [""] * DEPTH
-        link.send(*(["INCRBY" if n % 2 else "SET", self.key(n), str(n)] for n in numbers))
+        link.send(*map(self.command, numbers))
         for number in numbers:
             self.answers[number] = link.read()
             if not self.answers[number]:
@@ -56,26 +64,40 @@ class Pipeline(threading.Thread):
 
     def read_back(self, link):
         link.ask(["CONSISTENCY", "strong"])
-        while numbers := range(len(self.found), len(self.answers))[:READ_AT_ONCE]:
-            link.send(*(["GET", self.key(number)] for number in numbers))
-            said = [link.read() for _ in numbers]
+        keys = list(self.writes_by_key())
+        while some := keys[len(self.found):len(self.found) + READ_AT_ONCE]:
+            link.send(*(["GET", key] for key in some))
+            said = [link.read() for _ in some]
             if not any(each.startswith((*REFUSALS, "-UNKNOWN")) for each in said):
-                self.found += said
+                self.found.update(zip(some, said))
+
+    def writes_by_key(self):
+        writes = collections.defaultdict(list)
+        for number, answer in enumerate(self.answers):
+            verb, key, value = self.command(number)
+            writes[key].append((verb, value, answer))
+        return writes
 
     def violations(self):
-        if len(self.found) < len(self.answers):
-            yield f"{self.name} could not read its keys again"
-        for number, (answer, found) in enumerate(zip(self.answers, self.found)):
-            if answer == (f":{number}" if number % 2 else "+OK"):
-                right = [str(number)]
-            elif answer.startswith(REFUSALS):
-                right = [ABSENT]
-            elif answer == "" or answer.startswith("-UNKNOWN"):
-                right = [str(number), ABSENT]
-            else:
-                right = []
-            if found not in right:
-                yield f"the write of {self.key(number)} was told {answer!r}, and {found!r} is there"
+        for key, writes in self.writes_by_key().items():
+            if key not in self.found:
+                yield f"{self.name} could not read its keys again"
+                return
+            if self.found[key] not in values_after(writes):
+                yield f"{key} had the writes and answers {writes}, and {self.found[key]!r} is there"
+
+
+def values_after(writes):
+    """Returns what a key may hold. A write in doubt may happen at any later time."""
+    acknowledged, in_doubt = ABSENT, []
+    for verb, value, answer in writes:
+        if answer == ("+OK" if verb == "SET" else f":{value}"):
+            acknowledged = value
+        elif answer == "" or answer.startswith("-UNKNOWN"):
+            in_doubt.append(value)
+        elif not answer.startswith(REFUSALS):
+            return []
+    return [acknowledged, *in_doubt]
 
 
 def judge_pipelines(pipelines):

@@ -129,7 +129,7 @@ class Disasters(Planet):
 
     def records_of(self, region):
         """Leaves out the pipelines' records. Every region must have all of those."""
-        piped = sum(found != ABSENT for each in self.pipelines for found in each.found)
+        piped = sum(found != ABSENT for each in self.pipelines for found in each.found.values())
         return super().records_of(region) - piped
 
     def report(self):
