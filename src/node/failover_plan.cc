@@ -118,6 +118,37 @@ Json majority_json(const State& state, RegionId region, const RegionReports& rep
     return Json::Object{{"voters", voters}, {"left", left}, {"keeps_majority", left > voters / 2}};
 }
 
+// The partitions of a region fall silent at slightly different times, and the first may have moved
+// before the last are deposed. The directory then has two records of what was one failover.
+bool continues(const directory::Failover& first, const directory::Failover& next,
+               std::uint64_t partitions) {
+    return next.cause == first.cause && next.cause != FailoverCause::kPlanned &&
+           next.from == first.from && first.partitions + next.partitions <= partitions &&
+           next.decided.micros() <= first.finished.micros() + next.silent_ms * 1000;
+}
+
+std::vector<directory::Failover> joined_failovers(const directory::Keyspace& keyspace) {
+    std::vector<directory::Failover> all;
+    for (const directory::Failover& next : keyspace.failovers) {
+        if (all.empty() || !continues(all.back(), next, keyspace.partitions)) {
+            all.push_back(next);
+            continue;
+        }
+        directory::Failover& first = all.back();
+        if (next.lossy > 0) {
+            first.kept_until =
+                first.lossy == 0 ? next.kept_until : std::min(first.kept_until, next.kept_until);
+        }
+        first.is_cut = false;  // Only a record of all partitions is cut.
+        first.to = next.to == next.from ? first.to : next.to;
+        first.finished = std::max(first.finished, next.finished);
+        first.partitions += next.partitions;
+        first.settled += next.settled;
+        first.lossy += next.lossy;
+    }
+    return all;
+}
+
 Json failover_json(const State& state, KeyspaceId id, const directory::Failover& one) {
     // A planned failover gives up the homes that are deposed meanwhile, perhaps all of them.
     const bool is_finished = one.is_finished() && one.settled > 0;
@@ -204,7 +235,7 @@ Json plan_json(const Safety& safety, RegionId region, const std::vector<Keyspace
 Json failovers_json(const State& state) {
     std::multimap<std::uint64_t, Json> by_id;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
-        for (const directory::Failover& one : keyspace.failovers) {
+        for (const directory::Failover& one : joined_failovers(keyspace)) {
             by_id.emplace(one.id, failover_json(state, id, one));
         }
     }

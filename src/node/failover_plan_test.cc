@@ -63,6 +63,28 @@ TEST_F(FailoverPlanTest, ASuccessorThatHasNothingKeepsUntilNoTime) {
     EXPECT_TRUE(report.contains(R"("lossy":1,"cut":false,"kept_until":null)")) << report;
 }
 
+TEST_F(FailoverPlanTest, OneSilenceIsOneRowOfTheReport) {
+    // Returns the rows if the second home is deposed a second after the first has moved.
+    const auto rows = [this](std::uint64_t silent_ms) {
+        directory::State after = state;
+        time::Hlc now{1};
+        for (const base::GroupId home : homes) {
+            now = now.ahead_by(std::chrono::seconds(1));
+            test::apply(after, directory::FailOver{
+                                   .homes = {{home, 1}}, .at = now, .silent_ms = silent_ms});
+            test::apply(
+                after,
+                directory::MoveHome{
+                    .group = home, .to = *state.followers_of(home).begin(), .epoch = 2, .at = now});
+        }
+        return *failovers_json(after).find("failovers")->items();
+    };
+    ASSERT_EQ(rows(2000).size(), 1);
+    const std::string row = rows(2000).front().line();
+    EXPECT_TRUE(row.contains(R"("took_ms":1000,"partitions":2,"settled":2)")) << row;
+    EXPECT_EQ(rows(500).size(), 2) << "the second home was heard after the first had moved";
+}
+
 TEST_F(FailoverPlanTest, ASilentVoterDoesNotCountForTheMajority) {
     test::apply(state, directory::SetDirectoryVoter{{2}, true});
     test::apply(state, directory::SetDirectoryVoter{{3}, true});
