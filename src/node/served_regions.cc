@@ -5,6 +5,7 @@
 
 #include "directory/branch.h"
 #include "model/slot.h"
+#include "node/safety.h"
 #include "orphans/list.h"
 #include "world/scope.h"
 
@@ -115,6 +116,14 @@ Task<PlanetFacts> ServedRegions::facts(time::Budget budget) {
         region.name = name;
         facts.regions.push_back(std::move(region));
     }
+    // The home of `default` comes first, and the others in the order in which they joined.
+    const directory::State& state = copy_.state();
+    const auto usual = state.keyspace_named(directory::kDefaultKeyspace);
+    const model::RegionId home = usual ? actual_home(state, *usual) : model::RegionId{};
+    std::ranges::sort(facts.regions, {}, [&](const RegionFacts& region) {
+        const model::RegionId id = state.region_named(region.name).value_or(model::RegionId{});
+        return std::pair(id != home, id);
+    });
     co_return facts;
 }
 
