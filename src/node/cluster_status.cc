@@ -6,6 +6,7 @@
 
 #include "directory/branch.h"
 #include "directory/weight.h"
+#include "node/failover_advice.h"
 
 namespace distkv::node {
 
@@ -63,6 +64,9 @@ std::string silent_nodes(const ClusterStatus& status) {
             ? "if a disk is lost for ever: distkv cluster remove " + to_string(silent.front()) +
                   " --dead."
             : "the directory has no majority until then. The last resort: distkv cluster recover.";
+    if (const std::string advice = failover_advice(status); has_majority && !advice.empty()) {
+        return capital(names_of(silent)) + (one ? " is" : " are") + " silent. " + advice;
+    }
     return capital(names_of(silent)) + (one ? " is" : " are") + " silent" + lost + ". Start " +
            (one ? "it" : "them") + " again; " + otherwise;
 }
@@ -105,7 +109,7 @@ std::string lost_branches(const directory::State& state) {
             return ("Keyspace '" + keyspace.name + "' has lost its copy in ")
                 .append(lost)
                 .append(". Once its home is elsewhere: distkv keyspace set " + keyspace.name)
-                .append(" regions=" + whole);
+                .append(" regions=" + whole + " --yes");
         }
     }
     return "";

@@ -109,6 +109,31 @@ TEST(ClusterStatus, WithoutTheDirectorysMajorityNoRemovalIsAdvised) {
     EXPECT_TRUE(judge(status).text.ends_with("distkv cluster recover.")) << judge(status).text;
 }
 
+TEST(ClusterStatus, ASilentHomeIsFailedOverAndNotRemoved) {
+    State state = test::planet();
+    test::apply(state, directory::SetDirectoryVoter{{2}, true});
+    test::apply(state, directory::SetDirectoryVoter{{3}, true});
+    const auto expect = [&state](std::string_view words) {
+        ClusterStatus status = status_of(state);
+        status.here = {3};
+        silence(status, {1});
+        const std::string text = judge(status).text;
+        EXPECT_TRUE(text.contains(words) && !text.contains("--dead")) << text;
+    };
+    expect("distkv failover run us-east");
+    const std::vector<base::GroupId> homes = state.branches_in(test::kDefault);
+    for (const base::GroupId home : homes) {
+        test::protect(state, home);
+    }
+    expect("'default' is failing over from us-east");
+    for (const base::GroupId home : homes) {
+        test::apply(state, directory::FailOver{.homes = {{home, 1}}});
+        test::apply(state, directory::MoveHome{
+                               .group = home, .to = *state.followers_of(home).begin(), .epoch = 2});
+    }
+    expect("'default' has failed over from us-east to eu-west");
+}
+
 TEST(ClusterStatus, ACutLinkIsNoSilentNode) {
     const State state = cluster_of(3, 3, 3);
     for (const auto& [one, other] : {std::pair(1, 2), std::pair(2, 1), std::pair(3, 2)}) {
