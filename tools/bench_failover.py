@@ -63,7 +63,7 @@ def one_run(acknowledge):
     try:
         home, _, far = planet.all
         if acknowledge == "async":
-            planet.ask("keyspace", "set", "default", "failover=always")
+            planet.ask("keyspace", "set", "default", "failover=always", "--yes")
         settle(planet)
         row = {"write_ms": statistics.median(Writer(home).stop_after(40))}
         writer = Writer(home)

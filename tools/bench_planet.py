@@ -57,7 +57,7 @@ class Dev(Servers):
         self.all = [f"127.0.0.1:{resp + i}" for i in range(1 if "--nodes" in words else 3)]
         self.endpoints = self.all
         if len(self.all) > 1:
-            self.ask("keyspace", "set", "default", f"acknowledge={acknowledge}")
+            self.ask("keyspace", "set", "default", f"acknowledge={acknowledge}", "--yes")
             self.wait_for(self.is_everywhere)
 
     def ask(self, *words):

@@ -8,6 +8,7 @@
 #include "directory/branch.h"
 #include "directory/feature_level.h"
 #include "directory/next_change.h"
+#include "directory/spread.h"
 #include "directory/voters.h"
 #include "placement/leaders.h"
 #include "placement/planner.h"
@@ -69,12 +70,17 @@ Task<Result<void>> Planner::step() {
     CO_TRY(co_await raise_feature_level());
     CO_TRY(co_await activate_members());
     CO_TRY(co_await choose_voters());
+    CO_TRY(co_await spread_keyspaces());
     CO_TRY(co_await open_branches());
     if (world_.mono_now() < place_again_) {
         co_return Result<void>();
     }
     place_again_ = world_.mono_now() + kPlanEvery;
-    std::vector<directory::RegionId> regions = {directory::RegionId{}};
+    // A keyspace without regions may be placed anywhere, so it waits until it has got some.
+    std::vector<directory::RegionId> regions;
+    if (directory::regions_with_data(client_.state()).size() < 2) {
+        regions.emplace_back();
+    }
     for (const auto& [id, region] : client_.state().cluster().regions) {
         regions.push_back(id);
     }
@@ -163,6 +169,20 @@ Task<Result<void>> Planner::choose_voters() {
             const NodeId leaves = node;
             co_return co_await submit(directory::SetDirectoryVoter{.node = leaves, .voter = false});
         }
+    }
+    co_return Result<void>();
+}
+
+// Takes keyspaces to regions that have appeared.
+Task<Result<void>> Planner::spread_keyspaces() {
+    std::vector<directory::SetRegions> wanted;
+    for (const auto& [id, keyspace] : client_.state().contents().keyspaces) {
+        if (auto spread = directory::next_spread(client_.state(), id)) {
+            wanted.push_back(*std::move(spread));
+        }
+    }
+    for (directory::SetRegions& spread : wanted) {
+        CO_TRY(co_await propose(std::move(spread)));
     }
     co_return Result<void>();
 }

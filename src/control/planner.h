@@ -27,6 +27,7 @@ private:
     world::Task<base::Result<void>> raise_feature_level();
     world::Task<base::Result<void>> activate_members();
     world::Task<base::Result<void>> choose_voters();
+    world::Task<base::Result<void>> spread_keyspaces();
     world::Task<base::Result<void>> open_branches();
     world::Task<base::Result<void>> place_replicas(directory::RegionId region);
     world::Task<base::Result<void>> balance_leaders(directory::RegionId region);

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "directory/spread.h"
 #include "directory/state.h"
 #include "directory/weight.h"
 #include "directory/words.h"
@@ -159,11 +160,21 @@ base::Result<void> State::check_regions(const SetRegions& command, const Keyspac
 base::Result<Answer> State::run(const SetRegions& command) {
     Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
     if (keyspace.regions == command.regions && !command.regions.empty()) {
-        return Answer{.number = keyspace.policy_version};
+        const bool stops = keyspace.spreads && !command.spreads;
+        keyspace.spreads = keyspace.spreads && command.spreads;
+        return Answer{.changed = stops, .number = keyspace.policy_version};
     }
     TRY(check_version(keyspace, command.expected_version));
+    if (command.spreads && !keyspace.spreads) {
+        return fail(Errc::kInvalid,
+                    "the regions of '" + keyspace.name + "' have been named: look at it again");
+    }
     TRY(check_regions(command, keyspace));
     const bool had_none = keyspace.regions.empty();
+    keyspace.spreads = command.spreads;
+    if (had_none && keyspace.spreads && !keyspace.level_is_named) {
+        keyspace.level = default_level(command.regions.size());
+    }
     for (const RegionId region : std::exchange(keyspace.regions, command.regions)) {
         if (std::ranges::find(command.regions, region) == command.regions.end()) {
             std::erase(keyspace.paused, region);

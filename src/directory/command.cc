@@ -69,6 +69,8 @@ void fields(auto& f, Like<CreateKeyspace> auto& command) {
     f.since(2, command.level, model::Level::kStrong, kLevel);
     f.since(2, command.protection, {});
     f.since(2, command.limit, {}, kLimit);
+    f.since(2, command.spreads, false);
+    f.since(2, command.level_is_named, false);
 }
 
 void fields(auto& f, Like<DropKeyspace> auto& command) {
@@ -86,6 +88,7 @@ void fields(auto& f, Like<SetHistory> auto& command) {
 void fields(auto& f, Like<SetRegions> auto& command) {
     f(command.keyspace, command.expected_version);
     f.list(command.regions, kRegionsMax, "region");
+    f(command.spreads);
 }
 
 void fields(auto& f, Like<SetLevel> auto& command) {

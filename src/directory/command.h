@@ -99,6 +99,8 @@ struct CreateKeyspace {
     model::Level level = model::Level::kStrong;
     Protection protection = {};
     model::MemoryLimit limit = {};
+    bool spreads = false;  // As in Keyspace. One without regions always does.
+    bool level_is_named = false;
     bool operator==(const CreateKeyspace&) const = default;
 };
 struct DropKeyspace {
@@ -123,10 +125,14 @@ struct SetHistory {
 
 // Sets the regions in which a keyspace has branches. Existing branches in these regions stay, and
 // the home moves to the first. Answers the new policy version.
+//
+// Without `spreads`, an operator has named them, and nothing else changes. With it, a keyspace that
+// had no regions also gets the default level, unless its level is named.
 struct SetRegions {
     KeyspaceId keyspace;
     std::uint64_t expected_version = 0;
     std::vector<RegionId> regions;
+    bool spreads = false;  // As in Keyspace.
     bool operator==(const SetRegions&) const = default;
 };
 

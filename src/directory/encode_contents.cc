@@ -54,6 +54,8 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
     f.since(2, keyspace.failovers, {},
             [](auto& f, auto& failovers) { f.list(failovers, kFailoversMax, "failover"); });
     f.since(2, keyspace.limit, {}, kLimit);
+    f.since(2, keyspace.spreads, true);
+    f.since(2, keyspace.level_is_named, false);
 }
 
 void fields(auto& f, Like<Replica> auto& replica) {

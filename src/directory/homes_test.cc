@@ -152,8 +152,7 @@ TEST(DirectoryHomes, ConfirmOnlyTheStandbysThatTheyWaitFor) {
 
 TEST(DirectoryHomes, AreDeposedAndSucceeded) {
     auto [state, home, away, far] = three_branches();
-    ASSERT_TRUE(
-        state.apply(SetProtection{kDefault, 2, {.acknowledge = Acknowledge::kSemiSync}})->changed);
+    ASSERT_EQ(state.find(kDefault)->protection.acknowledge, Acknowledge::kSemiSync);
     const FailOver silent{.homes = {{home, 1}}, .at = at(5), .silent_ms = 2000};
     EXPECT_TRUE(state.apply(silent)->changed);
     EXPECT_FALSE(state.apply(silent)->changed);

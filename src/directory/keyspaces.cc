@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <bit>
 #include <set>
+#include <utility>
 
 #include "base/check.h"
 #include "directory/state.h"
@@ -127,7 +128,9 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
                                .regions = command.regions,
                                .level = command.level,
                                .protection = command.protection,
-                               .limit = command.limit};
+                               .limit = command.limit,
+                               .spreads = command.spreads || command.regions.empty(),
+                               .level_is_named = command.level_is_named};
     const RegionId home = command.regions.empty() ? RegionId{} : command.regions.front();
     for (std::uint64_t i = 0; i < partitions; ++i) {
         add_branch({.keyspace = id, .slots = model::slots_of({i}, partitions), .region = home},
@@ -214,7 +217,12 @@ base::Result<Answer> State::run(const SetProtection& command) {
 
 base::Result<Answer> State::run(const SetLevel& command) {
     TRY(check_level(command.level));
-    return set(command.keyspace, command.expected_version, &Keyspace::level, command.level);
+    Answer answer =
+        TRY(set(command.keyspace, command.expected_version, &Keyspace::level, command.level));
+    const bool was_named =
+        std::exchange(contents_.keyspaces.at(command.keyspace).level_is_named, true);
+    answer.changed = answer.changed || !was_named;
+    return answer;
 }
 
 base::Result<Answer> State::run(const SetLimit& command) {

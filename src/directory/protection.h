@@ -36,7 +36,7 @@ enum class OrphanRule : std::uint8_t {
 };
 
 struct Protection {
-    Acknowledge acknowledge = Acknowledge::kAsync;
+    Acknowledge acknowledge = Acknowledge::kSemiSync;
     model::RegionId standby;  // The preferred one; 0: the nearest.
     FailoverRule failover = FailoverRule::kLossless;
     bool fails_back = false;  // A region that returns becomes the home again.

@@ -12,7 +12,8 @@ int main(int argc, char** argv) {
                                         .err = std::cerr,
                                         .out_colours = terminal,
                                         .err_terminal = ::isatty(STDERR_FILENO) != 0,
-                                        .in = &std::cin};
+                                        .in = &std::cin,
+                                        .in_terminal = ::isatty(STDIN_FILENO) != 0};
     std::vector<std::string> words(argv + (argc > 0 ? 1 : 0), argv + argc);
     return static_cast<int>(distkv::distkv::run_command_line(std::move(words), output));
 }

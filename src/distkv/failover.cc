@@ -47,11 +47,14 @@ std::string what_run_does(const Json& keyspace) {
     if (way == "undecided") {
         return "must wait: its home does not answer, but was heard lately";
     }
+    const std::string grows = rpo_cut_off_text(keyspace);
     return (way == "planned" ? "hands over to " : "fails over to ") +
            printable(text_of(keyspace, "to")) + " in about " + span_of(keyspace, "takes_ms") +
            ", and " +
-           (way == "forced" ? "may lose acknowledged writes (RPO: " + rpo_text(keyspace) + ")"
-                            : "loses nothing");
+           (way == "forced"
+                ? "may lose acknowledged writes (RPO: " + rpo_text(keyspace) +
+                      (grows.empty() ? "" : "; if the home is only cut off, up to " + grows) + ")"
+                : "loses nothing");
 }
 
 void print_plan(const Json& plan, const Output& output) {
@@ -68,6 +71,10 @@ void print_plan(const Json& plan, const Output& output) {
                        << (is_yes(each, "automatic") ? "fails over by itself"
                                                      : "waits for `failover run`")
                        << "; writes stop for " << span_of(each, "rto_ms") << " or more.\n";
+            if (const std::string grows = rpo_cut_off_text(each); !grows.empty()) {
+                output.out << "  If " << region << " is cut off, it writes on for a while: the RPO "
+                           << "grows up to " << grows << ".\n";
+            }
         }
         if (is_yes(each, "lacks_standby")) {
             output.out << "  It is sync and has no third region. Without " << region

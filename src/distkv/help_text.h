@@ -68,7 +68,7 @@ inline constexpr std::string_view kKeyspaceExamples =
     R"(Try:
   distkv keyspace list
   distkv keyspace create shop regions=eu-west,us-east history=24h
-  distkv keyspace set shop history=forever acknowledge=semi-sync
+  distkv keyspace set shop history=forever acknowledge=sync
   distkv keyspace drop shop)";
 
 inline constexpr std::string_view kFailover =

@@ -49,4 +49,13 @@ std::string rpo_text(const Json& object) {
     return ms == 0 ? "0" : grouped(ms) + " ms, " + writes;
 }
 
+std::string rpo_cut_off_text(const Json& object) {
+    if (object.find("rpo_cut_off_ms") == nullptr) {
+        return "";
+    }
+    const std::uint64_t writes = number_of(object, "rpo_cut_off_writes");
+    return grouped(number_of(object, "rpo_cut_off_ms")) + " ms" +
+           (writes == 0 ? "" : ", about " + counted(writes, "write"));
+}
+
 }  // namespace distkv::distkv

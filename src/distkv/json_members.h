@@ -19,5 +19,7 @@ std::string list_of(const wire::Json& object, std::string_view name);
 
 // Words for rpo_ms and rpo_writes: "0", "130 ms, 4 writes", "unknown".
 std::string rpo_text(const wire::Json& object);
+// What that can grow to if the home is cut off: "8,130 ms, about 250 writes"; empty if it cannot.
+std::string rpo_cut_off_text(const wire::Json& object);
 
 }  // namespace distkv::distkv

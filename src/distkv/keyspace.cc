@@ -1,6 +1,7 @@
 #include "distkv/keyspace.h"
 
 #include <algorithm>
+#include <istream>
 #include <ostream>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "distkv/json_members.h"
 #include "distkv/number_text.h"
 #include "distkv/table.h"
+#include "node/less_protection.h"
 
 namespace distkv::distkv {
 
@@ -108,11 +110,49 @@ void print_change(const KeyspaceQuestion& question, const Output& output, const 
     output.out << (question.json ? json.line() : text) << "\n";
 }
 
+// If the node wants consent, nothing changes, and `lost` gets its reason.
+Exit set_one(const KeyspaceQuestion& question, const Json::Object::value_type& member, bool forced,
+             std::string& lost, const Output& output) {
+    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
+        const auto& [name, value] = member;
+        const Json body = Json::Object{member};
+        const std::string path = path_of(question) + "/" + name + (forced ? "?forced=true" : "");
+        const Result<Json> said = co_await asker.ask("PUT", path, body.line());
+        if (!said && !forced && said.error().detail.ends_with(node::kConsentNeeded)) {
+            lost = said.error().detail;
+            lost.resize(lost.size() - node::kConsentNeeded.size());
+            co_return Result<void>();
+        }
+        const Json done = CO_TRY(Result<Json>(said));
+        const std::string shown =
+            value.items() == nullptr ? text_of(body, name) : list_of(body, name);
+        print_change(question, output, done,
+                     "Keyspace " + question.name + (is_yes(done, "changed") ? " has " : " had ") +
+                         name + " " + printable(shown) +
+                         (is_yes(done, "changed") ? " now." : " already."));
+        co_return Result<void>();
+    });
+}
+
+// Says what would be lost. Without --yes it asks, if a person is there.
+bool consents(const KeyspaceQuestion& question, const std::string& lost, const Output& output) {
+    if (!question.yes && !(output.in_terminal && output.err_terminal)) {
+        return false;
+    }
+    output.err << "This lowers the protection: " << printable(lost) << ".\n";
+    std::string answer;
+    if (!question.yes) {
+        output.err << "Go on? [y/N] " << std::flush;
+        std::getline(*output.in, answer);
+    }
+    return question.yes || answer == "y" || answer == "Y" || answer == "yes";
+}
+
 Cell protection_cell(const Json& keyspace) {
     const std::string state = printable(text_of(keyspace, "protection"));
-    return {state, state == "protected" ? Tone::kGood
-                   : state == "async"   ? Tone::kPlain
-                                        : Tone::kWarn};
+    return {state, state == "protected"                        ? Tone::kGood
+                   : state == "async" || state == "one region" ? Tone::kPlain
+                                                               : Tone::kWarn};
 }
 
 std::string described(const Json& keyspace, const std::string& name) {
@@ -149,12 +189,13 @@ Exit run_keyspace_list(const KeyspaceQuestion& question, const Output& output) {
                      {"RPO"}});
         for (const Json& each : items_of(all, "keyspaces")) {
             const bool drops = text_of(each, "state") == "dropping";
+            const std::string grows = rpo_cut_off_text(each);
             table.row({printable(text_of(each, "name")) + (drops ? " (being dropped)" : ""),
                        printable(text_of(each, "home")), printable(list_of(each, "regions")),
                        Cell(printable(list_of(each, "paused")), Tone::kWarn),
                        text_of(each, "partitions"), text_of(each, "replication"),
                        text_of(each, "history"), text_of(each, "level"), protection_cell(each),
-                       rpo_text(each)});
+                       rpo_text(each) + (grows.empty() ? "" : "; cut off: up to " + grows)});
         }
         table.print(output.out, output.out_colours);
         co_return Result<void>();
@@ -203,20 +244,20 @@ Exit run_keyspace_set(const KeyspaceQuestion& question, const Output& output) {
     if (!members) {
         return complain(output, Exit::kBadUsage, members.error().detail);
     }
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        for (const auto& [name, value] : *members) {
-            const Json body = Json::Object{{name, value}};
-            const Json done =
-                CO_TRY(co_await asker.ask("PUT", path_of(question) + "/" + name, body.line()));
-            const std::string shown =
-                value.items() == nullptr ? text_of(body, name) : list_of(body, name);
-            print_change(question, output, done,
-                         "Keyspace " + question.name +
-                             (is_yes(done, "changed") ? " has " : " had ") + name + " " +
-                             printable(shown) + (is_yes(done, "changed") ? " now." : " already."));
+    for (const auto& member : *members) {
+        std::string lost;
+        Exit exit = set_one(question, member, false, lost, output);
+        if (!lost.empty()) {
+            if (!consents(question, lost, output)) {
+                return complain(output, Exit::kRefused, lost + "; add --yes if that is meant");
+            }
+            exit = set_one(question, member, true, lost, output);
         }
-        co_return Result<void>();
-    });
+        if (exit != Exit::kFine) {
+            return exit;
+        }
+    }
+    return Exit::kFine;
 }
 
 Exit run_keyspace_drop(const KeyspaceQuestion& question, const Output& output) {

@@ -13,7 +13,7 @@ struct KeyspaceQuestion {
     bool json = false;
     std::string name;
     std::vector<std::string> settings;  // "history=24h"
-    bool yes = false;                   // Really drop it.
+    bool yes = false;                   // Really drop it, or lower its protection.
 };
 
 Exit run_keyspace_list(const KeyspaceQuestion& question, const Output& output);

@@ -16,6 +16,7 @@ struct Output {
     bool err_terminal = false;   // A line can be drawn over.
     std::istream* in = nullptr;  // What the file "-" reads; null: nothing.
     bool json = false;           // Programs read the results, so errors go there too.
+    bool in_terminal = false;    // A person is there, who can answer a question.
 };
 
 // What the shell sees.

@@ -104,6 +104,9 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("keyspace set shop standby=tokyo", "must be one of the keyspace's regions");
     planet.says("keyspace set shop acknowledge=sync", "acknowledge sync");
     planet.says("keyspace set shop regions=ireland", "needs at least two regions");
+    planet.says("keyspace set shop acknowledge=async", "acknowledged writes if its home died");
+    planet.says("keyspace set shop failover=manual", "; add --yes if that is meant");
+    planet.says("keyspace set shop failover=manual --yes", "This lowers the protection: ");
     planet.says("keyspace describe shop", "standbys     us-east");
     planet.says("failover plan ireland", "hands over to us-east");
     planet.says("failover run eu-wets", "did you mean 'eu-west'?");

@@ -205,7 +205,9 @@ void ServerVerbs::add_keyspace(CLI::App& program, Actions& actions) {
     add("list", "Which there are, and what each promises", run_keyspace_list);
     named(add("describe", "What one promises, and how many keys it has", run_keyspace_describe));
     settings(named(add("create", "Make one", run_keyspace_create)));
-    settings(named(add("set", "Change what one promises", run_keyspace_set)))->required();
+    CLI::App& set = named(add("set", "Change what one promises", run_keyspace_set));
+    settings(set)->required();
+    add_flag(set, "--yes", keyspace_.yes, "Even if it lowers the protection");
     add_flag(named(add("drop", "Erase one, with all its keys", run_keyspace_drop)), "--yes",
              keyspace_.yes, "It is meant");
 }

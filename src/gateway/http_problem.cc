@@ -28,6 +28,8 @@ constexpr auto kProblemKinds = std::to_array<ProblemKind>({
      "Only strings can be read over HTTP; PUT and DELETE replace and remove keys of any type."},
     {"lost-in-failover", 409, "What the session has seen may be lost",
      "Nothing happened. Go on with the token of this answer."},
+    {"lowers-protection", 409, "The change would lower the protection of a keyspace",
+     "Nothing happened. The detail says how; ?forced=true accepts that."},
     {"condition-failed", 412, "The key is not as the request wants it",
      "Nothing happened. Read it again, and decide anew."},
     {"body-too-long", 413, "The body is too long", "Nothing happened. The detail says the limit."},

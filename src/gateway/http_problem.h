@@ -24,6 +24,7 @@ enum class Problem : std::uint8_t {
     kWrongMethod,
     kWrongType,
     kLostInFailover,
+    kLowersProtection,
     kConditionFailed,
     kBodyTooLong,
     kTargetTooLong,

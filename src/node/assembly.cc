@@ -280,7 +280,8 @@ private:
         std::ranges::move(cluster_routes(change, running.directory, running.probes),
                           std::back_inserter(all));
         all.push_back(join_route(running.directory, options.peers_speak_tls));
-        std::ranges::move(keyspace_routes(change, {.clock = running.clock,
+        std::ranges::move(keyspace_routes(change, {.world = running.world,
+                                                   .clock = running.clock,
                                                    .directory = running.directory,
                                                    .probes = running.probes,
                                                    .coordinator = running.coordinator,

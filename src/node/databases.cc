@@ -77,6 +77,9 @@ Task<Result<KeyspaceId>> Databases::find_or_make(KeyspaceId chosen, time::Budget
         wanted.replication = other ? state.find(*other)->replication_factor : wanted.replication;
         auto create = CO_TRY(planned(std::move(wanted), clock_, state, probes_));
         const auto made = co_await directory_.submit(std::move(create), budget);
+        if (made) {
+            co_await await_standbys(world_, state, probes_, name_of(chosen), budget);
+        }
         last = made ? base::Error{Errc::kRetry, "it was dropped at once"} : made.error();
     }
     co_return base::fail(last.code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,

@@ -8,6 +8,7 @@
 #include "gateway/database.h"
 #include "gateway/http_problem.h"
 #include "node/history_text.h"
+#include "node/less_protection.h"
 #include "node/new_keyspace.h"
 #include "node/protection_words.h"
 
@@ -85,6 +86,7 @@ Json::Object keyspace_json(const Safety& safety, KeyspaceId id, const RegionRepo
         {"home", has_home ? Json(state.cluster().regions.at(actual_home(state, id)).name) : Json()},
         {"moving", moving_of(state, id)},
         {"regions", names_of(state, keyspace.regions)},
+        {"spreads", keyspace.spreads},
         {"paused", names_of(state, keyspace.paused)},
         {"partitions", keyspace.partitions},
         {"replication", keyspace.replication_factor},
@@ -208,6 +210,9 @@ Result<Command> create(const KeyspaceRouteParts& parts, const Json& body) {
     TRY(check_mode(body));
     NewKeyspace wanted{.name = TRY(text_in(body, "name")),
                        .regions = TRY(regions_in(parts.directory.state(), body))};
+    if (body.find("regions") == nullptr && !wanted.regions.empty()) {
+        wanted.home = std::exchange(wanted.regions, {}).front();  // Only the home is named.
+    }
     if (body.find("history") != nullptr) {
         wanted.history_ms = TRY(parse_history(TRY(text_in(body, "history"))));
     }
@@ -236,6 +241,39 @@ Result<Command> create(const KeyspaceRouteParts& parts, const Json& body) {
     return command;
 }
 
+// Answers when the keyspace is protected.
+Task<HttpReply> make_keyspace(const ClusterChange& change, const KeyspaceRouteParts& parts,
+                              const HttpTurn& turn) {
+    std::string name;
+    const auto make = change.as_told([&](const HttpTurn&, const Json& body) {
+        name = text_in(body, "name").value_or("");
+        return create(parts, body);
+    });
+    HttpReply reply = co_await make(turn);
+    if (reply.status == 200) {
+        co_await await_standbys(parts.world, change.state(), parts.probes, name, turn.budget);
+    }
+    co_return reply;
+}
+
+// Refuses a change that lowers the protection of a keyspace, unless the request has ?forced=true.
+Task<HttpReply> change_with_consent(const ClusterChange& change, ClusterChange::Describe describe,
+                                    const HttpTurn& turn) {
+    std::string lost;
+    const auto make = change.as_told([&](const HttpTurn&, const Json& body) -> Result<Command> {
+        Command command = TRY(describe(turn, body));
+        const bool is_forced = turn.target.find("forced") == "true";
+        lost = is_forced ? "" : protection_lost_by(change.state(), command);
+        return lost.empty() ? Result<Command>(std::move(command)) : fail(Errc::kInvalid, lost);
+    });
+    HttpReply reply = co_await make(turn);
+    if (!lost.empty()) {
+        co_return gateway::http_problem(gateway::Problem::kLowersProtection,
+                                        lost.append(kConsentNeeded));
+    }
+    co_return reply;
+}
+
 Result<ClusterChange::Commands> drop(const State& state, const HttpTurn& turn) {
     const base::Bytes& name = turn.target.segments.at(kNameSegment);
     if (name == directory::kDefaultKeyspace) {
@@ -258,12 +296,18 @@ HttpRoute setting(const ClusterChange& change, const std::string& name, base::By
             TRY(find_keyspace(change.state(), turn.target.segments.at(kNameSegment)));
         return make(id, change.state().find(id)->policy_version, body);
     };
-    return {.method = "PUT",
-            .path = "/v1/keyspaces/{name}/" + name,
-            .what = std::move(what),
-            .answer = change.as_told(describe),
-            .body_bytes_max = kChangeBytesMax,
-            .json = "{\"" + name + "\":" + example + "}"};
+    HttpRoute route{
+        .method = "PUT",
+        .path = "/v1/keyspaces/{name}/" + name,
+        .what = std::move(what),
+        .answer = [change, describe](
+                      const HttpTurn& turn) { return change_with_consent(change, describe, turn); },
+        .body_bytes_max = kChangeBytesMax,
+        .json = "{\"" + name + "\":" + example + "}"};
+    if (name == "regions" || name == "replication" || name == "acknowledge" || name == "failover") {
+        route.query = {{"forced", "true"}};
+    }
+    return route;
 }
 
 std::vector<HttpRoute> settings(const ClusterChange& change) {
@@ -301,7 +345,8 @@ std::vector<HttpRoute> settings(const ClusterChange& change) {
                                 "first");
                 }
                 std::rotate(regions.begin(), place, place + 1);
-                return directory::SetRegions{id, version, std::move(regions)};
+                return directory::SetRegions{id, version, std::move(regions),
+                                             change.state().find(id)->spreads};
             }),
         setting(change, "regions", "Says where a keyspace is, its home first.",
                 R"(["us-east","eu-west"])",
@@ -349,7 +394,10 @@ HttpRoute protection_setting(const ClusterChange& change, const ProtectionSettin
 std::vector<HttpRoute> keyspace_routes(const ClusterChange& change,
                                        const KeyspaceRouteParts& parts) {
     const auto list = [parts](const HttpTurn& turn) -> Task<HttpReply> {
-        const RegionReports reports = co_await reports_for_rpo(parts.watch, turn.budget);
+        RegionReports reports;
+        if (turn.target.find("rpo") != "false") {
+            reports = co_await reports_for_rpo(parts.watch, turn.budget);
+        }
         const State& state = parts.directory.state();
         Json::Array all;
         for (const auto& [id, keyspace] : state.contents().keyspaces) {
@@ -360,13 +408,15 @@ std::vector<HttpRoute> keyspace_routes(const ClusterChange& change,
     std::vector<HttpRoute> all{
         {.method = "GET",
          .path = "/v1/keyspaces",
-         .what = "Lists the keyspaces, and what each promises.",
-         .answer = list},
+         .what =
+             "Lists the keyspaces, and what each promises; with ?rpo=false it asks no other node.",
+         .answer = list,
+         .query = {{"rpo", "false"}}},
         {.method = "POST",
          .path = "/v1/keyspaces",
          .what = "Makes a keyspace.",
-         .answer = change.as_told(
-             [parts](const HttpTurn&, const Json& body) { return create(parts, body); }),
+         .answer = [change,
+                    parts](const HttpTurn& turn) { return make_keyspace(change, parts, turn); },
          .body_bytes_max = kChangeBytesMax,
          .json = R"({"name":"shop","regions":["us-east","eu-west"],"replication":3})"},
         {.method = "GET",

@@ -13,6 +13,7 @@ namespace distkv::node {
 
 // The references must outlive the routes.
 struct KeyspaceRouteParts {
+    world::World& world;
     clock::DurableClock& clock;
     control::DirectoryClient& directory;
     const control::Probes& probes;

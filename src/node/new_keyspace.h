@@ -9,6 +9,8 @@
 #include "clock/durable_clock.h"
 #include "control/probes.h"
 #include "directory/state.h"
+#include "time/budget.h"
+#include "world/world.h"
 
 namespace distkv::node {
 
@@ -17,7 +19,8 @@ struct NewKeyspace {
     std::uint64_t partitions = 64;
     std::uint64_t replication = 3;
     std::uint64_t history_ms = 0;
-    std::vector<directory::RegionId> regions;  // Its home first. Empty: those of `default`.
+    std::vector<directory::RegionId> regions;  // Its home first. Empty: all, also future ones.
+    directory::RegionId home = {};             // Only without `regions`. 0: the home of `default`.
     std::optional<model::Level>
         level;  // Default: session if there are several regions, else strong.
 };
@@ -25,5 +28,11 @@ struct NewKeyspace {
 base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
                                                 const directory::State& directory,
                                                 const control::Probes& probes);
+
+// Waits until a new keyspace would survive the loss of its home, so that its first writes do. Gives
+// up after a few seconds, as semi-sync does, and at once if no other region is up.
+world::Task<void> await_standbys(world::World& world, const directory::State& directory,
+                                 const control::Probes& probes, std::string name,
+                                 time::Budget budget);
 
 }  // namespace distkv::node

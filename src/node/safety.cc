@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "control/directory_copy.h"
+
 namespace distkv::node {
 
 using base::GroupId;
@@ -19,6 +21,9 @@ SafetyState state_of_home(const Safety& safety, GroupId home) {
     const directory::Keyspace& keyspace = *state.find(branch.keyspace);
     if (safety.is_silent(home)) {
         return SafetyState::kHomeSilent;
+    }
+    if (keyspace.regions.size() == 1) {
+        return SafetyState::kOneRegion;
     }
     if (keyspace.protection.acknowledge == directory::Acknowledge::kAsync) {
         return SafetyState::kAsync;
@@ -62,6 +67,14 @@ Rpo rpo_of_home(const State& state, GroupId home, const RegionReports& reports) 
 void Rpo::add_to(Json::Object& json) const {
     json.emplace_back("rpo_ms", us ? Json((*us + 999) / 1000) : Json());
     json.emplace_back("rpo_writes", writes ? Json(*writes) : Json());
+    if (!grows || !us) {
+        return;
+    }
+    const std::uint64_t at_last_us =
+        *us + control::kDirectoryPermission / std::chrono::microseconds(1);
+    const bool has_rate = *us > 0 && writes > 0U;
+    json.emplace_back("rpo_cut_off_ms", (at_last_us + 999) / 1000);
+    json.emplace_back("rpo_cut_off_writes", has_rate ? Json(*writes * at_last_us / *us) : Json());
 }
 
 RegionId actual_home(const State& state, KeyspaceId id) {
@@ -141,7 +154,9 @@ time::Hlc Safety::cut_of(KeyspaceId id, const RegionReports& reports) const {
 Rpo Safety::rpo_of(std::span<const GroupId> homes, const RegionReports& reports) const {
     Rpo all;
     for (const GroupId home : homes) {
-        const Rpo one = standbys_of(home).empty() ? rpo_of_home(state, home, reports) : Rpo{};
+        const bool is_exposed = standbys_of(home).empty();
+        const Rpo one = is_exposed ? rpo_of_home(state, home, reports) : Rpo{};
+        all.grows = all.grows || is_exposed;
         all.us = all.us && one.us ? std::max(all.us, one.us) : std::nullopt;
         all.writes =
             all.writes && one.writes ? std::optional(*all.writes + *one.writes) : std::nullopt;

@@ -18,21 +18,26 @@ namespace distkv::node {
 enum class SafetyState : std::uint8_t {
     kProtected,   // A living standby has every acknowledged write.
     kAsync,       // The keyspace wants no standby.
+    kOneRegion,   // It has no other region.
     kCatchingUp,  // It lacks one, but a living region may become one.
     kDegraded,    // It lacks one, and the regions that could become one are silent or paused.
     kHomeSilent,  // No failover has been decided yet.
     kFailingOver,
 };
 inline constexpr auto kSafetyNames = std::to_array<std::string_view>(
-    {"protected", "async", "catching up", "degraded", "home silent", "failing over"});
+    {"protected", "async", "one region", "catching up", "degraded", "home silent", "failing over"});
 
 // Upper bounds on the acknowledged writes that a failover loses: those of the last `us`
 // microseconds, and at most `writes` of them. nullopt means that no bound is known.
 struct Rpo {
     std::optional<std::uint64_t> us = 0;
     std::optional<std::uint64_t> writes = 0;
+    // A home lacks a standby. If it is cut off instead of dead, it acknowledges more writes until
+    // its permission ends.
+    bool grows = false;
 
-    // Adds rpo_ms, rounded up, and rpo_writes.
+    // Adds rpo_ms, rounded up, and rpo_writes. If it grows, also the bound after a cut,
+    // rpo_cut_off_ms, and an estimate from the present rate, rpo_cut_off_writes.
     void add_to(wire::Json::Object& json) const;
     bool operator==(const Rpo&) const = default;
 };

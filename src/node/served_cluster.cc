@@ -8,6 +8,7 @@
 
 #include "base/version.h"
 #include "directory/region_names.h"
+#include "directory/spread.h"
 #include "gateway/database.h"
 
 namespace distkv::node {
@@ -207,7 +208,14 @@ Result<gateway::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
         return base::fail(Errc::kRetry, "this node does not know its cluster yet");
     }
     if (const auto number = gateway::database_named(name); number && *number != 0) {
-        return gateway::Keyspace{.id = Databases::stand_in(*number), .name = std::string(name)};
+        const KeyspaceId stand_in = Databases::stand_in(*number);
+        const auto known = databases_.known(stand_in);
+        return gateway::Keyspace{
+            .id = stand_in,
+            .name = std::string(name),
+            .level =
+                known ? directory.find(*known)->level
+                      : directory::default_level(directory::regions_with_data(directory).size())};
     }
     const auto found = directory.keyspace_named(name);
     if (!found || directory.find(*found)->state != directory::KeyspaceState::kActive) {

@@ -71,6 +71,18 @@ std::string first_difference(const Contents& one, const Contents& other) {
     return one == other ? "" : "there is more";
 }
 
+std::optional<directory::Command> next_setting(const directory::Keyspace& keyspace,
+                                               bool disasters) {
+    constexpr directory::Protection kAsync{.acknowledge = directory::Acknowledge::kAsync};
+    if (!disasters && keyspace.protection != kAsync) {
+        return directory::SetProtection{kKeyspace, keyspace.policy_version, kAsync};
+    }
+    if (!keyspace.regions.empty() && keyspace.level != model::Level::kSession) {
+        return directory::SetLevel{kKeyspace, keyspace.policy_version, model::Level::kSession};
+    }
+    return std::nullopt;
+}
+
 }  // namespace
 
 std::string ClusterPlanet::region_of(NodeId node) const {
@@ -90,8 +102,8 @@ std::size_t ClusterPlanet::replicas_wanted() const {
     return std::min<std::size_t>(run_.nodes / (run_.branches ? run_.regions.size() : 1), 3);
 }
 
-// Spreads the keyspace over some regions, and later over all. It waits until those regions have a
-// node.
+// Names some regions of the keyspace, and later all, unless it has spread there by itself. It waits
+// until those regions have a node. Without disasters the keyspace is async, so no home fails over.
 Task<void> ClusterPlanet::open_regions(node::Running& running) {
     base::Rng rng = rng_.fork("regions");
     const std::int64_t begins = run_.disasters ? 0 : rng.between(0, (run_.length / 10).count());
@@ -103,7 +115,7 @@ Task<void> ClusterPlanet::open_regions(node::Running& running) {
         const directory::State& state = running.directory.state();
         const directory::Keyspace* keyspace = state.find(kKeyspace);
         const std::size_t wanted = now() > grows ? run_.regions.size() : at_first;
-        if (keyspace == nullptr || now() < begins) {
+        if (keyspace == nullptr) {
             continue;
         }
         const auto submit = [&running](directory::Command command) {
@@ -111,14 +123,12 @@ Task<void> ClusterPlanet::open_regions(node::Running& running) {
                 std::move(command),
                 time::Budget::starting(running.world.mono_now(), kRegionsPatience));
         };
-        if (!keyspace->regions.empty()) {
-            if (keyspace->level != model::Level::kSession) {
-                static_cast<void>(co_await submit(
-                    directory::SetLevel{.keyspace = kKeyspace,
-                                        .expected_version = keyspace->policy_version,
-                                        .level = model::Level::kSession}));
-                continue;
-            }
+        if (auto setting = next_setting(*keyspace, run_.disasters)) {
+            static_cast<void>(co_await submit(*std::move(setting)));
+            continue;
+        }
+        if (now() < begins) {
+            continue;
         }
         if (keyspace->regions.size() >= wanted) {
             // Later the home moves from region to region, as often as time allows.

@@ -110,7 +110,7 @@ Task<void> ThreeNodes::accompany(node::Running& running) {
         node::Running*& place;
     };
     const Presence presence(running_[running.world.node()], running);
-    if (branches_ && running.world.node() == NodeId{1}) {
+    if (branches_ && !keeps_defaults_ && running.world.node() == NodeId{1}) {
         co_await open_branches(running);
     }
     co_await running.world.sleep_for(24h);
@@ -121,6 +121,17 @@ Task<void> ThreeNodes::open_branches(node::Running& running) {
     Regions regions = regions_;
     const auto twice = std::ranges::unique(regions);
     regions.erase(twice.begin(), twice.end());
+    while (!state.exists()) {
+        co_await running.world.sleep_for(1ms);
+    }
+    if (const auto& [id, keyspace] = *state.contents().keyspaces.begin(); keyspace.spreads) {
+        const auto done = co_await running.directory.submit(
+            directory::SetProtection{
+                id, keyspace.policy_version, {.acknowledge = directory::Acknowledge::kAsync}},
+            time::Budget::starting(running.world.mono_now(), kPatience));
+        EXPECT_TRUE(done.has_value());
+        co_await set_regions(running, Regions(1, regions.front()));
+    }
     while (state.cluster().regions.size() < regions.size()) {
         co_await running.world.sleep_for(100ms);
     }

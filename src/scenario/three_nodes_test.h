@@ -28,13 +28,17 @@ public:
         std::string problem;  // Empty if the write succeeded.
     };
 
-    // With `branches`, the cluster knows each node's region, and every region has a branch.
+    // With `branches`, the cluster knows each node's region, and every region has a branch. The
+    // keyspace is then async, and its reads are strong.
     // Without, each partition is one group across all regions. A region may be named several times.
     ThreeNodes(std::uint64_t seed, time::Duration length, Regions regions = {},
                bool branches = false);
 
     // Gives the nodes of that region weight 0. Call it before run().
     void keep_data_out_of(std::string_view region) { without_data_ = region; }
+
+    // Tells the keyspace nothing, neither its regions nor async. Call it before run().
+    void keep_defaults() { keeps_defaults_ = true; }
 
     // Schedules `what` to run after the time `when`.
     void at(time::Duration when, std::function<void(ThreeNodes&)> what) {
@@ -82,6 +86,7 @@ private:
     Regions regions_;
     std::uint64_t servers_;
     bool branches_;
+    bool keeps_defaults_ = false;
     std::string without_data_;
     std::map<base::NodeId, node::Running*> running_;
     std::vector<Write> writes_;

@@ -59,7 +59,8 @@ class Disasters(Planet):
         for disk in self.disks.values():
             subprocess.run([POWER, "up", disk, "4096"], check=True, stdout=subprocess.DEVNULL)
         super().start()
-        self.ask_program("keyspace", "set", "default", f"acknowledge={self.options.acknowledge}")
+        self.ask_program("keyspace", "set", "default", f"acknowledge={self.options.acknowledge}",
+                         "--yes")
 
     def wait_until(self, what, condition):
         due = time.monotonic() + GIVES_UP_AFTER

@@ -253,6 +253,8 @@ class Planet:
             self.nodes.append(node)
             node.start()
             node.wait_until_ready()
+            if number == 1:  # No home may fail over, and a read that names no level is strong.
+                self.ask_program("keyspace", "set", "default", "acknowledge=async", "level=strong")
         self.ask_program("cluster", "rebalance")
         self.ask_http("PUT", "/v1/keyspaces/default/regions", {"regions": list(REGIONS)})
         self.ask_program("cluster", "rebalance")

@@ -3,6 +3,12 @@ import {span} from './planet.js';
 
 const eventsMax = 8;
 
+// A home that is cut off acknowledges writes until its permission ends.
+function growthOf({rpo_cut_off_ms: ms, rpo_cut_off_writes: writes}) {
+  const count = writes ? ` (about ${writes} writes)` : '';
+  return ms ? ` If the home is cut off, the loss can grow to ${span(ms)}${count}.` : '';
+}
+
 function lossOf({rpo_ms: ms, rpo_writes: writes}) {
   const count = writes === null ? '' : ` (${writes} ${writes === 1 ? 'write' : 'writes'})`;
   return ms === null ? 'It is unknown what a failover would lose.'
@@ -13,9 +19,9 @@ function lossOf({rpo_ms: ms, rpo_writes: writes}) {
 function keyspaceRow(keyspace) {
   const {name, protection, home, standbys} = keyspace;
   const standby = standbys.length > 0 ? `, standby ${standbys.join(' and ')}` : '';
-  return {tone: {protected: 'good', async: ''}[protection] ?? 'bad',
+  return {tone: {protected: 'good', async: '', 'one region': ''}[protection] ?? 'bad',
           title: `${name}: ${protection}`,
-          text: `Home ${home}${standby}. ${lossOf(keyspace)}`};
+          text: `Home ${home}${standby}. ${lossOf(keyspace)}${growthOf(keyspace)}`};
 }
 
 function failoverRow(failover) {

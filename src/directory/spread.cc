@@ -1,0 +1,71 @@
+#include "directory/spread.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "directory/weight.h"
+
+namespace distkv::directory {
+namespace {
+
+RegionId with_most_replicas(const State& state, KeyspaceId id, const std::vector<RegionId>& among) {
+    std::map<RegionId, std::size_t> replicas;
+    for (const GroupId group : state.branches_in(id)) {
+        for (const auto& [replica_id, replica] : state.find(group)->replicas) {
+            replicas[state.find(replica.node)->region] += replica.is_wanted() ? 1 : 0;
+        }
+    }
+    return std::ranges::max(among, {}, [&replicas](RegionId region) { return replicas[region]; });
+}
+
+// Also counts the branches that are still to be opened.
+std::size_t branches_promised(const State& state) {
+    std::size_t branches = 0;
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        branches += keyspace.partitions * std::max<std::size_t>(1, keyspace.regions.size());
+    }
+    return branches;
+}
+
+}  // namespace
+
+std::vector<RegionId> regions_with_data(const State& state) {
+    std::set<RegionId> regions;
+    for (const auto& [node, member] : state.contents().members) {
+        if (takes_replicas(member)) {
+            regions.insert(member.region);
+        }
+    }
+    return {regions.begin(), regions.end()};
+}
+
+std::optional<SetRegions> next_spread(const State& state, KeyspaceId id) {
+    const Keyspace& keyspace = *state.find(id);
+    const std::vector<RegionId> all = regions_with_data(state);
+    if (!keyspace.spreads || keyspace.state != KeyspaceState::kActive || all.size() < 2) {
+        return std::nullopt;
+    }
+    std::vector<RegionId> regions = keyspace.regions;
+    if (regions.empty()) {
+        regions.push_back(with_most_replicas(state, id, all));
+    }
+    for (std::size_t more = 0; const RegionId region : all) {
+        if (std::ranges::count(regions, region) == 0 &&
+            branches_promised(state) + more + keyspace.partitions <= kPartitionsMax) {
+            regions.push_back(region);
+            more += keyspace.partitions;
+        }
+    }
+    // A home without an active node must fail over first.
+    if (regions == keyspace.regions || !std::ranges::binary_search(all, regions.front())) {
+        return std::nullopt;
+    }
+    std::sort(regions.begin() + 1, regions.end());
+    return SetRegions{.keyspace = id,
+                      .expected_version = keyspace.policy_version,
+                      .regions = std::move(regions),
+                      .spreads = true};
+}
+
+}  // namespace distkv::directory

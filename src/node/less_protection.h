@@ -1,0 +1,17 @@
+// Which changes of a keyspace lower its protection, and so need the operator's consent. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "directory/state.h"
+
+namespace distkv::node {
+
+// Says what the keyspace could lose after this command; empty if it is as safe as before.
+std::string protection_lost_by(const directory::State& state, const directory::Command& command);
+
+// The end of the problem's detail, after that sentence.
+inline constexpr std::string_view kConsentNeeded = "; add ?forced=true if that is meant";
+
+}  // namespace distkv::node
