@@ -25,6 +25,8 @@ public:
     // Waits until the nodes have left. They must have been asked to stop.
     base::Result<void> join();
 
+    [[nodiscard]] const DevFaults& faults() const { return faults_; }
+
 private:
     std::future<base::Result<void>> in_turn(std::function<base::Result<void>()> change);
     world::Task<base::Result<void>> take(world::World& world, wire::Json wanted,

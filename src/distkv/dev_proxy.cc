@@ -31,7 +31,8 @@ Task<void> DevProxy::run(world::World& world) {
                          .endpoint = node.advertise_http});
     }
     node::RegionProxy proxy(world, {.endpoint = plan_.listen_http, .farewell = 1s},
-                            std::move(nodes), plan_.nodes.front().client_networks);
+                            std::move(nodes), plan_.nodes.front().client_networks,
+                            [this] { return is_ready_.load(); });
     outcome_ = co_await proxy.start();
     if (!outcome_) {
         together_.stop();

@@ -141,11 +141,6 @@ void expect_lag(const std::string& far, base::ClusterId cluster) {
                    ? said.body
                    : *found->find("level")->text() + " " + *found->find("region")->text();
     };
-    // The home answers until the region has a branch.
-    std::string answered;
-    for (int n = 0; n < 600 && answered != "eventual asia-pac"; ++n) {
-        answered = level(read("&level=eventual", {}));
-    }
     EXPECT_EQ(level(read("&on_lag=wait", written(far))), "session asia-pac");
     const time::Hlc ahead = written(far).ahead_by(5s);
     EXPECT_EQ(read("&on_lag=fail", ahead).status, 503);
@@ -269,9 +264,6 @@ TEST(Dev, IsThreeRegionsAndSaysWhere) {
                                                .body);
         return json && json->find("region") != nullptr ? json->find("region")->line() : "nothing";
     };
-    // The home answers until a region has its branch.
-    for (int n = 0; n < 600 && (read("tokyo") + read("eu-west")).contains("US-EAST"); ++n) {
-    }
     EXPECT_EQ(read("tokyo"), "\"ASIA-PAC\"");
     EXPECT_EQ(read("eu-west"), "\"EU-WEST\"");
     expect_networks(proxy, process.node(0, "resp"));
@@ -342,8 +334,8 @@ TEST(Dev, LeavesItsKeyspaceAloneWhenItStartsAgain) {
         201);
     for (const char* words : {"level=strong", "acknowledge=async", "regions=us-east,asia-pac"}) {
         const Ran ran =
-            run_line("keyspace set default " + std::string(words) + " --at " + first.proxy());
-        EXPECT_EQ(ran.err, "");
+            run_line("keyspace set default " + std::string(words) + " --yes --at " + first.proxy());
+        EXPECT_EQ(ran.code, Exit::kFine) << ran.err;
     }
     const std::string before = keyspace(first);
     first.kill();

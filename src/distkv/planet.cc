@@ -35,27 +35,29 @@ void print_planet(const Json& answer, const Output& output) {
         output.out << "There are no faults.\n";
         return;
     }
-    const auto text = [](const Json* found) {
-        return found == nullptr || found->text() == nullptr ? "" : printable(*found->text());
-    };
     for (const Json& fault : *faults->items()) {
-        const std::string kind = text(fault.find("fault"));
-        const std::string by = text(fault.find("by"));
-        std::string regions;
-        for (const Json& region : *fault.find("regions")->items()) {
-            regions += (regions.empty() ? "" : " and ") + text(&region);
-        }
-        output.out << regions
-                   << (kind == "cut"         ? " do not hear each other"
-                       : kind == "kill"      ? " is dead"
-                       : kind == "slow"      ? " are " + by + " farther apart, there and back"
-                       : by.starts_with('-') ? ": clocks are " + by.substr(1) + " behind"
-                                             : ": clocks are " + by + " ahead")
-                   << ".\n";
+        output.out << fault_text(fault) << ".\n";
     }
 }
 
 }  // namespace
+
+std::string fault_text(const Json& fault) {
+    const auto text = [](const Json* found) {
+        return found == nullptr || found->text() == nullptr ? "" : printable(*found->text());
+    };
+    const std::string kind = text(fault.find("fault"));
+    const std::string by = text(fault.find("by"));
+    std::string regions;
+    for (const Json& region : *fault.find("regions")->items()) {
+        regions += (regions.empty() ? "" : " and ") + text(&region);
+    }
+    return regions + (kind == "cut"         ? " do not hear each other"
+                      : kind == "kill"      ? " is dead"
+                      : kind == "slow"      ? " are " + by + " farther apart, there and back"
+                      : by.starts_with('-') ? ": clocks are " + by.substr(1) + " behind"
+                                            : ": clocks are " + by + " ahead");
+}
 
 Exit run_planet(const PlanetFault& wanted, const Output& output) {
     return converse(wanted.at, output, [&](const Asker& asker) -> Task<Result<void>> {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "distkv/output.h"
+#include "wire/json.h"
 
 namespace distkv::distkv {
 
@@ -15,6 +16,9 @@ struct PlanetFault {
     std::string other;
     std::string by;  // "300ms", for faults that have a size.
 };
+
+// Describes one of the faults that DevFaults lists: "us-east is dead".
+std::string fault_text(const wire::Json& fault);
 
 Exit run_planet(const PlanetFault& wanted, const Output& output);
 

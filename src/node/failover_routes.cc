@@ -40,9 +40,13 @@ Task<HttpReply> tell_plan(const FailoverRouteParts& parts, const HttpTurn& turn)
     const RegionReports reports = co_await parts.watch.ask_for_rpo(turn.budget);
     const Safety safety = parts.watch.safety();
     const auto plan = plan_for(safety, turn, survivors);
-    co_return plan ? gateway::http_json(
-                         plan_json(safety, plan->region, plan->keyspaces, reports).line() + "\n")
-                   : gateway::http_problem(plan.error(), false);
+    if (!plan) {
+        co_return gateway::http_problem(plan.error(), false);
+    }
+    const wire::Json told = plan_json(safety, plan->region, plan->keyspaces, reports);
+    wire::Json::Object all = *told.members();
+    all.emplace_back("voters_settled", parts.watch.are_voters_settled());
+    co_return gateway::http_json(wire::Json(std::move(all)).line() + "\n");
 }
 
 // A region that is cut off, or has just returned, does not know of its own failover.

@@ -57,8 +57,9 @@ bool travels(base::ByteView field) {
 class ProxySession final : public gateway::Session {
 public:
     ProxySession(world::World& world, const std::vector<ProxiedNode>& nodes,
-                 std::string_view region_by_address, world::Stream& stream)
-        : world_(world), nodes_(nodes), stream_(stream) {
+                 const std::function<bool()>& is_ready, std::string_view region_by_address,
+                 world::Stream& stream)
+        : world_(world), nodes_(nodes), is_ready_(is_ready), stream_(stream) {
         if (const auto place = geo::locate(region_by_address)) {
             place_by_address_ = *place;
         }
@@ -106,6 +107,11 @@ private:
     }
 
     Task<bool> pass_on(const HttpRequest& request) {
+        if (request.target.substr(0, request.target.find('?')) == "/health" && !is_ready_()) {
+            co_return co_await refuse(
+                gateway::http_problem(Problem::kNotReady, "the cluster is still forming"),
+                request.manner);
+        }
         std::optional<geo::Coordinates> here = place_by_address_;
         if (const auto said = wire::find_field(request.fields, "X-Region")) {
             const auto place = geo::locate(*said);
@@ -174,6 +180,7 @@ private:
 
     world::World& world_;
     const std::vector<ProxiedNode>& nodes_;
+    const std::function<bool()>& is_ready_;
     world::Stream& stream_;
     std::optional<geo::Coordinates> place_by_address_;
     HttpRequestDecoder decoder_;
@@ -191,9 +198,11 @@ base::Bytes refusal(world::World& world) {
 }  // namespace
 
 RegionProxy::RegionProxy(world::World& world, gateway::Server::Options options,
-                         std::vector<ProxiedNode> nodes, ClientNetworks networks)
+                         std::vector<ProxiedNode> nodes, ClientNetworks networks,
+                         std::function<bool()> is_ready)
     : nodes_(std::move(nodes)),
       networks_(std::move(networks)),
+      is_ready_(std::move(is_ready)),
       server_(world, std::move(options),
               {.name = "door",
                .counters = counters_,
@@ -201,7 +210,8 @@ RegionProxy::RegionProxy(world::World& world, gateway::Server::Options options,
                .begin =
                    [this, &world](world::Stream& stream, std::uint64_t /*id*/) {
                        return std::make_unique<ProxySession>(
-                           world, nodes_, region_of_client(networks_, stream.peer()), stream);
+                           world, nodes_, is_ready_, region_of_client(networks_, stream.peer()),
+                           stream);
                    }}) {}
 
 }  // namespace distkv::node

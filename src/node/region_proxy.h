@@ -3,6 +3,7 @@
 // is, and the nearest reachable node serves it. The node's answer is passed on unchanged.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -21,9 +22,11 @@ struct ProxiedNode {
 
 class RegionProxy {
 public:
-    // A client whose place is unknown gets the first node that lives.
-    RegionProxy(world::World& world, gateway::Server::Options options,
-                std::vector<ProxiedNode> nodes, ClientNetworks networks);
+    // A client whose place is unknown gets the first node that lives. While `is_ready` says
+    // no, /health answers 503, whatever the nodes would say.
+    RegionProxy(
+        world::World& world, gateway::Server::Options options, std::vector<ProxiedNode> nodes,
+        ClientNetworks networks, std::function<bool()> is_ready = [] { return true; });
 
     // See gateway::Server.
     world::Task<base::Result<void>> start() { return server_.start(); }
@@ -32,6 +35,7 @@ public:
 private:
     std::vector<ProxiedNode> nodes_;
     ClientNetworks networks_;
+    std::function<bool()> is_ready_;
     gateway::HttpCounters counters_;
     gateway::Server server_;
 };

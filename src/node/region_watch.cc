@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <ranges>
 
+#include "directory/next_change.h"
+#include "directory/voters.h"
 #include "partition/entry.h"
 #include "world/scope.h"
 
@@ -121,6 +123,18 @@ Safety RegionWatch::safety() const {
                 return parts_.failovers.silence_of(*parts_.copy.state().find(group)) >=
                        control::kFailoverSilence;
             }};
+}
+
+bool RegionWatch::are_voters_settled() const {
+    const directory::State& state = parts_.copy.state();
+    const multiraft::GroupView* const group = parts_.host.find(directory::kDirectoryGroup);
+    const auto always = [](auto) { return true; };
+    const auto votes = [&state](NodeId node) { return state.find(node)->directory_voter; };
+    const std::vector<NodeId> wanted = directory::choose_directory_voters(state, always);
+    return group != nullptr && !group->core.membership().is_joint() &&
+           !directory::next_directory_change(state, group->core.membership(), always) &&
+           group->core.membership().voters.size() == wanted.size() &&
+           std::ranges::all_of(wanted, votes);
 }
 
 // Returns the living branch that lacks least; nullopt if the home is not led here.

@@ -37,6 +37,9 @@ public:
     // Judges silence as this node hears it.
     [[nodiscard]] Safety safety() const;
 
+    // Whether the directory's voters are those that it should have, as far as this node's log says.
+    [[nodiscard]] bool are_voters_settled() const;
+
 private:
     world::Task<RegionReports> ask_others(const char* question, time::Budget budget);
     world::Task<RegionReports> ask(std::set<base::NodeId> nodes, const char* question,
