@@ -113,13 +113,21 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
         histories_[source].add(
             {parts_.world.mono_now(), record.mark.at.index, record.seen.newest()});
     }
-    for (const auto& [follower, feed] : feeds_) {  // These are fed by another leader now.
+    const std::map<GroupId, Feed> ended = std::exchange(feeds_, std::move(feeds));
+    for (const auto& [follower, feed] : ended) {  // Removed, or fed by another leader now.
+        parts_.partitions.standbys.wake_answers(feed.source);
+        const GroupId source = feed.source;
+        if (std::ranges::any_of(feeds_,
+                                [&](const auto& at) { return at.second.source == source; })) {
+            continue;  // Another branch still needs the log.
+        }
         parts_.host.keep_log(feed.source, UINT64_MAX);
         parts_.host.pin_log(feed.source, UINT64_MAX);
-        parts_.partitions.standbys.wake_answers(feed.source);
         histories_.erase(feed.source);
     }
-    feeds_ = std::move(feeds);
+    if (!ended.empty()) {
+        keep_logs();
+    }
     return due;
 }
 
