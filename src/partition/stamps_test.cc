@@ -52,7 +52,32 @@ time::Duration stamped_ahead(time::Duration seen_ahead) {
 TEST(Stamps, AWriteComesAfterWhatItsClientHasSeen) {
     EXPECT_LT(stamped_ahead(-1s), 500ms);
     EXPECT_GT(stamped_ahead(1s), 999ms);
-    EXPECT_LT(stamped_ahead(1h), 3s) << "nobody has seen that";
+}
+
+TEST(Stamps, AWriteWaitsForASessionThatIsFarAheadAndNoSessionDragsTheClock) {
+    on_a_leader([](Leader& leader) -> Task<void> {
+        const time::Hlc began = time::Hlc::at(leader.world.wall_now());
+        std::vector<Result<Reply>> replies;
+        const auto write = [&](time::Hlc seen) {
+            Request request =
+                request_of({{.key = "a", .action = Set{.value = "1"}}}, replies.size() + 1);
+            request.context.seen = seen;
+            return ask(leader, std::move(request), replies);
+        };
+        const auto code_of = [&](std::size_t n) {
+            return replies.at(n) ? std::nullopt : std::optional(replies.at(n).error().code);
+        };
+        co_await write(began.ahead_by(1h));
+        EXPECT_EQ(code_of(0), Errc::kInvalid);
+        co_await write(began.ahead_by(1900ms));
+        co_await write(began.ahead_by(3800ms));
+        EXPECT_EQ(code_of(2), Errc::kRetry) << "small steps do not add up";
+        co_await write({});
+        EXPECT_LT(replies.at(3).value().at, began.ahead_by(2s));
+        co_await leader.world.sleep_for(2s);
+        co_await write(began.ahead_by(3800ms));
+        EXPECT_GT(replies.at(4).value().at, began.ahead_by(3800ms));
+    });
 }
 
 // Returns whether a new home stamps its writes above what the former home has promised.

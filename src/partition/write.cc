@@ -27,8 +27,7 @@ constexpr std::size_t kAnswerBytesMax = 4096;
 // A request joins a bundle only up to this size, so that messages and parcels keep their bounds.
 constexpr std::size_t kBundleBytesMax = std::size_t{64} << 10;
 
-// No leader with an accepted clock stamps further ahead of ours. A claim that a client has seen a
-// later stamp is made up.
+// A session may move a group's stamps this far ahead of the clock. A write that needs more waits.
 constexpr time::Duration kStampedAheadMax = std::chrono::seconds(2);
 
 bool needs_room(const Request& request) {
@@ -44,6 +43,11 @@ std::size_t stamps_for(const Request& request) {
                                                                   : 1;
     }
     return count;
+}
+
+// Returns the stamp above which the leader's next write will be.
+time::Hlc stamped_until(const Leading& leading, const LocalReplica& here) {
+    return std::max({here.group.core.stamp_floor(), leading.seen.newest(), leading.past_read});
 }
 
 Attempt pending(const Leading& leading, std::uint64_t index, Reply reply) {
@@ -147,7 +151,25 @@ Result<void> Writes::check_request_id(const Leading& leading, const Request& req
 }
 
 // A client's write is stamped above all that the client has seen, in other partitions too. So a
-// session that sees this write also sees those earlier ones, wherever it reads.
+// session that sees this write also sees those earlier ones, wherever it reads. A token may be
+// forged, so the limit counts from this node's clock, which no session moves.
+Result<void> Writes::stamp_above(Leading& leading, const LocalReplica& here, time::Hlc seen) {
+    if (seen <= stamped_until(leading, here) || MUTANT(partition_ignores_what_writers_saw)) {
+        return {};
+    }
+    const time::Hlc now = std::max(time::Hlc::at(clock_.stamping_wall()), clock_.last());
+    if (seen <= now.ahead_by(kStampedAheadMax)) {
+        leading.past_read = seen;
+        return {};
+    }
+    const bool is_soon = seen <= now.ahead_by(time::SkewLimits{}.refusal);
+    return base::fail(is_soon ? Errc::kRetry : Errc::kInvalid,
+                      "the write must be stamped after " + to_string(seen.physical()) +
+                          ", which its session has seen, but the clock of node " +
+                          to_string(world_.node()) + " shows " + to_string(now.physical()) +
+                          "; wait until then, or begin a new session");
+}
+
 Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
     const LocalReplica replica = TRY(replicas_.here(id));
     Leading* leading = TRY(replicas_.lead(id, replica));
@@ -191,10 +213,7 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
             return *std::move(waits);
         }
     }
-    if (!MUTANT(partition_ignores_what_writers_saw)) {
-        const time::Hlc credible = time::Hlc::at(clock_.stamping_wall()).ahead_by(kStampedAheadMax);
-        leading->past_read = std::max(leading->past_read, std::min(request.context.seen, credible));
-    }
+    TRY(stamp_above(*leading, replica, request.context.seen));
     return request.clears ? clear(id, *leading, replica, request)
                           : evaluate(id, *leading, replica, request);
 }
@@ -276,9 +295,7 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
 Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const LocalReplica& here,
                                                    std::size_t count, time::Hlc& first) {
     const time::Hlc above =
-        MUTANT(partition_stamps_go_back)
-            ? time::Hlc{}
-            : std::max({here.group.core.stamp_floor(), leading.seen.newest(), leading.past_read});
+        MUTANT(partition_stamps_go_back) ? time::Hlc{} : stamped_until(leading, here);
     const auto stamp = clock_.stamp_now();
     if (!stamp && stamp.error().code == Errc::kRetry) {
         return Attempt{AwaitClock{}};

@@ -54,6 +54,7 @@ private:
     // write.cc
     [[nodiscard]] base::Result<void> check_request_id(const Leading& leading,
                                                       const model::Request& request) const;
+    base::Result<void> stamp_above(Leading& leading, const LocalReplica& here, time::Hlc seen);
     base::Result<Attempt> clear(base::GroupId id, Leading& leading, const LocalReplica& here,
                                 const model::Request& request);
     base::Result<Attempt> evaluate(base::GroupId id, Leading& leading, const LocalReplica& here,
