@@ -108,6 +108,7 @@
     X(partition_closes_too_early, "a time is closed while something before it is on the way")      \
     X(partition_ignores_what_writers_saw, "a write is stamped by the clock alone, in any order")   \
     X(coordinator_forgets_attempts, "what an earlier attempt may have done counts as not done")    \
+    X(coordinator_admits_lost_sessions, "a request that waits through a failover is not told")     \
     X(coordinator_answers_the_neighbour, "operations of one entry get each other's numbers")       \
     X(resp_trusts_a_length, "a bulk is as long as its header says, whatever is allowed")           \
     X(resp_forgets_a_length, "a bulk whose bytes are not all there loses its header")              \

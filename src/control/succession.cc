@@ -114,7 +114,8 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
                              .epoch = home_branch.epoch,
                              .after = now.ahead_by(time::SkewLimits{}.lease),
                              .at = now,
-                             .lossy = true};
+                             .lossy = true,
+                             .is_takeover = true};
     bool has_run_out =
         since >= kDirectoryPermission + kDriftMargin || MUTANT(control_promotes_too_early);
     time::Hlc closed;

@@ -15,6 +15,7 @@
 #include "coordinator/patience.h"
 #include "coordinator/question.h"
 #include "directory/state.h"
+#include "model/losses.h"
 #include "partition/partitions.h"
 #include "peer/calls.h"
 #include "time/budget.h"
@@ -46,6 +47,7 @@ public:
     // Runs the operations atomically. All keys must be in one partition (else kInvalid). kUnknown:
     // it may have happened. kRetry: it has not, and the budget is spent. kNotFound: there is no
     // such keyspace. A write that has an id already keeps it; any node may repeat such a write.
+    // A request whose session must hear of a loss first gets model::lost_in_failover().
     world::Task<base::Result<model::Reply>> execute(model::Request request);
 
     // Like execute(), for a read that the local replica can answer at once. Else returns nullopt.
@@ -84,12 +86,22 @@ public:
     // partition, so others may see a part of it. After an error, some keys may remain.
     world::Task<base::Result<time::Hlc>> clear(model::Context context);
 
+    // What failovers may have lost, as this node knows it. Valid until the caller waits.
+    const model::Losses& losses();
+
     [[nodiscard]] const CoordinatorCounts& counts() const { return counts_; }
 
 private:
     struct Route {
         base::GroupId group;
         std::uint64_t policy_version = 0;
+        std::uint64_t epoch = 0;  // 0 if the keyspace has no regions.
+
+        // Returns Request::epoch. A new session has lost nothing, and eventual promises nothing.
+        [[nodiscard]] std::uint64_t epoch_for(const model::Context& context) const {
+            return context.seen == time::Hlc{} || context.level == model::Level::kEventual ? 0
+                                                                                           : epoch;
+        }
     };
     struct Batch;
 
@@ -114,9 +126,17 @@ private:
     [[nodiscard]] base::NodeId likely_leader(base::GroupId group);
     // Picks a node for a read that needs no leader: this one if it is a voter, else a random voter.
     [[nodiscard]] base::NodeId any_voter(base::GroupId group) const;
-    // Records the answer's level, age and node in the context's certificate, if it has one.
-    void certify(const model::Context& context, base::NodeId node, const model::Reply& reply) const;
+    // Records the answer's level, age and node in the request's certificate, if it has one.
+    static void certify(const model::Request& request, base::NodeId node,
+                        const model::Reply& reply);
     void forget_guess(base::GroupId group, base::NodeId tried);
+
+    // sessions.cc
+    // Checks the session before an attempt. Returns the last loss that it was checked against.
+    base::Result<std::uint64_t> admit(const model::Context& context);
+    // Adds the answer of that attempt to the session.
+    void add_answer(const model::Context& context, std::uint64_t admitted, time::Hlc at,
+                    bool writes);
 
     // keep_trying.cc
     world::Task<base::Result<Answered>> ask_here(base::GroupId group, const Asked& asked);
@@ -146,6 +166,8 @@ private:
     std::set<std::uint64_t> outstanding_;
     model::Request asked_now_;  // Reused by requests that do not wait, to save allocations.
     RetryBudget retries_;
+    model::Losses losses_;
+    std::uint64_t losses_revision_ = 0;  // The directory's revision that `losses_` reflects.
     CoordinatorCounts counts_;
 };
 

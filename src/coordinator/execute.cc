@@ -141,13 +141,14 @@ std::optional<Result<Reply>> Coordinator::read_now(const model::Context& context
     }
     asked_now_.context = context;
     asked_now_.policy_version = where->policy_version;
+    asked_now_.epoch = where->epoch_for(context);
     asked_now_.ops.assign(ops.begin(), ops.end());
     auto reply = parts_.partitions.reads.read_now(where->group, asked_now_);
     if (reply && !*reply) {
         return std::nullopt;  // The slow path may still succeed.
     }
     if (reply) {
-        certify(context, parts_.world.node(), **reply);
+        certify(asked_now_, parts_.world.node(), **reply);
     }
     counts_.requests += reply ? 1 : 0;
     counts_.local += reply ? 1 : 0;
@@ -160,8 +161,8 @@ std::optional<model::ValueView> Coordinator::get_now(const model::Context& conte
     if (!where) {
         return std::nullopt;
     }
-    const auto value =
-        parts_.partitions.reads.get_now(where->group, where->policy_version, context, slot, key);
+    const auto value = parts_.partitions.reads.get_now(
+        where->group, where->policy_version, where->epoch_for(context), context, slot, key);
     counts_.requests += value ? 1 : 0;
     counts_.local += value ? 1 : 0;
     return value;

@@ -70,6 +70,7 @@ struct Coordinator::Batch {
         if (request.writes()) {
             request.context.level = model::Level::kSession;  // As in execute().
         }
+        request.epoch = part.route().epoch_for(request.context);
         request.id = part.id;
         request.needs_from = part.id.sequence == 0 ? 0 : first->lowest();
     }
@@ -85,7 +86,8 @@ struct Coordinator::Batch {
 
     // kRetry and kRedirect: nothing has happened, and the part takes the path of a single request.
     Result<partition::Attempt> try_here(Part& part) {
-        if (!writes_here(part) || context.budget.spent(owner.parts_.world.mono_now())) {
+        if (!writes_here(part) || !admitted ||
+            context.budget.spent(owner.parts_.world.mono_now())) {
             return base::fail(Errc::kRedirect, {});
         }
         const Result<time::Hlc> stamp = owner.parts_.clock.stamp_now();
@@ -148,6 +150,7 @@ struct Coordinator::Batch {
     Coordinator& owner;
     model::Context context;
     std::span<const Op> ops;
+    Result<std::uint64_t> admitted = owner.admit(context);  // For the writes that are tried here.
     std::vector<Result<Done>> done = std::vector<Result<Done>>(ops.size());
     std::vector<Place> places{};  // Sorted by partition, then by the order of the operations.
     std::vector<Part> parts{};
@@ -176,6 +179,7 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
         if (written) {
             retries_.succeeded();
             ++counts_.local;
+            add_answer(batch.context, *batch.admitted, part.pending->reply.at, true);
             batch.settle(part, std::move(part.pending->reply));
         } else {
             ++counts_.retries;

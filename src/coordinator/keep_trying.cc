@@ -69,18 +69,38 @@ model::Explanation* explanation_of(const Asked& asked) {
     return request == nullptr ? nullptr : request->context.explanation;
 }
 
-model::Explanation::Step told(NodeId here, NodeId asked, GroupId group,
-                              const Result<Answered>& answer, time::Duration took) {
-    return {.layer = "coordinator",
-            .what = "node " + to_string(here) + " asked node " + to_string(asked) + " for group " +
-                    to_string(group) + (answer ? "" : ": " + to_string(answer.error())),
-            .took_us = model::micros_since({}, time::MonoTime(took)),
-            .at = {}};
+void explain_attempt(const Asked& question, NodeId here, NodeId asked, GroupId group,
+                     const Result<Answered>& answer, time::Duration took) {
+    if (model::Explanation* const how = explanation_of(question)) {
+        how->add({.layer = "coordinator",
+                  .what = "node " + to_string(here) + " asked node " + to_string(asked) +
+                          " for group " + to_string(group) +
+                          (answer ? "" : ": " + to_string(answer.error())),
+                  .took_us = model::micros_since({}, time::MonoTime(took)),
+                  .at = {}});
+    }
+}
+
+// Notes in a write that an attempt may have taken effect. Returns whether any has.
+bool note_doubt(Asked& asked, const base::Error& error) {
+    if (!writes(asked) || MUTANT(coordinator_forgets_attempts)) {
+        return false;
+    }
+    // A corrupt answer says as little as no answer.
+    bool& is_repeated = std::get<model::Request>(asked).is_repeated;
+    is_repeated = is_repeated || error.code == Errc::kUnknown || error.code == Errc::kCorrupt;
+    return is_repeated;
 }
 
 // Says where a read goes when the nearest branch could not answer it.
 enum class Next : std::uint8_t { kNearby, kHome, kNobody };
-Next after_lag(model::Context& context) {
+Next after_lag(model::Context& context, bool is_home, bool is_misled) {
+    if (is_home) {
+        return Next::kHome;
+    }
+    if (is_misled) {
+        return Next::kNearby;
+    }
     switch (context.on_lag) {
         case model::OnLag::kRedirect:
             return Next::kHome;
@@ -150,17 +170,25 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         const Route home = CO_TRY(keeping_doubt(route(keyspace, slot), may_have_happened));
         const Route where = nearby ? CO_TRY(route_nearby(request->context, slot)) : home;
         std::visit([&](auto& each) { each.policy_version = where.policy_version; }, asked);
+        const auto admitted = request != nullptr ? admit(request->context) : std::uint64_t{0};
+        if (!admitted) {
+            last = admitted.error();
+            break;
+        }
+        if (request != nullptr) {
+            request->epoch = where.epoch_for(request->context);
+        }
         const bool any_replica = nearby && request->context.level == model::Level::kEventual;
         const NodeId node = any_replica ? any_voter(where.group) : likely_leader(where.group);
         const time::MonoTime began = parts_.world.mono_now();
         Result<Answered> answer = co_await attempt(node, where.group, asked, budget);
         const time::Duration took = parts_.world.mono_now() - began;
-        if (model::Explanation* const how = explanation_of(asked)) {
-            how->add(told(parts_.world.node(), node, where.group, answer, took));
-        }
+        explain_attempt(asked, parts_.world.node(), node, where.group, answer, took);
         if (answer) {
             if (request != nullptr) {
-                certify(request->context, node, std::get<model::Reply>(*answer));
+                const model::Reply& reply = std::get<model::Reply>(*answer);
+                certify(*request, node, reply);
+                add_answer(request->context, *admitted, reply.at, request->writes());
             }
             retries_.succeeded();
             counts_.local += n == 0 && node == parts_.world.node() ? 1 : 0;
@@ -171,24 +199,13 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         if (last.code == Errc::kInvalid || last.code == Errc::kFull) {
             break;
         }
-        // A corrupt answer says as little as no answer.
-        const bool says_nothing = last.code == Errc::kUnknown || last.code == Errc::kCorrupt;
-        may_have_happened = may_have_happened || (writes(asked) && says_nothing);
-        if (MUTANT(coordinator_forgets_attempts)) {
-            may_have_happened = false;
-        }
-        if (may_have_happened) {
-            CHECK(request != nullptr);
-            request->is_repeated = true;
-        }
+        may_have_happened = note_doubt(asked, last);
         ++counts_.retries;
         if (nearby) {
             // The first node may have answered only that another one leads the branch.
             const bool is_misled =
                 n == 0 && last.code == Errc::kRedirect && likely_leader(where.group) != node;
-            const Next next = where.group == home.group ? Next::kHome
-                              : is_misled               ? Next::kNearby
-                                                        : after_lag(request->context);
+            const Next next = after_lag(request->context, where.group == home.group, is_misled);
             if (next == Next::kNobody) {
                 co_return base::fail(Errc::kRedirect, last.detail);
             }

@@ -33,7 +33,7 @@ Task<Result<ScanPage>> Coordinator::scan(model::KeyspaceId keyspace, ScanPlace f
     co_return page;
 }
 
-// Runs `act` on all partitions at once, waits for all, and returns the first error.
+// Runs `act` on all partitions at once, waits for all, and returns the first error; kUnknown wins.
 Task<Result<void>> Coordinator::in_each_partition(
     model::KeyspaceId keyspace, const std::function<Task<Result<void>>(model::SlotRange)>& act) {
     std::vector<model::SlotRange> partitions;
@@ -46,7 +46,7 @@ Task<Result<void>> Coordinator::in_each_partition(
     Result<void> outcome;
     const auto one = [&](model::SlotRange slots) -> Task<void> {
         Result<void> done = co_await act(slots);
-        if (!done && outcome) {
+        if (!done && (outcome || done.error().code == Errc::kUnknown)) {
             outcome = std::move(done);
         }
     };

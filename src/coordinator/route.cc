@@ -20,7 +20,8 @@ Result<Coordinator::Route> Coordinator::route(model::KeyspaceId keyspace,
     if (found == nullptr || !group) {
         return base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace));
     }
-    return Route{*group, found->policy_version};
+    return Route{*group, found->policy_version,
+                 found->regions.empty() ? 0 : directory.find(*group)->epoch};
 }
 
 Result<Coordinator::Route> Coordinator::route_read(const model::Context& context,
@@ -71,18 +72,19 @@ GroupId Coordinator::nearest_branch(GroupId home) const {
     return best;
 }
 
-void Coordinator::certify(const model::Context& context, NodeId node,
-                          const model::Reply& reply) const {
+void Coordinator::certify(const model::Request& request, NodeId node, const model::Reply& reply) {
+    const model::Context& context = request.context;
     if (context.certificate == nullptr) {
         return;
     }
-    // The home has every write, so its answer is strong, unless the read was eventual.
+    // The home has every write, so its answer is strong, unless it is to an eventual read.
     const bool strong = context.level == model::Level::kStrong ||
                         (context.level != model::Level::kEventual && reply.age_us == 0);
-    context.certificate->add({.level = strong ? model::Level::kStrong : context.level,
-                              .age_us = strong ? 0 : reply.age_us,
-                              .at = reply.at,
-                              .node = node});
+    context.certificate->add(
+        {.level = strong ? model::Level::kStrong : context.level,
+         .age_us = strong ? 0 : reply.age_us,
+         .at = reply.at,
+         .node = node});
 }
 
 Result<model::SlotId> Coordinator::common_slot(model::KeyspaceId keyspace,

@@ -113,7 +113,8 @@ void fields(auto& f, Like<PauseRegion> auto& command) {
 void fields(auto& f, Like<MoveHome> auto& command) {
     f(command.group, command.to, command.epoch, command.after, command.at);
     f.list(command.level, kRegionsMax, "branch");
-    f(command.lossy, command.kept_until, command.cuts);
+    f(command.lossy, command.kept_until);
+    f.bits(command.cuts, command.is_takeover);
 }
 
 void fields(auto& f, Like<SetStandbys> auto& command) {

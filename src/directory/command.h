@@ -201,6 +201,8 @@ struct MoveHome {
     bool lossy = false;    // `to` may lack acknowledged writes,
     time::Hlc kept_until;  // but none up to this stamp.
     bool cuts = false;     // `to` takes back what it has above that stamp.
+    // The home has not handed over, so `to` may lack writes at the level quorum above that stamp.
+    bool is_takeover = false;
     bool operator==(const MoveHome&) const = default;
 };
 

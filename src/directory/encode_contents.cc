@@ -40,6 +40,8 @@ void fields(auto& f, Like<Failover> auto& failover) {
     f.choice(failover.cause, FailoverCause::kSilence, FailoverCause::kPlanned);
     f(failover.from, failover.to, failover.silent_ms, failover.decided, failover.finished);
     f(failover.partitions, failover.settled, failover.lossy, failover.kept_until, failover.is_cut);
+    f.maybe(failover.quorum_kept_until, "quorum kept until");
+    f(failover.loss_revision);
 }
 
 void fields(auto& f, Like<Keyspace> auto& keyspace) {

@@ -171,8 +171,20 @@ TEST(DirectoryBytes, WhatCameWithAFeatureLevelIsWrittenFromThenOn) {
 TEST(DirectoryBytes, OfFailoversAndBranches) {
     Contents contents;
     contents.cluster.feature_level = 2;
-    contents.keyspaces[KeyspaceId{1}].failovers = {
-        {3, FailoverCause::kPlanned, {4}, {5}, 6, {7}, {8}, 9, 10, 11, {12}, true}};
+    contents.keyspaces[KeyspaceId{1}].failovers = {{3,
+                                                    FailoverCause::kPlanned,
+                                                    {4},
+                                                    {5},
+                                                    6,
+                                                    {7},
+                                                    {8},
+                                                    9,
+                                                    10,
+                                                    11,
+                                                    {12},
+                                                    true,
+                                                    time::Hlc{13},
+                                                    14}};
     Branch& branch = contents.branches[GroupId{2}];
     branch.region = {3};
     branch.follows = {4};
@@ -182,7 +194,8 @@ TEST(DirectoryBytes, OfFailoversAndBranches) {
     branch.deposed = Deposed::kAtAnyCost;
     const std::string bytes = hex(contents.encode());
     EXPECT_TRUE(
-        bytes.contains("01030204050607000000000000000800000000000000090a0b0c0000000000000001"));
+        bytes.contains("01030204050607000000000000000800000000000000090a0b0c0000000000000001"
+                       "010d000000000000000e"));
     EXPECT_TRUE(bytes.ends_with("03040506070108010902000000"));
 }
 

@@ -45,7 +45,8 @@ Failover* under_way(Keyspace& keyspace, RegionId from, bool planned) {
     return last == keyspace.failovers.rend() || last->is_finished() ? nullptr : &*last;
 }
 
-void note_settled(const MoveHome& command, RegionId to, Failover& failover) {
+void note_settled(const MoveHome& command, RegionId to, std::uint64_t revision,
+                  Failover& failover) {
     CHECK(!failover.is_finished());
     failover.is_cut =
         command.cuts &&
@@ -57,6 +58,13 @@ void note_settled(const MoveHome& command, RegionId to, Failover& failover) {
         failover.kept_until = failover.lossy++ == 0
                                   ? command.kept_until
                                   : std::min(failover.kept_until, command.kept_until);
+    } else if (command.is_takeover) {
+        failover.quorum_kept_until =
+            std::min(failover.quorum_kept_until.value_or(time::kHlcMax), command.kept_until);
+    }
+    // The first partition of a cut has announced the loss of all.
+    if ((command.lossy || command.is_takeover) && !(failover.is_cut && failover.settled > 1)) {
+        failover.loss_revision = revision;
     }
 }
 
@@ -136,7 +144,7 @@ base::Result<Answer> State::run(const MoveHome& command) {
     const bool was_deposed = std::exchange(home.deposed, Deposed::kNo) != Deposed::kNo;
     if (Failover* const failover = under_way(keyspace, home.region, !was_deposed);
         failover != nullptr && (moves || was_deposed)) {
-        note_settled(command, next.region, *failover);
+        note_settled(command, next.region, revision() + 1, *failover);
     }
     if (moves) {
         next.after = std::max(command.after, std::exchange(home.after, {}));

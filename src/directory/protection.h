@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "base/id.h"
@@ -87,6 +88,10 @@ struct Failover {
     std::uint64_t lossy = 0;    // Settled ones that may have lost acknowledged writes.
     time::Hlc kept_until;       // If any is lossy: no write up to this stamp was lost.
     bool is_cut = false;        // All settled partitions keep exactly the writes up to that stamp.
+    // Set if a standby has taken over from a home that did not hand over. It has every protected
+    // write, but may lack those at the level quorum above this stamp.
+    std::optional<time::Hlc> quorum_kept_until = {};
+    std::uint64_t loss_revision = 0;  // The directory's revision when the loss last grew.
 
     [[nodiscard]] bool is_finished() const { return settled >= partitions; }
     bool operator==(const Failover&) const = default;

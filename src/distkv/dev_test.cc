@@ -132,7 +132,7 @@ void expect_lag(const std::string& far, base::ClusterId cluster) {
     const auto read = [&](const std::string& query, time::Hlc seen) {
         return ask({.endpoint = far,
                     .target = "/read/a?certificate=true" + query,
-                    .fields = {{"X-DistKV-Session", model::to_token(cluster, seen)}}});
+                    .fields = {{"X-DistKV-Session", model::to_token(cluster, {seen})}}});
     };
     const auto level = [](const node::HttpCallResult& said) {
         const auto json = wire::parse_json(said.body);

@@ -93,6 +93,21 @@ void print_plan(const Json& plan, const Output& output) {
     }
 }
 
+Cell lost_cell(const Json& failover) {
+    const auto word = [&](std::string_view name) { return printable(text_of(failover, name)); };
+    if (number_of(failover, "lossy") > 0) {
+        const std::string since = word("kept_until").empty() ? "its creation" : word("kept_until");
+        const bool is_all = word("cut") == "true" && !word("kept_until").empty();
+        return Cell((is_all ? "all writes after " : "at most writes after ") + since, Tone::kWarn);
+    }
+    if (word("state") != "finished") {
+        return Cell("-");
+    }
+    const std::string quorum = word("quorum_kept_until");
+    return Cell(quorum.empty() ? "nothing"
+                               : "nothing, unless written at the level quorum after " + quorum);
+}
+
 void print_report(const Json::Array& failovers, bool as_json, const Output& output) {
     if (as_json) {
         output.out << Json(Json::Object{{"failovers", failovers}}).line() << "\n";
@@ -113,18 +128,13 @@ void print_report(const Json::Array& failovers, bool as_json, const Output& outp
     for (const Json& each : failovers) {
         const auto word = [&each](std::string_view name) { return printable(text_of(each, name)); };
         const bool is_finished = word("state") == "finished";
-        table.row(
-            {word("decided").substr(0, word("decided").find('.')), word("keyspace"), word("cause"),
-             word("from"), word("to"),
-             word("cause") == "planned" ? "-" : span_of(each, "silent_ms"),
-             is_finished ? span_of(each, "took_ms")
-                         : word("state") + ", " + word("settled") + " of " + word("partitions"),
-             number_of(each, "lossy") == 0 ? Cell(is_finished ? "nothing" : "-")
-             : word("kept_until").empty()
-                 ? Cell("at most writes after its creation", Tone::kWarn)
-                 : Cell((word("cut") == "true" ? "all writes after " : "at most writes after ") +
-                            word("kept_until"),
-                        Tone::kWarn)});
+        table.row({word("decided").substr(0, word("decided").find('.')), word("keyspace"),
+                   word("cause"), word("from"), word("to"),
+                   word("cause") == "planned" ? "-" : span_of(each, "silent_ms"),
+                   is_finished
+                       ? span_of(each, "took_ms")
+                       : word("state") + ", " + word("settled") + " of " + word("partitions"),
+                   lost_cell(each)});
     }
     table.print(output.out, output.out_colours);
 }

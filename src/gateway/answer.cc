@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "gateway/error_text.h"
+#include "gateway/losses.h"
 #include "model/slot.h"
 
 namespace distkv::gateway {
@@ -38,7 +39,7 @@ bool tells_nothing(const model::Action& action) {
 
 void say_reply(Turn& turn, const Plan& plan, const Result<Reply>& reply, bool writes) {
     if (!reply) {
-        turn.out.error(error_text(reply.error(), writes));
+        say_failure(turn, reply.error(), writes);
         return;
     }
     for (const OpReply& answer : reply->answers) {
@@ -49,7 +50,7 @@ void say_reply(Turn& turn, const Plan& plan, const Result<Reply>& reply, bool wr
 
 // Returns the error when some of several independent operations failed. If part of a write may have
 // happened, its outcome is unknown: a client that retries must know that it may apply twice.
-std::string failure_of(std::span<const Result<Done>> results, bool writes) {
+base::Error failure_of(std::span<const Result<Done>> results, bool writes) {
     const base::Error* first = nullptr;
     const base::Error* unknown = nullptr;
     std::size_t done = 0;
@@ -63,13 +64,11 @@ std::string failure_of(std::span<const Result<Done>> results, bool writes) {
     }
     CHECK(first != nullptr);
     if (writes && done > 0) {
-        return error_text(
-            {.code = Errc::kUnknown,
-             .detail = std::to_string(done) + " of " + std::to_string(results.size()) +
-                       " keys are done; " + first->detail},
-            writes);
+        return {.code = Errc::kUnknown,
+                .detail = std::to_string(done) + " of " + std::to_string(results.size()) +
+                          " keys are done; " + first->detail};
     }
-    return error_text(unknown != nullptr ? *unknown : *first, writes);
+    return unknown != nullptr ? *unknown : *first;
 }
 
 void say_results(Turn& turn, const Plan& plan, std::vector<Result<Done>> results, bool writes) {
@@ -79,7 +78,7 @@ void say_results(Turn& turn, const Plan& plan, std::vector<Result<Done>> results
                 remember(turn.client, each->at, writes);  // The client hears of this part.
             }
         }
-        turn.out.error(failure_of(results, writes));
+        say_failure(turn, failure_of(results, writes), writes);
         return;
     }
     std::vector<OpReply> answers;
@@ -140,13 +139,16 @@ Result<model::Context> context_of(const Turn& turn) {
     if (!client.region) {
         client.region = turn.service.cluster().region_of_client(client.peer);
     }
+    client.at_stake.seen = client.session();
     model::Context context{
         .keyspace = keyspace,
         .level = client.keyspace->level,
-        .seen = client.session(),
+        .seen = client.at_stake.seen,
         .as_of = {},
         .client = {base::Bytes(name.substr(0, model::kClientNameBytesMax)), client.region->id},
-        .budget = turn.service.budget()};
+        .budget = turn.service.budget(),
+        .session = &client.at_stake,
+        .cleared = client.cleared()};
     client.consistency.apply(context);
     return context;
 }

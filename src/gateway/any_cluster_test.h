@@ -198,8 +198,8 @@ public:
         co_return settings_.change(changes);
     }
     base::ClusterId id() override { return {7}; }
-    const Losses& losses() override {
-        static const Losses none;
+    const model::Losses& losses() override {
+        static const model::Losses none;
         return none;
     }
     time::Hlc now() override { return time::Hlc::at(world_.wall_now()); }

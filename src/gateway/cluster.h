@@ -3,7 +3,8 @@
 // node/served_cluster.cc implements it: it finds a database's keyspace, and calls the coordinator.
 //
 // Errors, and what clients are told (error_text.h):
-//     kInvalid    the request is wrong; the text is sent as it is
+//     kInvalid    the request is wrong; the text is sent as it is. Or its session must hear
+//                 of a loss first (model::lost_in_failover)
 //     kNotFound   there is no such keyspace
 //     kRetry      nothing happened, the client may try again
 //     kRedirect   nothing happened: the nearest region lags, and the request wants no other
@@ -21,9 +22,9 @@
 #include "base/bytes.h"
 #include "base/id.h"
 #include "base/result.h"
-#include "gateway/losses.h"
 #include "model/event.h"
 #include "model/key_name.h"
+#include "model/losses.h"
 #include "model/memory_limit.h"
 #include "model/past.h"
 #include "model/request.h"
@@ -176,8 +177,8 @@ public:
     virtual base::ClusterId id() = 0;
     // The time that stamps are judged by.
     virtual time::Hlc now() = 0;
-    // What finished failovers may have lost. Cheap to call; valid until the caller waits.
-    virtual const Losses& losses() = 0;
+    // What failovers may have lost. Cheap to call; valid until the caller waits.
+    virtual const model::Losses& losses() = 0;
 
     // Returns a name like "us-east"; empty if it is not known.
     virtual std::string region_of(base::NodeId node) = 0;

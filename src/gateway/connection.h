@@ -89,8 +89,9 @@ struct Connection {
     OwnWrites written;             // By commands whose answers show no other client's writes.
     std::optional<Region> region;  // Where it is. nullopt: looked up by its address on first use.
 
-    std::uint64_t checked = 0;  // As in model::SessionToken.
-    // No failover up to this one concerns the connection while it stays in this keyspace.
+    // What a failover could take from it (model::Context::session). Each request renews `seen`.
+    model::SessionToken at_stake;
+    // No loss up to this one concerns the connection while it stays in this keyspace.
     std::pair<std::uint64_t, model::KeyspaceId> no_loss_up_to;
 
     std::optional<Transaction> transaction;
@@ -122,6 +123,14 @@ struct Connection {
 
     // The latest stamp that it has written or read: its session continues from there.
     [[nodiscard]] time::Hlc session() const { return std::max(seen, written.latest()); }
+
+    [[nodiscard]] model::SessionToken token() const {
+        return {session(), at_stake.checked, at_stake.unprotected};
+    }
+    // Returns model::Context::cleared for its keyspace.
+    [[nodiscard]] std::uint64_t cleared() const {
+        return keyspace && keyspace->id == no_loss_up_to.second ? no_loss_up_to.first : 0;
+    }
 
     [[nodiscard]] bool wants_notices() const {
         return notices != Notices::kOff && version == wire::RespVersion::k3;

@@ -78,17 +78,16 @@ void session(Turn& turn) {
         return;
     }
     if (turn.words.size() == 1) {
-        turn.out.bulk(model::to_token(cluster.id(), turn.client.session(), turn.client.checked));
+        turn.out.bulk(model::to_token(cluster.id(), turn.client.token()));
         return;
     }
-    const auto seen =
-        seen_with(cluster, {turn.client.session(), turn.client.checked}, turn.words[1]);
+    const auto seen = seen_with(cluster, turn.client.token(), turn.words[1]);
     if (!seen) {
         turn.out.error(error_text(seen.error(), false));
         return;
     }
     turn.client.seen = seen->seen;
-    turn.client.checked = seen->checked;
+    turn.client.at_stake = *seen;
     turn.client.no_loss_up_to = {};
     // A token is of use at session level only, so that becomes the default of the connection.
     turn.client.consistency.level = turn.client.consistency.level.value_or(model::Level::kSession);

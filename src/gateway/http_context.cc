@@ -47,18 +47,23 @@ Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
     Cluster& cluster = service.cluster();
     const Keyspace keyspace = TRY(cluster.find_keyspace(keyspace_name));
     const model::SessionToken session = TRY(seen_by(cluster, turn.request.fields));
+    auto at_stake = std::make_unique<model::SessionToken>(session);
+    model::SessionToken* const kept = at_stake.get();
     return HttpContext{{.keyspace = keyspace.id,
                         .level = keyspace.level,
                         .seen = session.seen,
                         .client = {base::Bytes(turn.peer.substr(0, model::kClientNameBytesMax)),
                                    TRY(region_of(cluster, turn))},
-                        .budget = turn.budget},
-                       session.seen == time::Hlc{} ? std::nullopt : std::optional(session.checked)};
+                        .budget = turn.budget,
+                        .session = kept},
+                       std::move(at_stake),
+                       std::string(keyspace_name),
+                       session.seen != time::Hlc{}};
 }
 
 std::string token_of(Cluster& cluster, const HttpContext& context) {
-    return model::to_token(cluster.id(), context.seen,
-                           context.checked.value_or(cluster.losses().latest));
+    return model::to_token(cluster.id(),
+                           {context.seen, context.session->checked, context.session->unprotected});
 }
 
 }  // namespace
@@ -69,18 +74,31 @@ std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpT
     if (!context) {
         return std::unexpected(http_problem(context.error(), false));
     }
-    if (context->checked) {
-        model::SessionToken session{context->seen, *context->checked};
-        const auto lost = service.cluster().losses().check(session, keyspace);
-        context->seen = session.seen;
-        context->checked = session.checked;
-        if (lost) {
-            HttpReply reply = http_problem(Problem::kLostInFailover, *lost);
-            add_session(reply, service, *context);
-            return std::unexpected(std::move(reply));
-        }
+    if (auto lost = http_loss(service, *context)) {
+        return std::unexpected(*std::move(lost));
     }
     return *std::move(context);
+}
+
+std::optional<HttpReply> http_loss(Service& service, HttpContext& context) {
+    const model::Losses& losses = service.cluster().losses();
+    if (std::exchange(context.cleared, losses.latest) >= losses.latest) {
+        return std::nullopt;
+    }
+    const auto lost = losses.check(*context.session, context.keyspace_name);
+    if (!lost) {
+        return std::nullopt;
+    }
+    context.seen = context.session->seen;
+    HttpReply reply = http_problem(Problem::kLostInFailover, *lost);
+    add_session(reply, service, context);
+    return reply;
+}
+
+HttpReply http_failure(Service& service, HttpContext& context, const base::Error& error,
+                       bool writes) {
+    auto lost = model::is_lost_in_failover(error) ? http_loss(service, context) : std::nullopt;
+    return lost ? *std::move(lost) : http_problem(error, writes);
 }
 
 Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
@@ -123,12 +141,15 @@ Result<wire::HttpTarget> http_write_options(const HttpTurn& turn, model::Context
     return rest;
 }
 
-void note_seen(model::Context& context, time::Hlc at) {
+void note_seen(HttpContext& context, time::Hlc at) {
     context.seen = std::max(context.seen, at);
+    context.session->seen = std::max(context.session->seen, at);
 }
 
 void add_session(HttpReply& reply, Service& service, const HttpContext& context) {
-    if (context.seen != time::Hlc{} || context.checked) {
+    const bool has_it =
+        std::ranges::any_of(reply.fields, [](const auto& field) { return field.name == kSession; });
+    if (!has_it && (context.seen != time::Hlc{} || context.has_token)) {
         reply.fields.push_back({base::Bytes(kSession), token_of(service.cluster(), context)});
     }
 }

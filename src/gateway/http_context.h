@@ -7,6 +7,7 @@
 #pragma once
 
 #include <expected>
+#include <memory>
 #include <optional>
 
 #include "gateway/http_query.h"
@@ -17,13 +18,22 @@
 namespace distkv::gateway {
 
 struct HttpContext : model::Context {
-    // As in model::SessionToken; nullopt: the session begins with the answer to this request.
-    std::optional<std::uint64_t> checked;
+    std::unique_ptr<model::SessionToken> at_stake;  // Owns `session`, which must not move.
+    std::string keyspace_name;
+    bool has_token = false;  // Else the session begins with the answer to this request.
 };
 
 // The context gets the keyspace's level. An error is the answer to the request.
 std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpTurn& turn,
                                                    base::ByteView keyspace);
+
+// Returns the answer if the session must hear of a loss, and counts it as told (model/losses.h).
+// Scans and versions carry no session, so their callers ask again after each page.
+std::optional<HttpReply> http_loss(Service& service, HttpContext& context);
+
+// Returns the answer to a request that the cluster has failed.
+HttpReply http_failure(Service& service, HttpContext& context, const base::Error& error,
+                       bool writes);
 
 // Reads what a GET asks for, and sets the level in `context`: the one that the request names, else
 // session if it has a token, else the one that `context` had.
@@ -35,9 +45,9 @@ base::Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime no
 base::Result<wire::HttpTarget> http_write_options(const HttpTurn& turn, model::Context& context);
 
 // Records that the client has seen what happened up to `at`.
-void note_seen(model::Context& context, time::Hlc at);
+void note_seen(HttpContext& context, time::Hlc at);
 
-// Adds the session token for the client's next request.
+// Adds the session token for the client's next request, unless the reply has it.
 void add_session(HttpReply& reply, Service& service, const HttpContext& context);
 
 wire::Json age_of(const model::Certificate& certificate);  // In milliseconds; null: not known.

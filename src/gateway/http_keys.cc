@@ -60,6 +60,9 @@ Task<HttpReply> tell(Service& service, const HttpTurn& turn) {
         if (!page) {
             co_return http_problem(page.error(), false);
         }
+        if (auto lost = http_loss(service, *context)) {
+            co_return *std::move(lost);
+        }
         note_seen(*context, page->at);
         for (const ScannedKey& each : page->keys) {
             Json::Object key;

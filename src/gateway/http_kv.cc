@@ -148,6 +148,9 @@ Task<HttpReply> get(Service& service, Asked& asked) {
         if (!page) {
             co_return http_problem(page.error(), false);
         }
+        if (auto lost = http_loss(service, context)) {
+            co_return *std::move(lost);
+        }
         note_seen(context, page->newest());
         co_return say_past(asked.key, *page);
     }
@@ -156,7 +159,7 @@ Task<HttpReply> get(Service& service, Asked& asked) {
     auto found = co_await http_read(service, context,
                                     {{asked.key, model::Look{}}, {asked.key, model::Get{}}});
     if (!found) {
-        co_return http_problem(found.error(), false);
+        co_return http_failure(service, context, found.error(), false);
     }
     CHECK(found->answers.size() == 2);
     note_seen(context, found->at);
@@ -202,7 +205,7 @@ Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
     for (int i = 0; i < kTriesMax; ++i) {
         const auto seen = co_await http_read(service, asked.context, {{asked.key, model::Look{}}});
         if (!seen) {
-            co_return std::unexpected(http_problem(seen.error(), false));
+            co_return std::unexpected(http_failure(service, asked.context, seen.error(), false));
         }
         note_seen(asked.context, seen->at);
         const model::Version version = seen->answers.at(0).version;
@@ -216,7 +219,7 @@ Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
         auto done =
             co_await service.cluster().run(asked.context, ops_of(asked), std::move(watched));
         if (!done) {
-            co_return std::unexpected(http_problem(done.error(), true));
+            co_return std::unexpected(http_failure(service, asked.context, done.error(), true));
         }
         note_seen(asked.context, done->at);
         if (!done->watched_changed) {
@@ -233,7 +236,7 @@ Task<OrProblem<Reply>> write(Service& service, Asked& asked) {
     }
     auto done = co_await service.cluster().run(asked.context, ops_of(asked), {});
     if (!done) {
-        co_return std::unexpected(http_problem(done.error(), true));
+        co_return std::unexpected(http_failure(service, asked.context, done.error(), true));
     }
     note_seen(asked.context, done->at);
     co_return *std::move(done);

@@ -145,7 +145,7 @@ public:
         const auto done = co_await service_.cluster().run(
             *context, {{asked->key, model::Set{.value = asked->value, .lifetime = {}}}}, {});
         if (!done) {
-            co_return http_problem(done.error(), true);
+            co_return http_failure(service_, *context, done.error(), true);
         }
         if (const auto* error = std::get_if<base::Error>(&done->answers.at(0).answer)) {
             co_return http_problem(*error, true);
@@ -181,7 +181,7 @@ public:
         const auto found =
             co_await http_read(service_, *context, {{key, model::Look{}}, {key, model::Get{}}});
         if (!found) {
-            co_return http_problem(found.error(), false);
+            co_return http_failure(service_, *context, found.error(), false);
         }
         note_seen(*context, found->at);
         Json::Object facts{{"region", shown(service_.cluster().region_of(certificate.node))},

@@ -9,6 +9,7 @@
 #include "gateway/database.h"
 #include "gateway/error_text.h"
 #include "gateway/handlers.h"
+#include "gateway/losses.h"
 #include "gateway/words.h"
 
 namespace distkv::gateway::answer {
@@ -88,7 +89,7 @@ Task<void> flush(Turn& turn, Task<Result<void>> (*what)(Turn&, model::Context)) 
     if (const Result<void> done = co_await what(turn, *std::move(context))) {
         turn.out.simple("OK");
     } else {
-        turn.out.error(error_text(done.error(), true));
+        say_failure(turn, done.error(), true);
     }
 }
 

@@ -1,61 +1,58 @@
 #include "gateway/losses.h"
 
-#include <algorithm>
-#include <map>
+#include <utility>
+
+#include "gateway/answer.h"
+#include "gateway/error_text.h"
 
 namespace distkv::gateway {
 
-using model::SessionToken;
-
-namespace {
-
-// Returns the keyspaces that were cut below what the session has seen, and where.
-std::map<std::string_view, time::Hlc> cuts_for(const Losses& losses, const SessionToken& session) {
-    std::map<std::string_view, time::Hlc> cuts;
-    if (session.checked >= losses.latest) {
-        return cuts;
+bool tells_loss(Turn& turn, const Command& command) {
+    Connection& client = turn.client;
+    const model::Losses& losses = turn.service.cluster().losses();
+    if (client.at_stake.checked >= losses.latest || command.name == "info" || !keyspace_of(turn) ||
+        client.cleared() == losses.latest) {
+        return false;
     }
-    for (const Losses::Loss& loss : losses.all) {
-        if (loss.failover > session.checked && session.seen > loss.kept_until) {
-            time::Hlc& cut = cuts.try_emplace(loss.keyspace, loss.kept_until).first->second;
-            cut = std::min(cut, loss.kept_until);
-        }
+    client.at_stake.checked = losses.checked_for(client.token());
+    const auto lost = take_loss(turn.service, client, client.token());
+    client.no_loss_up_to = {losses.latest, client.keyspace->id};
+    if (!lost) {
+        return false;
     }
-    return cuts;
+    if (command.name == "exec") {
+        client.transaction.reset();
+        client.watched.clear();
+    }
+    turn.out.error(lost->detail);
+    return true;
 }
 
-}  // namespace
-
-SessionToken Losses::join(SessionToken one, SessionToken other) const {
-    if (one.seen == time::Hlc{}) {
-        return other;
-    }
-    const auto checked = [this](const SessionToken& each) {
-        return cuts_for(*this, each).empty() ? std::max(each.checked, latest) : each.checked;
-    };
-    return {std::max(one.seen, other.seen), std::min(checked(one), checked(other))};
-}
-
-std::optional<std::string> Losses::check(SessionToken& session, std::string_view keyspace) const {
-    const auto cuts = cuts_for(*this, session);
-    if (cuts.empty()) {
-        session.checked = std::max(session.checked, latest);
-    }
-    if (!cuts.contains(keyspace)) {
+std::optional<base::Error> take_loss(Service& service, Connection& client,
+                                     model::SessionToken session) {
+    const model::Losses& losses = service.cluster().losses();
+    if (!client.keyspace || client.cleared() >= losses.latest) {
         return std::nullopt;
     }
-    std::string where;
-    time::Hlc kept;
-    for (const auto& [name, cut] : cuts) {
-        where +=
-            (where.empty() ? "in '" : ", in '") + std::string(name) + "' after " + to_string(cut);
-        kept = std::max(kept, cut);
+    const auto lost = losses.check(session, client.keyspace->name);
+    if (!lost) {
+        return std::nullopt;
     }
-    // One stamp serves all keyspaces. It stays if one of them has lost nothing, or reads there
-    // could go back in time. The new home stamps above it in any case.
-    session = {.seen = cuts.size() < keyspaces ? session.seen : kept, .checked = latest};
-    return "what this session wrote or read " + where +
-           " may be lost in failover; this request was not carried out, and the session goes on";
+    client.at_stake = session;
+    client.seen = session.seen;
+    client.written = {};
+    return model::lost_in_failover(*lost);
+}
+
+void note_failure(Service& service, Connection& client, base::Error& error) {
+    if (model::is_lost_in_failover(error)) {
+        error = take_loss(service, client, client.token()).value_or(error);
+    }
+}
+
+void say_failure(Turn& turn, base::Error error, bool writes) {
+    note_failure(turn.service, turn.client, error);
+    turn.out.error(error_text(error, writes));
 }
 
 }  // namespace distkv::gateway

@@ -1,37 +1,23 @@
-// Tells a session, once, that a failover may have lost what it has written or read.
-//
-// A session carries the id of the last lossy failover that it was checked against. It is told when
-// it next uses a keyspace that a later one has cut below the session's stamp. The stamp does not
-// say which keys the session has seen, so it may be told although none of them was lost.
+// Tells a connection that a failover may have lost what it has written or read (model/losses.h).
 #pragma once
 
-#include <cstdint>
 #include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
 
-#include "model/session_token.h"
+#include "gateway/command.h"
 
 namespace distkv::gateway {
 
-struct Losses {
-    struct Loss {
-        std::uint64_t failover = 0;
-        std::string keyspace;
-        time::Hlc kept_until;
-    };
-    std::vector<Loss> all;
-    std::uint64_t latest = 0;   // The greatest id among them.
-    std::size_t keyspaces = 0;  // In the cluster.
+// Answers LOST, and returns true, if the connection must hear of a loss before that command.
+bool tells_loss(Turn& turn, const Command& command);
 
-    // Returns one session that stands for both.
-    [[nodiscard]] model::SessionToken join(model::SessionToken one,
-                                           model::SessionToken other) const;
+// Returns the refusal if the connection must hear of a loss, and counts it as told. `session` is
+// its token, now or at the beginning of a command.
+std::optional<base::Error> take_loss(Service& service, Connection& client,
+                                     model::SessionToken session);
 
-    // Returns what the session must be told before it uses the keyspace, and updates it.
-    [[nodiscard]] std::optional<std::string> check(model::SessionToken& session,
-                                                   std::string_view keyspace) const;
-};
+// Call it with each error of the cluster that the client will get. A LOST then counts as told.
+void note_failure(Service& service, Connection& client, base::Error& error);
+// The same, and answers with the error.
+void say_failure(Turn& turn, base::Error error, bool writes);
 
 }  // namespace distkv::gateway

@@ -1,5 +1,5 @@
 // Sessions across a failover that has lost writes.
-#include "gateway/losses.h"
+#include "model/losses.h"
 
 #include <gtest/gtest.h>
 
@@ -9,6 +9,7 @@
 namespace distkv::gateway {
 namespace {
 
+using model::Losses;
 using model::SessionToken;
 using world::Task;
 
@@ -36,6 +37,15 @@ TEST(Losses, JoiningTokensNeitherHidesNorInventsALoss) {
     EXPECT_EQ(loss_of_default().join({{150}, 0}, {{300}, 9}), (SessionToken{{300}, 0}));
     // This node has not heard of the failover yet.
     EXPECT_EQ(Losses().join({}, {{300}, 9}), (SessionToken{{300}, 9}));
+}
+
+TEST(Losses, AStandbyThatTakesOverConcernsOnlyWritesAtTheLevelQuorum) {
+    const Losses losses{.all = {{9, "default", {100}, true}}, .latest = 9, .keyspaces = 1};
+    for (const std::uint64_t unprotected : {0, 100, 101}) {
+        SessionToken session = losses.join({{200}, 0}, {{150}, 0, {unprotected}});
+        EXPECT_EQ(losses.check(session, "default").has_value(), unprotected == 101);
+        EXPECT_EQ(session, (SessionToken{{200}, 9, {unprotected}})) << "protected writes stay seen";
+    }
 }
 
 TEST(Losses, AConnectionHearsItOnce) {

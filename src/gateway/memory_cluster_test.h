@@ -33,7 +33,7 @@ public:
     std::vector<ServedSlots> served;
     Region clients_are_in;  // The region of all client addresses.
     base::ClusterId own_id{7};
-    Losses lost;
+    model::Losses lost;
     time::Hlc forgotten;  // Events up to this stamp are gone.
 
     // Makes a key that string commands refuse.
@@ -72,7 +72,7 @@ public:
                                                     time::Budget budget) override;
     base::ClusterId id() override { return own_id; }
     time::Hlc now() override;
-    const Losses& losses() override { return lost; }
+    const model::Losses& losses() override { return lost; }
     std::string region_of(base::NodeId node) override {
         return node == base::NodeId{} ? "" : node == base::NodeId{1} ? "eu-west" : "us-east";
     }

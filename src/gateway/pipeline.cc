@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "gateway/answer.h"
 #include "gateway/error_text.h"
+#include "gateway/losses.h"
 #include "model/slot.h"
 
 namespace distkv::gateway {
@@ -64,7 +65,8 @@ Task<void> Pipeline::run(Service& service, model::Context context, Connection& c
         co_await repeat_what_needs_no_room(service, context);
     }
     for (std::size_t i = 0; i < ops_.size(); ++i) {
-        if (!done_[i] && done_[i].error().code == Errc::kInvalid && ops_.size() > 1) {
+        if (!done_[i] && done_[i].error().code == Errc::kInvalid && ops_.size() > 1 &&
+            !model::is_lost_in_failover(done_[i].error())) {
             // One partition's operations were too large together, and none has happened.
             if (std::ranges::any_of(ops_, model::writes, &model::Op::action)) {
                 context.level = model::Level::kStrong;  // A read must see the writes before it.
@@ -75,6 +77,11 @@ Task<void> Pipeline::run(Service& service, model::Context context, Connection& c
         }
         if (done_[i]) {
             learn(client, ops_[i].action, waiting_[i].slot, *done_[i]);
+        }
+    }
+    for (Result<Done>& each : done_) {
+        if (!each) {
+            note_failure(service, client, each.error());
         }
     }
 }

@@ -60,7 +60,7 @@ void say(const model::Certificate& certificate, Turn& turn) {
     pair("region", cluster.region_of(certificate.node));
     pair("node", to_string(certificate.node));
     pair("time", to_string(certificate.at));
-    pair("session", model::to_token(cluster.id(), turn.client.session(), turn.client.checked));
+    pair("session", model::to_token(cluster.id(), turn.client.token()));
 }
 
 }  // namespace

@@ -3,8 +3,8 @@
 
 #include "commands/blocking.h"
 #include "gateway/answer.h"
-#include "gateway/error_text.h"
 #include "gateway/handlers.h"
+#include "gateway/losses.h"
 #include "gateway/resp_session.h"
 #include "gateway/words.h"
 #include "model/slot.h"
@@ -41,7 +41,7 @@ Task<void> RespSession::block(Turn& turn) {
         const auto results = co_await service_.cluster().run_each(context, plan_.ops);
         const base::Result<model::Done>& done = results.front();
         if (!done) {
-            turn.out.error(error_text(done.error(), plan_.writes()));
+            say_failure(turn, done.error(), plan_.writes());
             co_return;
         }
         learn(client_, op.action, model::slot_of(op.key), *done);

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "gateway/answer.h"
 #include "gateway/command_table.h"
+#include "gateway/losses.h"
 #include "gateway/transaction.h"
 #include "gateway/words.h"
 #include "model/slot.h"
@@ -34,33 +35,6 @@ bool is_for_listeners(base::ByteView name) {
 
 bool blocks(const Command& command) {
     return (command.flags & flag::kBlocking) != 0;
-}
-
-// Answers LOST, and returns true, if the connection must hear of a failover first (losses.h).
-bool tells_loss(Turn& turn, const Command& command) {
-    Connection& client = turn.client;
-    const Losses& losses = turn.service.cluster().losses();
-    if (client.checked >= losses.latest || command.name == "info" || !keyspace_of(turn)) {
-        return false;
-    }
-    const std::pair now(losses.latest, client.keyspace->id);
-    if (std::exchange(client.no_loss_up_to, now) == now) {
-        return false;
-    }
-    model::SessionToken session{client.session(), client.checked};
-    const auto lost = losses.check(session, client.keyspace->name);
-    client.checked = session.checked;
-    if (!lost) {
-        return false;
-    }
-    client.seen = session.seen;
-    client.written = {};
-    if (command.name == "exec") {
-        client.transaction.reset();
-        client.watched.clear();
-    }
-    turn.out.error("LOST " + *lost);
-    return true;
 }
 
 }  // namespace
@@ -296,7 +270,15 @@ Task<bool> RespSession::answer_pipeline() {
 
 Task<void> RespSession::wait_for(Turn& turn) {
     if (const auto* later = std::get_if<AnswerLater>(&command_->how)) {
+        const model::SessionToken session = client_.token();
+        const std::size_t before = replies_.size();
         co_await (*later)(turn);
+        // Scans and counts carry no session. They change nothing, so a check afterwards will do.
+        const bool has_read = (command_->flags & flag::kReadonly) != 0 && turn.out.errors() == 0;
+        if (const auto lost = has_read ? take_loss(service_, client_, session) : std::nullopt) {
+            replies_.resize(before);
+            turn.out.error(lost->detail);
+        }
     } else if (blocks(*command_)) {
         co_await block(turn);
         decoder_.feed(std::exchange(early_, {}));

@@ -11,6 +11,7 @@
 #include "gateway/answer.h"
 #include "gateway/error_text.h"
 #include "gateway/handlers.h"
+#include "gateway/losses.h"
 #include "gateway/words.h"
 
 namespace distkv::gateway {
@@ -178,7 +179,7 @@ Task<void> exec(Turn& turn) {
     context->level = model::Level::kStrong;  // Only the leader knows what has changed.
     const auto reply = co_await turn.service.cluster().run(*context, std::move(ops), watched);
     if (!reply) {
-        turn.out.error(error_text(reply.error(), writes));
+        say_failure(turn, reply.error(), writes);
     } else if (reply->watched_changed) {
         turn.out.null_array();
     } else {
@@ -211,7 +212,7 @@ Task<void> watch(Turn& turn) {
     }
     const auto reply = co_await turn.service.cluster().run(*context, std::move(looks), {});
     if (!reply) {
-        turn.out.error(error_text(reply.error(), false));
+        say_failure(turn, reply.error(), false);
         co_return;
     }
     CHECK(reply->answers.size() == keys.size());

@@ -9,6 +9,7 @@
 #include "model/explanation.h"
 #include "model/level.h"
 #include "model/origin.h"
+#include "model/session_token.h"
 #include "time/budget.h"
 #include "time/hlc.h"
 
@@ -46,6 +47,12 @@ struct Context {
     // If not null, receives the level that the answer reached. Not encoded. It must live until the
     // request is answered.
     Certificate* certificate = nullptr;
+
+    // If not null, the client's session. The coordinator refuses the request if a loss after
+    // `cleared` concerns the session (losses.h), and adds each answer to it. Not encoded. It must
+    // live until the request is answered.
+    SessionToken* session = nullptr;
+    std::uint64_t cleared = 0;
 
     // Whether only the home can answer a read. Otherwise the nearest branch is asked first.
     [[nodiscard]] bool needs_home() const { return level == Level::kStrong || as_of; }

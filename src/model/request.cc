@@ -19,6 +19,7 @@ namespace limits = base::limits;
 namespace {
 
 constexpr std::uint8_t kRepeated = 8;  // Among the flags of a request.
+constexpr std::uint8_t kHasEpoch = 16;
 
 // The parts of an action that may be long.
 std::pair<base::ByteView, base::ByteView> bytes_of(const Action& action) {
@@ -205,13 +206,18 @@ void fields_since_version_2(auto& f, Like<Request> auto& request, Explanation* e
     f.field(context.client.region, "region");
     constexpr int kWishesMax = 2 * static_cast<int>(WriteLevel::kStrong) + 1;
     int flags = 2 * static_cast<int>(context.write_level) +
-                (context.explanation != nullptr ? 1 : 0) + (request.is_repeated ? kRepeated : 0);
-    f.choice(flags, kRepeated + kWishesMax, "flags");
+                (context.explanation != nullptr ? 1 : 0) + (request.is_repeated ? kRepeated : 0) +
+                (request.epoch > 0 ? kHasEpoch : 0);
+    f.choice(flags, kHasEpoch + kRepeated + kWishesMax, "flags");
     const int wishes = flags % kRepeated;
     f.check(wishes <= kWishesMax, "an unknown write level");
     f.derive(context.write_level, static_cast<WriteLevel>(wishes / 2));
     f.derive(context.explanation, wishes % 2 == 1 ? explanation : nullptr);
-    f.derive(request.is_repeated, flags >= kRepeated);
+    f.derive(request.is_repeated, flags % kHasEpoch >= kRepeated);
+    if (flags >= kHasEpoch) {
+        f.field(request.epoch, "epoch");
+        f.check(request.epoch > 0, "epochs begin with 1");
+    }
 }
 
 void fields(auto& f, Like<Request> auto& request, std::uint8_t written, Explanation* explanation) {

@@ -39,6 +39,9 @@ struct Request {
     // If set, the request instead deletes all keys of this slot's partition, and their past.
     std::optional<SlotId> clears;
     bool is_repeated = false;  // An earlier attempt at this write may still be on its way.
+    // The partition's epoch, as the asker knows it. A replica refuses the request if it has the
+    // data of a later home: the asker has not checked what that one lost. 0: any home will do.
+    std::uint64_t epoch = 0;
     bool operator==(const Request&) const = default;
 
     [[nodiscard]] bool writes() const;
@@ -86,7 +89,8 @@ std::size_t bytes_max_of(const OpReply& answer);
 //     flag    as of, of 1: 8 bytes stamp          \  not in version 1, which nodes get that know
 //     bytes   name of the client, varint region    | nothing else
 //     byte    1 wants explanation + 2 write level |
-//             + 8 is repeated                     /
+//             + 8 is repeated + 16 has an epoch   |
+//     varint  the epoch, if it has one            /
 //     varint  coordinator, varint incarnation, varint sequence: the proposal id
 //     varint  needs from
 //     varint  watched, at most kCommandElementsMax, then of each: bytes key, dot (8 bytes stamp,

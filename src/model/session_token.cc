@@ -67,6 +67,7 @@ struct Token {
     std::uint32_t cluster = 0;
     Hlc seen;
     std::uint64_t checked = 0;
+    Hlc unprotected = {};
 };
 
 // `bytes` starts after the version, and excludes the checksum.
@@ -83,20 +84,26 @@ Result<Token> decode(ByteView bytes) {
         token.checked = i == 0 ? epoch : std::min(token.checked, epoch);
         token.seen = std::max(token.seen, TRY(Hlc::decode(in)));
     }
+    if (!in.rest().empty()) {
+        token.unprotected = TRY(Hlc::decode(in));
+    }
     TRY(in.finish());
     return token;
 }
 
 }  // namespace
 
-std::string to_token(base::ClusterId cluster, Hlc seen, std::uint64_t checked) {
+std::string to_token(base::ClusterId cluster, const SessionToken& session) {
     base::Encoder out;
     out.fixed(kVersion);
     out.fixed(short_name(cluster));
-    out.varint(1);        // Source,
-    out.varint(0);        // region
-    out.varint(checked);  // and epoch.
-    seen.encode(out);
+    out.varint(1);                // Source,
+    out.varint(0);                // region
+    out.varint(session.checked);  // and epoch.
+    session.seen.encode(out);
+    if (session.unprotected != Hlc{}) {
+        session.unprotected.encode(out);
+    }
     out.fixed(base::crc32c(out.view()));
     return to_base64url(out.view());
 }
@@ -124,7 +131,7 @@ Result<SessionToken> parse_token(base::ClusterId cluster, std::string_view text)
         return base::fail(Errc::kInvalid,
                           "the session token is of another cluster: begin without one here");
     }
-    return SessionToken{token->seen, token->checked};
+    return SessionToken{token->seen, token->checked, token->unprotected};
 }
 
 }  // namespace distkv::model

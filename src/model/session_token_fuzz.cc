@@ -12,8 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     constexpr base::ClusterId kCluster{7};
     const std::string_view text(reinterpret_cast<const char*>(data), size);
     if (const auto seen = model::parse_token(kCluster, text)) {
-        CHECK(model::parse_token(kCluster, model::to_token(kCluster, seen->seen, seen->checked))
-                  .value() == *seen);
+        CHECK(model::parse_token(kCluster, model::to_token(kCluster, *seen)).value() == *seen);
     }
     return 0;
 }

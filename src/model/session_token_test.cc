@@ -19,9 +19,11 @@ std::string refusal(std::string_view text, ClusterId cluster = kCluster) {
 
 TEST(SessionToken, GoldenText) {
     const Hlc seen{0x1122334455667788};
-    EXPECT_EQ(to_token(kCluster, seen), "AY63cXYBAACId2ZVRDMiEeVIplw");
-    EXPECT_EQ(parse_token(kCluster, to_token(kCluster, seen, 300)).value(),
+    EXPECT_EQ(to_token(kCluster, {seen}), "AY63cXYBAACId2ZVRDMiEeVIplw");
+    EXPECT_EQ(parse_token(kCluster, to_token(kCluster, {seen, 300})).value(),
               (SessionToken{seen, 300}));
+    const SessionToken after_quorum{seen, 300, Hlc{7}};
+    EXPECT_EQ(parse_token(kCluster, to_token(kCluster, after_quorum)).value(), after_quorum);
     EXPECT_EQ(parse_token(kCluster, to_token(kCluster, {})).value(), SessionToken{});
 }
 
@@ -33,7 +35,7 @@ TEST(SessionToken, TheGreatestOfSeveralSourcesCounts) {
 }
 
 TEST(SessionToken, SaysWhatIsWrong) {
-    const std::string token = to_token(kCluster, Hlc{5});
+    const std::string token = to_token(kCluster, {Hlc{5}});
     EXPECT_TRUE(refusal(token, ClusterId{8}).contains("another cluster"));
     for (const std::string_view wrong : {"", "hello", "eyJhbGciOiJIUzI1NiJ9", "AQ==", "A", "B"}) {
         EXPECT_TRUE(refusal(wrong).contains("no session token")) << wrong;

@@ -156,6 +156,7 @@ Json failover_json(const State& state, KeyspaceId id, const directory::Failover&
         std::max(one.finished, one.decided).micros() - one.decided.micros();
     // A branch that has never heard its home keeps nothing, and has no stamp.
     const bool has_stamp = one.lossy > 0 && one.kept_until != time::Hlc{};
+    const auto quorum = one.quorum_kept_until;
     return Json::Object{
         {"id", one.id},
         {"keyspace", state.find(id)->name},
@@ -172,7 +173,8 @@ Json failover_json(const State& state, KeyspaceId id, const directory::Failover&
         {"settled", one.settled},
         {"lossy", one.lossy},
         {"cut", one.is_cut},
-        {"kept_until", has_stamp ? Json(time::to_string(one.kept_until.physical())) : Json()}};
+        {"kept_until", has_stamp ? Json(time::to_string(one.kept_until.physical())) : Json()},
+        {"quorum_kept_until", quorum ? Json(time::to_string(quorum->physical())) : Json()}};
 }
 
 }  // namespace

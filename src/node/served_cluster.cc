@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -26,27 +25,6 @@ namespace {
 model::Context in_keyspace(model::Context context, KeyspaceId keyspace) {
     context.keyspace = keyspace;
     return context;
-}
-
-// Keyspaces that fail over together share an id. It counts when the last of them has finished, or a
-// session that was checked against the first would never hear of the others.
-gateway::Losses losses_in(const directory::State& directory) {
-    gateway::Losses losses{.keyspaces = directory.contents().keyspaces.size()};
-    std::set<std::uint64_t> unfinished;
-    for (const auto& [id, keyspace] : directory.contents().keyspaces) {
-        for (const directory::Failover& failover : keyspace.failovers) {
-            if (!failover.is_finished() && !keyspace.protection.strong_only) {
-                unfinished.insert(failover.id);
-            } else if (failover.lossy > 0 && !keyspace.protection.strong_only) {
-                losses.all.push_back({failover.id, keyspace.name, failover.kept_until});
-            }
-        }
-    }
-    std::erase_if(losses.all, [&](const auto& loss) { return unfinished.contains(loss.failover); });
-    for (const gateway::Losses::Loss& loss : losses.all) {
-        losses.latest = std::max(losses.latest, loss.failover);
-    }
-    return losses;
 }
 
 // A majority of the voters has each write. Those on their way out may have been among them.
@@ -371,14 +349,6 @@ Task<Result<void>> ServedCluster::catch_up(time::Budget budget) {
 // Returns the wall clock's time, or the latest stamp of this node if that is ahead of it.
 time::Hlc ServedCluster::now() {
     return std::max(time::Hlc::at(clock_.stamping_wall()), clock_.last());
-}
-
-const gateway::Losses& ServedCluster::losses() {
-    if (losses_revision_ < copy_.state().revision()) {
-        losses_revision_ = copy_.state().revision();
-        losses_ = losses_in(copy_.state());
-    }
-    return losses_;
 }
 
 std::string ServedCluster::region_of(NodeId node) {

@@ -62,7 +62,7 @@ public:
                                                     time::Budget budget) override;
     base::ClusterId id() override { return copy_.state().cluster().id; }
     time::Hlc now() override;
-    const gateway::Losses& losses() override;
+    const model::Losses& losses() override { return coordinator_.losses(); }
     std::string region_of(base::NodeId node) override;
     // For a place without a region, returns the nearest region.
     base::Result<gateway::Region> find_region(base::ByteView name) override;
@@ -83,8 +83,6 @@ private:
     const control::Probes& probes_;
     Databases databases_;
     ClientNetworks networks_;
-    gateway::Losses losses_;
-    std::uint64_t losses_revision_ = 0;  // The directory's revision that `losses_` reflects.
 };
 
 }  // namespace distkv::node

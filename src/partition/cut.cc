@@ -174,6 +174,7 @@ Task<Result<void>> Follower::take_back(GroupId id, Loss& loss) {
         const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(back)));
         leading.last_index = at.index;
         leading.current_at.reset();
+        leading.closed = std::min(leading.closed, loss.cutoff);  // No session finds more here.
         CO_TRY(co_await host_.outcome(id, at));
         Leading& still = *CO_TRY(replicas_.lead_now(id));
         if (still.epoch != epoch || store_.find(id)->now().tip() != next.tip) {

@@ -45,15 +45,16 @@ Result<void> check_non_leader_read(const LocalReplica& here) {
 // Makes the checks of read_now() and try_read(), each once. A string without a lifetime stays as it
 // is until the next write, so the time does not matter.
 std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_version,
-                                               const model::Context& context, model::SlotId slot,
-                                               base::ByteView key) {
+                                               std::uint64_t epoch, const model::Context& context,
+                                               model::SlotId slot, base::ByteView key) {
     const Result<LocalReplica> replica = replicas_.here(id);
     if (!replica || context.as_of) {
         return std::nullopt;
     }
     const Record& record = replica->machine.now();
     const GroupState& state = record.state;
-    if (!check_route(state, context.keyspace, policy_version) || !state.holds(slot)) {
+    if (!check_route(state, context.keyspace, policy_version) || !state.holds(slot) ||
+        !check_reign(record.reigns, epoch)) {
         return std::nullopt;
     }
     const bool strong = context.level != model::Level::kEventual && state.is_home() &&
@@ -229,6 +230,7 @@ void explain_layer(const Request& request, base::NodeId node, bool was_in_memory
 Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Request& request,
                                 bool strong, std::uint64_t seed) {
     TRY(check_route(here.machine.now().state, request));
+    TRY(check_reign(here.machine.now().reigns, request.epoch));
     if (strong) {
         TRY(standbys_.check_permission(id, here));
     }

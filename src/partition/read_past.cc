@@ -68,6 +68,7 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
     const Record& record = replica.machine.now();
     const time::Hlc as_of = request.context.as_of->end_of_micro();
     TRY(check_route(record.state, request));
+    TRY(check_reign(record.reigns, request.epoch));
     TRY(replica.machine.check_past(as_of));
     model::VersionVector seen;
     for (const auto& [origin, stamp] : record.seen.entries()) {

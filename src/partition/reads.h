@@ -31,8 +31,8 @@ public:
     // The fast path of most GETs: a string in the memory tier that has no lifetime. Returns nullopt
     // for anything else, and if the read would have to wait or be refused.
     std::optional<model::ValueView> get_now(base::GroupId id, std::uint64_t policy_version,
-                                            const model::Context& context, model::SlotId slot,
-                                            base::ByteView key);
+                                            std::uint64_t epoch, const model::Context& context,
+                                            model::SlotId slot, base::ByteView key);
 
     // A page of the keys of a partition, as its leader sees them.
     world::Task<base::Result<model::ScanPage>> scan(base::GroupId id, model::Scan scan);

@@ -27,6 +27,15 @@ Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
     return {};
 }
 
+Result<void> check_reign(const Reigns& reigns, std::uint64_t epoch) {
+    if (epoch > 0 && epoch < reigns.last().epoch) {
+        return base::fail(Errc::kRetry,
+                          "the partition has a new home, and the node that was asked has not yet "
+                          "heard of it from the directory");
+    }
+    return {};
+}
+
 Result<void> check_takes_writes(const GroupState& state) {
     if (!state.is_home()) {
         return base::fail(Errc::kRedirect, "the group follows group " + to_string(state.follows));

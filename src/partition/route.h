@@ -6,6 +6,7 @@
 
 #include "model/request.h"
 #include "partition/group_state.h"
+#include "partition/reigns.h"
 
 namespace distkv::partition {
 
@@ -13,6 +14,9 @@ base::Result<void> check_route(const GroupState& state, const model::Request& re
 base::Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
                                std::uint64_t policy_version);
 base::Result<void> check_slot(const GroupState& state, model::SlotId slot);
+
+// Fails if a home after that epoch has the branch's data now (model::Request::epoch).
+base::Result<void> check_reign(const Reigns& reigns, std::uint64_t epoch);
 
 // Fails unless the group is the home, and not sealed for another branch to take over.
 base::Result<void> check_takes_writes(const GroupState& state);

@@ -176,6 +176,7 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
     const GroupState& state =
         leading->state_proposed ? *leading->state_proposed : replica.machine.now().state;
     TRY(check_route(state, request));
+    TRY(check_reign(replica.machine.now().reigns, request.epoch));
     ++leading->requests;
     if (leading->state_proposed && leading->state_proposed->epoch != leading->epoch) {
         return Attempt{AwaitApplied{{leading->state_index, leading->term}}};

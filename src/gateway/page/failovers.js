@@ -29,7 +29,9 @@ function failoverRow(failover) {
   const clock = (moment) => new Date(moment).toLocaleTimeString('en-GB');
   const why = cause === 'planned' ? 'An operator asked for it.'
     : `${from} was silent for ${span(failover.silent_ms)}.`;
-  const loss = lossy === 0 ? 'Nothing was lost.'
+  const quorum = failover.quorum_kept_until;
+  const loss = lossy === 0 && !quorum ? 'Nothing was lost.'
+    : lossy === 0 ? `Nothing was lost, unless written at the level quorum after ${clock(quorum)}.`
     : failover.kept_until === null ? 'Any write may be lost.'
     : `Writes after ${clock(failover.kept_until)} may be lost.`;
   const outcome = state === 'finished' ? `The failover took ${span(failover.took_ms)}. ${loss}`

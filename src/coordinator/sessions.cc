@@ -1,0 +1,75 @@
+// Keeps a session from going on, untold, after a failover has lost what it saw (model/losses.h).
+#include <algorithm>
+
+#include "base/mutant.h"
+#include "coordinator/coordinator.h"
+
+namespace distkv::coordinator {
+
+using base::Result;
+
+namespace {
+
+// A failover counts before it has finished, because the partitions that have a home answer again.
+model::Losses losses_in(const directory::State& directory) {
+    model::Losses losses{.keyspaces = directory.contents().keyspaces.size()};
+    for (const auto& [id, keyspace] : directory.contents().keyspaces) {
+        for (const directory::Failover& failover : keyspace.failovers) {
+            if (keyspace.protection.strong_only) {
+                break;
+            }
+            if (failover.lossy > 0) {
+                losses.all.push_back({failover.loss_revision, keyspace.name, failover.kept_until});
+            }
+            if (failover.quorum_kept_until) {
+                losses.all.push_back({.revision = failover.loss_revision,
+                                      .keyspace = keyspace.name,
+                                      .kept_until = *failover.quorum_kept_until,
+                                      .only_quorum = true});
+            }
+            losses.latest = std::max(losses.latest, failover.loss_revision);
+        }
+    }
+    return losses;
+}
+
+}  // namespace
+
+const model::Losses& Coordinator::losses() {
+    const directory::State& directory = parts_.directory();
+    if (losses_revision_ < directory.revision()) {
+        losses_revision_ = directory.revision();
+        losses_ = losses_in(directory);
+    }
+    return losses_;
+}
+
+// Works on a copy: the session has been told only when the gateway passes the refusal on.
+Result<std::uint64_t> Coordinator::admit(const model::Context& context) {
+    if (context.session == nullptr) {
+        return 0;
+    }
+    const model::Losses& known = losses();
+    model::SessionToken session = *context.session;
+    session.checked = std::max(session.checked, context.cleared);
+    if (session.checked < known.latest && !MUTANT(coordinator_admits_lost_sessions)) {
+        const directory::Keyspace* const keyspace = parts_.directory().find(context.keyspace);
+        if (const auto lost = known.check(session, keyspace == nullptr ? "" : keyspace->name)) {
+            return std::unexpected(model::lost_in_failover(*lost));
+        }
+    }
+    return std::max(known.latest, context.session->checked);
+}
+
+// An answer of the new home does not make the session one that has lost something.
+void Coordinator::add_answer(const model::Context& context, std::uint64_t admitted, time::Hlc at,
+                             bool writes) {
+    if (context.session != nullptr) {
+        const bool is_unprotected = writes && context.write_level == model::WriteLevel::kQuorum;
+        *context.session = losses().join(
+            *context.session,
+            {.seen = at, .checked = admitted, .unprotected = is_unprotected ? at : time::Hlc{}});
+    }
+}
+
+}  // namespace distkv::coordinator

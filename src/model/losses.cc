@@ -1,0 +1,77 @@
+#include "model/losses.h"
+
+#include <algorithm>
+#include <map>
+
+namespace distkv::model {
+
+namespace {
+
+constexpr std::string_view kLostCode = "LOST ";
+
+bool concerns(const Losses::Loss& loss, const SessionToken& session) {
+    return loss.revision > session.checked &&
+           (loss.only_quorum ? session.unprotected : session.seen) > loss.kept_until;
+}
+
+}  // namespace
+
+std::uint64_t Losses::checked_for(const SessionToken& session) const {
+    const bool stays = session.checked >= latest || std::ranges::any_of(all, [&](const Loss& loss) {
+                           return concerns(loss, session);
+                       });
+    return stays ? session.checked : latest;
+}
+
+SessionToken Losses::join(SessionToken one, SessionToken other) const {
+    if (one.seen == time::Hlc{}) {
+        return other;
+    }
+    return {.seen = std::max(one.seen, other.seen),
+            .checked = std::min(checked_for(one), checked_for(other)),
+            .unprotected = std::max(one.unprotected, other.unprotected)};
+}
+
+std::optional<std::string> Losses::check(SessionToken& session, std::string_view keyspace) const {
+    session.checked = checked_for(session);
+    if (session.checked >= latest) {
+        return std::nullopt;
+    }
+    std::map<std::string_view, time::Hlc> cuts;
+    bool keeps_later_writes = false;
+    for (const Loss& loss : all) {
+        if (concerns(loss, session)) {
+            time::Hlc& cut = cuts.try_emplace(loss.keyspace, loss.kept_until).first->second;
+            cut = std::min(cut, loss.kept_until);
+            keeps_later_writes = keeps_later_writes || loss.only_quorum;
+        }
+    }
+    if (!cuts.contains(keyspace)) {
+        return std::nullopt;
+    }
+    std::string where;
+    time::Hlc kept;
+    for (const auto& [name, cut] : cuts) {
+        where +=
+            (where.empty() ? "in '" : ", in '") + std::string(name) + "' after " + to_string(cut);
+        kept = std::max(kept, cut);
+    }
+    // One stamp serves all keyspaces. It stays if one of them has later writes for certain, or
+    // reads there could go back in time. The new home stamps above it in any case.
+    if (cuts.size() >= keyspaces && !keeps_later_writes) {
+        session.seen = kept;
+    }
+    session.checked = latest;
+    return "what this session wrote or read " + where +
+           " may be lost in failover; this request was not carried out, and the session goes on";
+}
+
+base::Error lost_in_failover(std::string_view text) {
+    return {base::Errc::kInvalid, std::string(kLostCode) + std::string(text)};
+}
+
+bool is_lost_in_failover(const base::Error& error) {
+    return error.code == base::Errc::kInvalid && error.detail.starts_with(kLostCode);
+}
+
+}  // namespace distkv::model

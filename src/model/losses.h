@@ -1,0 +1,50 @@
+// Tells a session, once, that a failover may have lost what it has written or read.
+//
+// Each loss has the revision at which the directory recorded it. A session carries the last
+// revision that it was checked against. It is told when it uses a keyspace that a later loss has
+// cut below the session's stamp. The stamp does not say which keys the session has seen, so it may
+// be told although none of them was lost.
+//
+// The gateway checks when a request arrives, and the coordinator before each attempt. A replica
+// refuses an attempt if its data comes from a home that the coordinator does not know yet
+// (Request::epoch). So no request is carried out on a loss that was not checked.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "model/session_token.h"
+
+namespace distkv::model {
+
+struct Losses {
+    struct Loss {
+        std::uint64_t revision = 0;
+        std::string keyspace;
+        time::Hlc kept_until;
+        bool only_quorum = false;  // Only writes at the level quorum may be lost.
+    };
+    std::vector<Loss> all;
+    std::uint64_t latest = 0;   // The greatest revision among them.
+    std::size_t keyspaces = 0;  // In the cluster.
+
+    // Returns SessionToken::checked, raised to `latest` if no loss concerns the session.
+    [[nodiscard]] std::uint64_t checked_for(const SessionToken& session) const;
+
+    // Returns one session that stands for both.
+    [[nodiscard]] SessionToken join(SessionToken one, SessionToken other) const;
+
+    // Returns what the session must be told before it uses the keyspace, and updates it.
+    [[nodiscard]] std::optional<std::string> check(SessionToken& session,
+                                                   std::string_view keyspace) const;
+};
+
+// The kInvalid that refuses a request with a text of Losses::check().
+base::Error lost_in_failover(std::string_view text);
+[[nodiscard]] bool is_lost_in_failover(const base::Error& error);
+
+}  // namespace distkv::model
