@@ -95,7 +95,8 @@ bool note_doubt(Asked& asked, const base::Error& error) {
 // Says where a read goes when the nearest branch could not answer it.
 enum class Next : std::uint8_t { kNearby, kHome, kNobody };
 Next after_lag(model::Context& context, bool is_home, bool is_misled) {
-    if (is_home) {
+    if (is_home &&
+        (context.on_lag == model::OnLag::kRedirect || context.on_lag == model::OnLag::kWait)) {
         return Next::kHome;
     }
     if (is_misled) {

@@ -78,13 +78,15 @@ void Coordinator::certify(const model::Request& request, NodeId node, const mode
         return;
     }
     // The home has every write, so its answer is strong, unless it is to an eventual read.
-    const bool strong = context.level == model::Level::kStrong ||
+    const bool writes = request.writes();
+    const bool strong = writes || context.level == model::Level::kStrong ||
                         (context.level != model::Level::kEventual && reply.age_us == 0);
     context.certificate->add(
         {.level = strong ? model::Level::kStrong : context.level,
          .age_us = strong ? 0 : reply.age_us,
          .at = reply.at,
-         .node = node});
+         .node = node,
+         .write_level = writes ? std::optional(context.write_level) : std::nullopt});
 }
 
 Result<model::SlotId> Coordinator::common_slot(model::KeyspaceId keyspace,

@@ -49,7 +49,7 @@ void say(const model::Certificate& certificate, Turn& turn) {
         turn.out.bulk(name);
         turn.out.bulk(value);
     };
-    turn.out.map(6);
+    turn.out.map(certificate.write_level ? 7 : 6);
     pair("level", name_of(certificate.level));
     turn.out.bulk("age_ms");
     if (certificate.age_us) {
@@ -61,6 +61,9 @@ void say(const model::Certificate& certificate, Turn& turn) {
     pair("node", to_string(certificate.node));
     pair("time", to_string(certificate.at));
     pair("session", model::to_token(cluster.id(), turn.client.token()));
+    if (certificate.write_level) {
+        pair("write_level", word_for(*certificate.write_level));
+    }
 }
 
 }  // namespace

@@ -43,10 +43,11 @@ base::Result<OnLag> parse_on_lag(std::string_view name);
 
 // Says which level an answer reached, how old it may be, and which node gave it.
 struct Certificate {
-    Level level = Level::kStrong;             // The level reached.
-    std::optional<std::uint64_t> age_us = 0;  // Upper bound on its age; nullopt if unknown.
-    time::Hlc at;                             // The latest write that it covers.
-    base::NodeId node;                        // The node that answered; 0 if none yet.
+    Level level = Level::kStrong;                // The level reached.
+    std::optional<std::uint64_t> age_us = 0;     // Upper bound on its age; nullopt if unknown.
+    time::Hlc at;                                // The latest write that it covers.
+    base::NodeId node;                           // The node that answered; 0 if none yet.
+    std::optional<WriteLevel> write_level = {};  // For a write: who had it when it was answered.
 
     // Merges in another part of the same answer. The weaker part counts.
     void add(const Certificate& part);

@@ -106,5 +106,68 @@ TEST(Sessions, ARegionWithoutACopyReadsFromTheNearestOne) {
     EXPECT_EQ(region, "us-east");
 }
 
+// Runs a client beside the home, Virginia. With `is_cut`, that has lost its permission by then.
+void in_virginia(bool is_cut, const std::function<Task<void>(RespClient&)>& talk) {
+    ThreeNodes planet(1, kBegin + 12s, three_continents(), true);
+    std::optional<world::Scope> scope;
+    bool has_ended = false;
+    const auto visit = [&](World& world) -> Task<void> {
+        RespClient client(world);
+        EXPECT_TRUE((co_await client.connect("node-1:6379", kPatience)).has_value());
+        co_await talk(client);
+        has_ended = true;
+    };
+    planet.at(kBegin - 9s, [&](ThreeNodes& its) {
+        for (std::uint64_t other = 2; is_cut && other <= kServers; ++other) {
+            its.planet().fabric().cut({1}, {other});
+            its.planet().fabric().cut({other}, {1});
+        }
+    });
+    planet.at(kBegin, [&](ThreeNodes& its) {
+        World& world = its.running(1)->world;
+        scope.emplace(world.scheduler()).spawn("visit", visit(world));
+    });
+    planet.planet().run([&] { return has_ended; });
+    EXPECT_TRUE(has_ended);
+}
+
+// Returns the certificate of a reply as "name=value name=value ".
+Task<std::string> certificate_of(RespClient& client, std::vector<std::string> words) {
+    const auto reply = co_await client.ask(std::move(words), kPatience);
+    if (!reply) {
+        co_return reply.error().detail;
+    }
+    std::string text;
+    const std::vector<wire::RespValue>& pairs = reply->items.at(1).items;
+    for (std::size_t i = 0; i + 1 < pairs.size(); i += 2) {
+        text += pairs[i].text + "=" + pairs[i + 1].text + " ";
+    }
+    co_return text;
+}
+
+TEST(Sessions, OnLagHoldsInTheRegionOfAHomeThatIsCutOff) {
+    in_virginia(true, [](RespClient& client) -> Task<void> {
+        std::vector<std::string> words = {"WITH",      "bounded",     "1s",  "ONLAG",
+                                          "downgrade", "CERTIFICATE", "GET", "k"};
+        std::string said = co_await certificate_of(client, words);
+        EXPECT_TRUE(said.starts_with("level=eventual ")) << said;
+        words = {"WITH", "bounded", "1s", "ONLAG", "fail", "GET", "k"};
+        said = co_await say(client, words);
+        EXPECT_TRUE(said.starts_with("LAGGING ")) << said;
+    });
+}
+
+TEST(Sessions, TheCertificateOfAWriteNamesItsLevel) {
+    in_virginia(false, [](RespClient& client) -> Task<void> {
+        std::vector<std::string> words = {"WITH", "WRITE", "", "CERTIFICATE", "INCR", "k"};
+        for (const std::string level : {"default", "quorum", "strong"}) {
+            words[2] = level;
+            const std::string said = co_await certificate_of(client, words);
+            EXPECT_TRUE(said.starts_with("level=strong ")) << said;
+            EXPECT_TRUE(said.ends_with(" write_level=" + level + " ")) << said;
+        }
+    });
+}
+
 }  // namespace
 }  // namespace distkv::scenario::test
