@@ -4,6 +4,7 @@
 //  - A home has lost its permission before its successor begins.
 //  - All other checkers hold until a failover admits a loss.
 //  - After that, only writes within the admitted span and the published lag may be missing.
+//  - A session hears LOST before it finds one of its writes missing.
 //  - If the failover says that it has cut the keyspace, all writes above the cut are missing.
 //  - In the end every partition has a home and standbys again, if the living regions allow it.
 #include <algorithm>
@@ -225,6 +226,9 @@ void ClusterPlanet::judge_ledger() {
         }
     }
     std::ranges::move(ledger_.judge(kept_until), std::back_inserter(violations_));
+    std::ranges::move(travellers_.judge_tallies(counts_.lossy_failovers > 0),
+                      std::back_inserter(violations_));
+    counts_.losses_told = travellers_.losses_told();
     const bool all_are_back =
         run_.disasters && dead_.empty() && planet_->nemesis().broken_for_ever().empty();
     std::ranges::move(ledger_.judge_orphans(all_are_back), std::back_inserter(violations_));

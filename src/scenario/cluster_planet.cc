@@ -117,6 +117,10 @@ Task<void> ClusterPlanet::use(World& world) {
     for (std::uint64_t i = 0; run_.branches && i < kTravellers; ++i) {
         clients.spawn("traveller", travellers_.travel(world));
     }
+    if (run_.disasters) {
+        clients.spawn("tally", travellers_.keep_tally(world, "default"));
+        clients.spawn("tally", travellers_.keep_tally(world, "quorum"));
+    }
     if (run_.applications) {
         clients.spawn("owner", owners_.own(world));
         // Both at once would cost too much, and listeners keep all groups from falling asleep.

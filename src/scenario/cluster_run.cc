@@ -64,6 +64,7 @@ ClusterReport run_cluster(const ClusterRun& run) {
         report.figures.insert({{"disasters", counts.disasters},
                                {"failovers", counts.failovers},
                                {"lossy failovers", counts.lossy_failovers},
+                               {"losses told", counts.losses_told},
                                {"cuts", counts.cuts},
                                {"orphans listed", counts.orphans},
                                {"writes read back", counts.writes_read_back},

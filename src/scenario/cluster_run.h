@@ -75,6 +75,7 @@ struct ClusterCounts {
     std::uint64_t disasters = 0;
     std::uint64_t failovers = 0;
     std::uint64_t lossy_failovers = 0;
+    std::uint64_t losses_told = 0;  // To the sessions that keep tallies.
     std::uint64_t cuts = 0;
     std::uint64_t writes_read_back = 0;  // Writes of the ledger.
     std::uint64_t writes_lost = 0;       // Those that were acknowledged and are missing.

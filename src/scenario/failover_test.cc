@@ -391,7 +391,7 @@ INSTANTIATE_TEST_SUITE_P(
     ::testing::Values("control_promotes_too_early", "control_promotes_any_branch",
                       "control_narrows_at_home_first", "partition_acknowledges_alone",
                       "partition_needs_no_permission", "partition_joins_past_the_cutoff",
-                      "partition_skips_the_cut"));
+                      "partition_skips_the_cut", "coordinator_admits_lost_sessions"));
 #endif
 
 }  // namespace

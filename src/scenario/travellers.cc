@@ -18,6 +18,7 @@ namespace {
 
 constexpr time::Duration kTravellerPause = 150ms;
 constexpr time::Duration kTravellerPatience = 6s;
+constexpr time::Duration kTallyPatience = 35s;  // Longer than a node tries.
 constexpr time::Duration kConnects = 1s;
 constexpr std::uint64_t kCounters = 6;      // Spread over partitions, so that one may lag.
 constexpr std::uint64_t kVisitsAtOnce = 8;  // The mean number of requests before moving on.
@@ -36,6 +37,15 @@ std::optional<std::uint64_t> count_in(const RespValue& value) {
     const char* const end = value.text.data() + value.text.size();
     return std::from_chars(value.text.data(), end, count).ptr == end ? std::optional(count)
                                                                      : std::nullopt;
+}
+
+std::string token_in(const RespValue& certificate) {
+    for (std::size_t i = 0; i + 1 < certificate.items.size(); i += 2) {
+        if (certificate.items[i].text == "session") {
+            return certificate.items[i + 1].text;
+        }
+    }
+    return {};
 }
 
 }  // namespace
@@ -82,13 +92,12 @@ Task<std::optional<Travellers::Answer>> Travellers::ask(Traveller& traveller,
         co_return std::nullopt;
     }
     ++answers_;
+    traveller.token = token_in(reply->items[1]);
     Answer answer{.value = std::move(reply->items[0]), .age = {}};
     const std::vector<RespValue>& certificate = reply->items[1].items;
     for (std::size_t i = 0; i + 1 < certificate.size(); i += 2) {
-        if (certificate[i].text == "session") {
-            traveller.token = certificate[i + 1].text;
-        } else if (certificate[i].text == "age_ms" &&
-                   certificate[i + 1].kind == RespValue::Kind::kInteger) {
+        if (certificate[i].text == "age_ms" &&
+            certificate[i + 1].kind == RespValue::Kind::kInteger) {
             answer.age = certificate[i + 1].integer * kMilli;
         }
     }
@@ -184,6 +193,53 @@ Task<void> Travellers::look_around(Traveller& traveller) {
             add(key, 1);
         }
     }
+}
+
+Task<void> Travellers::keep_tally(World& world, std::string write_level) {
+    Traveller traveller{world, RespClient(world)};
+    const std::string key = "tally" + std::to_string(++tallies_);
+    for (std::uint64_t least = 0; !options_.is_quiet(); co_await world.sleep_for(kTravellerPause)) {
+        if (!traveller.connection.is_connected()) {
+            co_await go_on_elsewhere(traveller);
+            continue;
+        }
+        const bool writes = world.rng().below(2) == 0;
+        std::vector<std::string> words = {"WITH",
+                                          world.rng().below(2) == 0 ? "session" : "strong",
+                                          "WRITE",
+                                          write_level,
+                                          "CERTIFICATE",
+                                          writes ? "INCR" : "GET",
+                                          key};
+        const auto reply = co_await traveller.connection.ask(std::move(words), kTallyPatience);
+        if ((reply ? reply->items.at(0).text : reply.error().detail).starts_with("LOST ")) {
+            ++losses_told_;
+            protected_was_told_ = protected_was_told_ || write_level != "quorum";
+            least = 0;
+        }
+        if (!reply || reply->items.at(0).kind == RespValue::Kind::kError) {
+            continue;
+        }
+        traveller.token = token_in(reply->items.at(1));
+        const RespValue& value = reply->items[0];
+        const std::uint64_t count =
+            writes ? static_cast<std::uint64_t>(value.integer) : count_in(value).value_or(0);
+        if (count < least + (writes ? 1 : 0)) {
+            untold_.push_back("a loss was not told: " + key + " was " + std::to_string(least) +
+                              ", and " + (writes ? "INCR" : "GET") + " answered " +
+                              std::to_string(count) + " at " +
+                              std::to_string(options_.now() / kMilli) + " ms");
+        }
+        least = writes ? count : least;
+    }
+}
+
+std::vector<std::string> Travellers::judge_tallies(bool is_lossy) const {
+    std::vector<std::string> violations = untold_;
+    if (protected_was_told_ && !is_lossy) {
+        violations.emplace_back("a session with protected writes heard LOST, and none was lost");
+    }
+    return violations;
 }
 
 }  // namespace distkv::scenario

@@ -1,6 +1,9 @@
 // Clients that move from region to region and take their session along. They increment counters,
 // and read them at every level and in the recent past. history/levels.h checks what they saw
 // against the promise of each level.
+//
+// Where homes fail, others keep a tally that only they increment, and wait through failovers. A
+// tally may go back only after its session has heard LOST.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +29,13 @@ public:
 
     // Runs one traveller until the task is cancelled.
     world::Task<void> travel(world::World& world);
+
+    // Keeps one tally until the task is cancelled, with writes at that level.
+    world::Task<void> keep_tally(world::World& world, std::string write_level);
+
+    // `is_lossy`: a failover has admitted that protected writes may be lost.
+    [[nodiscard]] std::vector<std::string> judge_tallies(bool is_lossy) const;
+    [[nodiscard]] std::size_t losses_told() const { return losses_told_; }
 
     [[nodiscard]] std::size_t answers() const { return answers_; }
     [[nodiscard]] std::vector<std::string> judge() const { return history::judge_levels(visits_); }
@@ -53,6 +63,10 @@ private:
     std::vector<history::Visit> visits_;
     std::uint64_t sessions_ = 0;
     std::size_t answers_ = 0;
+    std::uint64_t tallies_ = 0;
+    std::vector<std::string> untold_;
+    std::size_t losses_told_ = 0;
+    bool protected_was_told_ = false;
 };
 
 }  // namespace distkv::scenario
