@@ -59,13 +59,42 @@ Result<Cut> cut_at_name(ByteView word, End side) {
     return cut;
 }
 
-// Names are in order only among equal scores. They are looked for among those with the lowest.
+// A cut at a name is looked for among the members with the lowest score.
 Result<std::uint64_t> rank_of(Collection& set, By by, const Cut& cut) {
     if (cut.end || set.empty()) {
         return cut.end == End::kLast ? set.size() : 0;
     }
     const double score = by == By::kName ? TRY(set.elements(0, 1)).front().score : cut.score;
     return set.rank(score_prefix(score) + cut.name);
+}
+
+End side_of(const Cut& cut, ByteView name) {
+    return (cut.end ? cut.end == End::kLast : name < cut.name) ? End::kFirst : End::kLast;
+}
+
+// Counts the members from that end of the ranks up to the first one that is beyond the cut.
+Result<std::uint64_t> count_up_to(const Cut& cut, Collection& set, Ranks ranks, End from) {
+    if (cut.end) {
+        return cut.end == from ? 0 : ranks.count;
+    }
+    std::uint64_t count = 0;
+    for (Walk walk(set, ranks, from); !walk.is_over();) {
+        for (const Item& member : TRY(walk.next_page())) {
+            if (side_of(cut, member.element) != from) {
+                return count;
+            }
+            ++count;
+        }
+    }
+    return count;
+}
+
+// Where scores differ, the index cannot find a name. So this walks, as Redis does in a small key:
+// from the first member that is within the near bound, while members are within the far one.
+Result<Ranks> walk_between(const Cut& low, const Cut& high, Collection& set, End from) {
+    Ranks rest{.count = set.size()};
+    rest.take(from, TRY(count_up_to(from == End::kFirst ? low : high, set, rest, from)));
+    return rest.take(from, TRY(count_up_to(from == End::kFirst ? high : low, set, rest, from)));
 }
 
 struct Selection {
@@ -88,6 +117,17 @@ Result<Selection> select(Invocation& call, RespArguments words, By by, End from 
     const Cut low = TRY(cut_at(words[from == End::kFirst ? 1 : 2], End::kFirst));
     const Cut high = TRY(cut_at(words[from == End::kFirst ? 2 : 1], End::kLast));
     Collection set = TRY(kSortedSet.open(call, words[0]));
+    if (by == By::kName && !set.empty()) {
+        const Item lowest = TRY(set.elements(0, 1)).front();
+        const Item highest = TRY(set.elements(set.size() - 1, 1)).front();
+        if (side_of(low, highest.element) == End::kFirst ||
+            side_of(high, lowest.element) == End::kLast) {
+            return Selection{set, {}};
+        }
+        if (lowest.score != highest.score) {
+            return Selection{set, TRY(walk_between(low, high, set, from))};
+        }
+    }
     const std::uint64_t first = TRY(rank_of(set, by, low));
     const std::uint64_t end = TRY(rank_of(set, by, high));
     return Selection{set, {.from = first, .count = std::max(first, end) - first}};

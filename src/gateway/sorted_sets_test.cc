@@ -81,10 +81,13 @@ TEST(SortedSets, RandomMembersComeWithTheirScores) {
                      {"ZRANDMEMBER z -2 WITHSCORES", R"(["a", "2.5", "a", "2.5"])"}});
 }
 
-TEST(SortedSets, NamesAreLookedForAmongTheLowestScore) {
-    expect_dialogue({{"ZADD z 1 b 1 d 2 a 2 c", "4"},
-                     {"ZRANGEBYLEX z [a [c", R"(["b"])"},
-                     {"ZRANGEBYLEX z [c +", R"(["d", "a", "c"])"}});
+TEST(SortedSets, RangesOfNamesWorkWhereScoresDiffer) {
+    expect_dialogue({{"ZADD z 1 a 2 b 3 c 4 d", "4"},
+                     {"ZREMRANGEBYLEX z [x +", "0"},
+                     {"ZRANGEBYLEX z [b [c", R"(["b", "c"])"},
+                     {"ZREVRANGEBYLEX z (d [b", R"(["c", "b"])"},
+                     {"ZREMRANGEBYLEX z (a (d", "2"},
+                     {"ZRANGE z 0 -1", R"(["a", "d"])"}});
 }
 
 }  // namespace
