@@ -16,8 +16,8 @@ namespace {
 
 // With `~`, entries go a hundred at a time: they share the nodes of the index that are written.
 constexpr std::uint64_t kTrimmedTogether = 100;
-// One command trims no more than this, to stay short. Each removal repeats the key in the log.
-constexpr std::uint64_t kTrimmedMax = 1000;
+// One command trims no more than this, as in Redis. Each removal repeats the key in the log.
+constexpr std::uint64_t kTrimmedMax = 10'000;
 constexpr std::uint64_t kTrimmedKeyBytesMax = std::uint64_t{1} << 20;
 
 struct Trimming {
@@ -101,6 +101,11 @@ Result<std::int64_t> trim(Invocation& call, XStream& stream, const Trimming& tri
     if (ids.empty()) {
         return 0;
     }
+    // Removing costs far more than loading, so it begins only when all of them are in memory.
+    for (const EntryId id : ids) {
+        stream.want(id);
+    }
+    TRY(call.keys.check_unspoiled());
     StreamFacts facts = TRY(stream.facts());
     facts.removed += ids.size();
     TRY(stream.put(facts));

@@ -87,8 +87,7 @@ TEST_F(XStreamTest, RoughTrimmingGoesByTheHundredAndIsBounded) {
     EXPECT_EQ(ask({"XTRIM", "s", "MAXLEN", "~", "1410"}), "0");
     EXPECT_EQ(ask({"XTRIM", "s", "MINID", "~", "1000-199"}), "100");
     EXPECT_EQ(ask({"XTRIM", "s", "MAXLEN", "~", "10", "LIMIT", "30"}), "30");
-    EXPECT_EQ(ask({"XTRIM", "s", "MAXLEN", "~", "10", "LIMIT", "0"}), "1000");
-    EXPECT_EQ(ask({"XTRIM", "s", "MAXLEN", "~", "10"}), "300");
+    EXPECT_EQ(ask({"XTRIM", "s", "MAXLEN", "~", "10", "LIMIT", "0"}), "1300");
     EXPECT_EQ(ask({"XLEN", "s"}), "79");
     const std::string long_key(60'000, 'k');
     add(101, long_key);

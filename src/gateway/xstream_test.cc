@@ -80,6 +80,14 @@ TEST(Streams, DeletedEntriesArePendingUntilSomebodyClaimsThem) {
     });
 }
 
+TEST(Streams, RoughTrimmingComesCloseToItsGoal) {
+    expect_dialogue(
+        {{"EVAL \"for i = 1, 5005 do redis.call('xadd', 's', i, 'f', 'v') end\" 1 s", "(nil)"},
+         {"XTRIM s MAXLEN ~ 100 LIMIT 200", "200"},
+         {"XTRIM s MAXLEN ~ 100", "4700"},
+         {"XLEN s", "105"}});
+}
+
 TEST(Streams, HelpNamesTheSubcommands) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();
