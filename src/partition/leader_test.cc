@@ -102,6 +102,7 @@ struct Meanwhile {
     std::vector<model::Op> ops;
     time::Duration pause{};
     bool reaps = false;
+    int clears = 0;
 };
 Task<void> watch_missing(Leader& leader, Meanwhile meanwhile, bool& changed) {
     std::vector<Result<Reply>> replies;
@@ -118,6 +119,12 @@ Task<void> watch_missing(Leader& leader, Meanwhile meanwhile, bool& changed) {
         co_await ask(leader, request_of({{.key = "k", .action = model::Reap{}}}, sequence++),
                      replies);
         EXPECT_EQ(std::get<std::int64_t>(replies.back()->answers.at(0).answer), 1);
+    }
+    for (int n = 0; n < meanwhile.clears; ++n) {
+        Request clearing = request_of({}, sequence++);
+        clearing.clears = model::SlotId{0};
+        co_await ask(leader, clearing, replies);
+        EXPECT_TRUE(replies.back().has_value());
     }
     Request reading = request_of({{.key = "k", .action = Get{}}});
     reading.watched = {{"k", watched}};
@@ -150,6 +157,13 @@ TEST(Partitions, AMissingKeyThatCameAndWentHasChanged) {
     }
     EXPECT_TRUE(missing_has_changed({.ops = {kSetForASecond}, .pause = 2s}));
     EXPECT_TRUE(missing_has_changed({.ops = {kSetForASecond}, .pause = 2s, .reaps = true}));
+}
+
+TEST(Partitions, ClearingChangesOnlyKeysThatWereThere) {
+    for (const int clears : {1, 2}) {
+        EXPECT_FALSE(missing_has_changed({.clears = clears}));
+        EXPECT_TRUE(missing_has_changed({.ops = {kSet}, .clears = clears}));
+    }
 }
 
 // The key had expired before the WATCH, so removing its remains is not a change.

@@ -231,8 +231,11 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
                     leading, leading.state_proposed.value_or(here.machine.now().state), reply.at),
                 .what = Clear{.needs_from = request.needs_from, .answer = encode_answer(reply)}};
     entry.header.proposal = request.id;
+    // The keys that go were written before the Clear. For a missing key it is no write.
+    if (here.machine.now().counts.keys > 0 || !leading.overlay.empty()) {
+        leading.gone.add_all(leading.seen.newest());
+    }
     leading.clear_index = TRY(append(id, leading, entry, request));
-    leading.gone.add_all(reply.at);
     return pending(leading, leading.clear_index, std::move(reply));
 }
 
