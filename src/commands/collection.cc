@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "base/limits.h"
+#include "commands/field_order.h"
 #include "commands/index.h"
 #include "commands/step.h"
 #include "commands/sweep.h"
@@ -100,6 +101,10 @@ Result<Collection> Collection::open(Workspace& keys, ByteView name, Type type) {
 
 std::uint64_t Collection::size() const {
     return key_->header.expired(keys_->now()) ? 0 : key_->core.summary.of(type_);
+}
+
+bool Collection::is_small() const {
+    return size() <= kSmallElementsMax && key_->core.summary.bytes <= kSmallBytesMax;
 }
 
 MaybeBytes Collection::value_in(const Part& part, ByteView element) const {
@@ -219,6 +224,7 @@ Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
         TRY(keys_->write(*key_, part, std::move(effect)));
     }
     const MaybeBytes after = sort_key_in(part, element);
+    const FieldOrder::Size size_before{.fields = size(), .is_small = is_small()};
     crdt::Summary& summary = key_->core.summary;
     summary.live[static_cast<std::size_t>(type_)] += (after ? 1 : 0) - (before ? 1 : 0);
     summary.bytes -=
@@ -227,6 +233,10 @@ Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
     summary.written.raise(writer.dot);
     key_->written = writer.dot.hlc;
     Index index(*keys_, *key_, !is_hashed(type_));
+    if (type_ == Type::kMap) {
+        TRY(FieldOrder(index).change(element, size_before, {size(), is_small()}));
+        return before.has_value() != after.has_value();
+    }
     if (after && after != before) {
         static_cast<void>(TRY(index.insert(*after)));
     }

@@ -2,7 +2,7 @@
 // their *sort keys*. Every call takes logarithmic time, plus the time for what it returns.
 //
 //     type          element                      value     sort key
-//     hash          field                        value     hash_prefix(), field
+//     hash          field                        value     see field_order.h
 //     set           member                       empty     hash_prefix(), member
 //     sorted set    member                       a score   score_prefix(), member
 //     list          position (crdt/position.h)   value     the element
@@ -27,6 +27,11 @@ std::uint32_t hash_of_element(base::ByteView element);
 base::Bytes score_prefix(double score);
 base::ByteView element_of(crdt::Type type, base::ByteView sort_key);
 
+// The bounds of a *small* collection. Redis keeps one of this size in a compact form, whose order
+// clients have come to rely on.
+inline constexpr std::uint64_t kSmallElementsMax = 512;
+inline constexpr std::uint64_t kSmallBytesMax = std::uint64_t{64} << 10;
+
 struct Item {
     base::Bytes element;
     base::Bytes value;  // Only items() reads it.
@@ -40,6 +45,7 @@ public:
 
     [[nodiscard]] std::uint64_t size() const;
     [[nodiscard]] bool empty() const { return size() == 0; }
+    [[nodiscard]] bool is_small() const;
 
     base::Result<model::MaybeBytes> get(base::ByteView element);
     base::Result<std::optional<double>> score(base::ByteView member);

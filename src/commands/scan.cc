@@ -6,6 +6,7 @@
 #include "commands/collection.h"
 #include "commands/index.h"
 #include "commands/replies.h"
+#include "commands/set_algebra.h"
 #include "commands/words.h"
 
 namespace distkv::commands {
@@ -29,6 +30,21 @@ Result<std::uint64_t> rank_of(Collection& collection, std::uint64_t cursor) {
         return collection.size();
     }
     return collection.rank(hash_prefix(static_cast<std::uint32_t>(cursor)));
+}
+
+Result<Page> only_page(Collection& collection, crdt::Type type) {
+    Page page{.items = TRY(collection.items(0, collection.size()))};
+    if (type == crdt::Type::kAddWinsSet) {
+        Members members;
+        for (Item& item : page.items) {
+            members.push_back(std::move(item.element));
+        }
+        sort_if_integers(members);
+        for (std::size_t i = 0; i < members.size(); ++i) {
+            page.items[i].element = std::move(members[i]);
+        }
+    }
+    return page;
 }
 
 Result<Page> page_at(Collection& collection, std::uint64_t cursor, const ScanOptions& options) {
@@ -117,8 +133,9 @@ Result<void> scan_collection(Invocation& call, crdt::Type type) {
     Page page;
     if (!collection.empty()) {  // Redis reads no options for a missing key.
         const ScanOptions options = TRY(scan_options_in(call.words.subspan(3), false));
-        page = TRY(with_scores ? page_of_leaves(call, collection, cursor, options)
-                               : page_at(collection, cursor, options));
+        page = TRY(collection.is_small() ? only_page(collection, type)
+                   : with_scores         ? page_of_leaves(call, collection, cursor, options)
+                                         : page_at(collection, cursor, options));
         if (options.pattern) {
             TRY(keep_matching(call.keys, *options.pattern, page.items));
         }

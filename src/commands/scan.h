@@ -1,8 +1,10 @@
 // The words of SCAN and its relatives, and the pages of HSCAN, SSCAN and ZSCAN.
 //
-// Hashes and sets are ordered by a hash of each element, and a cursor is the hash at which to go
-// on. A page never ends between equal hashes. So an element that is there from the first page to
-// the last comes exactly once, whatever else is written meanwhile.
+// A small collection (collection.h) is one page, whatever the cursor says, as in Redis.
+//
+// Larger hashes and sets are ordered by a hash of each element, and a cursor is the hash at which
+// to go on. A page never ends between equal hashes. So an element that is there from the first page
+// to the last comes once, and a second time only if the collection becomes small meanwhile.
 //
 // A score and a member do not fit into a cursor. So the cursor of a sorted set is the number of the
 // leaf of its index at which to go on. A leaf that splits keeps its lower half, and the scan begins

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "commands/collection.h"
+#include "crdt/counted.h"
 
 namespace distkv::commands {
 
@@ -84,6 +85,23 @@ Result<Members> part_of_intersection(Workspace& keys, wire::RespArguments names,
     }
     found.resize(std::min<std::uint64_t>(found.size(), most));
     return found;
+}
+
+void sort_if_integers(Members& members) {
+    if (members.size() > kSmallElementsMax) {
+        return;
+    }
+    std::vector<std::int64_t> numbers;
+    for (const Bytes& member : members) {
+        const std::optional<std::int64_t> number = crdt::parse_integer(member);
+        if (!number) {
+            return;
+        }
+        numbers.push_back(*number);
+    }
+    std::ranges::sort(numbers);
+    std::ranges::transform(numbers, members.begin(),
+                           [](auto each) { return std::to_string(each); });
 }
 
 }  // namespace distkv::commands

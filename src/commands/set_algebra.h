@@ -19,4 +19,7 @@ base::Result<Members> intersection_of(Workspace& keys, wire::RespArguments names
 base::Result<Members> part_of_intersection(Workspace& keys, wire::RespArguments names,
                                            std::uint64_t most);
 
+// Sorts the members by value if they are few, and all are integers: Redis answers them so.
+void sort_if_integers(Members& members);
+
 }  // namespace distkv::commands

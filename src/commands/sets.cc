@@ -142,7 +142,8 @@ Result<void> sscan(Invocation& call) {
 
 template <auto kCombine>
 Result<void> say_combined(Invocation& call) {
-    const std::vector<Bytes> members = TRY(kCombine(call.keys, call.words.subspan(1)));
+    Members members = TRY(kCombine(call.keys, call.words.subspan(1)));
+    sort_if_integers(members);
     call.out.set(members.size());
     return say_bulks(call.out, members);
 }

@@ -61,11 +61,43 @@ TEST(Hashes, APageDoesNotEndBetweenEqualHashes) {
         name = std::to_string(i);
     }
     const auto [one, other] = std::minmax(name, names.at(commands::hash_of_element(name)));
+    const std::string value(commands::kSmallBytesMax / 2, 'v');
     expect_dialogue({
-        {"HSET h " + one + " a " + other + " b", "2"},
-        {"HSCAN h 0 COUNT 1", R"(["0", [")" + one + R"(", "a", ")" + other + R"(", "b"]])"},
+        {"HSET h " + one + " " + value, "1"},
+        {"HSET h " + other + " " + value, "1"},
+        {"HSCAN h 0 COUNT 1 MATCH " + other, R"(["0", [")" + other + R"(", ")" + value + R"("]])"},
         {"HSCAN h 18446744073709551615", R"(["0", []])"},
     });
+}
+
+TEST(Hashes, ASmallOneKeepsTheOrderOfCreation) {
+    expect_dialogue({
+        {"HSET h z 1 y 2 x 3 w 4", "4"},
+        {"HSET h y 5 a 6", "1"},
+        {"HDEL h z", "1"},
+        {"HINCRBY h z 7", "7"},
+        {"HKEYS h", R"(["y", "x", "w", "a", "z"])"},
+        {"HSCAN h 0 COUNT 1", R"(["0", ["y", "5", "x", "3", "w", "4", "a", "6", "z", "7"]])"},
+    });
+}
+
+// By the number of its fields, or by a value that grows.
+TEST(Hashes, OneThatOutgrowsItsOrderKeepsItsFields) {
+    const std::string value(commands::kSmallBytesMax - 1000, 'v');
+    for (const std::string& growth :
+         {"HSET h" + numbered("more", 20, " v"), "HSET h f7 " + value}) {
+        play([&](Stage& stage) -> Task<void> {
+            Client client = co_await stage.connect();
+            co_await client.ask("HSET h" + numbered("f", 500, " v"));
+            EXPECT_EQ((co_await value_of(client, "HSCAN h 0")).items.at(0).text, "0");
+            co_await client.ask(growth);
+            EXPECT_NE((co_await value_of(client, "HSCAN h 0")).items.at(0).text, "0");
+            co_await client.ask("HDEL h" + numbered("more", 20));
+            co_await speak(client, {{"HSET h last v", "1"},
+                                    {"HDEL h" + numbered("f", 500), "500"},
+                                    {"HGETALL h", R"(["last", "v"])"}});
+        });
+    }
 }
 
 TEST(Hashes, RandomFieldsAreEquallyLikely) {
@@ -102,6 +134,15 @@ TEST(Hashes, AFewWordsCannotAskForEndlessWork) {
         {"HSCAN long 0 MATCH *" + large.substr(30'000) + "y", kTooMany},
         {"HRANDFIELD h -200000 WITHVALUES",
          "(error) ERR the reply is longer than 16777216 bytes; ask for a range, or scan"},
+    });
+}
+
+TEST(Sets, ASmallOneOfIntegersIsSorted) {
+    expect_dialogue({
+        {"SADD s 10 -3 9 200 0", "5"},
+        {"SMEMBERS s", R"(["-3", "0", "9", "10", "200"])"},
+        {"SUNION s", R"(["-3", "0", "9", "10", "200"])"},
+        {"SSCAN s 0 COUNT 1", R"(["0", ["-3", "0", "9", "10", "200"]])"},
     });
 }
 

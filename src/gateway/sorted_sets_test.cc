@@ -53,7 +53,7 @@ TEST(SortedSets, RanksComeWithScores) {
 TEST(SortedSets, AScanShowsWhatStaysOnceWhileLeavesSplit) {
     play([](Stage& stage) -> Task<void> {
         Client client = co_await stage.connect();
-        co_await client.ask(adding("stays", 1000, 2));
+        co_await client.ask(adding("stays", 1000, 2) + adding("too", 1001, 20).substr(6));
         const auto seen = co_await scan(client, [](int page) {
             return page < 10 ? adding("new", 1000 + page, 10) : "ZREM z member-1001new";
         });
@@ -67,6 +67,7 @@ TEST(SortedSets, AScanBeginsAnewWhenItsLeafIsGone) {
         Client client = co_await stage.connect();
         co_await client.ask(adding("goes", 1000, 1));
         co_await client.ask(adding("stays", 1500, 1) + " 0 it-stays");
+        co_await client.ask(adding("too", 1900, 1));  // So that it does not become small.
         const auto seen = co_await scan(client, [](int page) -> std::string {
             return page == 3 ? "ZREMRANGEBYLEX z [member (member-1500" : "PING";
         });
