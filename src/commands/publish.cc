@@ -12,14 +12,30 @@ using namespace flag;
 
 namespace {
 
+std::int64_t receivers_of(const Invocation& call, bool is_sharded) {
+    using Kind = model::Audience::Kind;
+    const base::ByteView channel = call.words[1];
+    std::uint64_t count = 0;
+    for (const auto& [kind, name, clients] : call.audiences) {
+        if ((kind == Kind::kShard) == is_sharded &&
+            (kind == Kind::kPattern ? matches(name, channel) : name == channel)) {
+            count += clients;
+        }
+    }
+    return static_cast<std::int64_t>(count);
+}
+
 // Subscribers are known only to their nodes. A gateway adds the number of its own as a last word.
+// It cannot know the channel of a script, so it sends the audiences along.
 template <Event::Kind Kind>
 Result<void> publish(Invocation& call) {
     if (call.words[1].size() > base::limits::kKeyBytesMax ||
         call.words[2].size() > base::limits::kValueBytesMax) {
         return refuse("ERR a channel may be as long as a key, and a message as long as a value");
     }
-    const std::int64_t receivers = call.words.size() > 3 ? TRY(integer_in(call.words[3])) : 0;
+    const std::int64_t receivers = call.words.size() > 3
+                                       ? TRY(integer_in(call.words[3]))
+                                       : receivers_of(call, Kind == Event::Kind::kShardPublished);
     TRY(call.keys.publish({Kind, base::Bytes(call.words[1]), base::Bytes(call.words[2])}));
     call.out.integer(receivers);
     return {};

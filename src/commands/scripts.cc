@@ -23,7 +23,8 @@ constexpr int kLostCommandsMax = 5000;
 
 class ScriptCommands final : public lua::Commands {
 public:
-    ScriptCommands(Workspace& keys, bool may_write) : keys_(keys), may_write_(may_write) {}
+    ScriptCommands(const Invocation& script, bool may_write)
+        : keys_(script.keys), audiences_(script.audiences), may_write_(may_write) {}
 
     Result<void> run(RespArguments words, wire::RespVersion version, base::Bytes& reply) override {
         answer(keys_, words, version, reply);
@@ -49,7 +50,7 @@ private:
     void answer(Workspace& keys, RespArguments words, wire::RespVersion version,
                 base::Bytes& reply) const {
         wire::RespWriter out(reply, version);
-        Invocation call{keys, words, out};
+        Invocation call{.keys = keys, .words = words, .out = out, .audiences = audiences_};
         if (const Result<void> ran = run_row(call); !ran) {
             reply.clear();
             out.error(ran.error().detail);
@@ -77,6 +78,7 @@ private:
     }
 
     Workspace& keys_;
+    std::span<const model::Audience> audiences_;
     bool may_write_;
     int lost_ = 0;
 };
@@ -93,7 +95,7 @@ Result<void> run_script(Invocation& call) {
                              .keys = keys,
                              .arguments = words.subspan(3 + keys.size()),
                              .seed = call.keys.rng().next()};
-    ScriptCommands commands(call.keys, kMayWrite);
+    ScriptCommands commands(call, kMayWrite);
     auto ran = call.keys.source().interpreter().run(script, commands, call.keys.spent_by_scripts(),
                                                     call.out);
     return ran ? Result<void>() : call.keys.spoil(std::move(ran).error());

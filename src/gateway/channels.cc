@@ -15,6 +15,8 @@ using Kind = Channels::Kind;
 
 namespace {
 
+constexpr std::size_t kAudiencesBytesMax = 4096;
+
 // The push is encoded once; versions differ only in its first byte.
 void push_to(const std::map<std::uint64_t, Connection*>& clients,
              std::initializer_list<ByteView> words) {
@@ -104,6 +106,44 @@ std::size_t Channels::receivers(const Keyspace& keyspace, bool is_sharded, ByteV
         count += matches(pattern, channel) ? clients.size() : 0;
     }
     return count;
+}
+
+bool Channels::has_subscribers(const Keyspace& keyspace) const {
+    const auto found = spaces_.find(space_of(keyspace));
+    return found != spaces_.end() && !std::ranges::all_of(found->second, &Subscribers::empty);
+}
+
+std::vector<model::Audience> Channels::audiences(const Keyspace& keyspace,
+                                                 wire::RespArguments named) const {
+    static_assert(Kind::kPattern == std::to_underlying(model::Audience::Kind::kPattern) &&
+                  Kind::kShard == std::to_underlying(model::Audience::Kind::kShard));
+    std::vector<model::Audience> found;
+    std::set<const Subscribers::value_type*> taken;
+    std::size_t bytes = 0;
+    const auto take = [&](Kind kind, const Subscribers::value_type& each) {
+        if (bytes < kAudiencesBytesMax && taken.insert(&each).second) {
+            found.push_back(
+                {static_cast<model::Audience::Kind>(kind), each.first, each.second.size()});
+            bytes += sizeof(std::uint64_t) + each.first.size();
+        }
+        return bytes < kAudiencesBytesMax;
+    };
+    for (const Kind kind : {Kind::kChannel, Kind::kShard}) {
+        const Subscribers& all = subscribers(keyspace, kind);
+        for (const ByteView name : named) {
+            if (const auto each = all.find(name); each != all.end()) {
+                take(kind, *each);
+            }
+        }
+    }
+    for (const Kind kind : {Kind::kPattern, Kind::kChannel, Kind::kShard}) {
+        for (const auto& each : subscribers(keyspace, kind)) {
+            if (!take(kind, each)) {
+                return found;
+            }
+        }
+    }
+    return found;
 }
 
 bool Channels::wants(KeyspaceId keyspace) const {

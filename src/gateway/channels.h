@@ -37,6 +37,11 @@ public:
     // Returns how many pushes a message would cause on this node.
     [[nodiscard]] std::size_t receivers(const Keyspace& keyspace, bool is_sharded,
                                         base::ByteView channel) const;
+    // Returns the subscriptions of this node, for a script. If they are too many to travel with it,
+    // the channels among `named` come first, then the patterns.
+    [[nodiscard]] std::vector<model::Audience> audiences(const Keyspace& keyspace,
+                                                         wire::RespArguments named) const;
+    [[nodiscard]] bool has_subscribers(const Keyspace& keyspace) const;
 
 private:
     struct Heard {

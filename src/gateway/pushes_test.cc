@@ -75,6 +75,24 @@ TEST(Channels, AMessageOfATransactionIsSentOnlyIfThatHappens) {
     });
 }
 
+TEST(Channels, AScriptCountsTheSubscribers) {
+    with_two_clients([](Stage& stage, Client& listener, Client& writer) -> Task<void> {
+        for (const char* const line : {"SUBSCRIBE news", "PSUBSCRIBE n*", "SSUBSCRIBE news"}) {
+            static_cast<void>(co_await listener.ask(line));
+        }
+        co_await speak(
+            writer, {{R"lua(EVAL "return redis.call('publish', 'ne' .. 'ws', 1)" 0)lua", "2"},
+                     {R"lua(EVAL "return redis.call('publish', 'other', 1)" 0)lua", "0"},
+                     {R"lua(EVAL "return redis.call(unpack(ARGV))" 0 SPUBLISH news 1)lua", "1"}});
+        Client crowd = co_await stage.connect();
+        for (int n = 0; n < 1000; ++n) {
+            static_cast<void>(co_await crowd.ask("SUBSCRIBE a" + std::to_string(n)));
+        }
+        co_await speak(writer,
+                       {{R"lua(EVAL "return redis.call('publish', ARGV[1], 1)" 0 news)lua", "2"}});
+    });
+}
+
 TEST(Channels, ASubscriberThatMayHaveMissedSomethingIsSentAway) {
     with_two_clients([](Stage& stage, Client& listener, Client& writer) -> Task<void> {
         static_cast<void>(co_await listener.ask("SUBSCRIBE c"));

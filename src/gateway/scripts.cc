@@ -1,6 +1,7 @@
 // EVAL, EVALSHA, FCALL and SCRIPT. The gateway finds the code, and sends it to the partition.
 #include "commands/scripts.h"
 
+#include "gateway/answer.h"
 #include "gateway/command_table.h"
 #include "gateway/handlers.h"
 #include "gateway/words.h"
@@ -28,6 +29,21 @@ Result<lua::Script> keys_and_arguments(wire::RespArguments words) {
     return lua::Script{.keys = rest.first(count), .arguments = rest.subspan(count)};
 }
 
+bool mentions_publish(ByteView text) {
+    return text.contains("publish") || text.contains("PUBLISH") || text.contains("Publish");
+}
+
+// Other scripts do not pay for the subscribers of this node.
+std::vector<model::Audience> audiences_for(const Turn& turn, const lua::Script& script) {
+    const Channels& channels = turn.service.channels();
+    if (!keyspace_of(turn) || !channels.has_subscribers(*turn.client.keyspace) ||
+        !(mentions_publish(script.code) ||
+          std::ranges::any_of(script.arguments, mentions_publish))) {
+        return {};
+    }
+    return channels.audiences(*turn.client.keyspace, turn.words.subspan(3));
+}
+
 // Code that declares no flags may be run by the _RO commands, and fails if it writes.
 Result<void> plan_script(const Turn& turn, const lua::Script& script,
                          std::optional<unsigned> declared, Plan& plan) {
@@ -37,6 +53,7 @@ Result<void> plan_script(const Turn& turn, const lua::Script& script,
         return refuse("ERR Can not execute a script with write flag using *_ro command.");
     }
     plan.ops.push_back(commands::call_of(script, flags, turn.client.version));
+    std::get<model::Call>(plan.ops.back().action).audiences = audiences_for(turn, script);
     plan.say = commands::say::encoded;
     return {};
 }

@@ -144,6 +144,15 @@ struct GetTimeLeft {
     bool operator==(const GetTimeLeft&) const = default;
 };
 
+// How many clients of one node have subscribed to a channel or a pattern.
+struct Audience {
+    enum class Kind : std::uint8_t { kChannel = 0, kPattern = 1, kShard = 2 };
+    Kind kind = Kind::kChannel;
+    base::Bytes name;
+    std::uint64_t clients = 0;
+    bool operator==(const Audience&) const = default;
+};
+
 // A row of commands/table.h in the client's own words: a command on collections, or a script. The
 // key of the operation chooses the partition. Answers bytes: the reply, encoded in RESP.
 struct Call {
@@ -152,6 +161,7 @@ struct Call {
     bool needs_room = false;
     bool is_wide = false;  // It may touch other keys of the partition too.
     bool speaks_resp3 = false;
+    std::vector<Audience> audiences = {};  // For a script: what its PUBLISH counts.
     bool operator==(const Call&) const = default;
 };
 

@@ -78,6 +78,9 @@ std::size_t bytes_of(const Op& op) {
         for (const Bytes& word : call->words) {
             bytes += sizeof(std::uint32_t) + word.size();
         }
+        for (const Audience& each : call->audiences) {
+            bytes += (2 * sizeof each.clients) + each.name.size();
+        }
     }
     return bytes;
 }
@@ -178,9 +181,18 @@ void fields(auto& f, Like<Call> auto& action) {
     f.flag(action.writes, "writes");
     f.flag(action.needs_room, "needs room");
     f.flag(action.is_wide, "is wide");
-    f.flag(action.speaks_resp3, "speaks RESP3");
+    bool has_audiences = !action.audiences.empty();
+    f.bits(action.speaks_resp3, has_audiences);
     f.list(action.words, limits::kRespArgumentsMax, "word",
            base::BytesUpTo{limits::kRequestBytesMax});
+    if (has_audiences) {
+        f.list(action.audiences, limits::kCommandElementsMax, "audience", [](auto& f, auto& each) {
+            f.choice(each.kind, Audience::Kind::kShard, "kind");
+            f.bytes(each.name, limits::kKeyBytesMax);
+            f(each.clients);
+        });
+        f.check(!action.audiences.empty(), "audiences are announced, and there is none");
+    }
 }
 
 void fields(auto& f, Like<Op> auto& op) {
