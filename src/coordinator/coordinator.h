@@ -71,13 +71,20 @@ public:
     // Asks the branch in this node's region for events, and the home if that one lags or fails.
     world::Task<base::Result<model::EventPage>> listen(model::EventQuery query);
 
-    // Returns a page of the keyspace's keys, partition by partition. `next` says where the scan
-    // continues, and is nullopt at the end. kInvalid: no scan ever reaches `from`.
-    world::Task<base::Result<model::ScanPage>> scan(model::KeyspaceId keyspace,
-                                                    model::ScanPlace from, std::uint64_t keys_min,
-                                                    time::Budget budget);
-    world::Task<base::Result<model::KeyCount>> count_keys(model::KeyspaceId keyspace,
-                                                          time::Budget budget);
+    // The next four obey the level of the context, and ask partitions side by side.
+    //
+    // Returns a page of the keyspace's keys, in the order of their slots. `next` says where the
+    // scan continues, and is nullopt at the end. kInvalid: no scan ever reaches `from`.
+    world::Task<base::Result<model::ScanPage>> scan(model::Context context, model::ScanPlace from,
+                                                    std::uint64_t keys_min);
+    // Returns the keys from that slot on, and after the last slot from the first. No `next`.
+    world::Task<base::Result<model::ScanPage>> scan_around(model::Context context,
+                                                           model::SlotId from,
+                                                           std::uint64_t keys_min);
+    // Gives `take` every key, perhaps twice, until it fails. Returns the latest ScanPage::at.
+    using TakeKey = std::function<base::Result<void>(base::Bytes key)>;
+    world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take);
+    world::Task<base::Result<model::KeyCount>> count_keys(model::Context context);
     // Counts the keys of one group, which may be a following branch. Asks its leader only once.
     world::Task<base::Result<std::uint64_t>> count_keys_of(base::GroupId group,
                                                            time::Budget budget);
@@ -157,6 +164,11 @@ private:
     [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;
 
     // keys.cc
+    [[nodiscard]] base::Result<std::vector<model::SlotRange>> partitions_of(
+        model::KeyspaceId keyspace) const;
+    world::Task<base::Result<model::ScanPage>> scan_partition(model::Scan scan);
+    world::Task<base::Result<model::ScanPage>> scan_side_by_side(
+        model::Context context, std::vector<model::ScanPlace> starts, std::uint64_t keys_min);
     world::Task<base::Result<void>> in_each_partition(
         model::KeyspaceId keyspace,
         const std::function<world::Task<base::Result<void>>(model::SlotRange)>& act);

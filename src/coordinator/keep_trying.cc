@@ -58,10 +58,27 @@ bool writes(const Asked& asked) {
     return request != nullptr && request->writes();
 }
 
+// Returns the context of a question that has a level; else null.
+auto* level_context_of(auto& asked) {
+    auto* const request = std::get_if<model::Request>(&asked);
+    auto* const scan = std::get_if<model::Scan>(&asked);
+    return request != nullptr ? &request->context : scan != nullptr ? &scan->context : nullptr;
+}
+
 bool takes_any_replica(const Asked& asked) {
-    const auto* request = std::get_if<model::Request>(&asked);
-    return request != nullptr && request->context.level == model::Level::kEventual &&
-           !request->context.as_of;
+    const model::Context* const context = level_context_of(asked);
+    return context != nullptr && context->level == model::Level::kEventual && !context->as_of;
+}
+
+void note_route(Asked& asked, std::uint64_t policy_version, std::uint64_t epoch) {
+    std::visit(
+        [&](auto& each) {
+            each.policy_version = policy_version;
+            if constexpr (requires { each.context; }) {
+                each.epoch = epoch;
+            }
+        },
+        asked);
 }
 
 model::Explanation* explanation_of(const Asked& asked) {
@@ -134,6 +151,7 @@ struct KeyspaceOf {
     model::KeyspaceId operator()(const model::Request& asked) const {
         return asked.context.keyspace;
     }
+    model::KeyspaceId operator()(const model::Scan& asked) const { return asked.context.keyspace; }
     model::KeyspaceId operator()(const auto& asked) const { return asked.keyspace; }
 };
 
@@ -160,7 +178,8 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
                                                 time::Budget budget) {
     const model::KeyspaceId keyspace = std::visit(KeyspaceOf{}, asked);
     auto* const request = std::get_if<model::Request>(&asked);
-    bool nearby = request != nullptr && !request->context.needs_home() && !request->writes();
+    model::Context* const context = level_context_of(asked);
+    bool nearby = context != nullptr && !context->needs_home() && !writes(asked);
     CHECK(!writes(asked) || request->id.sequence != 0, "only a write with an id may be retried");
     Backoff backoff(parts_.world.rng());
     bool may_have_happened = request != nullptr && request->is_repeated;
@@ -169,17 +188,14 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     for (int n = 0; !budget.spent(parts_.world.mono_now()); ++n) {
         // Route again each time: the directory may have changed.
         const Route home = CO_TRY(keeping_doubt(route(keyspace, slot), may_have_happened));
-        const Route where = nearby ? CO_TRY(route_nearby(request->context, slot)) : home;
-        std::visit([&](auto& each) { each.policy_version = where.policy_version; }, asked);
+        const Route where = nearby ? CO_TRY(route_nearby(*context, slot)) : home;
+        note_route(asked, where.policy_version, context != nullptr ? where.epoch_for(*context) : 0);
         const auto admitted = request != nullptr ? admit(request->context) : std::uint64_t{0};
         if (!admitted) {
             last = admitted.error();
             break;
         }
-        if (request != nullptr) {
-            request->epoch = where.epoch_for(request->context);
-        }
-        const bool any_replica = nearby && request->context.level == model::Level::kEventual;
+        const bool any_replica = nearby && takes_any_replica(asked);
         const NodeId node = any_replica ? any_voter(where.group) : likely_leader(where.group);
         const time::MonoTime began = parts_.world.mono_now();
         Result<Answered> answer = co_await attempt(node, where.group, asked, budget);
@@ -206,7 +222,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
             // The first node may have answered only that another one leads the branch.
             const bool is_misled =
                 n == 0 && last.code == Errc::kRedirect && likely_leader(where.group) != node;
-            const Next next = after_lag(request->context, where.group == home.group, is_misled);
+            const Next next = after_lag(*context, where.group == home.group, is_misled);
             if (next == Next::kNobody) {
                 co_return base::fail(Errc::kRedirect, last.detail);
             }

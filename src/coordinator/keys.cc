@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "coordinator/coordinator.h"
 #include "world/scope.h"
+#include "world/signal.h"
 
 namespace distkv::coordinator {
 
@@ -15,34 +16,142 @@ using model::ScanPlace;
 using model::SlotId;
 using world::Task;
 
-Task<Result<ScanPage>> Coordinator::scan(model::KeyspaceId keyspace, ScanPlace from,
-                                         std::uint64_t keys_min, time::Budget budget) {
-    if (from.slot().value >= model::kSlots) {
-        co_return base::fail(Errc::kInvalid, "no walk through keys comes to that place");
-    }
-    const Route where = CO_TRY(route(keyspace, from.slot()));
-    const SlotId until = parts_.directory().find(where.group)->slots.until;
-    CHECK(from.slot() < until);  // So a scan always advances.
-    auto page = std::get<ScanPage>(CO_TRY(co_await keep_trying(
-        from.slot(),
-        model::Scan{.keyspace = keyspace, .policy_version = 0, .from = from, .keys_min = keys_min},
-        budget)));
-    if (!page.next && until.value < model::kSlots) {
-        page.next = ScanPlace::at(until);
-    }
-    co_return page;
+namespace {
+
+// The pages of partitions that are asked side by side share this many bytes.
+constexpr std::uint64_t kSharedPagesBytes = 4 * model::kScanBytesMax;
+// A partition after the first is asked for twice its share of the page, and this many keys more.
+// So a keyspace that fits into the page nearly always comes whole, and a large one wastes little.
+constexpr std::uint64_t kKeysBeyondShare = 16;
+
+std::uint64_t bytes_for_each(std::size_t partitions) {
+    return std::min<std::uint64_t>(kSharedPagesBytes / partitions, model::kScanBytesMax);
 }
 
-// Runs `act` on all partitions at once, waits for all, and returns the first error; kUnknown wins.
-Task<Result<void>> Coordinator::in_each_partition(
-    model::KeyspaceId keyspace, const std::function<Task<Result<void>>(model::SlotRange)>& act) {
+}  // namespace
+
+Result<std::vector<model::SlotRange>> Coordinator::partitions_of(model::KeyspaceId keyspace) const {
     std::vector<model::SlotRange> partitions;
     for (const base::GroupId group : parts_.directory().branches_in(keyspace)) {
         partitions.push_back(parts_.directory().find(group)->slots);
     }
     if (partitions.empty()) {
-        co_return base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace));
+        return base::fail(Errc::kNotFound, "there is no keyspace " + to_string(keyspace));
     }
+    std::ranges::sort(partitions, {}, &model::SlotRange::from);
+    return partitions;
+}
+
+Task<Result<ScanPage>> Coordinator::scan_partition(model::Scan scan) {
+    if (!has_feature_level_2()) {  // An older program knows only strong scans of full pages.
+        scan.context.level = model::Level::kStrong;
+        scan.bytes_max = model::kScanBytesMax;
+    }
+    const SlotId slot = scan.from.slot();
+    const time::Budget budget = scan.context.budget;
+    co_return std::get<ScanPage>(CO_TRY(co_await keep_trying(slot, std::move(scan), budget)));
+}
+
+// Asks at all places at once, and joins the pages in order, while each reaches the end of its
+// partition. It waits only for those that it needs.
+Task<Result<ScanPage>> Coordinator::scan_side_by_side(model::Context context,
+                                                      std::vector<ScanPlace> starts,
+                                                      std::uint64_t keys_min) {
+    std::vector<std::optional<Result<ScanPage>>> pages(starts.size());
+    world::Signal answered(parts_.world.scheduler());
+    const auto ask = [&](std::size_t i) -> Task<void> {
+        model::Scan scan{.context = context, .from = starts[i], .keys_min = keys_min};
+        if (i > 0) {
+            scan.keys_min = std::min(keys_min, (2 * keys_min / starts.size()) + kKeysBeyondShare);
+            scan.bytes_max = bytes_for_each(starts.size());
+        }
+        pages[i] = co_await scan_partition(std::move(scan));
+        answered.wake_all();
+    };
+    world::Scope asking(parts_.world.scheduler());
+    for (std::size_t i = 0; i < starts.size(); ++i) {
+        asking.spawn("scan", ask(i));
+    }
+    ScanPage all;
+    for (std::size_t i = 0; i < starts.size() && !all.next; ++i) {
+        if (all.keys.size() >= keys_min) {
+            all.next = starts[i];
+            break;
+        }
+        while (!pages[i]) {
+            co_await answered.wait();
+        }
+        ScanPage page = CO_TRY(*std::move(pages[i]));
+        std::ranges::move(page.keys, std::back_inserter(all.keys));
+        all.at = std::max(all.at, page.at);
+        all.next = page.next;
+    }
+    co_return all;
+}
+
+// A cursor within a partition shows that keys are many. Then that partition is asked alone.
+Task<Result<ScanPage>> Coordinator::scan(model::Context context, ScanPlace from,
+                                         std::uint64_t keys_min) {
+    CHECK(keys_min > 0);  // So a scan always advances.
+    if (from.slot().value >= model::kSlots) {
+        co_return base::fail(Errc::kInvalid, "no walk through keys comes to that place");
+    }
+    std::vector<ScanPlace> later;
+    for (const model::SlotRange slots : CO_TRY(partitions_of(context.keyspace))) {
+        if (ScanPlace::at(slots.from) >= from) {
+            later.push_back(ScanPlace::at(slots.from));
+        }
+    }
+    if (!later.empty() && later.front() == from) {
+        co_return co_await scan_side_by_side(std::move(context), std::move(later), keys_min);
+    }
+    model::Scan alone{.context = std::move(context), .from = from, .keys_min = keys_min};
+    ScanPage page = CO_TRY(co_await scan_partition(std::move(alone)));
+    if (!page.next && !later.empty()) {
+        page.next = later.front();
+    }
+    co_return page;
+}
+
+Task<Result<ScanPage>> Coordinator::scan_around(model::Context context, SlotId from,
+                                                std::uint64_t keys_min) {
+    std::vector<ScanPlace> starts;
+    for (const model::SlotRange slots : CO_TRY(partitions_of(context.keyspace))) {
+        starts.push_back(ScanPlace::at(slots.from));
+    }
+    std::ranges::rotate(starts, std::ranges::upper_bound(starts, ScanPlace::at(from)));
+    starts.insert(starts.begin(), ScanPlace::at(from));
+    ScanPage page =
+        CO_TRY(co_await scan_side_by_side(std::move(context), std::move(starts), keys_min));
+    page.next.reset();
+    co_return page;
+}
+
+Task<Result<time::Hlc>> Coordinator::walk_keys(model::Context context, TakeKey take) {
+    model::Scan first{.context = context, .keys_min = model::kScanKeysMax};
+    first.bytes_max = bytes_for_each(CO_TRY(partitions_of(context.keyspace)).size());
+    time::Hlc at;
+    const auto walk = [&](model::SlotRange slots) -> Task<Result<void>> {
+        model::Scan scan = first;
+        for (std::optional<ScanPlace> next = ScanPlace::at(slots.from); next;) {
+            scan.from = *next;
+            ScanPage page = CO_TRY(co_await scan_partition(scan));
+            for (model::ScannedKey& each : page.keys) {
+                CO_TRY(take(std::move(each.key)));
+            }
+            at = std::max(at, page.at);
+            next = page.next;
+        }
+        co_return Result<void>();
+    };
+    CO_TRY(co_await in_each_partition(context.keyspace, walk));
+    co_return at;
+}
+
+// Runs `act` on all partitions at once, waits for all, and returns the first error; kUnknown wins.
+Task<Result<void>> Coordinator::in_each_partition(
+    model::KeyspaceId keyspace, const std::function<Task<Result<void>>(model::SlotRange)>& act) {
+    const std::vector<model::SlotRange> partitions = CO_TRY(partitions_of(keyspace));
     Result<void> outcome;
     const auto one = [&](model::SlotRange slots) -> Task<void> {
         Result<void> done = co_await act(slots);
@@ -64,7 +173,7 @@ Task<Result<std::uint64_t>> Coordinator::count_keys_of(base::GroupId group, time
         co_return base::fail(Errc::kNotFound, "there is no partition " + to_string(group));
     }
     const model::Scan scan{
-        .keyspace = branch->keyspace,
+        .context = {.keyspace = branch->keyspace},
         .policy_version = parts_.directory().find(branch->keyspace)->policy_version,
         .from = ScanPlace::at(branch->slots.from),
         .keys_min = 0};
@@ -73,11 +182,11 @@ Task<Result<std::uint64_t>> Coordinator::count_keys_of(base::GroupId group, time
         .keys_there;
 }
 
-Task<Result<model::KeyCount>> Coordinator::count_keys(model::KeyspaceId keyspace,
-                                                      time::Budget budget) {
+Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
     model::KeyCount count;
     const auto add = [&](model::SlotRange slots) -> Task<Result<void>> {
-        const ScanPage page = CO_TRY(co_await scan(keyspace, ScanPlace::at(slots.from), 0, budget));
+        model::Scan scan{.context = context, .from = ScanPlace::at(slots.from)};
+        const ScanPage page = CO_TRY(co_await scan_partition(std::move(scan)));
         count.keys += page.keys_there;
         count.usage.expiring += page.usage.expiring;
         count.usage.bytes += page.usage.bytes;
@@ -85,7 +194,7 @@ Task<Result<model::KeyCount>> Coordinator::count_keys(model::KeyspaceId keyspace
         count.at = std::max(count.at, page.at);
         co_return Result<void>();
     };
-    CO_TRY(co_await in_each_partition(keyspace, add));
+    CO_TRY(co_await in_each_partition(context.keyspace, add));
     co_return count;
 }
 

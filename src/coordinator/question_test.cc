@@ -16,7 +16,7 @@ TEST(Question, GoldenBytes) {
     EXPECT_EQ(encode(question), Bytes("\x01\xac\x02\x01", 4) + model::encode(request));
     EXPECT_EQ(decode_question(encode(question)).value(), question);
 
-    const model::Scan scan{.keyspace = {7}, .policy_version = 1, .keys_min = 10};
+    const model::Scan scan{.context = {.keyspace = {7}}, .policy_version = 1, .keys_min = 10};
     const Question asks_for_keys{{300}, scan};
     EXPECT_EQ(encode(asks_for_keys), Bytes("\x01\xac\x02\x02", 4) + model::encode(scan));
     EXPECT_EQ(decode_question(encode(asks_for_keys)).value(), asks_for_keys);

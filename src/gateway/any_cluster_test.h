@@ -155,14 +155,16 @@ public:
         page.versions.resize(std::min<std::size_t>(versions_max, key.size()));
         co_return page;
     }
-    Task<Result<ScanPage>> scan(model::KeyspaceId /*keyspace*/, ScanFrom from,
-                                time::Budget /*budget*/) override {
+    Task<Result<ScanPage>> scan(model::Context /*context*/, ScanFrom from) override {
         co_return ScanPage{.next = from.cursor < 3 ? from.cursor + 1 : 0,
                            .keys = {{.key = "abc", .type = 1}, {.key = "b", .type = 99}},
                            .at = {}};
     }
-    Task<Result<model::KeyCount>> count_keys(model::KeyspaceId /*keyspace*/,
-                                             time::Budget /*budget*/) override {
+    Task<Result<time::Hlc>> walk_keys(model::Context /*context*/, TakeKey take) override {
+        CO_TRY(take("abc"));
+        co_return time::Hlc{};
+    }
+    Task<Result<model::KeyCount>> count_keys(model::Context /*context*/) override {
         co_return model::KeyCount{.keys = 7, .at = {}};
     }
     Task<Result<time::Hlc>> flush(model::Context /*context*/) override { co_return time::Hlc{}; }

@@ -14,6 +14,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -50,7 +51,8 @@ struct Keyspace {
 struct ScanFrom {
     std::uint64_t cursor = 0;  // 0: the beginning. Untrusted: a client may send any number.
     std::size_t keys_max = 10;
-    bool is_anywhere = false;  // Begin at a random place instead.
+    // Begin at a random place instead, and wrap around. Only an empty keyspace gives no key then.
+    bool is_anywhere = false;
 };
 struct ScannedKey {
     base::Bytes key;
@@ -140,11 +142,14 @@ public:
     // Waits a while for events of one partition. After an error the caller may ask again.
     virtual world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) = 0;
 
+    // The next three read at the level of the context.
     // Returns kInvalid if there is no such cursor.
-    virtual world::Task<base::Result<ScanPage>> scan(model::KeyspaceId keyspace, ScanFrom from,
-                                                     time::Budget budget) = 0;
-    virtual world::Task<base::Result<model::KeyCount>> count_keys(model::KeyspaceId keyspace,
-                                                                  time::Budget budget) = 0;
+    virtual world::Task<base::Result<ScanPage>> scan(model::Context context, ScanFrom from) = 0;
+    // Gives `take` every key, perhaps twice, until it fails. Returns a stamp like ScanPage::at.
+    using TakeKey = std::function<base::Result<void>(base::Bytes key)>;
+    virtual world::Task<base::Result<time::Hlc>> walk_keys(model::Context context,
+                                                           TakeKey take) = 0;
+    virtual world::Task<base::Result<model::KeyCount>> count_keys(model::Context context) = 0;
     // Removes every key that is there when it begins; answers when the last has gone.
     virtual world::Task<base::Result<time::Hlc>> flush(model::Context context) = 0;
 

@@ -101,25 +101,31 @@ HttpReply http_failure(Service& service, HttpContext& context, const base::Error
     return lost ? *std::move(lost) : http_problem(error, writes);
 }
 
-Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
-                                   model::Context& context) {
-    HttpView view = TRY(http_view(turn.target, now));
-    const wire::HttpFields fields = turn.request.fields;
-    if (const auto said = wire::find_field(fields, "Consistency")) {
-        if (view.consistency != Consistency{}) {
+Result<Consistency> http_read_level(const HttpTurn& turn, Consistency said,
+                                    model::Context& context) {
+    if (const auto field = wire::find_field(turn.request.fields, "Consistency")) {
+        if (said != Consistency{}) {
             return base::fail(base::Errc::kInvalid,
                               "how recent the answer must be stands in the query or in the field "
                               "Consistency, not in both");
         }
-        view.consistency = TRY(parse_consistency(*said));
+        said = TRY(parse_consistency(*field));
     }
-    TRY(check(view.consistency));
-    view.certificate =
-        view.certificate || wire::find_field(fields, "X-DistKV-Certificate").value_or("0") != "0";
-    if (wire::find_field(fields, kSession)) {
+    TRY(check(said));
+    if (wire::find_field(turn.request.fields, kSession)) {
         context.level = model::Level::kSession;
     }
-    view.consistency.apply(context);
+    said.apply(context);
+    return said;
+}
+
+Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
+                                   model::Context& context) {
+    HttpView view = TRY(http_view(turn.target, now));
+    view.consistency = TRY(http_read_level(turn, view.consistency, context));
+    view.certificate =
+        view.certificate ||
+        wire::find_field(turn.request.fields, "X-DistKV-Certificate").value_or("0") != "0";
     context.as_of = view.as_of;
     return view;
 }

@@ -40,6 +40,10 @@ HttpReply http_failure(Service& service, HttpContext& context, const base::Error
 base::Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
                                          model::Context& context);
 
+// Only sets the level, in the same way. `said` is what the query names.
+base::Result<Consistency> http_read_level(const HttpTurn& turn, Consistency said,
+                                          model::Context& context);
+
 // Makes `context` that of a write, at the write level that the request names. Returns a target
 // with the rest of the query.
 base::Result<wire::HttpTarget> http_write_options(const HttpTurn& turn, model::Context& context);

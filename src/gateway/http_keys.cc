@@ -20,8 +20,8 @@ constexpr std::size_t kNameSegment = 2;  // /v1/keyspaces/{name}/keys
 constexpr std::size_t kKeysUsual = 100;
 constexpr std::size_t kKeysMax = 1000;
 
-// ?after=PLACE&limit=N
-Result<ScanFrom> page_in(const wire::HttpTarget& target) {
+// ?after=PLACE&limit=N, and the level.
+Result<ScanFrom> page_in(const wire::HttpTarget& target, Consistency& said) {
     ScanFrom from{.keys_max = kKeysUsual};
     for (const auto& [name, value] : target.query) {
         std::uint64_t number = 0;
@@ -32,19 +32,21 @@ Result<ScanFrom> page_in(const wire::HttpTarget& target) {
             from.cursor = number;
         } else if (name == "limit" && is_number && number >= 1 && number <= kKeysMax) {
             from.keys_max = number;
-        } else {
+        } else if (!TRY(take_parameter(name, value, said))) {
             return base::fail(
                 base::Errc::kInvalid,
                 "the query is after=PLACE, which `next` of another page has said, and "
                 "limit=N, 1 to " +
-                    std::to_string(kKeysMax));
+                    std::to_string(kKeysMax) +
+                    "; level, max_staleness and on_lag are as for a key");
         }
     }
     return from;
 }
 
 Task<HttpReply> tell(Service& service, const HttpTurn& turn) {
-    auto from = page_in(turn.target);
+    Consistency said;
+    auto from = page_in(turn.target, said);
     if (!from) {
         co_return http_problem(from.error(), false);
     }
@@ -52,11 +54,15 @@ Task<HttpReply> tell(Service& service, const HttpTurn& turn) {
     if (!context) {
         co_return context.error();
     }
+    if (const auto level = http_read_level(turn, said, *context); !level) {
+        co_return http_problem(level.error(), false);
+    }
+    const model::Context asked = *context;  // A page need not be as recent as the one before.
     const std::size_t wanted = from->keys_max;
     Json::Array keys;
     do {  // A page from the cluster may be empty without being the last.
         from->keys_max = wanted - keys.size();
-        const auto page = co_await service.cluster().scan(context->keyspace, *from, turn.budget);
+        const auto page = co_await service.cluster().scan(asked, *from);
         if (!page) {
             co_return http_problem(page.error(), false);
         }

@@ -204,9 +204,16 @@ Task<void> count_keys(Facts& facts) {
     Turn& turn = facts.turn;
     Cluster& all = turn.service.cluster();
     const auto budget = distkv::time::Budget::starting(turn.service.world().mono_now(), kPatience);
-    const auto selected = keyspace_of(turn);
+    const auto selected = context_of(turn);
+    const auto count_in = [&](const Keyspace& keyspace) {
+        model::Context context = selected.value_or(model::Context());
+        context.keyspace = keyspace.id;
+        context.level = turn.client.consistency.level.value_or(keyspace.level);
+        context.budget = budget;
+        return all.count_keys(std::move(context));
+    };
     if (selected && (is_wanted(turn, "Memory") || is_wanted(turn, "Stats"))) {
-        if (const auto count = co_await all.count_keys(*selected, budget)) {
+        if (const auto count = co_await count_in(*turn.client.keyspace)) {
             facts.selected = *count;
         }
     }
@@ -215,9 +222,9 @@ Task<void> count_keys(Facts& facts) {
         if (!database || !is_wanted(turn, "Keyspace")) {
             continue;
         }
-        if (facts.selected && database->id == *selected) {
+        if (facts.selected && database->id == selected->keyspace) {
             facts.databases[number] = *facts.selected;
-        } else if (const auto count = co_await all.count_keys(database->id, budget)) {
+        } else if (const auto count = co_await count_in(*database)) {
             facts.databases[number] = *count;
         }
     }

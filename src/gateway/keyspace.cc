@@ -101,14 +101,12 @@ Task<void> scan(Turn& turn) {
         turn.out.error(scan.error().detail);
         co_return;
     }
-    const auto keyspace = keyspace_of(turn);
-    if (said_error(turn, keyspace)) {
+    const auto context = context_of(turn);
+    if (said_error(turn, context)) {
         co_return;
     }
-    const auto page =
-        co_await turn.service.cluster().scan(*keyspace, scan->from, turn.service.budget());
-    if (!page) {
-        turn.out.error(error_text(page.error(), false));
+    const auto page = co_await turn.service.cluster().scan(*context, scan->from);
+    if (said_error(turn, page)) {
         co_return;
     }
     note_seen(turn, page->at);
@@ -125,34 +123,26 @@ Task<void> scan(Turn& turn) {
 
 // A walk may show a key twice when partitions move meanwhile; KEYS does not.
 Task<void> keys(Turn& turn) {
-    constexpr std::size_t kBytesMax = base::limits::kRequestBytesMax;
-    const auto keyspace = keyspace_of(turn);
-    if (said_error(turn, keyspace)) {
+    const auto context = context_of(turn);
+    if (said_error(turn, context)) {
         co_return;
     }
-    const time::Budget budget = turn.service.budget();
-    ScanFrom from{.cursor = 0, .keys_max = 1000};
     std::vector<Bytes> found;
     std::size_t bytes = 0;
-    do {
-        auto page = co_await turn.service.cluster().scan(*keyspace, from, budget);
-        if (!page) {
-            turn.out.error(error_text(page.error(), false));
-            co_return;
+    const Cluster::TakeKey take = [&](Bytes key) -> Result<void> {
+        if (bytes <= base::limits::kRequestBytesMax && matches(turn.words[1], key)) {
+            bytes += key.size() + sizeof(Bytes);
+            found.push_back(std::move(key));
         }
-        note_seen(turn, page->at);
-        for (ScannedKey& each : page->keys) {
-            if (matches(turn.words[1], each.key)) {
-                bytes += each.key.size() + sizeof(Bytes);
-                found.push_back(std::move(each.key));
-            }
-        }
-        if (bytes > kBytesMax) {
-            turn.out.error("ERR too many keys for one reply; use SCAN");
-            co_return;
-        }
-        from.cursor = page->next;
-    } while (from.cursor != 0);
+        return bytes <= base::limits::kRequestBytesMax
+                   ? Result<void>()
+                   : refuse("ERR too many keys for one reply; use SCAN");
+    };
+    const Result<distkv::time::Hlc> at = co_await turn.service.cluster().walk_keys(*context, take);
+    if (said_error(turn, at)) {
+        co_return;
+    }
+    note_seen(turn, *at);
     std::ranges::sort(found);
     const auto twice = std::ranges::unique(found);
     found.erase(twice.begin(), twice.end());
@@ -163,11 +153,11 @@ Task<void> keys(Turn& turn) {
 }
 
 Task<void> dbsize(Turn& turn) {
-    const auto keyspace = keyspace_of(turn);
-    if (said_error(turn, keyspace)) {
+    const auto context = context_of(turn);
+    if (said_error(turn, context)) {
         co_return;
     }
-    const auto count = co_await turn.service.cluster().count_keys(*keyspace, turn.service.budget());
+    const auto count = co_await turn.service.cluster().count_keys(*context);
     if (count) {
         note_seen(turn, count->at);
         turn.out.integer(static_cast<std::int64_t>(count->keys));
@@ -176,29 +166,22 @@ Task<void> dbsize(Turn& turn) {
     }
 }
 
-// Scans from a random place to the end, and then from the beginning.
 Task<void> randomkey(Turn& turn) {
-    const auto keyspace = keyspace_of(turn);
-    if (said_error(turn, keyspace)) {
+    const auto context = context_of(turn);
+    if (said_error(turn, context)) {
         co_return;
     }
-    const distkv::time::Budget budget = turn.service.budget();
-    ScanFrom from{.keys_max = 16, .is_anywhere = true};
-    for (int ends = 0; ends < 2;) {
-        const auto page = co_await turn.service.cluster().scan(*keyspace, from, budget);
-        if (said_error(turn, page)) {
-            co_return;
-        }
-        note_seen(turn, page->at);
-        if (!page->keys.empty()) {
-            turn.out.bulk(page->keys[turn.service.world().rng().below(page->keys.size())].key);
-            co_return;
-        }
-        from.cursor = page->next;
-        from.is_anywhere = false;
-        ends += page->next == 0 ? 1 : 0;
+    const ScanFrom from{.keys_max = 16, .is_anywhere = true};
+    const auto page = co_await turn.service.cluster().scan(*context, from);
+    if (said_error(turn, page)) {
+        co_return;
     }
-    turn.out.null();
+    note_seen(turn, page->at);
+    if (page->keys.empty()) {
+        turn.out.null();
+    } else {
+        turn.out.bulk(page->keys[turn.service.world().rng().below(page->keys.size())].key);
+    }
 }
 
 Task<void> flushdb(Turn& turn) {

@@ -280,15 +280,14 @@ std::vector<ScannedKey> MemoryCluster::living(KeyspaceId keyspace) {
     return living;
 }
 
-Task<Result<ScanPage>> MemoryCluster::scan(KeyspaceId keyspace, ScanFrom from,
-                                           time::Budget /*budget*/) {
+Task<Result<ScanPage>> MemoryCluster::scan(model::Context context, ScanFrom from) {
     co_await world_.sleep_for(round);
-    const std::vector<ScannedKey> all = living(keyspace);
+    const std::vector<ScannedKey> all = living(context.keyspace);
     if (fails) {
         co_return std::unexpected(*fails);
     }
     if (from.is_anywhere) {
-        from.cursor = world_.rng().below(all.size() + 1);
+        from.cursor = world_.rng().below(std::max<std::size_t>(all.size(), 1));
     }
     if (from.cursor > all.size()) {
         co_return base::fail(Errc::kInvalid, "ERR invalid cursor");
@@ -300,13 +299,21 @@ Task<Result<ScanPage>> MemoryCluster::scan(KeyspaceId keyspace, ScanFrom from,
     co_return page;
 }
 
-Task<Result<model::KeyCount>> MemoryCluster::count_keys(KeyspaceId keyspace,
-                                                        time::Budget /*budget*/) {
+Task<Result<time::Hlc>> MemoryCluster::walk_keys(model::Context context, TakeKey take) {
+    const ScanFrom from{.keys_max = SIZE_MAX};
+    ScanPage page = CO_TRY(co_await scan(std::move(context), from));
+    for (ScannedKey& each : page.keys) {
+        CO_TRY(take(std::move(each.key)));
+    }
+    co_return page.at;
+}
+
+Task<Result<model::KeyCount>> MemoryCluster::count_keys(model::Context context) {
     co_await world_.sleep_for(round);
     if (fails) {
         co_return std::unexpected(*fails);
     }
-    co_return model::KeyCount{.keys = living(keyspace).size(), .at = now()};
+    co_return model::KeyCount{.keys = living(context.keyspace).size(), .at = now()};
 }
 
 Task<Result<time::Hlc>> MemoryCluster::flush(model::Context context) {

@@ -48,10 +48,9 @@ public:
     world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
                                                         time::Hlc until,
                                                         std::uint64_t versions_max) override;
-    world::Task<base::Result<ScanPage>> scan(model::KeyspaceId keyspace, ScanFrom from,
-                                             time::Budget budget) override;
-    world::Task<base::Result<model::KeyCount>> count_keys(model::KeyspaceId keyspace,
-                                                          time::Budget budget) override;
+    world::Task<base::Result<ScanPage>> scan(model::Context context, ScanFrom from) override;
+    world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
+    world::Task<base::Result<model::KeyCount>> count_keys(model::Context context) override;
     world::Task<base::Result<time::Hlc>> flush(model::Context context) override;
     std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
     world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;

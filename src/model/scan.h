@@ -5,7 +5,9 @@
 // two slots where they can. A slot with very many keys is split after a key, which the cursor names
 // by a hash, because a key does not fit. If that key is gone by then, the slot begins anew.
 //
-//     question: byte version, 1; varint keyspace, policy version, place, keys wanted at least
+//     question: byte version: 1 if what version 2 adds has its defaults; varint keyspace, policy
+//               version, place, keys wanted at least; only in version 2: byte level; varint
+//               greatest age; 8 bytes seen; varint bytes at most, epoch
 //     answer:   byte version: 2 if it says as of when it is, else 1; varint keys in the partition;
 //               flag, of 1: varint place; varint count, then of each: bytes key, byte type;
 //               only in version 2: 8 bytes stamp; varint expiring, bytes, evicted
@@ -17,6 +19,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "model/context.h"
 #include "model/key_name.h"
 #include "time/hlc.h"
 
@@ -41,11 +44,17 @@ struct ScanPlace {
 // Never 0.
 std::uint64_t scan_hash(base::ByteView key);
 
+// Limits on the number and the total size of a page's keys. Beyond them it ends within a slot.
+inline constexpr std::size_t kScanKeysMax = 4096;
+inline constexpr std::size_t kScanBytesMax = std::size_t{1} << 20;
+
 struct Scan {
-    KeyspaceId keyspace;
+    Context context;  // Only the keyspace, the level, its age and `seen` are encoded.
     std::uint64_t policy_version = 0;
     ScanPlace from;
     std::uint64_t keys_min = 0;  // 0 asks only for the number of keys.
+    std::uint64_t bytes_max = kScanBytesMax;
+    std::uint64_t epoch = 0;  // See Request::epoch.
     bool operator==(const Scan&) const = default;
 };
 
@@ -76,10 +85,6 @@ struct KeyCount {
     time::Hlc at;            // See ScanPage::at.
     Usage usage = {};
 };
-
-// Limits on the number and the total size of a page's keys. Beyond them it ends within a slot.
-inline constexpr std::size_t kScanKeysMax = 4096;
-inline constexpr std::size_t kScanBytesMax = std::size_t{1} << 20;
 
 base::Bytes encode(const Scan& scan);
 base::Result<Scan> decode_scan(base::ByteView bytes);

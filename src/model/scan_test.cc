@@ -7,8 +7,10 @@ namespace {
 
 using base::Bytes;
 
-const Scan kScan{
-    .keyspace = {1}, .policy_version = 2, .from = ScanPlace::at({1}, 3), .keys_min = 4};
+const Scan kScan{.context = {.keyspace = {1}},
+                 .policy_version = 2,
+                 .from = ScanPlace::at({1}, 3),
+                 .keys_min = 4};
 const ScanPage kPage{.keys_there = 300, .next = ScanPlace{5}, .keys = {{.key = "k", .type = 1}}};
 
 TEST(Scan, GoldenBytes) {
@@ -22,6 +24,15 @@ TEST(Scan, GoldenBytes) {
     EXPECT_EQ(encode(seen),
               Bytes("\x02\xac\x02\x01\x05\x01\x01k\x01\x09\0\0\0\0\0\0\0\x02\x03\x04", 20));
     EXPECT_EQ(decode_scan_page(encode(seen)).value(), seen);
+}
+
+TEST(Scan, GoldenBytesWithALevel) {
+    const Scan scan{
+        .context = {.keyspace = {1}, .level = Level::kSession, .age_max_ms = 5, .seen = {6}},
+        .bytes_max = 7,
+        .epoch = 1};
+    EXPECT_EQ(encode(scan), Bytes("\2\1\0\0\0\3\5\6\0\0\0\0\0\0\0\7\1", 17));
+    EXPECT_EQ(decode_scan(encode(scan)).value(), scan);
 }
 
 // Cursors travel between nodes and versions.

@@ -116,8 +116,10 @@ Task<HttpReply> describe(const KeyspaceRouteParts& parts, const HttpTurn& turn) 
         co_return gateway::http_problem(id.error(), false);
     }
     const time::MonoTime now = parts.clock.read_clocks().mono;
-    const auto keys = co_await parts.coordinator.count_keys(
-        *id, time::Budget::starting(now, std::min(kCountFor, turn.budget.left(now))));
+    const model::Context context{
+        .keyspace = *id,
+        .budget = time::Budget::starting(now, std::min(kCountFor, turn.budget.left(now)))};
+    const auto keys = co_await parts.coordinator.count_keys(context);
     const RegionReports reports = co_await reports_for_rpo(parts.watch, turn.budget);
     if (state.find(*id) == nullptr) {
         co_return gateway::http_problem(gateway::Problem::kNoSuchKeyspace, "it has been dropped");

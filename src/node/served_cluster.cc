@@ -126,17 +126,17 @@ Task<std::vector<Result<model::Done>>> ServedCluster::run_each_in_new(model::Con
     co_return co_await coordinator_.execute_each(std::move(context), ops);
 }
 
-Task<Result<gateway::ScanPage>> ServedCluster::scan(KeyspaceId chosen, gateway::ScanFrom from,
-                                                    time::Budget budget) {
-    const auto keyspace = CO_TRY(co_await databases_.find(chosen, budget));
+Task<Result<gateway::ScanPage>> ServedCluster::scan(model::Context context,
+                                                    gateway::ScanFrom from) {
+    const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     if (!keyspace) {
         co_return gateway::ScanPage{};
     }
-    if (from.is_anywhere) {
-        from.cursor = model::ScanPlace::at({world_.rng().below(model::kSlots)}).word;
-    }
-    model::ScanPage found =
-        CO_TRY(co_await coordinator_.scan(*keyspace, {from.cursor}, from.keys_max, budget));
+    context.keyspace = *keyspace;
+    auto scan = from.is_anywhere ? coordinator_.scan_around(
+                                       context, {world_.rng().below(model::kSlots)}, from.keys_max)
+                                 : coordinator_.scan(context, {from.cursor}, from.keys_max);
+    model::ScanPage found = CO_TRY(co_await std::move(scan));
     gateway::ScanPage page{
         .next = found.next.value_or(model::ScanPlace()).word, .keys = {}, .at = found.at};
     page.keys.reserve(found.keys.size());
@@ -146,9 +146,22 @@ Task<Result<gateway::ScanPage>> ServedCluster::scan(KeyspaceId chosen, gateway::
     co_return page;
 }
 
-Task<Result<model::KeyCount>> ServedCluster::count_keys(KeyspaceId chosen, time::Budget budget) {
-    const auto keyspace = CO_TRY(co_await databases_.find(chosen, budget));
-    co_return keyspace ? co_await coordinator_.count_keys(*keyspace, budget) : model::KeyCount();
+Task<Result<time::Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey take) {
+    const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
+    if (!keyspace) {
+        co_return time::Hlc{};
+    }
+    context.keyspace = *keyspace;
+    co_return co_await coordinator_.walk_keys(std::move(context), std::move(take));
+}
+
+Task<Result<model::KeyCount>> ServedCluster::count_keys(model::Context context) {
+    const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
+    if (!keyspace) {
+        co_return model::KeyCount();
+    }
+    context.keyspace = *keyspace;
+    co_return co_await coordinator_.count_keys(std::move(context));
 }
 
 Task<Result<time::Hlc>> ServedCluster::flush(model::Context context) {

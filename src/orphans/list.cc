@@ -154,8 +154,9 @@ Task<Result<std::vector<Listed>>> List::read() const {
     std::vector<Listed> all;
     std::set<base::Bytes> seen;  // A scan may repeat keys.
     for (std::optional<model::ScanPlace> from = model::ScanPlace{}; from;) {
-        const model::ScanPage page = CO_TRY(
-            co_await parts_->coordinator.scan(own_, *from, model::kScanKeysMax, parts_->budget()));
+        const model::Context context{.keyspace = own_, .budget = parts_->budget()};
+        const model::ScanPage page =
+            CO_TRY(co_await parts_->coordinator.scan(context, *from, model::kScanKeysMax));
         std::vector<Op> gets;
         for (const model::ScannedKey& each : page.keys) {
             if (!each.key.starts_with(kValuePrefix) && seen.insert(each.key).second) {

@@ -21,7 +21,8 @@ Task<void> set(Leader& leader, Bytes key, model::Lifetime lifetime = {}) {
 
 Task<model::ScanPage> page(Leader& leader, ScanPlace from, std::uint64_t keys_min) {
     const auto found = co_await leader.partitions.reads.scan(
-        kGroup, {.keyspace = {1}, .policy_version = 1, .from = from, .keys_min = keys_min});
+        kGroup,
+        {.context = {.keyspace = {1}}, .policy_version = 1, .from = from, .keys_min = keys_min});
     EXPECT_TRUE(found.has_value()) << (found ? "" : found.error().detail);
     co_return found.value_or(model::ScanPage());
 }

@@ -30,17 +30,17 @@ bool shows_the_home(const GroupState& state, const model::Context& context, bool
     return state.is_home() && (strong || context.level == model::Level::kEventual);
 }
 
+}  // namespace
+
 // A replica that answers without the leader may lag, but must show a state that once existed. A
 // learner has never had everything, and after a crash there may be parts of later states.
-Result<void> check_non_leader_read(const LocalReplica& here) {
+Result<void> Reads::check_non_leader_read(const LocalReplica& here) {
     const bool votes = here.group.core.membership().is_voter(here.group.replica);
     if ((votes && here.machine.is_exact()) || MUTANT(partition_answers_too_early)) {
         return {};
     }
     return base::fail(Errc::kRedirect, "the replica here has not caught up yet");
 }
-
-}  // namespace
 
 // Makes the checks of read_now() and try_read(), each once. A string without a lifetime stays as it
 // is until the next write, so the time does not matter.
@@ -88,7 +88,7 @@ std::optional<Result<Reply>> Reads::read_now(GroupId id, const Request& request)
     if (!replica || request.context.as_of) {
         return std::nullopt;
     }
-    const bool strong = is_strong(id, *replica, request);
+    const bool strong = is_strong(id, *replica, request.context);
     if (strong && !host_.lease_index(id)) {
         return std::nullopt;
     }
@@ -113,13 +113,13 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
     CHECK(!request.writes());
     const std::uint64_t seed = next_seed_++;
     for (int n = 0; n < kAttemptsMax; ++n) {
-        const bool strong = is_strong(id, CO_TRY(replicas_.here(id)), request);
+        const bool strong = is_strong(id, CO_TRY(replicas_.here(id)), request.context);
         const time::MonoTime began = world_.mono_now();
         if (strong) {
             static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
             replicas_.explain(id, request.context, began, "was sure to lead still");
         } else if (request.context.level == model::Level::kSession) {
-            CO_TRY(co_await await_session(id, request));
+            CO_TRY(co_await await_session(id, request.context));
             replicas_.explain(id, request.context, began, "had what the client has seen");
         }
         Attempt attempt = CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, strong, seed));
@@ -130,13 +130,7 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
         }
         if (auto* held = std::get_if<HeldBack>(&attempt.result)) {
             const time::MonoTime waited_from = world_.mono_now();
-            const time::Duration patience = strong ? kStandbyPermission : kStandbyPatience;
-            if (!co_await world::with_deadline(world_.scheduler(), waited_from + patience,
-                                               standbys_.await_standbys(id, held->reply.at))) {
-                co_return base::fail(
-                    Errc::kRedirect,
-                    "the last write to the key is not known to be in the standby region");
-            }
+            CO_TRY(co_await await_held_back(id, held->reply.at, strong));
             replicas_.explain(id, request.context, waited_from, "waited for the standby to have it",
                               held->reply.at);
             co_return std::move(held->reply);
@@ -146,10 +140,20 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
     co_return base::fail(Errc::kRetry, "the keys do not stay in memory long enough to be read");
 }
 
-bool Reads::is_strong(GroupId id, const LocalReplica& here, const Request& request) {
-    return request.context.level == model::Level::kStrong ||
-           (request.context.level != model::Level::kEventual &&
-            here.machine.now().state.is_home() && standbys_.check_permission(id, here));
+Task<Result<void>> Reads::await_held_back(GroupId id, time::Hlc at, bool strong) {
+    const time::Duration patience = strong ? kStandbyPermission : kStandbyPatience;
+    if (!co_await world::with_deadline(world_.scheduler(), world_.mono_now() + patience,
+                                       standbys_.await_standbys(id, at))) {
+        co_return base::fail(Errc::kRedirect,
+                             "the last write to the key is not known to be in the standby region");
+    }
+    co_return Result<void>();
+}
+
+bool Reads::is_strong(GroupId id, const LocalReplica& here, const model::Context& context) {
+    return context.level == model::Level::kStrong ||
+           (context.level != model::Level::kEventual && here.machine.now().state.is_home() &&
+            standbys_.check_permission(id, here));
 }
 
 // The stamps of a group ascend along its log, so a replica that has one has all earlier ones.
@@ -160,9 +164,9 @@ bool Reads::has_seen(GroupId id, const LocalReplica& here, time::Hlc seen) const
 }
 
 // Waits briefly: a write that the client has just made at the home is already on its way here.
-Task<Result<void>> Reads::await_session(GroupId id, const Request& request) {
+Task<Result<void>> Reads::await_session(GroupId id, const model::Context& context) {
     const time::MonoTime due = world_.mono_now() + kSessionPatience;
-    while (!has_seen(id, CO_TRY(replicas_.here(id)), request.context.seen)) {
+    while (!has_seen(id, CO_TRY(replicas_.here(id)), context.seen)) {
         if (store_.find(id)->now().state.is_home() ||
             !co_await world::with_deadline(world_.scheduler(), due, follower_.wait_followed())) {
             co_return base::fail(Errc::kRedirect, "what the client has seen has not come here yet");

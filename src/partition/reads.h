@@ -34,7 +34,7 @@ public:
                                             std::uint64_t epoch, const model::Context& context,
                                             model::SlotId slot, base::ByteView key);
 
-    // A page of the keys of a partition, as its leader sees them.
+    // A page of the keys of a partition, as recent as the level asks.
     world::Task<base::Result<model::ScanPage>> scan(base::GroupId id, model::Scan scan);
 
     // The versions that a key has had, as its leader knows them.
@@ -50,8 +50,10 @@ private:
                                    const model::Request& request, bool strong, std::uint64_t seed);
     // A home with permission answers every level but the eventual one strongly: that costs no more.
     [[nodiscard]] bool is_strong(base::GroupId id, const LocalReplica& here,
-                                 const model::Request& request);
-    world::Task<base::Result<void>> await_session(base::GroupId id, const model::Request& request);
+                                 const model::Context& context);
+    world::Task<base::Result<void>> await_session(base::GroupId id, const model::Context& context);
+    world::Task<base::Result<void>> await_held_back(base::GroupId id, time::Hlc at, bool strong);
+    [[nodiscard]] static base::Result<void> check_non_leader_read(const LocalReplica& here);
     [[nodiscard]] bool has_seen(base::GroupId id, const LocalReplica& here, time::Hlc seen) const;
     [[nodiscard]] base::Result<void> check_branch(base::GroupId id, const LocalReplica& here,
                                                   const model::Context& context, bool strong);
@@ -74,7 +76,8 @@ private:
     world::Task<base::Result<void>> check_recent(base::GroupId id, const model::EventQuery& query);
 
     // scan.cc
-    base::Result<Attempt> try_scan(base::GroupId id, const model::Scan& scan, ScanWalk& walk);
+    base::Result<Attempt> try_scan(base::GroupId id, const model::Scan& scan, bool strong,
+                                   ScanWalk& walk);
 
     LocalReplicas& replicas_;
     StandbyGate& standbys_;

@@ -1,4 +1,4 @@
-// Pages of keys, at the leader.
+// Pages of keys. They obey the level as reads do (read.cc).
 #include <utility>
 
 #include "partition/reads.h"
@@ -17,16 +17,22 @@ constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
 
 }  // namespace
 
-// Once the read is confirmed, every write acknowledged before the scan is here, and the state only
-// gets newer. Only a leader may report a key as expired.
+// Once the state is recent enough for the level, it only gets newer. In a strong scan only a leader
+// may report a key as expired.
 Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
-    static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
+    const bool strong = is_strong(id, CO_TRY(replicas_.here(id)), scan.context);
+    if (strong) {
+        static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
+    } else if (scan.context.level == model::Level::kSession) {
+        CO_TRY(co_await await_session(id, scan.context));
+    }
     ScanWalk walk(scan);
     for (int n = 0; n < kAttemptsMax; ++n) {
-        Attempt attempt = CO_TRY(try_scan(id, scan, walk));
+        Attempt attempt = CO_TRY(try_scan(id, scan, strong, walk));
         if (std::holds_alternative<Scanned>(attempt.result)) {
-            if (store_.find(id)->now().state.is_home()) {
-                CO_TRY(co_await standbys_.await_standbys(id, walk.page.at));
+            const GroupState& state = store_.find(id)->now().state;
+            if (strong ? state.is_home() : StandbyGate::holds_reads_back(state, scan.context)) {
+                CO_TRY(co_await await_held_back(id, walk.page.at, strong));
             }
             co_return std::move(walk.page);
         }
@@ -35,18 +41,21 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
     co_return base::fail(base::Errc::kRetry, "the page does not come together");
 }
 
-Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, ScanWalk& walk) {
+// The leader of a following branch answers a strong scan that only counts.
+Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, bool strong, ScanWalk& walk) {
     const LocalReplica replica = TRY(replicas_.here(id));
-    Leading* const leading = TRY(replicas_.lead(id, replica));
+    const Result<Leading*> leading = replicas_.lead(id, replica);
+    if (!leading) {
+        TRY(strong ? std::unexpected(leading.error()) : check_non_leader_read(replica));
+    }
     const Record& record = replica.machine.now();
-    TRY(check_route(record.state, scan.keyspace, scan.policy_version));
-    if (scan.keys_min > 0 || record.state.is_home()) {
+    TRY(check_route(record.state, scan.context.keyspace, scan.policy_version));
+    TRY(check_reign(record.reigns, scan.epoch));
+    if (strong && (scan.keys_min > 0 || record.state.is_home())) {
         TRY(standbys_.check_permission(id, replica));
     }
     TRY(check_slot(record.state, scan.from.slot()));
-    if (!record.is_whole()) {
-        return base::fail(base::Errc::kRedirect, "the branch here has not received everything yet");
-    }
+    TRY(check_branch(id, replica, scan.context, strong));
     walk.page.keys_there = static_cast<std::uint64_t>(record.counts.keys);
     if (options_.feature_level() >= 2) {  // An older version could not read the field.
         walk.page.at = record.seen.newest();
@@ -58,10 +67,15 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, ScanWalk& w
         return Attempt{Scanned{}};
     }
     if (walk.as_of == time::Hlc{}) {
-        walk.as_of = replicas_.expiry_time(*leading);
+        walk.as_of =
+            leading ? replicas_.expiry_time(**leading) : time::Hlc::at(clock_.stamping_wall());
+        walk.space = record.state.space();
     }
-    if (record.counts.expiring > 0 &&
-        !replicas_.ceiling_covers(id, replica, *leading, walk.as_of)) {
+    if (walk.space != record.state.space()) {
+        return base::fail(base::Errc::kRetry, "the branch here has received a new copy");
+    }
+    if (strong && record.counts.expiring > 0 &&
+        !replicas_.ceiling_covers(id, replica, **leading, walk.as_of)) {
         return Attempt{AwaitCeiling{walk.as_of}};
     }
     storage::Range rows =

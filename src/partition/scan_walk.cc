@@ -15,7 +15,7 @@ bool ScanWalk::take(storage::ScannedKey key) {
     if (finds_) {
         return false;  // The resume key was not found; end() reports that.
     }
-    const bool is_cut = page.keys.size() >= model::kScanKeysMax || bytes_ >= model::kScanBytesMax;
+    const bool is_cut = page.keys.size() >= model::kScanKeysMax || bytes_ >= scan_.bytes_max;
     if (is_cut && !new_slot) {
         page.next = ScanPlace::at(slot_, model::scan_hash(page.keys.back().key));
         return false;

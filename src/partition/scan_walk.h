@@ -21,7 +21,8 @@ public:
     base::Bytes at;
     [[nodiscard]] model::SlotId slot() const { return slot_; }
 
-    time::Hlc as_of;  // One moment for the whole page: a later one would need a new promise.
+    time::Hlc as_of;       // One moment for the whole page: a later one would need a new promise.
+    model::SpaceId space;  // `at` is a row of this one.
 
     model::ScanPage page;
 

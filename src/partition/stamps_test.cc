@@ -129,7 +129,7 @@ TEST(Stamps, ASealedHomeTakesAndPromisesNothingMore) {
             EXPECT_EQ(replies.at(refused).error().code, Errc::kRetry);
         }
         EXPECT_TRUE(replies.at(4).has_value());
-        const model::Scan scan{.keyspace = {1}, .policy_version = 1, .keys_min = 1};
+        const model::Scan scan{.context = {.keyspace = {1}}, .policy_version = 1, .keys_min = 1};
         EXPECT_FALSE((co_await leader.partitions.reads.scan(test::kGroup, scan)).has_value());
     });
 }
