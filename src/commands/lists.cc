@@ -114,12 +114,13 @@ Result<void> move_value(Invocation& call, End from, End to, bool blocks) {
     if (blocks) {
         wait = TRY(wait_of_seconds(call.words.back()));
     }
-    Collection source = TRY(kList.open(call, call.words[1]));
-    if (source.empty()) {
+    if (TRY(waits_on(call, call.words[1], kList.type)) ||
+        TRY(kList.open(call, call.words[1])).empty()) {
         call.wait = wait;
         blocks ? call.out.null_array() : call.out.null();
         return {};
     }
+    Collection source = TRY(kList.open(call, call.words[1]));
     const std::vector<Item> moved = TRY(source.items(from == kLeft ? 0 : source.size() - 1, 1));
     const ByteView value = moved[0].value;
     TRY(push_values(call, call.words[2], to, {&value, 1}));

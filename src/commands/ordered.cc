@@ -107,6 +107,9 @@ Result<void> Ordered::remove(Invocation& call, ByteView key, Ranks ranks) const 
 Result<Popped> Ordered::pop(Invocation& call, RespArguments keys, End end,
                             std::uint64_t count) const {
     for (const ByteView key : keys) {
+        if (TRY(waits_on(call, key, type))) {
+            continue;
+        }
         Collection collection = TRY(open(call, key));
         const Ranks ranks = Ranks{.count = collection.size()}.take(end, count);
         if (ranks.count == 0) {

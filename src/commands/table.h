@@ -26,7 +26,8 @@ struct Invocation {
     wire::RespWriter& out;
     // A blocking command that finds nothing sets this, and replies as if it had timed out.
     std::optional<Wait> wait = {};
-    std::span<const model::Audience> audiences = {};  // See model::Call.
+    bool has_waited = false;  // These two are those of the model::Call.
+    std::span<const model::Audience> audiences = {};
 };
 // Writes one reply, or returns kInvalid with Redis's text before it has changed anything. It may be
 // run again from the start, so it must have no effect outside the workspace.

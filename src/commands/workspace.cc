@@ -359,7 +359,11 @@ Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
     Bytes encoded;
     wire::RespWriter out(encoded,
                          call.speaks_resp3 ? wire::RespVersion::k3 : wire::RespVersion::k2);
-    Invocation invocation{.keys = *this, .words = words, .out = out, .audiences = call.audiences};
+    Invocation invocation{.keys = *this,
+                          .words = words,
+                          .out = out,
+                          .has_waited = call.has_waited,
+                          .audiences = call.audiences};
     Result<void> ran = run(*command, invocation);
     if (encoded.size() > base::limits::kValueBytesMax) {
         return refuse("ERR the reply is longer than " +

@@ -143,4 +143,9 @@ private:
     std::size_t swept_bytes_ = 0;
 };
 
+// Whether a blocking command has waited, and finds no key of its type there (blocking.h).
+inline base::Result<bool> waits_on(Invocation& call, base::ByteView key, crdt::Type type) {
+    return call.has_waited && TRY(call.keys.type_of(key)) != type;
+}
+
 }  // namespace distkv::commands

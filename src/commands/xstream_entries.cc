@@ -318,6 +318,10 @@ Result<void> xread(Invocation& call) {
     std::vector<ReadFromStream> found;
     std::vector<base::Bytes> again(call.words.begin(), call.words.end() - std::ssize(reading.ids));
     for (std::size_t i = 0; i < reading.keys.size(); ++i) {
+        if (TRY(waits_on(call, reading.keys[i], crdt::Type::kStream))) {
+            again.emplace_back(reading.ids[i]);
+            continue;
+        }
         XStream stream = TRY(XStream::open(call.keys, reading.keys[i]));
         if (reading.ids[i] == ">") {
             return refuse(

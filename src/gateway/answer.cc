@@ -249,7 +249,13 @@ world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context co
         say_results(turn, plan, std::move(results), writes);
         co_return;
     }
+    const model::KeyspaceId keyspace = context.keyspace;
+    std::vector<base::Bytes> awaited;
+    turn.service.waiters().note_awaited(keyspace, plan.ops, awaited);
     const auto reply = co_await cluster.run(std::move(context), std::move(plan.ops), {});
+    if (!awaited.empty()) {
+        co_await turn.service.waiters().offer(keyspace, std::move(awaited));
+    }
     CHECK(!reply.has_value() || reply->answers.size() == ops);
     say_reply(turn, plan, reply, writes);
 }

@@ -19,6 +19,12 @@ namespace {
 
 constexpr std::uint64_t kForEverMs = std::uint64_t{1} << 40;  // 35 years.
 
+Waiters::Kind kind_of(const Command& command) {
+    return command.group == "stream" ? Waiters::Kind::kStream
+           : command.group == "list" ? Waiters::Kind::kList
+                                     : Waiters::Kind::kSortedSet;
+}
+
 }  // namespace
 
 // The timeout never ends an attempt: that could lose an element that it has taken.
@@ -26,13 +32,16 @@ Task<void> RespSession::block(Turn& turn) {
     const time::MonoTime began = service_.world().mono_now();
     model::Op& op = plan_.ops.front();
     std::vector<base::ByteView> keys = command_->keys.in(turn.words);
+    std::vector<base::Bytes> destination;
     if (command_->name == "blmove" || command_->name == "brpoplpush") {
+        destination.emplace_back(keys.back());
         keys.pop_back();  // In its destination's line it would take another client's turn.
     }
     Waiters::Waiter waiter(service_.waiters(), {.client = client_.id,
                                                 .keyspace = client_.keyspace->id,
                                                 .keys = keys,
-                                                .shares = command_->group == "stream"});
+                                                .kind = kind_of(*command_),
+                                                .takes = plan_.writes()});
     world::Scope watching(service_.world().scheduler());
     for (bool is_first = true;; is_first = false) {
         service_.tracking().note_reads(client_, plan_.ops);
@@ -49,8 +58,10 @@ Task<void> RespSession::block(Turn& turn) {
         if (answer != nullptr && *answer && done->reply.did_nothing) {
             commands::Wait wait =
                 commands::decode_blocked(**answer).value_or(commands::Blocked()).wait;
+            auto& call = std::get<model::Call>(op.action);
+            call.has_waited = true;
             if (!wait.words.empty()) {
-                std::get<model::Call>(op.action).words = std::move(wait.words);
+                call.words = std::move(wait.words);
             }
             if (is_first) {
                 watching.spawn("watch_client", watch_client(waiter));
@@ -60,7 +71,10 @@ Task<void> RespSession::block(Turn& turn) {
                 continue;
             }
         } else if (answer != nullptr) {
-            waiter.served();
+            waiter.served(!model::is_wide(op) && done->reply.version == model::Version());
+            if (!destination.empty()) {
+                co_await service_.waiters().offer(context.keyspace, std::move(destination));
+            }
         }
         if (answer != nullptr && done->reply.did_nothing &&
             waiter.released() == Release::kAsError) {

@@ -133,7 +133,7 @@ Task<bool> RespSession::answer_all() {
         ++service_.counters().commands;
         if (begin(turn) == Begun::kMustWait) {
             if (can_join_pipeline()) {
-                pipeline_.add(plan_);
+                add_to_pipeline();
                 continue;
             }
             co_await wait_for(turn);
@@ -232,7 +232,8 @@ bool RespSession::join_pipeline(RespArguments words) {
     const bool is_answered = answers_get(turn, **found);
     if (!is_answered &&
         (!is_planned(**found) || blocks(**found) || !make_plan(turn, **found, plan_) ||
-         !Pipeline::takes(plan_) || moved(turn, plan_))) {
+         !Pipeline::takes(plan_) || moved(turn, plan_) ||
+         (!awaited_.empty() && !may_precede_offer(**found)))) {
         return false;
     }
     ++service_.counters().commands;
@@ -241,10 +242,25 @@ bool RespSession::join_pipeline(RespArguments words) {
     service_.tracking().note_reads(client_, plan_.ops);
     watch_.begin(**found, words);
     if (!is_answered && (pipeline_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_))) {
-        pipeline_.add(plan_);
+        add_to_pipeline();
     }
     service_.count_errors(out);
     return true;
+}
+
+// Commands that only add take nothing from a waiter, so a pipeline of pushes stays one request.
+// Scripts count as such: else one waiting worker would make all scripts of a queue go one by one.
+bool RespSession::may_precede_offer(const Command& command) const {
+    const model::Op& op = plan_.ops.front();
+    const bool may_replace = !std::holds_alternative<model::Call>(op.action) &&
+                             std::ranges::find(awaited_, op.key) != awaited_.end();
+    return command.group == "scripting" ||
+           (model::needs_room(op.action) && !model::is_wide(op) && !may_replace);
+}
+
+void RespSession::add_to_pipeline() {
+    service_.waiters().note_awaited(client_.keyspace->id, plan_.ops, awaited_);
+    pipeline_.add(plan_);
 }
 
 // Returns false if the connection is broken.
@@ -253,6 +269,9 @@ Task<bool> RespSession::answer_pipeline() {
     // The command that began the pipeline has found the keyspace.
     co_await pipeline_.run(service_, *context_of(Turn{service_, client_, {}, out}, pipeline_.ops()),
                            client_);
+    if (!awaited_.empty()) {
+        co_await service_.waiters().offer(client_.keyspace->id, std::exchange(awaited_, {}));
+    }
     std::size_t before = replies_.size();
     while (const auto behind = pipeline_.say_next(out)) {
         replies_ += *behind;

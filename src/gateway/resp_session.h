@@ -46,6 +46,8 @@ private:
     bool answers_get(Turn& turn, const Command& command) const;
     [[nodiscard]] bool can_join_pipeline() const;
     bool join_pipeline(wire::RespArguments words);
+    [[nodiscard]] bool may_precede_offer(const Command& command) const;
+    void add_to_pipeline();
     world::Task<bool> answer_pipeline();
     world::Task<void> wait_for(Turn& turn);
     world::Task<bool> answer_all();
@@ -71,6 +73,7 @@ private:
     std::size_t sent_last_ = 0;  // Bytes. The next replies are likely to be as long.
     Plan plan_;
     Pipeline pipeline_;
+    std::vector<base::Bytes> awaited_;  // Keys that the pipeline will offer to waiters.
     Stopwatch stopwatch_;
     CommandWatch watch_{service_.world(), service_.statistics()};
     const Command* command_ = nullptr;  // The command that is being waited for.

@@ -177,7 +177,12 @@ Task<void> exec(Turn& turn) {
         co_return;
     }
     context->level = model::Level::kStrong;  // Only the leader knows what has changed.
+    std::vector<Bytes> awaited;
+    turn.service.waiters().note_awaited(context->keyspace, ops, awaited);
     const auto reply = co_await turn.service.cluster().run(*context, std::move(ops), watched);
+    if (!awaited.empty()) {
+        co_await turn.service.waiters().offer(context->keyspace, std::move(awaited));
+    }
     if (!reply) {
         say_failure(turn, reply.error(), writes);
     } else if (reply->watched_changed) {

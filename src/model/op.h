@@ -161,6 +161,7 @@ struct Call {
     bool needs_room = false;
     bool is_wide = false;  // It may touch other keys of the partition too.
     bool speaks_resp3 = false;
+    bool has_waited = false;  // A blocking command that is asked again (commands/blocking.h).
     std::vector<Audience> audiences = {};  // For a script: what its PUBLISH counts.
     bool operator==(const Call&) const = default;
 };

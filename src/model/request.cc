@@ -182,7 +182,7 @@ void fields(auto& f, Like<Call> auto& action) {
     f.flag(action.needs_room, "needs room");
     f.flag(action.is_wide, "is wide");
     bool has_audiences = !action.audiences.empty();
-    f.bits(action.speaks_resp3, has_audiences);
+    f.bits(action.speaks_resp3, has_audiences, action.has_waited);
     f.list(action.words, limits::kRespArgumentsMax, "word",
            base::BytesUpTo{limits::kRequestBytesMax});
     if (has_audiences) {

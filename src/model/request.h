@@ -112,9 +112,9 @@ std::size_t bytes_max_of(const OpReply& answer);
 //        12 expire         lifetime, byte when
 //        13 reap           nothing
 //        14 get_time_left  nothing
-//        15 call           flags writes, needs room, is wide; byte 1 speaks RESP3 + 2 has audiences;
-//                          varint words, then bytes of each; if it has audiences: varint count,
-//                          then of each: byte kind, bytes name, varint clients
+//        15 call           flags writes, needs room, is wide; byte 1 speaks RESP3 + 2 has audiences
+//                          + 4 has waited; varint words, then bytes of each; if it has audiences:
+//                          varint count, then of each: byte kind, bytes name, varint clients
 //     flag    clears, of 1: varint slot
 //     lifetime: byte kind; of kFor and kUntil: signed varint milliseconds
 //

@@ -64,8 +64,8 @@ std::vector<Golden> golden_actions() {
         {GetTimeLeft{}, text("\x0e", 1)},
         {Call{.words = {"x", "yz"}, .writes = true, .is_wide = true},
          text("\x0f\1\0\1\0\2\1x\2yz", 11)},
-        {Call{.audiences = {{Audience::Kind::kPattern, "p", 3}}},
-         text("\x0f\0\0\0\2\0\1\1\1p\3", 11)},
+        {Call{.has_waited = true, .audiences = {{Audience::Kind::kPattern, "p", 3}}},
+         text("\x0f\0\0\0\6\0\1\1\1p\3", 11)},
         {Call{.writes = true, .needs_room = true}, text("\x0f\1\1\0\0\0", 6)},
     };
 }
