@@ -7,7 +7,6 @@
 
 #include "directory/branch.h"
 #include "directory/feature_level.h"
-#include "directory/next_change.h"
 #include "directory/spread.h"
 #include "directory/voters.h"
 #include "placement/leaders.h"
@@ -27,6 +26,7 @@ constexpr time::Duration kPlanEvery = 500ms;
 constexpr time::Duration kWhileChanging =
     50ms;  // A cluster forms in many steps, one after the other.
 constexpr time::Duration kPlanPatience = 3s;
+constexpr time::Duration kVoterSilence = 4s;  // A voter that answers no probe is then replaced.
 
 // The most replicas that join or leave one node at a time. Each is a snapshot in flight, of which a
 // host accepts only so many; empty ones arrive as fast as they are placed.
@@ -135,40 +135,20 @@ Task<Result<void>> Planner::activate_members() {
     co_return Result<void>();
 }
 
-bool Planner::is_directory_at_rest() const {
-    const multiraft::GroupView* group = host_.find(kDirectoryGroup);
-    return group != nullptr && !group->core.membership().is_joint() &&
-           !directory::next_directory_change(client_.state(), group->core.membership(),
-                                             [](raft::ReplicaId) { return true; });
-}
-
-// Changes one voter at a time, and adds before it removes. If too few nodes are up, silent ones
-// count as well: fewer voters would not help.
 Task<Result<void>> Planner::choose_voters() {
-    if (!is_directory_at_rest()) {
+    const multiraft::GroupView* const group = host_.find(kDirectoryGroup);
+    if (group == nullptr || !group->is_leader()) {
         co_return Result<void>();
     }
-    const directory::State& state = client_.state();
-    std::vector<NodeId> chosen =
-        directory::choose_directory_voters(state, [](NodeId) { return true; });
-    const std::vector<NodeId> up = directory::choose_directory_voters(
-        state, [this](NodeId node) { return probes_.is_up(node); });
-    if (up.size() == chosen.size()) {
-        chosen = up;
-    }
-    if (chosen.empty()) {
-        co_return Result<void>();
-    }
-    for (const NodeId node : chosen) {
-        if (!state.find(node)->directory_voter) {
-            co_return co_await submit(directory::SetDirectoryVoter{.node = node, .voter = true});
-        }
-    }
-    for (const auto& [node, member] : state.contents().members) {
-        if (member.directory_voter && !std::ranges::binary_search(chosen, node)) {
-            const NodeId leaves = node;
-            co_return co_await submit(directory::SetDirectoryVoter{.node = leaves, .voter = false});
-        }
+    // A node whose probes arrive may still hear nothing.
+    const auto is_up = [this](NodeId node) {
+        return probes_.is_up(node) && probes_.silence_of(node) < kVoterSilence;
+    };
+    const auto change = directory::next_voter_change(
+        client_.state(), group->core.membership(), is_up,
+        [group](raft::ReplicaId id) { return group->core.has_caught_up(id); });
+    if (change) {
+        CO_TRY(co_await propose(*change));
     }
     co_return Result<void>();
 }

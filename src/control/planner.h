@@ -31,7 +31,6 @@ private:
     world::Task<base::Result<void>> open_branches();
     world::Task<base::Result<void>> place_replicas(directory::RegionId region);
     world::Task<base::Result<void>> balance_leaders(directory::RegionId region);
-    [[nodiscard]] bool is_directory_at_rest() const;
     [[nodiscard]] std::vector<directory::PreferLeader> settle(const ClusterView& view) const;
     world::Task<base::Result<void>> submit(directory::Command command);
     world::Task<base::Result<void>> propose(directory::Command command);

@@ -91,6 +91,11 @@ bool Probes::has_room(GroupId id, const AddressBook& addresses) const {
     return 2 * static_cast<std::size_t>(full) < voters.size();
 }
 
+raft::Membership Probes::directory_group() const {
+    const multiraft::GroupView* const group = host_.find(kDirectoryGroup);
+    return group == nullptr ? raft::Membership{} : group->core.membership();
+}
+
 Excuses Probes::excuses_of(NodeId node) const {
     const auto found = heard_.find(node);
     if (node == world_.node()) {

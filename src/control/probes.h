@@ -61,6 +61,9 @@ public:
     // Returns the request rate at the group's leader; nullopt if no leader is known.
     [[nodiscard]] std::optional<std::uint64_t> requests_per_s(base::GroupId group) const;
 
+    // Returns the directory's group as this node's replica knows it; empty without a replica.
+    [[nodiscard]] raft::Membership directory_group() const;
+
     [[nodiscard]] const PeerClocks& clocks() const { return clocks_; }
     [[nodiscard]] const LightWatch& light() const { return light_; }
     [[nodiscard]] const AddressGossip& gossip() const { return gossip_; }

@@ -85,7 +85,17 @@ TEST(DirectoryVoters, AreSpreadWithFewChanges) {
         {"one that stays is better than one that drains",
          {{"a", true, true, MemberState::kDraining}, {"b", false}},
          {2}},
-        {"nobody", {{"a", true, false}}, {}},
+        {"a voter that is down stays if nobody can replace it",
+         {{"a", true, false}, {"b", true}, {"c", true}, {"d", false, false}},
+         {1, 2, 3}},
+        {"one of two is replaced",
+         {{"a", true, false},
+          {"b", true, false},
+          {"c", true},
+          {"d", true},
+          {"e", true},
+          {"f", false}},
+         {1, 3, 4, 5, 6}},
     });
 }
 

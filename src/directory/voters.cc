@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include "directory/next_change.h"
+
 namespace distkv::directory {
 namespace {
 
@@ -38,9 +40,6 @@ std::vector<NodeId> choose_directory_voters(const State& state,
         }
     }
     const bool spreads = room_with(candidates, 1) >= 3;
-    if (!spreads) {
-        std::erase_if(candidates, [&](const auto& at) { return !is_up(at.first); });
-    }
     const auto active = static_cast<std::size_t>(
         std::ranges::count_if(candidates, [&](const auto& at) { return !drains(*at.second); }));
     std::map<RegionId, std::size_t> regions;  // The number of voters chosen in each region.
@@ -67,6 +66,53 @@ std::vector<NodeId> choose_directory_voters(const State& state,
     }
     std::ranges::sort(chosen);
     return chosen;
+}
+
+std::optional<SetDirectoryVoter> next_voter_change(const State& state, const raft::Membership& now,
+                                                   const std::function<bool(NodeId)>& is_up,
+                                                   const std::function<bool(ReplicaId)>& keeps_up) {
+    const auto works = [&](NodeId node) {
+        return is_up(node) && keeps_up(state.find(node)->directory_replica);
+    };
+    std::vector<NodeId> wanted;
+    for (const auto& [node, member] : state.contents().members) {
+        if (member.directory_voter && !now.is_voter(member.directory_replica) && !works(node)) {
+            return SetDirectoryVoter{.node = node, .voter = false};
+        }
+        if (member.directory_voter) {
+            wanted.push_back(node);
+        }
+    }
+    if (now.is_joint() || next_directory_change(state, now, [](ReplicaId) { return true; })) {
+        return std::nullopt;
+    }
+    const std::vector<NodeId> chosen = choose_directory_voters(state, [&](NodeId node) {
+        return state.find(node)->directory_voter ? is_up(node) : works(node);
+    });
+    const auto working = static_cast<std::size_t>(std::ranges::count_if(wanted, works));
+    std::optional<SetDirectoryVoter> leaves;
+    for (const NodeId node : wanted) {
+        const bool leaves_a_majority = working - (works(node) ? 1 : 0) > (wanted.size() - 1) / 2;
+        if (!std::ranges::binary_search(chosen, node) && leaves_a_majority &&
+            (!leaves || !is_up(node))) {
+            leaves = {.node = node, .voter = false};
+        }
+    }
+    const auto comes = std::ranges::find_if(
+        chosen, [&state](NodeId node) { return !state.find(node)->directory_voter; });
+    if (comes == chosen.end() || (leaves && !is_up(leaves->node))) {
+        return leaves;
+    }
+    return SetDirectoryVoter{.node = *comes, .voter = true};
+}
+
+bool is_directory_majority(const State& state, const raft::Membership& now,
+                           const std::function<bool(NodeId)>& has) {
+    return now.is_quorum([&](ReplicaId replica) {
+        return std::ranges::any_of(state.contents().members, [&](const auto& at) {
+            return at.second.directory_replica == replica && has(at.first);
+        });
+    });
 }
 
 }  // namespace distkv::directory

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "directory/state.h"
@@ -9,8 +10,9 @@
 namespace distkv::directory {
 
 // Returns one, three or five of the active nodes, as many as possible, in ascending order. They are
-// spread evenly over regions and racks, with as few changes as that allows. Nodes that are not up
-// are no candidates. An empty result means that there is no candidate, and nothing should change.
+// spread evenly over regions and racks, with as few changes as that allows. A node that is not up
+// does not begin to vote. A voter that is not up stays if no other node can take its place: fewer
+// voters would not help.
 //
 // With three or more regions, none gets a majority, so any one may fail. That has priority: if it
 // needs to, this picks three voters instead of five, or keeps a voter that is down or draining.
@@ -19,5 +21,20 @@ namespace distkv::directory {
 // failure could block all changes for ever. Two are no better, since both are needed.
 std::vector<NodeId> choose_directory_voters(const State& state,
                                             const std::function<bool(NodeId)>& is_up);
+
+// Returns the next change of what the directory wants; nullopt if there is none, or none yet. `now`
+// is the membership in effect, and `keeps_up` says whether a replica acknowledges new entries.
+//
+// Any node may be dead and not yet count as silent. So a node that is wanted as a voter and does
+// not keep up is given up, or the group would wait for it for ever. And a silent voter leaves
+// before its successor comes, or one region could die with half of the votes.
+std::optional<SetDirectoryVoter> next_voter_change(const State& state, const raft::Membership& now,
+                                                   const std::function<bool(NodeId)>& is_up,
+                                                   const std::function<bool(ReplicaId)>& keeps_up);
+
+// Whether the nodes for which `has` is true are a majority of those that really vote, in `now`.
+// Member::directory_voter is only a wish.
+bool is_directory_majority(const State& state, const raft::Membership& now,
+                           const std::function<bool(NodeId)>& has);
 
 }  // namespace distkv::directory

@@ -288,8 +288,9 @@ private:
                                                    .watch = watch}),
                           std::back_inserter(all));
         std::ranges::move(region_routes(change, watch, running.probes), std::back_inserter(all));
-        std::ranges::move(failover_routes({change, running.clock, running.failovers, watch}),
-                          std::back_inserter(all));
+        std::ranges::move(
+            failover_routes({change, running.clock, running.failovers, watch, running.probes}),
+            std::back_inserter(all));
         std::ranges::move(orphan_routes(orphan_parts(running)), std::back_inserter(all));
         all.push_back(meet_route(options.meeting, running.directory));
         all.push_back(traffic_route(running));

@@ -1,7 +1,10 @@
 #include "node/availability.h"
 
 #include <algorithm>
+#include <array>
 #include <string>
+
+#include "directory/voters.h"
 
 namespace distkv::node {
 
@@ -17,24 +20,18 @@ using IsHeard = std::function<bool(NodeId)>;
 
 constexpr std::uint64_t kAgeUnknown = UINT64_MAX;
 
-bool hears_directory(const State& directory, const IsHeard& is_heard) {
-    int lead = 0;
-    for (const auto& [node, member] : directory.contents().members) {
-        if (member.directory_voter) {
-            lead += is_heard(node) ? 1 : -1;
-        }
-    }
-    return lead > 0;
-}
-
+// A joint membership needs a majority of its old voters, and one of its new voters.
 bool hears_partition(const directory::Branch& branch, const IsHeard& is_heard) {
-    int lead = 0;
-    for (const auto& [id, replica] : branch.replicas) {
-        if (replica.is_wanted()) {
-            lead += is_heard(replica.node) ? 1 : -1;
+    using enum directory::Role;
+    return std::ranges::all_of(std::array{kOutgoing, kIncoming}, [&](directory::Role side) {
+        int lead = 0;
+        for (const auto& [id, replica] : branch.replicas) {
+            if (replica.role == kVoter || replica.role == side) {
+                lead += !replica.lost && is_heard(replica.node) ? 1 : -1;
+            }
         }
-    }
-    return lead > 0;
+        return lead > 0;
+    });
 }
 
 // Returns the age of the oldest of these branches. A home that has reported has age 0.
@@ -61,22 +58,23 @@ std::uint64_t oldest_us(const State& directory, const std::vector<GroupId>& grou
 
 }  // namespace
 
-Result<void> check_majorities(const State& directory, KeyspaceInRegion asked,
-                              const IsHeard& is_up) {
-    if (!hears_directory(directory, is_up)) {
+Result<void> check_majorities(const State& directory, const raft::Membership& group,
+                              KeyspaceInRegion asked, const IsHeard& is_up) {
+    if (!is_directory_majority(directory, group, is_up)) {
         return base::fail(Errc::kRetry, "this node does not hear a majority of the directory");
     }
     const std::vector<GroupId> here = directory.branches_in(asked.keyspace, asked.region);
-    for (const GroupId group : here.empty() ? directory.branches_in(asked.keyspace) : here) {
-        if (!hears_partition(*directory.find(group), is_up)) {
+    for (const GroupId branch : here.empty() ? directory.branches_in(asked.keyspace) : here) {
+        if (!hears_partition(*directory.find(branch), is_up)) {
             return base::fail(Errc::kRetry, "this node does not hear a majority of partition " +
-                                                to_string(group));
+                                                to_string(branch));
         }
     }
     return {};
 }
 
-Result<void> check_lag(const State& directory, KeyspaceInRegion asked, const RegionReports& reports,
+Result<void> check_lag(const State& directory, const raft::Membership& group,
+                       KeyspaceInRegion asked, const RegionReports& reports,
                        std::chrono::milliseconds tolerated) {
     const std::vector<GroupId> here = directory.branches_in(asked.keyspace, asked.region);
     if (here.empty()) {
@@ -84,7 +82,8 @@ Result<void> check_lag(const State& directory, KeyspaceInRegion asked, const Reg
     }
     const std::uint64_t age = oldest_us(directory, here, reports);
     std::uint64_t freshest = 0;
-    if (hears_directory(directory, [&](NodeId node) { return reports.contains(node); })) {
+    if (is_directory_majority(directory, group,
+                              [&](NodeId node) { return reports.contains(node); })) {
         freshest = age;
         for (const directory::RegionId other : directory.find(asked.keyspace)->regions) {
             freshest = std::min(

@@ -17,13 +17,16 @@ struct KeyspaceInRegion {
 };
 
 // Returns kRetry if a majority of the directory's voters, or of a partition's replicas, is silent.
-// The region's own replicas count; the home's count if the region has none.
-base::Result<void> check_majorities(const directory::State& directory, KeyspaceInRegion asked,
+// The region's own replicas count; the home's count if the region has none. `group` is the
+// directory's own group. Only replicas that really vote count, not those that are wanted to.
+base::Result<void> check_majorities(const directory::State& directory,
+                                    const raft::Membership& group, KeyspaceInRegion asked,
                                     const std::function<bool(base::NodeId)>& is_up);
 
 // Returns kRedirect if the region's copy is older than tolerated. If a majority has reported and
 // the home has not, the copy is measured against the freshest one that is left.
-base::Result<void> check_lag(const directory::State& directory, KeyspaceInRegion asked,
-                             const RegionReports& reports, std::chrono::milliseconds tolerated);
+base::Result<void> check_lag(const directory::State& directory, const raft::Membership& group,
+                             KeyspaceInRegion asked, const RegionReports& reports,
+                             std::chrono::milliseconds tolerated);
 
 }  // namespace distkv::node

@@ -12,10 +12,7 @@ using namespace std::chrono_literals;
 // Node n is in region n, and the home in the first.
 class Availability : public testing::Test {
 protected:
-    Availability() {
-        test::apply(state_, directory::SetDirectoryVoter{{2}, true});
-        test::apply(state_, directory::SetDirectoryVoter{{3}, true});
-    }
+    void apply(const directory::Command& command) { test::apply(state_, command); }
 
     // Returns what the third region says when these regions report these ages, in ms.
     [[nodiscard]] std::string lag(
@@ -27,11 +24,11 @@ protected:
                     .is_whole = true, .age_us = age.transform([](auto ms) { return ms * 1000; })};
             }
         }
-        return text(check_lag(state_, {test::kDefault, {3}}, reports, 100ms));
+        return text(check_lag(state_, group_, {test::kDefault, {3}}, reports, 100ms));
     }
     [[nodiscard]] std::string majorities(directory::RegionId region,
                                          const std::set<std::uint64_t>& up) const {
-        return text(check_majorities(state_, {test::kDefault, region},
+        return text(check_majorities(state_, group_, {test::kDefault, region},
                                      [&](base::NodeId node) { return up.contains(node.value); }));
     }
 
@@ -41,6 +38,7 @@ private:
     }
 
     directory::State state_ = test::planet();
+    raft::Membership group_ = test::first_voters(state_, 3);
 };
 
 TEST_F(Availability, ToleratesLagUpToTheLimit) {
@@ -55,6 +53,17 @@ TEST_F(Availability, OutlastsTheHome) {
     EXPECT_EQ(lag({{2, 6000}, {3, 6050}}), "yes");
     EXPECT_TRUE(lag({{2, 6000}, {3, 9000}}).contains("3000 ms behind"));
     EXPECT_TRUE(majorities({4}, {2, 3}).contains("of partition")) << "a region without a copy";
+}
+
+TEST_F(Availability, CountsOnlyThoseThatReallyVote) {
+    apply(directory::Join{
+        .incarnation = {.bytes = {4}}, .region = "mars", .info = test::info_of(4), .said = {1}});
+    apply(directory::Activate{{4}});
+    apply(directory::SetDirectoryVoter{{4}, true});
+    constexpr base::GroupId kOnMars{6};
+    apply(directory::ReportMembers{kOnMars, 0, 1, {{{8}, directory::Role::kVoter}}});
+    apply(directory::Place{.group = kOnMars, .expected_change = 1, .add = {4}, .remove = {8}});
+    EXPECT_EQ(majorities({3}, {2, 3}), "yes") << "node 4 has died before it could vote";
 }
 
 TEST_F(Availability, EndsInARegionThatIsCutOff) {

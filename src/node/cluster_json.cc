@@ -59,24 +59,25 @@ Json node_json(const ClusterStatus& status, const control::Probes& probes,
     const directory::State& directory = status.directory;
     const directory::Member& member = *directory.find(node.node);
     const directory::MemberInfo& info = member.info;
-    Json::Object json{{"node", node.node.value},
-                      {"state", directory::name_of(node.state)},
-                      {"up", probes.is_up(node.node)},
-                      {"peer", info.endpoints.peer},
-                      {"resp", info.endpoints.resp},
-                      {"http", info.endpoints.http},
-                      {"region", directory.cluster().regions.at(member.region).name},
-                      {"rack", info.rack},
-                      {"weight", info.weight},
-                      {"software", info.software},
-                      {"feature_level", info.feature_level},
-                      {"replicas", std::uint64_t{node.replicas}},
-                      {"coming", std::uint64_t{node.coming}},
-                      {"leaving", std::uint64_t{node.leaving}},
-                      {"leads", leads},
-                      {"directory_voter", node.directory_voter},
-                      {"disk_is_full", probes.excuses_of(node.node).has(control::Excuse::kNoRoom)},
-                      {"clock_is_off", probes.clocks().off().contains(node.node)}};
+    Json::Object json{
+        {"node", node.node.value},
+        {"state", directory::name_of(node.state)},
+        {"up", probes.is_up(node.node)},
+        {"peer", info.endpoints.peer},
+        {"resp", info.endpoints.resp},
+        {"http", info.endpoints.http},
+        {"region", directory.cluster().regions.at(member.region).name},
+        {"rack", info.rack},
+        {"weight", info.weight},
+        {"software", info.software},
+        {"feature_level", info.feature_level},
+        {"replicas", std::uint64_t{node.replicas}},
+        {"coming", std::uint64_t{node.coming}},
+        {"leaving", std::uint64_t{node.leaving}},
+        {"leads", leads},
+        {"directory_voter", status.directory_group.is_voter(member.directory_replica)},
+        {"disk_is_full", probes.excuses_of(node.node).has(control::Excuse::kNoRoom)},
+        {"clock_is_off", probes.clocks().off().contains(node.node)}};
     if (const auto offset = probes.clocks().offset_of(node.node)) {
         json.emplace_back("clock_ahead_us",
                           Json::Array{time::to_micros(offset->low), time::to_micros(offset->high)});

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "directory/branch.h"
+#include "directory/voters.h"
 #include "directory/weight.h"
 #include "node/failover_advice.h"
 
@@ -56,9 +57,8 @@ std::string silent_nodes(const ClusterStatus& status) {
                                  : ", and " + many(status.leaderless, "partition") +
                                        (status.leaderless == 1 ? " has" : " have") +
                                        " no leader: keys there cannot be written";
-    const auto votes = [&](NodeId node) { return status.directory.find(node)->directory_voter; };
-    const bool has_majority =
-        2 * std::ranges::count_if(silent, votes) < std::ssize(those(status, votes));
+    const bool has_majority = is_directory_majority(
+        status.directory, status.directory_group, [&](NodeId node) { return status.is_up(node); });
     const std::string otherwise =
         has_majority
             ? "if a disk is lost for ever: distkv cluster remove " + to_string(silent.front()) +
@@ -184,6 +184,7 @@ bool ClusterStatus::is_up(NodeId node) const {
 ClusterStatus look(const directory::State& directory, const control::Probes& probes) {
     const NodeId here = probes.here();
     ClusterStatus status{.directory = directory, .here = here, .nodes = {}};
+    status.directory_group = probes.directory_group();
     for (const auto& [node, member] : directory.contents().members) {
         if (member.is_removed()) {
             continue;

@@ -25,6 +25,7 @@ struct ClusterStatus {
     std::map<base::NodeId, NodeStatus> nodes;  // All members; only those that are up have `hears`.
     std::size_t leaderless = 0;                // Partitions whose home has no known leader.
     std::size_t leaderless_branches = 0;       // Branches that follow a home and have none.
+    raft::Membership directory_group = {};     // Says who really votes.
 
     // Whether any node hears it.
     [[nodiscard]] bool is_up(base::NodeId node) const;

@@ -53,6 +53,7 @@ State cluster_of(std::uint64_t nodes, std::uint64_t replication, std::uint64_t o
 // Returns node 1's view, in which all nodes hear each other.
 ClusterStatus status_of(const State& state) {
     ClusterStatus status{.directory = state, .here = {1}, .nodes = {}};
+    status.directory_group = test::first_voters(state, 1);
     for (const auto& [node, member] : state.contents().members) {
         status.nodes[node].hears_for = std::chrono::minutes(1);
         for (const auto& [other, its] : state.contents().members) {
@@ -106,6 +107,8 @@ TEST(ClusterStatus, WithoutTheDirectorysMajorityNoRemovalIsAdvised) {
     ASSERT_TRUE(state.apply(directory::SetDirectoryVoter{{2}, true}));
     ClusterStatus status = status_of(state);
     silence(status, {2});
+    EXPECT_TRUE(judge(status).text.ends_with("--dead.")) << "it does not vote yet";
+    status.directory_group = test::first_voters(state, 2);
     EXPECT_TRUE(judge(status).text.ends_with("distkv cluster recover.")) << judge(status).text;
 }
 

@@ -106,11 +106,12 @@ Json keyspace_plan_json(const Safety& safety, const KeyspacePlan& plan,
 }
 
 // Only voters that have just answered count as left.
-Json majority_json(const State& state, RegionId region, const RegionReports& reports) {
+Json majority_json(const State& state, RegionId region, const RegionReports& reports,
+                   const raft::Membership& group) {
     std::uint64_t voters = 0;
     std::uint64_t left = 0;
     for (const auto& [node, member] : state.contents().members) {
-        if (member.directory_voter) {
+        if (group.is_voter(member.directory_replica)) {
             ++voters;
             left += member.region != region && reports.contains(node) ? 1 : 0;
         }
@@ -224,14 +225,15 @@ std::vector<directory::FailOver> commands_for(const State& state,
 }
 
 Json plan_json(const Safety& safety, RegionId region, const std::vector<KeyspacePlan>& plans,
-               const RegionReports& reports) {
+               const RegionReports& reports, const raft::Membership& directory_group) {
     Json::Array keyspaces;
     for (const KeyspacePlan& plan : plans) {
         keyspaces.push_back(keyspace_plan_json(safety, plan, reports));
     }
-    return Json::Object{{"region", region_named(safety.state, region)},
-                        {"directory", majority_json(safety.state, region, reports)},
-                        {"keyspaces", std::move(keyspaces)}};
+    return Json::Object{
+        {"region", region_named(safety.state, region)},
+        {"directory", majority_json(safety.state, region, reports, directory_group)},
+        {"keyspaces", std::move(keyspaces)}};
 }
 
 Json failovers_json(const State& state) {

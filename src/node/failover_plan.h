@@ -36,7 +36,8 @@ std::vector<directory::FailOver> commands_for(const directory::State& state,
 
 // docs/failover.md explains the members of both.
 wire::Json plan_json(const Safety& safety, directory::RegionId region,
-                     const std::vector<KeyspacePlan>& plans, const RegionReports& reports);
+                     const std::vector<KeyspacePlan>& plans, const RegionReports& reports,
+                     const raft::Membership& directory_group);
 wire::Json failovers_json(const directory::State& state);
 
 }  // namespace distkv::node

@@ -86,12 +86,13 @@ TEST_F(FailoverPlanTest, OneSilenceIsOneRowOfTheReport) {
 }
 
 TEST_F(FailoverPlanTest, ASilentVoterDoesNotCountForTheMajority) {
-    test::apply(state, directory::SetDirectoryVoter{{2}, true});
-    test::apply(state, directory::SetDirectoryVoter{{3}, true});
+    const raft::Membership group = test::first_voters(state, 3);
     RegionReports reports{{{1}, {}}, {{2}, {}}};
-    EXPECT_TRUE(plan_json({state, {}}, {1}, {}, reports).line().contains(R"(majority":false)"));
+    EXPECT_TRUE(
+        plan_json({state, {}}, {1}, {}, reports, group).line().contains(R"(majority":false)"));
     reports[{3}] = {};
-    EXPECT_TRUE(plan_json({state, {}}, {1}, {}, reports).line().contains(R"(majority":true)"));
+    EXPECT_TRUE(
+        plan_json({state, {}}, {1}, {}, reports, group).line().contains(R"(majority":true)"));
 }
 
 }  // namespace

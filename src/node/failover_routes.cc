@@ -43,7 +43,8 @@ Task<HttpReply> tell_plan(const FailoverRouteParts& parts, const HttpTurn& turn)
     if (!plan) {
         co_return gateway::http_problem(plan.error(), false);
     }
-    const wire::Json told = plan_json(safety, plan->region, plan->keyspaces, reports);
+    const wire::Json told =
+        plan_json(safety, plan->region, plan->keyspaces, reports, parts.probes.directory_group());
     wire::Json::Object all = *told.members();
     all.emplace_back("voters_settled", parts.watch.are_voters_settled());
     co_return gateway::http_json(wire::Json(std::move(all)).line() + "\n");

@@ -14,6 +14,7 @@ struct FailoverRouteParts {
     clock::DurableClock& clock;
     control::Failovers& failovers;
     RegionWatch& watch;
+    const control::Probes& probes;
 };
 std::vector<gateway::HttpRoute> failover_routes(const FailoverRouteParts& parts);
 

@@ -98,9 +98,10 @@ Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
     if (keyspace == nullptr || keyspace->state != directory::KeyspaceState::kActive) {
         co_return base::fail(Errc::kNotFound, "no keyspace has this uid; GET /v1/bdbs lists them");
     }
-    CO_TRY(check_majorities(directory, asked,
+    const raft::Membership group = probes_.directory_group();
+    CO_TRY(check_majorities(directory, group, asked,
                             [this](base::NodeId node) { return probes_.is_up(node); }));
-    co_return tolerated ? check_lag(directory, asked, reports_, *tolerated) : Result<void>();
+    co_return tolerated ? check_lag(directory, group, asked, reports_, *tolerated) : Result<void>();
 }
 
 std::vector<gateway::HttpRoute> HealthChecks::routes() {

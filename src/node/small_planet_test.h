@@ -46,6 +46,15 @@ inline directory::State planet() {
     return state;
 }
 
+// Returns a group of the directory in which the first `count` nodes vote.
+inline raft::Membership first_voters(const directory::State& state, std::uint64_t count) {
+    raft::Membership group;
+    for (std::uint64_t node = 1; node <= count; ++node) {
+        group.voters.push_back({.id = state.find(base::NodeId{node})->directory_replica});
+    }
+    return group;
+}
+
 // Makes the branch in eu-west the confirmed standby of a home.
 inline void protect(directory::State& state, base::GroupId home) {
     const base::GroupId branch = *state.followers_of(home).begin();
