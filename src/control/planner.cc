@@ -167,21 +167,38 @@ Task<Result<void>> Planner::spread_keyspaces() {
     co_return Result<void>();
 }
 
-// Founds the branches that a keyspace is to have in a region, as soon as a node there is up.
+// The remains of a lost branch are given up only while its home is there to give a copy.
+bool Planner::lacks_branches(directory::KeyspaceId id, directory::RegionId region) const {
+    const directory::State& state = client_.state();
+    const std::vector<base::GroupId> groups = state.branches_in(id, region);
+    bool lacks = groups.empty();
+    for (const base::GroupId group : groups) {
+        if (state.needs_rebuilding(*state.find(group))) {
+            if (probes_.leader_of(group) != NodeId{} ||
+                probes_.leader_of(state.find(group)->follows) == NodeId{}) {
+                return false;
+            }
+            lacks = true;
+        }
+    }
+    return lacks;
+}
+
+// Founds the branches that a keyspace lacks in a region, as soon as a node there is up.
 Task<Result<void>> Planner::open_branches() {
     std::vector<directory::OpenBranches> wanted;
     for (const auto& [id, keyspace] : client_.state().contents().keyspaces) {
         for (const directory::RegionId region : keyspace.regions) {
             if (keyspace.state != directory::KeyspaceState::kActive ||
-                !client_.state().branches_in(id, region).empty()) {
+                !lacks_branches(id, region)) {
                 continue;
             }
             placement::Cluster there = ClusterView(client_.state(), probes_, region).cluster();
             std::erase_if(there.keyspaces, [&id](const auto& each) { return each.id == id; });
-            if (std::ranges::none_of(there.members, [this](const auto& member) {
-                    return member.state == placement::MemberState::kActive &&
-                           probes_.is_up(member.id);
-                })) {
+            std::erase_if(there.members, [this](const auto& member) {
+                return member.state != placement::MemberState::kActive || !probes_.is_up(member.id);
+            });
+            if (there.members.empty()) {
                 continue;
             }
             placement::Keyspace empty{

@@ -31,6 +31,7 @@ private:
     world::Task<base::Result<void>> open_branches();
     world::Task<base::Result<void>> place_replicas(directory::RegionId region);
     world::Task<base::Result<void>> balance_leaders(directory::RegionId region);
+    [[nodiscard]] bool lacks_branches(directory::KeyspaceId id, directory::RegionId region) const;
     [[nodiscard]] std::vector<directory::PreferLeader> settle(const ClusterView& view) const;
     world::Task<base::Result<void>> submit(directory::Command command);
     world::Task<base::Result<void>> propose(directory::Command command);

@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "directory/branch.h"
 #include "directory/spread.h"
 #include "directory/state.h"
 #include "directory/weight.h"
@@ -41,6 +42,12 @@ std::uint64_t State::replicas_wanted(const Branch& branch) const {
         return at.second.region == branch.region && takes_replicas(at.second);
     });
     return std::clamp<std::uint64_t>(static_cast<std::uint64_t>(there), 1, factor);
+}
+
+bool State::needs_rebuilding(const Branch& branch) const {
+    const Branch* const home = find(branch.follows);
+    return home != nullptr && home->deposed == Deposed::kNo && !has_lost_majority(*home) &&
+           has_lost_majority(branch);
 }
 
 bool State::is_paused(const Branch& branch) const {
@@ -180,7 +187,9 @@ base::Result<Answer> State::run(const SetRegions& command) {
             std::erase(keyspace.paused, region);
             RegionId& standby = keyspace.protection.standby;
             standby = standby == region ? RegionId{} : standby;
-            forget_branches(command.keyspace, region);
+            for (const GroupId group : branches_in(command.keyspace, region)) {
+                forget_branch(group);
+            }
         }
     }
     for (const GroupId group : had_none ? branches_in(command.keyspace) : std::vector<GroupId>()) {
@@ -193,20 +202,20 @@ base::Result<Answer> State::run(const SetRegions& command) {
 
 // Nodes destroy the replicas of unknown partitions (duty.h, may_destroy). If the keyspace returns
 // to that region, it gets new groups.
-void State::forget_branches(KeyspaceId keyspace, RegionId region) {
-    for (const GroupId group : branches_in(keyspace, region)) {
-        const Branch branch = std::move(contents_.branches.at(group));
-        contents_.branches.erase(group);
-        for (const auto& [id, replica] : branch.replicas) {
-            by_node_[replica.node].erase(group);
-        }
-        forget(group, branch);
+void State::forget_branch(GroupId group) {
+    const Branch branch = std::move(contents_.branches.at(group));
+    contents_.branches.erase(group);
+    for (const auto& [id, replica] : branch.replicas) {
+        by_node_[replica.node].erase(group);
     }
+    forget(group, branch);
 }
 
 base::Result<Answer> State::run(const OpenBranches& command) {
-    const Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
-    if (!branches_in(command.keyspace, command.region).empty()) {
+    Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
+    const std::vector<GroupId> old = branches_in(command.keyspace, command.region);
+    const auto is_lost = [this](GroupId group) { return needs_rebuilding(*find(group)); };
+    if (!old.empty() && std::ranges::none_of(old, is_lost)) {
         return Answer{};
     }
     if (std::ranges::find(keyspace.regions, command.region) == keyspace.regions.end()) {
@@ -219,9 +228,15 @@ base::Result<Answer> State::run(const OpenBranches& command) {
                                         " partitions, not " +
                                         std::to_string(command.placement.size()));
     }
-    TRY(check_room(command.placement.size()));
+    TRY(check_room(homes.size() - old.size()));
     TRY(check_placement(command.placement, keyspace.replication_factor, command.region));
     for (std::size_t i = 0; i < homes.size(); ++i) {
+        if (!old.empty()) {
+            if (!is_lost(old[i])) {
+                continue;
+            }
+            forget_branch(old[i]);
+        }
         const Branch& home = contents_.branches.at(homes[i]);
         add_branch({.keyspace = command.keyspace,
                     .slots = home.slots,
@@ -230,6 +245,8 @@ base::Result<Answer> State::run(const OpenBranches& command) {
                     .follows = homes[i]},
                    command.placement[i]);
     }
+    // An empty branch may succeed the home only at version 1, when no branch can have had more.
+    keyspace.policy_version += old.empty() ? 0 : 1;
     return Answer{.changed = true};
 }
 

@@ -159,6 +159,27 @@ TEST(DirectoryBranches, RegionsCanBeThereBeforeTheirNodes) {
     EXPECT_TRUE(refusal(state, SetRegions{kDefault, 1, {{3}, kHome}}).contains("no active node"));
 }
 
+TEST(DirectoryBranches, AreRebuiltWhenTheyHaveLostTheirMajority) {
+    State state = two_regions();
+    ASSERT_TRUE(state.apply(SetRegions{kDefault, 1, {kHome, kAway}}).has_value());
+    ASSERT_TRUE(state.apply(OpenBranches{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}}).has_value());
+    const std::vector<GroupId> before = state.branches_in(kDefault, kAway);
+    ASSERT_TRUE(state.apply(Remove{.node = NodeId{2}, .forced = true}).has_value());
+    const OpenBranches again{kDefault, kAway, {{NodeId{3}}, {NodeId{3}}}};
+
+    State deposed = state;
+    ASSERT_TRUE(deposed.apply(FailOver{.homes = {{state.find(before[0])->follows, 1}}})->changed);
+    EXPECT_FALSE(deposed.apply(again)->changed) << "its remains may be all that is left";
+
+    EXPECT_TRUE(state.apply(again)->changed);
+    EXPECT_FALSE(state.apply(again)->changed);
+    EXPECT_EQ(check(state.contents()), std::vector<std::string>{});
+    const std::vector<GroupId> after = state.branches_in(kDefault, kAway);
+    EXPECT_EQ(state.find(before[0]), nullptr);
+    EXPECT_EQ(state.followers_of(state.branches_in(kDefault)[0]), std::set{after[0]});
+    EXPECT_EQ(after[1], before[1]);
+}
+
 TEST(DirectoryBranches, GoWithTheirKeyspace) {
     State state = two_regions();
     ASSERT_TRUE(state.apply(SetRegions{kDefault, 1, {kHome, kAway}}).has_value());

@@ -146,7 +146,8 @@ struct SetLevel {
 };
 
 // Founds the branches of a keyspace in one of its regions: `placement` has the nodes of each one's
-// first voters, in slot order. Does nothing if the branches exist.
+// first voters, in slot order. If the branches exist, it replaces only those that need rebuilding
+// (State::needs_rebuilding()).
 struct OpenBranches {
     KeyspaceId keyspace;
     RegionId region;

@@ -66,6 +66,9 @@ public:
     // Whether it is deposed, and its successor may lack acknowledged writes.
     [[nodiscard]] bool may_lose(const Branch& home) const;
 
+    // Whether it follows a home that can give it a copy, and has lost its own majority for good.
+    [[nodiscard]] bool needs_rebuilding(const Branch& branch) const;
+
     // Whether streaming to this branch is paused.
     [[nodiscard]] bool is_paused(const Branch& branch) const;
 
@@ -161,7 +164,7 @@ private:
     void index();
     void index(GroupId group, const Branch& branch);
     void forget(GroupId group, const Branch& branch);
-    void forget_branches(KeyspaceId keyspace, RegionId region);
+    void forget_branch(GroupId group);
 
     [[nodiscard]] bool is_dropping(const Branch& branch) const;
 

@@ -71,6 +71,25 @@ std::string silent_nodes(const ClusterStatus& status) {
            (one ? "it" : "them") + " again; " + otherwise;
 }
 
+// A node that comes back with an empty disk joins under a new number.
+std::string replaced_nodes(const ClusterStatus& status) {
+    const auto address = [&](NodeId node) {
+        return status.directory.find(node)->info.endpoints.peer;
+    };
+    for (const NodeId old : those(status, [&](NodeId node) { return !status.is_up(node); })) {
+        const auto heirs = those(status, [&](NodeId node) {
+            return node > old && status.is_up(node) && address(node) == address(old);
+        });
+        if (!heirs.empty()) {
+            return "Node " + to_string(heirs.front()) +
+                   " has joined with an empty disk at the address of node " + to_string(old) +
+                   ", which is silent. If the old disk is lost for ever: distkv cluster remove " +
+                   to_string(old) + " --dead. Its replicas are then rebuilt.";
+        }
+    }
+    return "";
+}
+
 // After a start, two nodes need a moment to hear each other, and the rest another to learn of it.
 constexpr time::Duration kSettled = std::chrono::seconds(5);
 
@@ -108,8 +127,9 @@ std::string lost_branches(const directory::State& state) {
             keyspace.state == directory::KeyspaceState::kActive) {
             return ("Keyspace '" + keyspace.name + "' has lost its copy in ")
                 .append(lost)
-                .append(". Once its home is elsewhere: distkv keyspace set " + keyspace.name)
-                .append(" regions=" + whole + " --yes");
+                .append(". It is rebuilt once its home is elsewhere and a node is up there: ")
+                .append("distkv cluster add. To give up the copy: distkv keyspace set ")
+                .append(keyspace.name + " regions=" + whole + " --yes");
         }
     }
     return "";
@@ -234,8 +254,9 @@ std::string why_it_stays(const ClusterStatus& status, NodeId node) {
 Verdict judge(const ClusterStatus& status) {
     const directory::Overview overview = directory::describe(status.directory, 0);
     for (const std::string& wrong :
-         {lost_branches(status.directory), lost_partitions(overview), silent_nodes(status),
-          cut_links(status), troubled_nodes(status), missing_replicas(status, overview)}) {
+         {lost_branches(status.directory), lost_partitions(overview), replaced_nodes(status),
+          silent_nodes(status), cut_links(status), troubled_nodes(status),
+          missing_replicas(status, overview)}) {
         if (!wrong.empty()) {
             return {.healthy = false, .text = wrong};
         }

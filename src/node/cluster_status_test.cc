@@ -119,6 +119,7 @@ TEST(ClusterStatus, ASilentHomeIsFailedOverAndNotRemoved) {
     const auto expect = [&state](std::string_view words) {
         ClusterStatus status = status_of(state);
         status.here = {3};
+        status.directory_group = test::first_voters(state, 3);
         silence(status, {1});
         const std::string text = judge(status).text;
         EXPECT_TRUE(text.contains(words) && !text.contains("--dead")) << text;
@@ -135,6 +136,20 @@ TEST(ClusterStatus, ASilentHomeIsFailedOverAndNotRemoved) {
                                .group = home, .to = *state.followers_of(home).begin(), .epoch = 2});
     }
     expect("'default' has failed over from us-east to eu-west");
+}
+
+TEST(ClusterStatus, ANodeThatCameBackWithAnEmptyDiskIsRecognised) {
+    State state = cluster_of(3, 3, 3);
+    test::apply(
+        state,
+        directory::Join{
+            .incarnation = {.bytes = {4}}, .region = "here", .info = info_of(2), .said = {1}});
+    ClusterStatus status = status_of(state);
+    silence(status, {2});
+    EXPECT_TRUE(judge(status).text.starts_with(
+        "Node 4 has joined with an empty disk at the address of node 2"))
+        << judge(status).text;
+    EXPECT_TRUE(judge(status).text.contains("distkv cluster remove 2 --dead"));
 }
 
 TEST(ClusterStatus, ACutLinkIsNoSilentNode) {
