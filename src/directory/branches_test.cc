@@ -147,6 +147,20 @@ TEST(DirectoryBranches, CanBeSentNothingForAWhile) {
     EXPECT_FALSE(is_paused(kAway));
 }
 
+TEST(DirectoryBranches, ThatAreNotDestroyedYetDoNotKeepTheName) {
+    State state = two_regions();
+    CreateKeyspace shop{.name = "shop", .created = at(7), .placement = {{NodeId{2}}}};
+    const KeyspaceId first = state.apply(shop)->keyspace;
+    ASSERT_TRUE(state.apply(DropKeyspace{first}).has_value());
+    EXPECT_TRUE(refusal(state, shop).contains("is being dropped")) << "a late retry";
+    shop.created = at(8);
+    const KeyspaceId second = state.apply(shop).value().keyspace;
+    EXPECT_NE(second, first);
+    EXPECT_EQ(state.keyspace_named("shop"), second);
+    EXPECT_FALSE(state.apply(shop)->changed);
+    EXPECT_EQ(State::decode(state.encode()).value().contents(), state.contents());
+}
+
 TEST(DirectoryBranches, RegionsCanBeThereBeforeTheirNodes) {
     State state = two_regions();
     EXPECT_TRUE(state.apply(AddRegion{"mars", "1,2"})->changed);

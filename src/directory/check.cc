@@ -105,8 +105,11 @@ private:
             const std::string name = "keyspace " + to_string(id);
             require(id != KeyspaceId{} && id < contents_.cluster.next_keyspace,
                     name + " was never given");
-            require(is_name(keyspace.name) && names.insert(keyspace.name).second,
+            require(is_name(keyspace.name) && !names.contains(keyspace.name),
                     name + " has no name of its own");
+            if (keyspace.state == KeyspaceState::kActive) {
+                names.insert(keyspace.name);
+            }
             require(
                 std::has_single_bit(keyspace.partitions) && keyspace.partitions <= model::kSlots,
                 name + " has a number of partitions that is no power of two up to 16384");

@@ -104,12 +104,16 @@ base::Result<Answer> State::run(const CreateKeyspace& command) {
             keyspace.partitions == command.placement.size()) {
             return Answer{.keyspace = *there};
         }
-        const bool dropping = keyspace.state == KeyspaceState::kDropping;
-        return fail(dropping ? Errc::kRetry : Errc::kInvalid,
-                    "keyspace '" + command.name + "' " +
-                        (dropping ? "is being dropped: its name is free when all its replicas "
-                                    "are destroyed"
-                                  : "is there already"));
+        if (keyspace.state == KeyspaceState::kActive) {
+            return fail(Errc::kInvalid, "keyspace '" + command.name + "' is there already");
+        }
+        // A dead node may keep its replicas for ever, so the name is free at once. But programs of
+        // level 1 refuse that, and a late retry must not bring the keyspace back.
+        if (cluster().feature_level < 2 || keyspace.created == command.created) {
+            return fail(Errc::kRetry, "keyspace '" + command.name +
+                                          "' is being dropped: its name is free when all its "
+                                          "replicas are destroyed");
+        }
     }
     TRY(check_new(command));
     return Answer{.changed = true, .keyspace = add_keyspace(command)};

@@ -57,13 +57,13 @@ const Branch* State::find(GroupId group) const {
     return find_in(contents_.branches, group);
 }
 
+// Returns the newest. Older ones of that name are being dropped.
 std::optional<KeyspaceId> State::keyspace_named(std::string_view name) const {
+    std::optional<KeyspaceId> newest;
     for (const auto& [id, keyspace] : contents_.keyspaces) {
-        if (keyspace.name == name) {
-            return id;
-        }
+        newest = keyspace.name == name ? id : newest;
     }
-    return std::nullopt;
+    return newest;
 }
 
 std::optional<RegionId> State::region_named(std::string_view name) const {

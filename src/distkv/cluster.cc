@@ -98,10 +98,11 @@ void print_keyspaces(const Json& status, const Output& output) {
             return Cell(text_of(keyspace, name),
                         number_of(keyspace, name) > 0 ? Tone::kBad : Tone::kPlain);
         };
-        table.row({printable(text_of(keyspace, "name")), printable(list_of(keyspace, "regions")),
-                   text_of(keyspace, "partitions"), text_of(keyspace, "replication"),
-                   text_of(keyspace, "history"), text_of(keyspace, "changing"),
-                   bad("short_of_replicas"), bad("lost_majority")});
+        const bool drops = text_of(keyspace, "state") == "dropping";
+        table.row({printable(text_of(keyspace, "name")) + (drops ? " (being dropped)" : ""),
+                   printable(list_of(keyspace, "regions")), text_of(keyspace, "partitions"),
+                   text_of(keyspace, "replication"), text_of(keyspace, "history"),
+                   text_of(keyspace, "changing"), bad("short_of_replicas"), bad("lost_majority")});
     }
     table.print(output.out, output.out_colours);
 }
