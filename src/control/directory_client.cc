@@ -132,14 +132,22 @@ Task<Result<void>> DirectoryClient::catch_up() {
 }
 
 Task<Result<void>> DirectoryClient::catch_up(time::Budget budget) {
-    co_return co_await world::with_deadline(world_.scheduler(), budget.deadline(), catch_up());
+    while (!co_await world::with_deadline(world_.scheduler(), budget.deadline(), catch_up())) {
+        if (budget.left(world_.mono_now()) <= kAgainAfter) {
+            co_return base::fail(Errc::kRetry,
+                                 "this node does not hear a leader of the directory; `distkv "
+                                 "cluster status` says which nodes are silent");
+        }
+        co_await world_.sleep_for(kAgainAfter);
+    }
+    co_return Result<void>();
 }
 
 // Reads overlap, so that one that went to a dead leader does not delay the next.
 Task<void> DirectoryClient::keep_current() {
     const auto renew = [this]() -> Task<void> {
-        static_cast<void>(
-            co_await catch_up(time::Budget::starting(world_.mono_now(), kDirectoryPermission)));
+        static_cast<void>(co_await world::with_deadline(
+            world_.scheduler(), world_.mono_now() + kDirectoryPermission, catch_up()));
     };
     for (world::Scope reads(world_.scheduler());; co_await world_.sleep_for(kRenewEvery)) {
         if (state().cluster().regions.size() > 1) {

@@ -35,7 +35,8 @@ public:
     world::Task<base::Result<directory::Answer>> submit(directory::Command command,
                                                         time::Budget budget);
 
-    // Waits until the copy is at least as new as the directory was at the call.
+    // Waits until the copy is at least as new as the directory was at the call. Without a budget it
+    // tries once. With one it waits for an election, and fails with kRetry when that is spent.
     world::Task<base::Result<void>> catch_up();
     world::Task<base::Result<void>> catch_up(time::Budget budget);
 

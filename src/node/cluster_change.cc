@@ -19,8 +19,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// The time that a change may take before its client gets an error.
-constexpr time::Duration kPatience = 5s;
+// The time that a change may take before its client gets an error. It outlasts an election between
+// continents, and the program's verbs wait longer.
+constexpr time::Duration kPatience = 8s;
 
 // A misspelt ?keyspace= would mean all of them.
 Result<void> check_parameters(const HttpTurn& turn) {

@@ -349,12 +349,8 @@ Task<Result<void>> ServedCluster::submit(directory::Command command, time::Budge
 }
 
 Task<Result<void>> ServedCluster::catch_up(time::Budget budget) {
-    constexpr time::Duration kCatchUpPause = std::chrono::milliseconds(60);
-    while (!co_await directory_.catch_up(budget)) {
-        if (budget.spent(world_.mono_now())) {
-            co_return base::fail(Errc::kUnknown, "this node does not hear the directory");
-        }
-        co_await world_.sleep_for(kCatchUpPause);
+    if (!co_await directory_.catch_up(budget)) {
+        co_return base::fail(Errc::kUnknown, "this node does not hear the directory");
     }
     co_return Result<void>();
 }
