@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/version.h"
+#include "distkv/founder.h"
 #include "distkv/process_facts.h"
 #include "distkv/read_file.h"
 #include "node/assembly.h"
@@ -85,6 +86,7 @@ directory::MemberInfo info_of(const Settings& settings) {
             .feature_level = node::feature_level_known(settings)};
 }
 
+// Returns no member if the node is to found a cluster.
 Task<Result<Identity>> become_somebody(World& world, const Settings& settings, std::string secret) {
     Identity identity = CO_TRY(co_await node::open_identity(world, settings));
     if (identity.member) {
@@ -95,15 +97,7 @@ Task<Result<Identity>> become_somebody(World& world, const Settings& settings, s
             Errc::kInvalid,
             "a node of weight 0 cannot found a cluster; name another node in cluster.join");
     }
-    if (settings.join.empty()) {
-        const std::string name(settings.cluster_name.empty() ? node::kClusterNameDefault
-                                                             : settings.cluster_name);
-        identity.member = node::Membership{.cluster = {world.rng().next() | 1U},
-                                           .cluster_name = name,
-                                           .node = {1},
-                                           .region = settings.region,
-                                           .seats = {}};
-    } else {
+    if (!settings.join.empty()) {
         identity.member =
             CO_TRY(co_await node::ask_to_join(world, settings.join,
                                               {.secret = std::move(secret),
@@ -112,7 +106,28 @@ Task<Result<Identity>> become_somebody(World& world, const Settings& settings, s
                                                .info = info_of(settings),
                                                .peers_speak_tls = settings.peers_speak_tls()},
                                               time::Budget::starting(world.mono_now(), kJoinsFor)));
+        CO_TRY(co_await node::save_identity(world, identity));
     }
+    co_return identity;
+}
+
+Task<Result<Identity>> become_founder(World& world, const ServerOptions& options, Identity identity,
+                                      ForeignCall& call) {
+    const Settings& settings = options.settings;
+    if (identity.member) {
+        CO_TRY(co_await wait_until_unclaimed(world, call, settings));
+        co_return identity;
+    }
+    if (options.heeds_other_clusters) {
+        CO_TRY(co_await check_unclaimed(world, call, settings));
+    }
+    const std::string name(settings.cluster_name.empty() ? node::kClusterNameDefault
+                                                         : settings.cluster_name);
+    identity.member = node::Membership{.cluster = {world.rng().next() | 1U},
+                                       .cluster_name = name,
+                                       .node = kFounder,
+                                       .region = settings.region,
+                                       .seats = {}};
     CO_TRY(co_await node::save_identity(world, identity));
     co_return identity;
 }
@@ -142,11 +157,9 @@ Result<void> check_ports(const Settings& settings) {
                                                 "port in [listen] would be right");
 }
 
-// Runs in a small world of its own, because a world needs the node's id, which is not known yet.
-// Returns nullopt if it was asked to stop before it had joined.
-Result<std::optional<Identity>> learn_identity(const ServerOptions& options,
-                                               const std::string& secret) {
-    os::NodeOptions small{.node = kNobodyYet};
+Result<void> run_in_small_world(const ServerOptions& options, os::NodeOptions small,
+                                os::Main main) {
+    small.node = kNobodyYet;
     small.data_directory = options.settings.data;
     small.grace = 0s;
     small.stop_on_signals = options.stop_on_signals;
@@ -154,12 +167,35 @@ Result<std::optional<Identity>> learn_identity(const ServerOptions& options,
     small.log_dial = &options.log_dial;
     small.log_lines = options.log_lines;
     const auto node = TRY(os::Node::make(std::move(small)));
-    Result<std::optional<Identity>> identity;
-    node->start([&](World& world) -> Task<void> {
-        identity = co_await become_somebody(world, options.settings, secret);
-    });
+    node->start(std::move(main));
     node->join();
-    return identity;
+    return {};
+}
+
+// Runs in small worlds of its own, because a world needs the node's id, which is not known yet.
+// Returns nullopt if it was asked to stop before it had joined.
+Result<std::optional<Identity>> learn_identity(const ServerOptions& options,
+                                               const std::string& secret) {
+    Result<std::optional<Identity>> identity;
+    bool is_claimed = false;
+    TRY(run_in_small_world(options, {}, [&](World& world) -> Task<void> {
+        is_claimed = co_await was_claimed(world);
+        identity = co_await become_somebody(world, options.settings, secret);
+    }));
+    if (!identity || !*identity || ((*identity)->member && !is_claimed)) {
+        return identity;
+    }
+    // This world belongs to no cluster, so it refuses all that call.
+    ForeignCall call;
+    os::NodeOptions listening;
+    listening.listen = TRY(world::parse_endpoint(options.settings.listen_peer));
+    listening.tls = tls_of(options.settings);
+    listening.network.on_foreign_hello = [&call](const wire::Hello& hello) { call = hello; };
+    Result<std::optional<Identity>> founder;
+    TRY(run_in_small_world(options, std::move(listening), [&](World& world) -> Task<void> {
+        founder = co_await become_founder(world, options, **identity, call);
+    }));
+    return founder;
 }
 
 // Keeps the identity file up to date. After a restart the node then finds a peer, wherever the
@@ -213,6 +249,9 @@ public:
         large.listen = TRY(world::parse_endpoint(settings.listen_peer));
         large.tls = tls_of(settings);
         large.network.extra_delay = options_.extra_delay;
+        large.network.on_foreign_hello = [this](const wire::Hello& hello) {
+            foreign_call_ = hello;
+        };
         large.wall_ahead = options_.wall_ahead;
         large.grace = 9s;  // Leaving takes less; a service manager waits ten seconds.
         large.stop_on_signals = options_.stop_on_signals;
@@ -314,6 +353,13 @@ private:
         if (options_.read_again) {
             people.spawn("hangups", heed_hangups(running));
         }
+        if (options_.heeds_other_clusters) {
+            people.spawn("founder", call_removed_founder(running));
+            if (co_await is_ever_claimed(running, foreign_call_)) {
+                options_.start_again();
+                running.world.ask_to_stop();
+            }
+        }
         co_await people.join();
     }
 
@@ -371,6 +417,7 @@ private:
     std::promise<void> listening_;
     std::future<void> listens_ = listening_.get_future();
     world::Signal* hung_up_ = nullptr;
+    ForeignCall foreign_call_;
     std::unique_ptr<os::Node> node_;  // Declared last, so it ends before the members it uses.
 };
 

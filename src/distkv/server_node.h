@@ -26,6 +26,9 @@ struct ServerOptions {
     // take effect, and the rest is logged. It may block.
     std::function<base::Result<node::Settings>()> read_again;
     std::function<void()> start_again = nullptr;  // See node::AssemblyOptions.
+    // Whether a founder first makes sure that it is not the node of another cluster (founder.h).
+    // Needs `start_again`.
+    bool heeds_other_clusters = false;
     std::size_t memtable_bytes = std::size_t{64} << 20;
     time::Duration farewell = std::chrono::seconds(5);  // See node::AssemblyOptions.
     double distance_share = 1;                          // Likewise.

@@ -130,6 +130,9 @@ base::Result<bool> Inbound::read_some(std::size_t& budget) {
 
 base::Result<void> Inbound::greet(base::ByteView payload) {
     const wire::Hello theirs = TRY(wire::decode_hello(payload));
+    if (theirs.cluster != peering_.cluster && peering_.options.on_foreign_hello) {
+        peering_.options.on_foreign_hello(theirs);
+    }
     TRY(wire::check_hello(theirs, peering_.cluster,
                           {.node = peering_.me.node, .reactor = peering_.me.reactor}));
     TRY(transport_->check_peer_is(theirs.from.node));

@@ -49,6 +49,9 @@ struct NetworkOptions {
     // any time. For planets in one process, and for tests.
     std::function<std::optional<time::Duration>(const Endpoint&)> extra_delay = nullptr;
 
+    // Gets the hellos of nodes of other clusters, on the reactor that refuses them.
+    std::function<void(const wire::Hello&)> on_foreign_hello = nullptr;
+
     std::size_t inbound_max = base::limits::kPeersMax;
 
     // Nodes send to each other many times a second, so a cut is noticed soon. The kernel's
