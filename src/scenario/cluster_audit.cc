@@ -151,6 +151,8 @@ void ClusterPlanet::judge_rest() {
     }
     if (run_.disasters) {
         judge_protection(state);
+        judge_voters(*leads->second);
+        judge_rebuilt(state);
     }
     for (const auto& [group, branch] : state.contents().branches) {
         if (!is_lost(branch) && (branch.is_home() || !is_lost(*state.find(branch.follows)))) {

@@ -62,7 +62,7 @@ void ClusterPlanet::plan_disasters() {
 
 void ClusterPlanet::strike() {
     const directory::State* const state = newest_directory();
-    if (state == nullptr || enrolled_.size() < servers() || state->find(kStruck) == nullptr ||
+    if (state == nullptr || enrolled_.size() < run_.nodes || state->find(kStruck) == nullptr ||
         state->find(kStruck)->regions.empty()) {
         return;
     }
@@ -90,6 +90,9 @@ void ClusterPlanet::strike() {
         votes_to_spare += !member.directory_voter ? 0 : struck.contains(member.region) ? -1 : 1;
     }
     ++counts_.disasters;
+    if (strike_in_turn(victims)) {
+        return;
+    }
     if (dead_.empty() && votes_to_spare > 0 && rng_.below(16) == 0) {
         tell(victims, "are lost for ever");
         std::ranges::for_each(victims, [this](NodeId node) { bury(node); });
@@ -256,7 +259,8 @@ void ClusterPlanet::judge_cut() {
 bool ClusterPlanet::is_lost(const directory::Branch& branch) const {
     return run_.disasters && std::ranges::any_of(dead_, [&](NodeId node) {
                return directory::holds_any(branch, node) ||
-                      newest_directory()->find(node)->region == branch.region;
+                      (!are_disks_replaced() &&
+                       newest_directory()->find(node)->region == branch.region);
            });
 }
 

@@ -58,14 +58,15 @@ void ClusterPlanet::settle_on(sim::Planet& planet) {
     }
     if (run_.disasters) {
         plan_disasters();
+        plan_loss();
     }
 }
 
 std::vector<sim::Site> ClusterPlanet::sites() const {
     std::vector<sim::Site> sites = sites_in(run_.regions, servers() + kClientMachines);
-    if (run_.branches && replaces_a_node()) {
-        // The joining node stands in the same place as the leaving one, so that it can replace it.
-        sites[servers() - 1].place = sites[leaver_.value - 1].place;
+    for (std::size_t i = run_.nodes; run_.branches && i < servers(); ++i) {
+        // A joining node stands in the same place as a leaving one, so that it can replace it.
+        sites[i].place = sites[stands_like({i + 1}).value - 1].place;
     }
     return sites;
 }
@@ -180,7 +181,8 @@ bool ClusterPlanet::may_join(NodeId node) const {
             return false;
         }
     }
-    return node.value <= run_.nodes || now() > (run_.length / 5).count();
+    return node.value <= run_.nodes ||
+           (run_.disasters ? are_disks_replaced() : now() > (run_.length / 5).count());
 }
 
 Task<void> ClusterPlanet::accompany(node::Running& running) {
@@ -210,6 +212,7 @@ Task<void> ClusterPlanet::accompany(node::Running& running) {
         people.spawn("regions", open_regions(running));
     }
     if (run_.disasters) {
+        people.spawn("undertaker", remove_the_dead(running));
         people.spawn("protect", protect(running));
         people.spawn("ledger", keep_ledger(running));
     }

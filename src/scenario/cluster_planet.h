@@ -39,7 +39,9 @@ public:
     [[nodiscard]] const ClusterCounts& counts() const { return counts_; }
 
 private:
-    [[nodiscard]] std::size_t servers() const { return run_.nodes + (replaces_a_node() ? 1 : 0); }
+    [[nodiscard]] std::size_t servers() const {
+        return run_.nodes + (replaces_a_node() ? 1 : empty_disks());
+    }
     [[nodiscard]] bool replaces_a_node() const { return run_.nodes >= 3 && !run_.disasters; }
     [[nodiscard]] bool is_server(base::NodeId node) const { return node.value <= servers(); }
     [[nodiscard]] std::int64_t now() const;
@@ -99,6 +101,20 @@ private:
     [[nodiscard]] bool is_lost(const directory::Branch& branch) const;
     void judge_protection(const directory::State& state);
 
+    // cluster_losses.cc
+    [[nodiscard]] std::size_t empty_disks() const;
+    [[nodiscard]] base::NodeId doomed(std::size_t number) const;
+    [[nodiscard]] base::NodeId stands_like(base::NodeId node) const;
+    time::Duration in_turn(const std::set<base::NodeId>& nodes,
+                           const std::function<void(base::NodeId)>& act);
+    bool strike_in_turn(const std::set<base::NodeId>& victims);
+    void plan_loss();
+    void lose_region();
+    world::Task<void> remove_the_dead(node::Running& running);
+    [[nodiscard]] bool are_disks_replaced() const;
+    void judge_voters(const node::Running& leader);
+    void judge_rebuilt(const directory::State& state);
+
     // cluster_operator.cc
     world::Task<void> operate(node::Running& running);
     world::Task<void> shrink(node::Running& running);
@@ -128,6 +144,10 @@ private:
     bool leaver_dies_ = false;
     base::NodeId spoiled_;  // The node on which one replica is corrupted.
     bool rots_ = false;     // Bits flip in that node's log, too.
+
+    base::Rng losses_rng_ = rng_.fork("losses");
+    time::Duration empty_disks_come_at_ = time::Duration::max();
+    time::Duration dead_are_removed_at_ = time::Duration::max();
 
     std::map<base::NodeId, node::Running*> up_;
     std::set<base::NodeId> enrolled_;

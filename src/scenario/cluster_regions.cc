@@ -86,9 +86,8 @@ std::optional<directory::Command> next_setting(const directory::Keyspace& keyspa
 }  // namespace
 
 std::string ClusterPlanet::region_of(NodeId node) const {
-    const NodeId stands_like = node.value > run_.nodes ? leaver_ : node;
-    return run_.branches ? std::string(run_.regions[(stands_like.value - 1) % run_.regions.size()])
-                         : "here";
+    const std::uint64_t place = stands_like(node).value - 1;
+    return run_.branches ? std::string(run_.regions[place % run_.regions.size()]) : "here";
 }
 
 // Only in the first region does each node have a rack of its own. So a planner that looked at racks

@@ -28,7 +28,8 @@ struct ClusterRun {
     // default keyspace has its home in the first and branches in the others. Some branches are
     // added later.
     bool branches = false;
-    // Whole regions die and are cut off, and no node is replaced. Needs `branches`.
+    // Whole regions die and are cut off. Nodes are replaced only in every fifth seed, in which a
+    // region loses its disks. Needs `branches`.
     bool disasters = false;
     bool random_disasters = true;  // false: only `plan` makes a home fail or move.
     std::uint64_t database = 0;    // The clients' database. A first write creates it, if not 0.
