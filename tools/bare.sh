@@ -4,10 +4,9 @@
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 
-MIRROR=${DISTKV_MIRROR:-http://deb.debian.org/debian}
 BASE=build/bare/bookworm.tar  # made once; `rm` it to start from the newest Debian
 
-[[ $EUID -eq 0 ]] || exec sudo --preserve-env=DISTKV_MIRROR,TMPDIR "$0" "$@"
+[[ $EUID -eq 0 ]] || exec sudo --preserve-env=TMPDIR "$0" "$@"
 # Run in a mount namespace of our own, so that our mounts go when we end, even after kill -9.
 [[ ${DISTKV_BARE:-} ]] || DISTKV_BARE=1 exec unshare --mount --propagation private "$0" "$@"
 command -v debootstrap >/dev/null || {
@@ -26,8 +25,8 @@ trap clean_up EXIT
 trap 'exit 130' INT TERM
 
 if [[ ! -f $BASE ]]; then
-    echo "making the base system from $MIRROR (once)"
-    debootstrap --variant=minbase --include=git,ca-certificates bookworm "$root/new" "$MIRROR" \
+    echo "making the base system (once)"
+    debootstrap --variant=minbase --include=git,ca-certificates bookworm "$root/new" \
         >build/bare/debootstrap.log || { tail build/bare/debootstrap.log && exit 1; }
     tar -C "$root/new" -cf "$BASE.part" . && mv "$BASE.part" "$BASE"
     rm -rf "$root/new"

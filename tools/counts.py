@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints `passed failed skipped` for a folder that holds ctest.xml and gtest's JSON files.
+"""Prints `passed failed skipped` from a report of ctest and the folder of gtest's JSON files.
 
 Each case of a gtest program counts as one test, and so does any other ctest. A program that dies
 counts as a failure, because its JSON is missing or does not show the crash. Each failure is also
@@ -36,13 +36,14 @@ def failures(report):
 
 
 def main():
-    folder = pathlib.Path(sys.argv[1])
+    folder = pathlib.Path(sys.argv[2])
     totals = [0, 0, 0]
-    for test in xml.parse(folder / "ctest.xml").getroot().iter("testcase"):
+    for test in xml.parse(sys.argv[1]).getroot().iter("testcase"):
         ran_well = test.get("status") == "run"
         report = folder / f"{test.get('name')}.json"
         if report.exists():
             told = json.loads(report.read_text())
+            report.unlink()  # Or the next run would count it for a program that dies.
             counted = list(cases(told))
             for line in failures(told):
                 print(line, file=sys.stderr)

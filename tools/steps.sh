@@ -1,61 +1,65 @@
-# The steps of `./dev test`, sourced by dev. Each is a function; STEPS gives their order.
-# A step whose subject is missing fails: green means that everything ran.
+# The steps of `./dev test`, sourced by dev. Each is a function; tools/run_steps.py runs them side by
+# side. A step whose subject is missing fails: green means that everything ran.
 
-FUZZ_SECONDS=50   # all fuzzing
-SIM_FOR=60s       # simulated time per seed of the swarm of groups
-RAFT_SEEDS=${DISTKV_SIM_RAFT_SEEDS:-200}  # seeds of the swarm of groups; half with five voters, a quarter with seven
-CLUSTER_SEEDS=${DISTKV_SIM_CLUSTER_SEEDS:-80}  # seeds of the swarm of whole nodes
-PLANET_SEEDS=${DISTKV_SIM_PLANET_SEEDS:-6}  # and of those in three regions: half a minute
-DISASTER_SEEDS=${DISTKV_SIM_DISASTER_SEEDS:-24}  # and of those that lose whole regions
-SWARM_SECONDS_MAX=1800  # Only against a hang: swarms get the cores last, see EARLY.
+FUZZ_SECONDS=50  # all fuzzing
+SIM_FOR=60s      # simulated time per seed of the swarm of groups
+RAFT_SEEDS=${DISTKV_SIM_RAFT_SEEDS:-200}  # of the swarm of groups; half as many with five voters, a quarter with seven
+CLUSTER_SEEDS=${DISTKV_SIM_CLUSTER_SEEDS:-80}  # of the swarm of whole nodes
+PLANET_SEEDS=${DISTKV_SIM_PLANET_SEEDS:-6}  # of those in three regions
+DISASTER_SEEDS=${DISTKV_SIM_DISASTER_SEEDS:-24}  # of those that lose whole regions
+SWARM_SECONDS_MAX=1800  # Only against a hang: swarms get the cores last.
 
 # Long traces of allocations cost ASan a tenth of its time. A test that is run by hand keeps them.
 export ASAN_OPTIONS=${ASAN_OPTIONS:-malloc_context_size=6}
 
-# name | what it is, for people | steps it cannot do without
-# What fails most often comes first, and what takes long to build comes last.
+# name | lane (see tools/run_steps.py) | what it is, for people | steps it cannot do without
+# Within a lane, steps start in this order: the long ones of real processes come first.
 STEPS=(
-    "packages|packages installed|"
-    "rules|house rules|packages"
-    "fixtures|every house rule refuses its fixture|packages"
-    "layout|clang-format|packages"
-    "release|build release|packages"
-    "release_tests|tests as optimised, planted bugs are caught|release"
-    "no_mutants|release holds no planted bug|release_tests"
-    "leader|a leader is killed, idle groups sleep|release"
-    "regions|docs/regions.md, to the letter|release"
-    "failover|docs/failover.md, to the letter|release"
-    "torture|real nodes are killed, clients are judged|release"
-    "upgrade|real nodes of a former program get this one|release"
-    "tls|real nodes speak TLS, strangers are refused|release"
-    "wan|three continents of real nodes in trouble|release"
-    "golden|data directories of all formats open|release"
-    "recovery|docs/recovery.md, to the letter|release"
-    "operations|docs/operations.md, to the letter|release"
-    "page|the page in a browser, a region cut off and healed|release"
-    "consistency|docs/consistency.md, to the letter|release"
-    "clients|ioredis and node-redis leave a node, and a region|release"
-    "same_as_redis|real nodes answer as a real Redis does|release_tests"
-    "libraries|seven clients of Redis use real nodes|release"
-    "applications|BullMQ and others work, a node is killed|release"
-    "redis|docs/redis.md, to the letter|release"
-    "lint|clang-tidy|packages"
-    "raft_swarm|simulator swarm of replicated groups|release"
-    "cluster_swarm|simulator swarm of whole nodes with clients|release"
-    "dev|build dev (ASan, UBSan), fuzzers|packages"
-    "dev_tests|tests that only compute (ASan, UBSan)|dev"
-    "dev_os_tests|tests with real sockets and disks (ASan, UBSan)|dev"
-    "hashes|the swarms' first seeds again, same hashes (ASan)|raft_swarm cluster_swarm dev"
-    "fuzz|fuzzers|dev"
-    "tsan|build tsan|packages"
-    "tsan_tests|os and world tests (TSan)|tsan"
+    "rules         | cores | house rules                                       |"
+    "layout        | cores | clang-format                                      |"
+    "npm           | fetch | Redis clients from npm                            |"
+    "release       | cores | build the program                                 |"
+    "tests         | cores | build the unit tests                              | release"
+    "unit_tests    | cores | unit tests that only compute                      | tests"
+    "swarm         | cores | a short swarm of each kind                        | release"
+    "os_tests      | waits | unit tests with real sockets, disks and servers   | tests"
+    "wan           | waits | three continents of real nodes in trouble         | release"
+    "applications  | waits | BullMQ and others work, a node is killed          | release npm"
+    "clients       | waits | ioredis and node-redis leave a node, and a region | release npm"
+    "same_as_redis | waits | real nodes answer as a real Redis does            | tests"
+    "torture       | waits | real nodes are killed, clients are judged         | release"
+    "failover      | waits | docs/failover.md, to the letter                   | release"
+    "regions       | waits | docs/regions.md, to the letter                    | release"
+    "recovery      | waits | docs/recovery.md, to the letter                   | release"
+    "operations    | waits | docs/operations.md, to the letter                 | release"
+    "redis         | waits | docs/redis.md, to the letter                      | release"
+    "consistency   | waits | docs/consistency.md, to the letter                | release"
+    "page          | waits | the page in a browser, a region is cut and healed | release"
+    "libraries     | waits | seven clients of Redis use real nodes             | release npm"
+    "leader        | waits | a leader is killed, idle groups sleep             | release"
+    "upgrade       | waits | real nodes of a former program get this one       | release"
+    "tls           | waits | real nodes speak TLS, strangers are refused       | release"
+    "golden        | waits | data directories of all formats open              | release"
 )
 
-# Tests of real processes wait much of their time. These steps only compute, so the full test starts
-# them after the release build, one after the other and at the lowest priority.
-EARLY=(lint raft_swarm cluster_swarm dev dev_tests hashes tsan)
+# What `./dev test --deep` adds. It also sets DEEP, with which the unit tests leave nothing out.
+DEEP_STEPS=(
+    "planted       | cores | build the program with planted bugs               | tests"
+    "no_mutants    | cores | the release holds no planted bug                  | tests"
+    "torture_judge | waits | the judge of real nodes catches a planted bug     | planted"
+    "fixtures      | cores | every house rule refuses its fixture              |"
+    "raft_swarm    | cores | simulator swarm of replicated groups              | release"
+    "cluster_swarm | cores | simulator swarm of whole nodes with clients       | release"
+    "dev           | cores | build dev (ASan, UBSan), fuzzers                  |"
+    "dev_os_tests  | waits | tests with real sockets and disks (ASan, UBSan)   | dev"
+    "dev_tests     | cores | tests that only compute (ASan, UBSan)             | dev"
+    "hashes        | cores | the swarms' first seeds again, same hashes (ASan) | raft_swarm cluster_swarm dev"
+    "fuzz          | cores | fuzzers                                           | dev"
+    "tsan          | cores | build tsan                                        |"
+    "tsan_tests    | waits | os and world tests (TSan)                         | tsan"
+    "lint          | cores | clang-tidy                                        |"
+)
 
-step_packages() { install_packages; }
 step_rules() { tools/tidy.py; }
 step_layout() { verb_fmt --check; }
 step_fixtures() {
@@ -64,15 +68,23 @@ step_fixtures() {
 }
 
 step_release() {
-    build release
+    build release distkv
     [[ -x build/distkv ]] || die "the build left no build/distkv"
 }
-step_release_tests() {
-    build release all_tests
-    run_ctest release
-}
-step_dev() { build dev; }
+step_tests() { build release all all_tests; }
+step_planted() { build release distkv_planted; }
+
+# The suites that simulate for minutes, or that look for planted bugs.
+DEEP_SUITES='*Long.*:*Bug.*:*Bugs.*'
 OS_TESTS='^(distkv|gateway|os|storage_log|storage_rocksdb)_test$'
+run_unit_tests() {
+    [[ ${DEEP:-} ]] || export GTEST_FILTER=-$DEEP_SUITES
+    run_ctest release "$@"
+}
+step_unit_tests() { run_unit_tests -E "$OS_TESTS"; }
+step_os_tests() { run_unit_tests -R "$OS_TESTS"; }
+
+step_dev() { build dev; }
 step_dev_tests() { run_ctest dev -E "$OS_TESTS"; }
 step_dev_os_tests() { run_ctest dev -R "$OS_TESTS"; }
 # Only these own threads or are handed between them; the rest is single-threaded by construction.
@@ -90,30 +102,36 @@ step_no_mutants() {
         die "no planted bug is in the tests either, so the search above proves nothing"
 }
 
-# swarm NAME SEEDS WORDS...: `distkv sim WORDS` for so many seeds; says what they have shown. Strict:
-# also red when a kind of fault never fired, or too few outcomes were definite.
+# swarm NAME SEEDS WORDS...: `distkv sim WORDS` for so many seeds.
 swarm() {
     local out=build/sim/$1
     mkdir -p build/sim
-    timeout "$SWARM_SECONDS_MAX" build/distkv sim "${@:3}" --seeds "$2" --strict --json --hash-list "$out.txt" >"$out.json" ||
+    timeout "$SWARM_SECONDS_MAX" build/distkv sim "${@:3}" --seeds "$2" --json --hash-list "$out.txt" >"$out.json" ||
         die "sim ${*:3}: exit code $? (124: over its time; 1: a violation in the last lines of $out.json)"
-    tail -n 1 "$out.json" | tools/swarm_note.py >>"$NOTE"
+    SEEDS_RUN=$((${SEEDS_RUN:-0} + $2))
+    echo "$SEEDS_RUN 0 0" >"$COUNTS"
 }
 
+# Is also red when a kind of fault never fired, or too few outcomes were definite.
+strict_swarm() {
+    swarm "$@" --strict
+    tail -n 1 "build/sim/$1.json" | tools/swarm_note.py >>"$NOTE"
+}
+
+step_swarm() {
+    swarm short-raft 20 raft --voters 3 --for "$SIM_FOR"
+    swarm short-cluster 5 cluster
+    swarm short-disasters 6 cluster --regions 3 --disasters
+}
 step_raft_swarm() {
-    swarm raft-3 "$RAFT_SEEDS" raft --voters 3 --for "$SIM_FOR"
-    swarm raft-5 $((RAFT_SEEDS / 2)) raft --voters 5 --for "$SIM_FOR"
-    swarm raft-7 $((RAFT_SEEDS / 4)) raft --voters 7 --for "$SIM_FOR"
-    echo "$((RAFT_SEEDS + RAFT_SEEDS / 2 + RAFT_SEEDS / 4)) 0 0" >"$COUNTS"
+    strict_swarm raft-3 "$RAFT_SEEDS" raft --voters 3 --for "$SIM_FOR"
+    strict_swarm raft-5 $((RAFT_SEEDS / 2)) raft --voters 5 --for "$SIM_FOR"
+    strict_swarm raft-7 $((RAFT_SEEDS / 4)) raft --voters 7 --for "$SIM_FOR"
 }
 step_cluster_swarm() {
-    swarm cluster "$CLUSTER_SEEDS" cluster
-    timeout "$SWARM_SECONDS_MAX" build/distkv sim cluster --regions 3 --seeds "$PLANET_SEEDS" --json >build/sim/planet.json ||
-        die "sim cluster --regions 3: exit code $? (124: over its time; 1: see the last lines of build/sim/planet.json)"
-    timeout "$SWARM_SECONDS_MAX" build/distkv sim cluster --regions 3 --disasters --seeds "$DISASTER_SEEDS" \
-        --json --hash-list build/sim/disasters.txt >build/sim/disasters.json ||
-        die "sim cluster --disasters: exit code $?; see build/sim/disasters.json"
-    echo "$((CLUSTER_SEEDS + PLANET_SEEDS + DISASTER_SEEDS)) 0 0" >"$COUNTS"
+    strict_swarm cluster "$CLUSTER_SEEDS" cluster
+    swarm planet "$PLANET_SEEDS" cluster --regions 3
+    swarm disasters "$DISASTER_SEEDS" cluster --regions 3 --disasters
 }
 
 # Compares hashes across builds and processes, to find whatever depends on those or on addresses.
@@ -137,17 +155,19 @@ step_leader() { timeout 180 tools/bench_leader.py --kills 2 --no-target; }
 # Only the faults that work on any machine. `./dev torture` has more.
 step_torture() {
     timeout 240 tools/torture.py --for 25 --seed 1 --faults kill,stop,term,sync
-    # The same judge must catch nodes that ignore their writes in flight.
-    build release distkv_planted
+    echo "1 0 1" >"$COUNTS"  # The second is skipped where no disk can lose its power.
+    if tools/faults/powercut.sh possible; then
+        timeout 120 tools/torture.py --for 3 --seed 1 --faults power
+        echo "2 0 0" >"$COUNTS"
+    fi
+}
+
+# The same judge must catch nodes that ignore their writes in flight.
+step_torture_judge() {
     TMPDIR=$(mktemp -d) && export TMPDIR
     PROGRAM=$PWD/build/release/bin/planted/distkv DISTKV_MUTANT=partition_ignores_overlay \
         timeout 120 tools/torture.py --for 3 --seed 1 --faults stop | tee "$TMPDIR/said" || true
     grep -q "came to [0-9]* twice" "$TMPDIR/said" || die "a planted bug was not seen"
-    echo "2 0 1" >"$COUNTS"  # The last is skipped where no disk can lose its power.
-    if tools/faults/powercut.sh possible; then
-        timeout 120 tools/torture.py --for 3 --seed 1 --faults power
-        echo "3 0 0" >"$COUNTS"
-    fi
     rm -r "$TMPDIR"
 }
 
@@ -192,12 +212,10 @@ step_recovery() {
 
 step_page() { timeout 180 tools/page.py; }
 
-install_clients() {
-    npm ci --prefix tools/clients --prefer-offline --ignore-scripts --no-audit --no-fund
-}
-step_clients() { install_clients && timeout 240 tools/clients.py; }
-step_libraries() { install_clients && timeout 300 tools/libraries.py; }
-step_applications() { install_clients && timeout 600 tools/applications.py; }
+step_npm() { npm ci --prefix tools/clients --prefer-offline --ignore-scripts --no-audit --no-fund; }
+step_clients() { timeout 240 tools/clients.py; }
+step_libraries() { timeout 300 tools/libraries.py; }
+step_applications() { timeout 600 tools/applications.py; }
 step_same_as_redis() { timeout 600 tools/same_as_redis.py; }
 
 step_redis() {
@@ -225,152 +243,49 @@ step_lint() {
     env "$HUGE_PAGES" tools/lint.py --all
 }
 
+# Two steps may run different tests of one preset at once, so each has its own report.
 run_ctest() {
-    local preset=$1 code=0
+    local preset=$1 report=${COUNTS%.count}.xml code=0
     shift
-    rm -rf "build/$preset/test-results"
+    rm -f "$report"
     ctest --test-dir "build/$preset" -j "$JOBS" --output-on-failure --no-tests=error \
-        --output-junit test-results/ctest.xml "$@" || code=$?
-    tools/counts.py "build/$preset/test-results" >"$COUNTS"
+        --output-junit "$report" "$@" || code=$?
+    tools/counts.py "$report" "build/$preset/test-results" >"$COUNTS"
     return "$code"
 }
 
 list_steps() {
-    local name what needs
-    for step in "${STEPS[@]}"; do
-        IFS='|' read -r name what needs <<<"$step"
-        printf '%-14s %s%s\n' "$name" "$what" "${needs:+ (after $needs)}"
-    done
+    echo "./dev test:"
+    printf '  %s\n' "${STEPS[@]}"
+    echo "./dev test --deep adds:"
+    printf '  %s\n' "${DEEP_STEPS[@]}"
 }
 
-# Runs all steps, or the named ones; prints a line each and the log of those that fail.
-run_steps() {
-    local step name what needs k=0 passed=0 failed=0 skipped=0 started=$SECONDS
-    local early_pid=
-    declare -A broken=()
-    [[ $# -eq 0 ]] || keep_steps "$@"
-    mkdir -p build/log
-    for step in "${STEPS[@]}"; do
-        IFS='|' read -r name what needs <<<"$step"
-        k=$((k + 1))
-        run_step "$k/${#STEPS[@]}" "$name" "$what" "$needs" || broken[$name]=yes
-        [[ $# -gt 0 || $name != release || ${broken[release]:-} ]] || start_early
-        passed=$((passed + STEP_PASSED))
-        failed=$((failed + STEP_FAILED))
-        skipped=$((skipped + STEP_SKIPPED))
-    done
-    say
-    # Repeat the failed cases at the end, because often only the end of the output is kept.
-    for name in "${!broken[@]}"; do
-        grep -s -m 10 '^failed: ' "build/log/$name.txt" || true
-    done
-    [[ ${#broken[@]} -eq 0 ]] || say "broken: ${!broken[*]} (logs in build/log)"
-    say "$(clock $((SECONDS - started))) in all, $skipped skipped"
-    say "$passed passed, $failed failed"
-    [[ $failed -eq 0 && ${#broken[@]} -eq 0 ]]
-}
+run_steps() { printf '%s\n' "$@" | tools/run_steps.py; }
 
-# Runs in a shell of its own, because bash ignores `set -e` left of `||`, even in subshells.
-# A step that passes can still leave a message in NOTE.
-exec_step() {
-    local at=$PWD/build/log/$1
-    rm -f "$at.count" "$at.note"
-    COUNTS=$at.count NOTE=$at.note "${@:2}" ./dev test --step "$1" </dev/null >"$at.txt" 2>&1
-}
-
-start_early() {
-    local name code
-    rm -f build/log/*.code
-    set -m
-    for name in "${EARLY[@]}"; do
-        exec_step "$name" nice -n 19 && code=0 || code=$?
-        echo "$code" >"build/log/$name.code"
-    done &
-    early_pid=$!
-    set +m
-    trap 'kill -- -'"$early_pid"' 2>/dev/null || true' EXIT
-}
-
-await_early() {
-    while [[ ! -s build/log/$1.code ]] && kill -0 "$early_pid" 2>/dev/null; do sleep 0.3; done
-    return "$(cat "build/log/$1.code" || echo 1)"
-}
-
-keep_steps() {
+test_only() {
     local step kept=()
-    for step in "${STEPS[@]}"; do
-        [[ " $* " != *" ${step%%|*} "* ]] || kept+=("$step")
+    for step in "${STEPS[@]}" "${DEEP_STEPS[@]}"; do
+        [[ " $* " != *" ${step%% *} "* ]] || kept+=("$step")
     done
-    [[ ${#kept[@]} -eq $# ]] || die "test: unknown step among: $* (./dev test --steps)"
-    STEPS=("${kept[@]}")
+    [[ ${#kept[@]} -eq $# && $# -gt 0 ]] || die "test: unknown step among: $* (./dev test --steps)"
+    # clang-tidy and the sanitizers are not installed before a step needs them.
+    [[ " ${DEEP_STEPS[*]} " != *" ${kept[-1]} "* ]] || install_packages deep
+    run_steps "${kept[@]}"
 }
 
-run_step() {
-    local k=$1 name=$2 what=$3 need log=build/log/$2.txt began=$SECONDS code=0
-    STEP_PASSED=0 STEP_FAILED=1 STEP_SKIPPED=0
-    for need in $4; do
-        if [[ ${broken[$need]:-} ]]; then
-            printf '[%5s] %-42s not run: needs %s\n' "$k" "$what" "$need"
-            return 1
-        fi
-    done
-    COUNTS=$PWD/build/log/$name.count
-    NOTE=$PWD/build/log/$name.note
-    [[ -t 1 ]] || printf '[%5s] %-42s ...\n' "$k" "$what"
-    set -m  # A process group of its own, so that ^C reaches compilers and simulators too.
-    if [[ $early_pid && " ${EARLY[*]} " == *" $name "* ]]; then
-        await_early "$name" &
+# Only a tree without changes can vouch for its commit.
+test_deep() {
+    local tested
+    tested=$(git rev-parse HEAD && git status --porcelain)
+    rm -f build/deep-passed
+    run_steps "${STEPS[@]}" "${DEEP_STEPS[@]}"
+    if [[ $tested == "$(git rev-parse HEAD)" && -z $(git status --porcelain) ]]; then
+        echo "$tested" >build/deep-passed
     else
-        exec_step "$name" &
-    fi
-    local pid=$!
-    set +m
-    trap 'kill -- -'"$pid"' 2>/dev/null; exit 130' INT TERM
-    watch_step "$pid" "$k" "$what" "$log" "$began"
-    wait "$pid" || code=$?
-    trap - INT TERM
-    read_counts "$code"
-    printf '[%5s] %-42s %s  %6s  %s\n' "$k" "$what" "$([[ $code -eq 0 ]] && echo ok || echo FAILED)" \
-        "$(clock $((SECONDS - began)))" "$(counts_text)"
-    [[ ! -s $NOTE ]] || sed 's/^/        /' "$NOTE"
-    [[ $code -eq 0 ]] || { tail -n 60 "$log" && echo "exit code $code"; } | sed 's/^/        /'
-    return "$code"
-}
-
-# A step that reports no counts is counted as one test.
-read_counts() {
-    local code=$1
-    if [[ -s $COUNTS ]]; then
-        read -r STEP_PASSED STEP_FAILED STEP_SKIPPED <"$COUNTS"
-        [[ $code -eq 0 || $STEP_FAILED -gt 0 ]] || STEP_FAILED=1
-    elif [[ $code -eq 0 ]]; then
-        STEP_PASSED=1 STEP_FAILED=0
+        say "build/deep-passed is not written: the tree differs from its commit"
     fi
 }
-
-counts_text() {
-    [[ -s $COUNTS ]] || return 0
-    printf '%s passed, %s failed' "$STEP_PASSED" "$STEP_FAILED"
-    [[ $STEP_SKIPPED -eq 0 ]] || printf ', %s skipped' "$STEP_SKIPPED"
-}
-
-# Shows the log's last line on a terminal. Elsewhere it prints a sign of life each minute.
-watch_step() {
-    local pid=$1 k=$2 what=$3 log=$4 began=$5 spoke=$SECONDS last
-    while kill -0 "$pid" 2>/dev/null; do
-        sleep 0.3
-        last=$(tail -n 1 "$log" 2>/dev/null | tr -d '\r' | cut -c 1-60)
-        if [[ -t 1 ]]; then
-            printf '\r\033[K[%5s] %-30.30s %6s  %s' "$k" "$what" "$(clock $((SECONDS - began)))" "$last"
-        elif ((SECONDS - spoke >= 60)); then
-            spoke=$SECONDS
-            printf '        %s  %s\n' "$(clock $((SECONDS - began)))" "$last"
-        fi
-    done
-    [[ ! -t 1 ]] || printf '\r\033[K'
-}
-
-clock() { printf '%dm%02ds' $(($1 / 60)) $(($1 % 60)); }
 
 # The quick check while editing: rules, then the release tests of the named or touched modules.
 test_fast() {
