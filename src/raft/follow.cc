@@ -70,6 +70,12 @@ void Core::reject_append(const Message& m) {
 
 void Core::take_heartbeat(const Message& m) {
     heard_leader(m);
+    // A heartbeat's commit index covers only what we have acknowledged. If our log ends before it,
+    // we run on an older copy of our disk, and the leader would never send those entries again.
+    if (m.commit > std::max(log_.last_index(), hard_state_.repair.index)) {
+        hard_state_.repair = {m.commit, hard_state_.term};
+        promise_changed();
+    }
     commit_to(std::min(m.commit, verified_));
     settle_membership();
     if (m.sent_at == time::MonoTime{}) {
