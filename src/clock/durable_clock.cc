@@ -18,6 +18,7 @@ namespace {
 
 constexpr time::Duration kLookEvery = 200ms;  // Well below half of the ceiling's window.
 constexpr time::Duration kDiskRetryAfter = 50ms;
+constexpr std::uint64_t kIncarnations = (std::uint64_t{1} << 56) - 1;  // Eight bytes as a varint.
 constexpr int kReadAttempts = 4;
 constexpr time::Duration kReadApartMax = time::ClockWatchOptions{}.tolerance;
 
@@ -27,7 +28,8 @@ DurableClock::DurableClock(world::World& world, CeilingFile file, time::Hlc floo
                            time::Duration unquestioned)
     : world_(world),
       file_(std::move(file)),
-      incarnation_(floor.word),
+      floor_(floor),
+      incarnation_(1 + world.rng().below(kIncarnations)),
       clock_(floor),
       doubt_(unquestioned),
       unquestioned_(unquestioned),
@@ -107,7 +109,7 @@ Task<Result<void>> DurableClock::stop_stamping() {
 }
 
 // Before the time is known, a new ceiling could only build on the last one, and each start would
-// push stamps further ahead. So raise it only enough to give this start a new incarnation.
+// push stamps further ahead. So raise it only enough to give the next start a higher floor.
 Task<void> DurableClock::begin() {
     while (!co_await raise(clock_.ceiling().ahead_by(1us))) {
     }
@@ -120,7 +122,9 @@ Task<void> DurableClock::begin() {
 
 // Returns false if the write failed, after a pause that lets the disk recover.
 Task<bool> DurableClock::raise(time::Hlc ceiling) {
+    writing_since_ = world_.mono_now();
     const Result<void> saved = co_await file_.save(ceiling);
+    writing_since_.reset();
     if (!saved) {
         world_.mark(Mark::kHlcCeilingWriteFailed);
         world_.log().warn("clock_ceiling_not_saved", {{"error", saved.error()}});
@@ -130,6 +134,10 @@ Task<bool> DurableClock::raise(time::Hlc ceiling) {
     clock_.raise_ceiling(ceiling);
     raised_.wake_all();
     co_return true;
+}
+
+time::Duration DurableClock::writing_for() const {
+    return writing_since_ ? world_.mono_now() - *writing_since_ : time::Duration::zero();
 }
 
 Task<Result<void>> DurableClock::wait_until_wanted() {

@@ -66,7 +66,14 @@ public:
     [[nodiscard]] time::WallTime time_at(const time::ClockReading& reading) const;
 
     [[nodiscard]] time::Hlc last() const { return clock_.last(); }
+    // The ceiling that this start found on the disk. Earlier starts stamped below it.
+    [[nodiscard]] time::Hlc floor() const { return floor_; }
+    // Names this start of the node. It is random and has no order: a counter on the disk would
+    // repeat when the node is started on an older copy of that disk. Never 0.
     [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
+
+    // How long the disk has been busy with the present write of the ceiling; 0 if there is none.
+    [[nodiscard]] time::Duration writing_for() const;
 
 private:
     void watch(const time::ClockReading& reading);
@@ -77,6 +84,8 @@ private:
 
     world::World& world_;
     CeilingFile file_;
+    std::optional<time::MonoTime> writing_since_;
+    time::Hlc floor_;
     std::uint64_t incarnation_;
     time::HlcClock clock_;
     time::ClockWatch watch_;

@@ -21,11 +21,11 @@ constexpr raft::ReplicaId kFirstReplica{1};
 }  // namespace
 
 Task<Result<void>> Enrolment::run() {
-    // The clock's incarnation is above all stamps of earlier lives.
+    // The clock's floor is above all stamps of earlier lives.
     client_.addresses().learn({{.node = world_.node(),
                                 .replica = {},
                                 .endpoint = options_.info.endpoints.peer,
-                                .said = {clock_.incarnation()}}});
+                                .said = clock_.floor()}});
     while (!is_known()) {
         const Result<void> step = options_.founds ? co_await found() : co_await join();
         if (!step && step.error().code == Errc::kInvalid) {

@@ -42,21 +42,18 @@ bool settles_the_time(base::GroupId group, const raft::Membership& members, raft
 
 void PeerClocks::take(NodeId node, time::MonoTime sent, const ClockFacts& facts) {
     Known& known = known_[node];
-    if (facts.incarnation < known.incarnation) {
-        world_.mark(world::Mark::kStaleIncarnation);
-        return;  // From before a restart.
-    }
-    // A node that died before it had saved its ceiling comes back with the same incarnation. Its
-    // monotonic clock may then be behind that of an answer which came before this probe left.
-    const bool went_back = sent >= known.heard_at && facts.reading.mono < known.mono;
-    if (facts.incarnation > known.incarnation || went_back) {
+    if (facts.incarnation != known.incarnation) {
+        // The start that is known answered after this probe had left, so it may be the later one.
+        if (known.incarnation != 0 && sent < known.heard_at) {
+            world_.mark(world::Mark::kStaleIncarnation);
+            return;
+        }
         known = Known{.incarnation = facts.incarnation, .bounds = time::OffsetBounds()};
     }
     const time::MonoTime now = clock_.read_clocks().mono;
     known.bounds.heard(facts.reading, now, kNoFloor);
     known.bounds.echoed(sent, facts.reading, now, kNoFloor);
     known.heard_at = now;
-    known.mono = std::max(known.mono, facts.reading.mono);
     known.goes_by = facts.goes_by;
     known.standing = facts.standing;
 }

@@ -60,8 +60,7 @@ private:
     struct Known {
         std::uint64_t incarnation = 0;
         time::OffsetBounds bounds;
-        time::MonoTime heard_at{};                    // Our clock, at its last answer.
-        time::MonoTime mono = time::MonoTime::min();  // Its own clock, the latest that it told.
+        time::MonoTime heard_at{};  // Our clock, at its last answer.
         time::Duration goes_by{};
         time::Standing standing = time::Standing::kAsks;
     };

@@ -57,21 +57,17 @@ TEST(PeerClocks, TheOneThatIsOffIsNamed) {
     });
 }
 
-// Found by `distkv sim cluster --regions 3 --seed 1146`: the wall of the first life was believed
-// until the monotonic clock of the second had caught up.
-TEST(PeerClocks, ARestartIsNoticedWithoutANewIncarnation) {
+// Incarnations have no order, so a late answer of an earlier start is told by when its probe left.
+TEST(PeerClocks, ARestartIsNoticedAndALateAnswerIsNot) {
     with_clocks([](World& world, clock::DurableClock& clock, PeerClocks& clocks) -> Task<void> {
-        co_await probe(world, clock, clocks, {2}, 40s);
-        for (int answer = 0; answer < 3; ++answer) {
-            const time::MonoTime sent = clock.read_clocks().mono;
-            co_await world.sleep_for(kWay);
-            ClockFacts facts{.incarnation = 1, .reading = clock.read_clocks()};
-            facts.reading.mono -= 13s;
-            co_await world.sleep_for(kWay);
-            clocks.take({2}, sent, facts);
-            const auto offset = clocks.offset_of({2});
-            EXPECT_TRUE(offset && offset->contains(0s)) << "answer " << answer;
-        }
+        co_await probe(world, clock, clocks, {2}, 40s, 9);
+        const time::MonoTime early = clock.read_clocks().mono;
+        ClockFacts late{.incarnation = 9, .reading = clock.read_clocks()};
+        late.reading.wall += 40s;
+        co_await probe(world, clock, clocks, {2}, 0s, 1);
+        EXPECT_TRUE(clocks.offset_of({2})->contains(0s));
+        clocks.take({2}, early, late);
+        EXPECT_TRUE(clocks.offset_of({2})->contains(0s));
     });
 }
 

@@ -69,7 +69,7 @@ void ClusterPlanet::look_at_last_stamp(const node::Running& running) {
     if (last < highest) {
         violate("the clock of node " + to_string(node) + " went back from " + to_string(highest) +
                 " to " + to_string(last));
-    } else if (last.word != running.clock.incarnation()) {  // Else it has not stamped yet.
+    } else if (last != running.clock.floor()) {  // Else it has not stamped yet.
         highest = last;
     }
 }

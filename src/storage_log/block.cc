@@ -68,10 +68,12 @@ Task<Result<void>> Log::put(Block& block) {
     const auto file = segments_.at(block.at.segment).file;
     const std::uint64_t offset = block.at.offset;
     Result<void> done = base::fail(Errc::kFull, "");
+    writing_since_.push_back(world_.mono_now());
     if (block.zeros_behind) {
         done = co_await put(*file, offset, block.bytes, options_.zeros_ahead);
         if (!done && done.error().code == Errc::kFull) {  // There may be room without the zeros.
             if (const Result<void> cut = co_await file->truncate(offset); !cut) {
+                writing_since_.pop_front();
                 co_return cut;
             }
         }
@@ -79,6 +81,7 @@ Task<Result<void>> Log::put(Block& block) {
     if (!done && done.error().code == Errc::kFull) {
         done = co_await put(*file, offset, std::move(block.bytes), 0);
     }
+    writing_since_.pop_front();
     block.bytes = {};
     if (done) {
         ++counts_.syncs;

@@ -136,6 +136,8 @@ public:
 
     // Nothing waits, and the last block is covered.
     [[nodiscard]] bool idle() const;
+    // How long the disk has been busy with the oldest block in flight; 0 if there is none.
+    [[nodiscard]] time::Duration writing_for() const;
 
 private:
     struct Segment {
@@ -240,6 +242,7 @@ private:
     std::uint64_t blocks_since_collection_ = 0;
     bool no_space_for_copies_ = false;  // Copies found no space; reset by the next write.
 
+    std::deque<time::MonoTime> writing_since_;  // One for each block in flight, oldest first.
     std::deque<Submission> queue_;
     std::size_t queue_bytes_ = 0;
     world::Signal work_;  // Wakes run() after a submission, or when a block's write has ended.

@@ -147,6 +147,11 @@ Task<Error> Log::run() {
     }
 }
 
+time::Duration Log::writing_for() const {
+    return writing_since_.empty() ? time::Duration::zero()
+                                  : world_.mono_now() - writing_since_.front();
+}
+
 bool Log::may_launch(const std::deque<Batch>& in_flight, const std::optional<Batch>& landed) const {
     if (queue_.empty() || in_flight.size() > 1 || collection_is_due()) {
         return false;

@@ -41,9 +41,7 @@ Task<Result<Standing>> Streams::take_part(Part part, Moment echo) {
         CO_TRY(co_await parts_.partitions.follower.join(part.group, part.epoch,
                                                         *std::move(part.began)));
     }
-    // An echo from the future is of a former life that died before it had saved its incarnation.
-    const bool tells_age = part.is_all && echo.life == parts_.clock.incarnation() &&
-                           echo.at <= parts_.world.mono_now();
+    const bool tells_age = part.is_all && echo.life == parts_.clock.incarnation();
     co_return co_await parts_.partitions.follower.follow(
         part.group, std::move(part.what),
         {.epoch = part.epoch,
