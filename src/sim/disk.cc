@@ -123,6 +123,23 @@ void DiskImage::crash() {
     }
 }
 
+DiskImage::Backup DiskImage::back_up() const {
+    Backup backup;
+    for (const auto& [path, inode] : names_) {
+        backup[path] = inode->content;
+    }
+    return backup;
+}
+
+void DiskImage::restore(const Backup& backup) {
+    names_.clear();
+    unsynced_names_.clear();
+    for (const auto& [path, content] : backup) {
+        names_[path] = std::make_shared<Inode>(Inode{.content = content, .durable = content});
+    }
+    durable_names_ = names_;
+}
+
 // Decides about the first unsynced write: kept, lost, or only some of its sectors.
 DiskImage::Fate DiskImage::settle(Inode& inode) {
     const Write write = std::move(inode.unsynced.front());
@@ -348,7 +365,7 @@ world::World::Sleep Disk::latency(time::Duration usual) {
     if (stage.strikes(Fault::kDiskSlow, stage.weather.disk_slow_ppm)) {
         span += stage.up_to(stage.weather.disk_slow_max);
     }
-    return world_.sleep_for(span);
+    return world_.sleep_for(std::max(span, image_.hangs_until_ - stage.now()));
 }
 
 void Disk::done(std::string_view what) {

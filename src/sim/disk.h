@@ -28,6 +28,14 @@ public:
 
     void set_full(bool full) { full_ = full; }
 
+    // No operation that begins from now on ends sooner than this.
+    void hang_for(time::Duration length) { hangs_until_ = stage_.now() + length; }
+
+    // A backup of all files at one instant. restore() takes the disk back to it; the node is down.
+    using Backup = std::map<std::string, base::Bytes>;
+    [[nodiscard]] Backup back_up() const;
+    void restore(const Backup& backup);
+
     // Calls `act` once, when the next write has begun: a crash in mid-write tests the most.
     void on_next_write(std::function<void()> act) { on_next_write_ = std::move(act); }
 
@@ -76,6 +84,7 @@ private:
     std::vector<NameChange> unsynced_names_;  // In order, like the journal of a file system.
     std::uint64_t name_changes_ = 0;          // The total so far.
     bool full_ = false;
+    TrueTime hangs_until_{};
     std::function<void()> on_next_write_;
 };
 
