@@ -132,6 +132,8 @@
     X(gateway_http_forgets_the_condition, "If-Match is judged once, not when it is written")       \
     X(gateway_http_trusts_any_page, "a page of a stranger may write through a browser")            \
     X(gateway_replies_out_of_order, "the reply of what had to be waited for stands too early")     \
+    X(node_ignores_hanging_disk, "a node whose disk hangs goes on as if all were well")            \
+    X(stream_trusts_an_old_disk, "a home does not compare its history with its branches")          \
     X(stream_relays_as_if_it_were_new, "what a branch passes on passes for current")               \
     X(stream_asks_who_led_before, "a home does not heed who leads a branch, as a refusal says")    \
     X(stream_forgets_half_close, "finish() does not tell the other side")                          \

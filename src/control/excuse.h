@@ -8,8 +8,9 @@ namespace distkv::control {
 
 // Each is one bit on the wire, so a number must never be reused.
 enum class Excuse : std::uint8_t {
-    kLeaves = 0,  // It is about to stop.
-    kNoRoom = 1,  // Its disk is nearly full.
+    kLeaves = 0,     // It is about to stop.
+    kNoRoom = 1,     // Its disk is nearly full.
+    kDiskHangs = 2,  // Its disk finishes no write. It still sends probes, but hears nothing.
 };
 
 class Excuses {

@@ -89,7 +89,7 @@ time::Duration Failovers::silence_of(const directory::Branch& branch) const {
     return voters.empty() || directory::is_changing(branch) ? longest : voters[voters.size() / 2];
 }
 
-// Returns the homes that are silent or deposed.
+// Returns the homes that are silent, cannot write, or are deposed.
 std::vector<GroupId> Failovers::homes_in_doubt() {
     const directory::State& state = parts_.directory.state();
     std::vector<GroupId> homes;
@@ -101,7 +101,8 @@ std::vector<GroupId> Failovers::homes_in_doubt() {
         if (branch.deposed != Deposed::kNo) {
             deposed_.try_emplace({group, branch.epoch}, parts_.world.mono_now());
         }
-        if (branch.deposed != Deposed::kNo || silence_of(branch) >= kFailoverSilence) {
+        if (branch.deposed != Deposed::kNo || silence_of(branch) >= kFailoverSilence ||
+            !parts_.probes.can_write(branch)) {
             homes.push_back(group);
         }
     }
@@ -123,6 +124,9 @@ Task<void> Failovers::run() {
 Task<void> Failovers::decide(Survivors survivors) {
     const directory::State& state = parts_.directory.state();
     directory::FailOver depose{.at = time::Hlc::at(parts_.clock.stamping_wall())};
+    const CanWrite can_write = [&](GroupId group) {
+        return parts_.probes.can_write(*state.find(group));
+    };
     world::Scope commands(parts_.world.scheduler());
     std::map<model::KeyspaceId, std::vector<directory::MoveHome>> successors;
     std::map<model::KeyspaceId, time::Duration> last_deposed;
@@ -133,10 +137,11 @@ Task<void> Failovers::decide(Survivors survivors) {
                 parts_.world.mono_now() - deposed_.at({home, branch.epoch});
             time::Duration& last = last_deposed.try_emplace(branch.keyspace, since).first->second;
             last = std::min(last, since);
-            if (auto move = successor_of(state, home, survivors, since, depose.at)) {
+            if (auto move = successor_of(state, home, survivors, since, depose.at, can_write)) {
                 successors[branch.keyspace].push_back(*std::move(move));
             }
-        } else if (may_depose(state, home, survivors)) {
+        } else if (may_depose(state, home, survivors, can_write)) {
+            depose.cause = can_write(home) ? depose.cause : directory::FailoverCause::kCannotWrite;
             depose.homes[home] = branch.epoch;
             depose.silent_ms = static_cast<std::uint64_t>(silence_of(branch) / 1ms);
         }

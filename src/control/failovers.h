@@ -1,6 +1,7 @@
-// What the leader of the directory does when the home of a partition falls silent:
+// What the leader of the directory does when the home of a partition falls silent or is stuck:
 //
-//     most of its replicas answer no probes, and no branch hears it   ──► directory: FailOver
+//     most of its replicas answer no probes, and no branch hears it;
+//     or most of them cannot write, and a branch can                  ──► directory: FailOver
 //     the branches enter the next epoch, which fences the old home off
 //     its permission has run out; the foremost branch is known       ──► directory: MoveHome
 //

@@ -68,6 +68,7 @@ Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
         leading.term = term;
         leading.life = life;
         leading.read_in_life = 0;
+        leading.has_said_why = false;
         leading.membership = here->core.membership();
     }
     if (here->core.membership() != leading.membership) {
@@ -91,8 +92,7 @@ Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
 
 Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term) {
     CO_TRY(co_await configure(group));
-    CO_TRY(co_await move_home(group, term));
-    CO_TRY(co_await tend_standbys(group, term));
+    CO_TRY(co_await tend_home(group, term));
     const multiraft::GroupView* here = led(group, term);
     if (here == nullptr) {
         co_return Result<void>();

@@ -8,6 +8,7 @@
 // A deposed home that returns before it has a successor is sealed, and takes the same way. The
 // directory and the group's log say which step comes next, so the next leader goes on from there.
 #include <algorithm>
+#include <utility>
 
 #include "base/mutant.h"
 #include "control/reconciler.h"
@@ -47,6 +48,66 @@ const GroupState* Reconciler::home_state(GroupId group, std::uint64_t term) cons
     const bool is_home = branch != nullptr && machine != nullptr && led(group, term) != nullptr &&
                          branch->is_home() && machine->now().state.epoch == branch->epoch;
     return is_home ? &machine->now().state : nullptr;
+}
+
+// A home decides nothing from a log that its branches may contradict.
+Task<Result<void>> Reconciler::tend_home(GroupId group, std::uint64_t term) {
+    switch (partitions_.standbys.history_of(group)) {
+        case partition::History::kOutdated:
+            co_return co_await resign(group, term);
+        case partition::History::kAgreed:
+            CO_TRY(co_await move_home(group, term));
+            co_return co_await tend_standbys(group, term);
+        case partition::History::kComparing:
+            co_return Result<void>();
+    }
+    std::unreachable();
+}
+
+// Has a home deposed that lacks what its branches have. The directory's leader picks the successor.
+Task<Result<void>> Reconciler::resign(GroupId group, std::uint64_t term) {
+    // The branches of a former leader are ahead of it too, so make sure that this one leads.
+    static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
+    if (home_state(group, term) == nullptr) {
+        co_return Result<void>();
+    }
+    const directory::Branch& home = *client_.state().find(group);
+    if (!std::exchange(leading_[group].has_said_why, true)) {
+        world_.log().error(
+            "home_is_outdated",
+            {{"keyspace", client_.state().find(home.keyspace)->name},
+             {"group", group},
+             {"why",
+              "another region has writes of this home that it lacks, so it was started on an "
+              "older copy of its disk; that region takes over, and this one gets a copy"}});
+    }
+    // A home that was deposed for its silence would wait for a standby that it may not have.
+    const bool waits_in_vain =
+        home.deposed == directory::Deposed::kLossless && home.standbys.confirmed.empty();
+    if (home.deposed == directory::Deposed::kNo || waits_in_vain) {
+        directory::FailOver depose{.cause = directory::FailoverCause::kOldDisk,
+                                   .homes = {{group, home.epoch}},
+                                   .at = time::Hlc::at(clock_.stamping_wall())};
+        static_cast<void>(CO_TRY(co_await submit(std::move(depose))));
+    }
+    co_return Result<void>();
+}
+
+// Returns the branch that should take over from the home; nullopt if the home should stay.
+std::optional<GroupId> Reconciler::next_home(GroupId group) const {
+    const directory::State& state = client_.state();
+    const directory::Branch& home = *state.find(group);
+    std::vector<GroupId> branches;
+    if (const auto wanted = state.home_wanted(group)) {
+        branches = {*wanted};
+    } else if (home.deposed != directory::Deposed::kNo && !probes_.can_write(home)) {
+        branches.assign(state.followers_of(group).begin(), state.followers_of(group).end());
+        sort_as_standbys(state, group, branches);
+    }
+    const auto next = std::ranges::find_if(branches, [&](GroupId branch) {
+        return probes_.can_write(*state.find(branch)) && !state.is_paused(*state.find(branch));
+    });
+    return next == branches.end() ? std::nullopt : std::optional(*next);
 }
 
 Task<Result<void>> Reconciler::tend_standbys(GroupId group, std::uint64_t term) {
@@ -107,7 +168,7 @@ Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
         co_return Result<void>();
     }
     const GroupState now = *home_state(group, term);
-    const auto to = client_.state().home_wanted(group);
+    const auto to = next_home(group);
     if (!now.sealed) {
         const auto place = to ? place_of_(*to) : std::nullopt;
         if (!place || !place->caught_up || place->lag > kNearlyAll ||

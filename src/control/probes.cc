@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "directory/branch.h"
 #include "world/deadline.h"
 
 namespace distkv::control {
@@ -169,7 +170,26 @@ bool Probes::is_up(NodeId node) const {
         return true;
     }
     const auto found = heard_.find(node);
-    return found != heard_.end() && world_.mono_now() - found->second.at < kUpFor;
+    return found != heard_.end() && world_.mono_now() - found->second.at < kUpFor &&
+           !found->second.excuses.has(Excuse::kDiskHangs);
+}
+
+bool Probes::says(NodeId node, Excuse why) const {
+    return excuses_of(node).has(why) && heard_ago(node).value_or(0ns) < kUpFor;
+}
+
+bool Probes::can_write(const directory::Branch& branch) const {
+    int able_lead = 0;
+    bool has_trouble = false;
+    for (const auto& [id, replica] : branch.replicas) {
+        if (replica.role != directory::Role::kNone && replica.role != directory::Role::kLearner) {
+            const bool is_troubled =
+                says(replica.node, Excuse::kNoRoom) || says(replica.node, Excuse::kDiskHangs);
+            has_trouble = has_trouble || is_troubled;
+            able_lead += !is_troubled && is_up(replica.node) ? 1 : -1;
+        }
+    }
+    return !directory::has_lost_majority(branch) && (!has_trouble || able_lead > 0);
 }
 
 std::optional<time::Duration> Probes::heard_ago(NodeId node) const {

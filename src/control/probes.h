@@ -42,6 +42,14 @@ public:
     // Whether a majority of the group's voters have room on their disks.
     [[nodiscard]] bool has_room(base::GroupId group, const AddressBook& addresses) const;
 
+    // Whether the node is here or was heard lately, and says so.
+    [[nodiscard]] bool says(base::NodeId node, Excuse why) const;
+
+    // Returns false if full, hanging or lost disks leave the branch no majority that can write.
+    // Silence alone does not count: it may be this node that is cut off.
+    [[nodiscard]] bool can_write(const directory::Branch& branch) const;
+
+    // Whether the node was heard lately. Another node whose disk hangs counts as down.
     [[nodiscard]] bool is_up(base::NodeId node) const;
     [[nodiscard]] base::NodeId here() const { return world_.node(); }
     [[nodiscard]] time::MonoTime now() const { return world_.mono_now(); }

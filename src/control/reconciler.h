@@ -44,6 +44,7 @@ private:
         std::uint64_t read_in_life = 0;
         raft::Membership membership;  // The last that was logged.
         bool busy = false;            // A task is tending the group.
+        bool has_said_why = false;    // It has logged that the home is outdated.
         time::MonoTime move_again{};  // The earliest retry after a home could not move.
         // The standbys of that epoch and version stand in the log at or before this index.
         std::pair<std::uint64_t, std::uint64_t> standbys;
@@ -68,6 +69,9 @@ private:
     world::Task<base::Result<void>> lead_directory(std::uint64_t term);
     world::Task<base::Result<void>> configure(base::GroupId group);
     // move_home.cc
+    world::Task<base::Result<void>> tend_home(base::GroupId group, std::uint64_t term);
+    world::Task<base::Result<void>> resign(base::GroupId group, std::uint64_t term);
+    [[nodiscard]] std::optional<base::GroupId> next_home(base::GroupId group) const;
     world::Task<base::Result<void>> move_home(base::GroupId group, std::uint64_t term);
     world::Task<base::Result<void>> hand_home_over(base::GroupId group, base::GroupId to,
                                                    std::uint64_t term);

@@ -83,17 +83,20 @@ base::Result<Survivors> decode_survivors(base::ByteView bytes) {
     return base::from_bytes<Survivors>(bytes, {}, kSurvivorFields);
 }
 
-bool may_depose(const directory::State& state, GroupId home, const Survivors& survivors) {
+bool may_depose(const directory::State& state, GroupId home, const Survivors& survivors,
+                const CanWrite& can_write) {
     const directory::Branch& home_branch = *state.find(home);
     const directory::FailoverRule rule = state.find(home_branch.keyspace)->protection.failover;
+    const bool is_stuck = !can_write(home);
     // A changing group seems silent if any replica is. An answer from its leader disproves that.
-    if (directory::is_changing(home_branch) && survivors.contains(home)) {
+    if (!is_stuck && directory::is_changing(home_branch) && survivors.contains(home)) {
         return false;
     }
-    const std::vector<GroupId> branches = answered(state, home, survivors);
+    std::vector<GroupId> branches = answered(state, home, survivors);
+    std::erase_if(branches, [&](GroupId branch) { return is_stuck && !can_write(branch); });
     bool has_successor = are_enough(state, home, branches.size());
     for (const GroupId branch : branches) {
-        if (survivors.at(branch).silence < kFailoverSilence) {
+        if (!is_stuck && survivors.at(branch).silence < kFailoverSilence) {
             return false;
         }
         has_successor = has_successor || rule == directory::FailoverRule::kAlways ||
@@ -104,7 +107,7 @@ bool may_depose(const directory::State& state, GroupId home, const Survivors& su
 
 std::optional<directory::MoveHome> successor_of(const directory::State& state, GroupId home,
                                                 const Survivors& survivors, time::Duration since,
-                                                time::Hlc now) {
+                                                time::Hlc now, const CanWrite& can_write) {
     const directory::Branch& home_branch = *state.find(home);
     std::vector<GroupId> fenced = answered(state, home, survivors);
     const std::size_t unfenced = std::erase_if(
@@ -139,7 +142,8 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
     // If stamps run ahead of all clocks, the old home kept stamping from there while permitted.
     move.after = std::max(move.after, closed.ahead_by(move.lossy ? unheard : permitted));
     const auto tip_of = [&](GroupId branch) { return survivors.at(branch).tip; };
-    move.to = *std::ranges::max_element(fenced, {}, tip_of);
+    move.to = *std::ranges::max_element(
+        fenced, {}, [&](GroupId branch) { return std::pair(tip_of(branch), can_write(branch)); });
     move.kept_until = survivors.at(move.to).closed;
     std::ranges::copy_if(fenced, std::back_inserter(move.level), [&](GroupId branch) {
         return branch != move.to && tip_of(branch) == tip_of(move.to);

@@ -1,6 +1,7 @@
 // Whether a silent home is deposed, and which branch succeeds it. Pure.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
@@ -23,14 +24,19 @@ using Survivors = std::map<base::GroupId, partition::Survivor>;
 base::Bytes encode(const Survivors& survivors);
 base::Result<Survivors> decode_survivors(base::ByteView bytes);
 
-// True if no branch hears the home any more, and one may take over by the keyspace's rule.
-bool may_depose(const directory::State& state, base::GroupId home, const Survivors& survivors);
+// Whether a branch's disks take writes (Probes::can_write).
+using CanWrite = std::function<bool(base::GroupId)>;
+
+// True if no branch hears the home any more, and one may take over by the keyspace's rule. A home
+// that cannot write may be heard; it needs a successor that can.
+bool may_depose(const directory::State& state, base::GroupId home, const Survivors& survivors,
+                const CanWrite& can_write);
 
 // Returns the command that ends the failover of a home that was deposed at least `since` ago;
 // nullopt if it is too early, or if the branches that it takes have not answered.
 std::optional<directory::MoveHome> successor_of(const directory::State& state, base::GroupId home,
                                                 const Survivors& survivors, time::Duration since,
-                                                time::Hlc now);
+                                                time::Hlc now, const CanWrite& can_write);
 
 // Makes the successors of one keyspace's homes cut it at one stamp if they lose writes (decision
 // 27). Removes moves that must wait for the rest. `since`: the time since the last deposition.

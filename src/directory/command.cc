@@ -133,7 +133,7 @@ void fields(auto& f, Like<SetLimit> auto& command) {
 }
 
 void fields(auto& f, Like<FailOver> auto& command) {
-    f.choice(command.cause, FailoverCause::kSilence, FailoverCause::kPlanned);
+    f.choice(command.cause, FailoverCause::kSilence, FailoverCause::kCannotWrite);
     f.table(command.homes, kPartitionsMax, "home");
     f(command.to, command.at, command.silent_ms);
 }

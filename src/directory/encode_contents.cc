@@ -37,7 +37,7 @@ void fields(auto& f, Like<Member> auto& member) {
 
 void fields(auto& f, Like<Failover> auto& failover) {
     f(failover.id);
-    f.choice(failover.cause, FailoverCause::kSilence, FailoverCause::kPlanned);
+    f.choice(failover.cause, FailoverCause::kSilence, FailoverCause::kCannotWrite);
     f(failover.from, failover.to, failover.silent_ms, failover.decided, failover.finished);
     f(failover.partitions, failover.settled, failover.lossy, failover.kept_until, failover.is_cut);
     f.maybe(failover.quorum_kept_until, "quorum kept until");

@@ -212,7 +212,10 @@ bool State::fail_over(GroupId group, const FailOver& command) {
     Branch& home = contents_.branches.at(group);
     CHECK(home.is_home());
     Keyspace& keyspace = contents_.keyspaces.at(home.keyspace);
-    const bool forced = command.cause == FailoverCause::kForced;
+    // What only an overwritten disk had is gone. Without a standby, waiting would save nothing.
+    const bool forced =
+        command.cause == FailoverCause::kForced ||
+        (command.cause == FailoverCause::kOldDisk && home.standbys.confirmed.empty());
     const bool planned = command.cause == FailoverCause::kPlanned;
     if (home.deposed != Deposed::kNo) {
         return forced && std::exchange(home.deposed, Deposed::kAtAnyCost) != Deposed::kAtAnyCost;

@@ -72,6 +72,8 @@ enum class FailoverCause : std::uint8_t {
     kSilence = 0,  // The cluster decided it.
     kForced = 1,   // An operator did, and accepted loss.
     kPlanned = 2,  // An operator did, while the region lived: its homes hand over by themselves.
+    kOldDisk = 3,  // The home lacked writes that a branch had from it.
+    kCannotWrite = 4,  // The home's disks hung, were full, or had lost its replicas.
 };
 
 // One failover of one keyspace.

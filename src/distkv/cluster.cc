@@ -29,6 +29,9 @@ constexpr time::Duration kPoll = 300ms;
 
 // A node that others still hear is not gone; only a link is.
 Cell state_cell(const Json& node) {
+    if (is_yes(node, "disk_hangs")) {
+        return {"disk hangs", Tone::kBad};
+    }
     if (!is_yes(node, "up")) {
         return {items_of(node, "heard_by").empty() ? "silent" : "cut off from here", Tone::kBad};
     }

@@ -13,6 +13,7 @@
 #include "node/announcement.h"
 #include "node/cluster_routes.h"
 #include "node/failover_routes.h"
+#include "node/hang_watch.h"
 #include "node/health_checks.h"
 #include "node/joining.h"
 #include "node/keyspace_routes.h"
@@ -108,7 +109,8 @@ struct Ground {
                     },
                 .directory_permits =
                     [this](GroupId home, std::uint64_t epoch) {
-                        return copy.permits(home, epoch, world.mono_now());
+                        return !switchboard.is_deaf() &&
+                               copy.permits(home, epoch, world.mono_now());
                     }};
     }
 
@@ -231,7 +233,7 @@ public:
           resp_(running.service, options.resp),
           cluster_(running.service, options.cluster, gateway::Clients::kWhoChooseNodes),
           http_(running.service, options.http,
-                {.waits_for = [this] { return waits_for(); },
+                {.waits_for = [this] { return why_unhealthy(); },
                  .warning = [&running] { return warning(running); },
                  .add_metrics =
                      [&running, &watch](metrics::MetricsText& text) {
@@ -273,6 +275,11 @@ public:
     }
 
 private:
+    std::string why_unhealthy() {
+        const std::string trouble = disk_trouble(running_.probes);
+        return trouble.empty() ? waits_for() : trouble;
+    }
+
     std::vector<gateway::HttpRoute> routes(Running& running, gateway::Regions& regions,
                                            RegionWatch& watch, const AssemblyOptions& options) {
         auto all = gateway::planet_routes(running.service, regions);
@@ -427,6 +434,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     world::Scope actors(world.scheduler());
     actors.spawn("clock", clock.keep());
     actors.spawn("frames", ground.switchboard.run());
+    actors.spawn("hangs", watch_for_hangs(running, ground.switchboard));
     actors.spawn(
         "announcement",
         announce(world, [&front] { return front.waits_for(); }, options.enrolment.info.endpoints));

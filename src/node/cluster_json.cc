@@ -77,6 +77,7 @@ Json node_json(const ClusterStatus& status, const control::Probes& probes,
         {"leads", leads},
         {"directory_voter", status.directory_group.is_voter(member.directory_replica)},
         {"disk_is_full", probes.excuses_of(node.node).has(control::Excuse::kNoRoom)},
+        {"disk_hangs", probes.says(node.node, control::Excuse::kDiskHangs)},
         {"clock_is_off", probes.clocks().off().contains(node.node)}};
     if (const auto offset = probes.clocks().offset_of(node.node)) {
         json.emplace_back("clock_ahead_us",

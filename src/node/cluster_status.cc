@@ -46,6 +46,14 @@ std::vector<NodeId> those(const ClusterStatus& status, const std::function<bool(
 
 // These say what is wrong, and what to do. The worst comes first: operators read one sentence.
 
+std::string hanging_disks(const ClusterStatus& status) {
+    const auto hung = those(status, [&](NodeId node) { return status.nodes.at(node).disk_hangs; });
+    return hung.empty() ? ""
+                        : "The disk of " + names_of(hung) +
+                              " hangs, and other nodes take over where they can. Look at the "
+                              "device, and at `distkv keyspace list` on another node.";
+}
+
 std::string silent_nodes(const ClusterStatus& status) {
     const auto silent = those(status, [&](NodeId node) { return !status.is_up(node); });
     if (silent.empty()) {
@@ -168,6 +176,31 @@ std::string troubled_nodes(const ClusterStatus& status) {
     return "";
 }
 
+// Names a keyspace that takes no writes although all nodes are well.
+std::string stopped_homes(const directory::State& state) {
+    for (const auto& [group, home] : state.contents().branches) {
+        const directory::Keyspace& keyspace = *state.find(home.keyspace);
+        if (keyspace.state != directory::KeyspaceState::kActive ||
+            state.followers_of(group).empty()) {
+            continue;
+        }
+        if (home.deposed != directory::Deposed::kNo) {
+            return "Keyspace '" + keyspace.name +
+                   "' takes no writes until its failover has ended: distkv failover report.";
+        }
+        const auto is_paused = [&](base::GroupId each) {
+            return state.is_paused(*state.find(each));
+        };
+        if (keyspace.protection.acknowledge == directory::Acknowledge::kSync &&
+            std::ranges::all_of(state.followers_of(group), is_paused)) {
+            return "Keyspace '" + keyspace.name +
+                   "' takes no writes: it is sync, and all other regions are paused. Resume one: "
+                   "distkv region resume.";
+        }
+    }
+    return "";
+}
+
 // Counts the nodes that can be given replicas, once they are up and have joined.
 std::size_t takers(const ClusterStatus& status, directory::RegionId region = {}) {
     return those(status,
@@ -220,6 +253,7 @@ ClusterStatus look(const directory::State& directory, const control::Probes& pro
             seen.hears_for = probes.now() - last->hears_since;
         }
         seen.heard_ago = probes.heard_ago(node);
+        seen.disk_hangs = probes.says(node, control::Excuse::kDiskHangs);
         seen.clock_is_off = probes.clocks().off().contains(node);
     }
     for (const auto& [group, branch] : directory.contents().branches) {
@@ -254,9 +288,9 @@ std::string why_it_stays(const ClusterStatus& status, NodeId node) {
 Verdict judge(const ClusterStatus& status) {
     const directory::Overview overview = directory::describe(status.directory, 0);
     for (const std::string& wrong :
-         {lost_branches(status.directory), lost_partitions(overview), replaced_nodes(status),
-          silent_nodes(status), cut_links(status), troubled_nodes(status),
-          missing_replicas(status, overview)}) {
+         {hanging_disks(status), lost_branches(status.directory), lost_partitions(overview),
+          replaced_nodes(status), silent_nodes(status), cut_links(status), troubled_nodes(status),
+          stopped_homes(status.directory), missing_replicas(status, overview)}) {
         if (!wrong.empty()) {
             return {.healthy = false, .text = wrong};
         }

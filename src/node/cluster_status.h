@@ -17,6 +17,7 @@ struct NodeStatus {
     std::optional<time::Duration> heard_ago;  // By ClusterStatus::here; nullopt: never, or itself.
     std::optional<control::DiskUse> disk;     // nullopt if it has not said.
     bool clock_is_off = false;
+    bool disk_hangs = false;
 };
 
 struct ClusterStatus {

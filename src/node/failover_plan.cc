@@ -18,7 +18,7 @@ using wire::Json;
 namespace {
 
 constexpr const char* kWayNames[] = {"planned", "lossless", "forced", "undecided", "impossible"};
-constexpr const char* kCauseNames[] = {"silence", "forced", "planned"};
+constexpr const char* kCauseNames[] = {"silence", "forced", "planned", "old disk", "cannot write"};
 
 // Two commands of the directory, and about two round trips between the branches.
 constexpr std::uint64_t kFailoverRoundTrips = 4;
@@ -41,12 +41,14 @@ std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
         const bool is_heard = std::ranges::any_of(others, [&](GroupId branch) {
             return survivors.at(branch).silence < control::kFailoverSilence;
         });
-        if (survivors.contains(home)) {
+        // A home that cannot write cannot seal its log either, so it is deposed like a dead one.
+        const bool can_write = safety.can_write(home);
+        if (can_write && survivors.contains(home)) {
             return to(FailoverWay::kPlanned, std::ranges::find_if(others, [&](GroupId branch) {
-                          return !state.is_paused(*state.find(branch));
+                          return !state.is_paused(*state.find(branch)) && safety.can_write(branch);
                       }));
         }
-        if (is_heard || !safety.is_silent(home)) {
+        if (can_write && (is_heard || !safety.is_silent(home))) {
             return to(FailoverWay::kUndecided, others.begin());
         }
     }

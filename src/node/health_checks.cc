@@ -1,5 +1,6 @@
 #include "node/health_checks.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -49,6 +50,15 @@ Result<std::optional<std::chrono::milliseconds>> tolerated_in(const wire::HttpTa
 
 }  // namespace
 
+std::string disk_trouble(const control::Probes& probes) {
+    if (probes.says(probes.here(), control::Excuse::kDiskHangs)) {
+        return "the disk of this node hangs; it serves again when the disk finishes its writes";
+    }
+    return probes.says(probes.here(), control::Excuse::kNoRoom)
+               ? "the disk of this node has too little room for writes; make room, and they go on"
+               : "";
+}
+
 HttpReply HealthChecks::list() const {
     const directory::Member* const self = copy_.state().find(world_.node());
     if (self == nullptr) {
@@ -97,6 +107,17 @@ Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
     const directory::Keyspace* const keyspace = directory.find(asked.keyspace);
     if (keyspace == nullptr || keyspace->state != directory::KeyspaceState::kActive) {
         co_return base::fail(Errc::kNotFound, "no keyspace has this uid; GET /v1/bdbs lists them");
+    }
+    const auto is_stuck = [&](base::GroupId branch) {
+        return !probes_.can_write(*directory.find(branch));
+    };
+    const std::vector<base::GroupId> here = directory.branches_in(asked.keyspace, asked.region);
+    if (probes_.says(world_.node(), control::Excuse::kDiskHangs)) {
+        co_return base::fail(Errc::kRetry, disk_trouble(probes_));
+    }
+    if (std::ranges::any_of(here.empty() ? directory.branches_in(asked.keyspace) : here,
+                            is_stuck)) {
+        co_return base::fail(Errc::kRetry, "most disks of a partition are full, hang or are lost");
     }
     const raft::Membership group = probes_.directory_group();
     CO_TRY(check_majorities(directory, group, asked,

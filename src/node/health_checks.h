@@ -2,6 +2,7 @@
 // Redis clients choose a region. A "bdb" is a keyspace, and its uid is the keyspace's id.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "gateway/http_route.h"
@@ -9,6 +10,9 @@
 #include "world/scope.h"
 
 namespace distkv::node {
+
+// Says why this node cannot write; empty if its disk is in order.
+std::string disk_trouble(const control::Probes& probes);
 
 class HealthChecks {
 public:

@@ -119,9 +119,13 @@ RegionReport RegionWatch::own() const {
 }
 
 Safety RegionWatch::safety() const {
-    return {parts_.copy.state(), [this](base::GroupId group) {
+    return {parts_.copy.state(),
+            [this](base::GroupId group) {
                 return parts_.failovers.silence_of(*parts_.copy.state().find(group)) >=
                        control::kFailoverSilence;
+            },
+            [this](base::GroupId group) {
+                return parts_.probes.can_write(*parts_.copy.state().find(group));
             }};
 }
 

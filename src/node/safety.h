@@ -58,6 +58,7 @@ bool is_under_way(const directory::State& state, directory::KeyspaceId id,
 struct Safety {
     const directory::State& state;
     std::function<bool(base::GroupId)> is_silent;
+    std::function<bool(base::GroupId)> can_write = [](base::GroupId) { return true; };
 
     // Returns the confirmed standbys of a home that are not silent.
     [[nodiscard]] std::vector<base::GroupId> standbys_of(base::GroupId home) const;

@@ -20,7 +20,10 @@ std::uint64_t taken_from(GroupId source, const Record& record) {
 }
 
 // Refuses entries that no replica could apply: unreadable, or written while the source was no home.
-Result<void> check_entries(const Followed& next, model::SpaceId space) {
+// Each write names the one before it. Returns the stamp of the last, or nullopt if they do not
+// continue the write `newest`.
+Result<std::optional<time::Hlc>> check_entries(const Followed& next, model::SpaceId space,
+                                               time::Hlc newest) {
     for (const base::ByteView bytes : TRY(next.unbundled())) {
         const Entry entry = TRY(decode_entry(bytes, space));
         if (std::holds_alternative<Followed>(entry.what) ||
@@ -28,8 +31,12 @@ Result<void> check_entries(const Followed& next, model::SpaceId space) {
             return base::fail(Errc::kRetry, "group " + to_string(next.source) +
                                                 " followed another one at that time");
         }
+        if (entry.header.hlc != time::Hlc{} &&
+            std::exchange(newest, entry.header.hlc) != entry.header.dependencies.newest()) {
+            return std::nullopt;
+        }
     }
-    return {};
+    return newest;
 }
 
 }  // namespace
@@ -69,9 +76,8 @@ Task<Result<Standing>> Follower::follow(GroupId id, Followed next, Told told) {
     if (told.asks_permission) {
         leading->permitted_at = world_.mono_now();
     }
-    std::uint64_t expects = leading->followed_index > record->mark.at.index
-                                ? leading->followed
-                                : taken_from(source, *record);
+    const bool is_pending = leading->followed_index > record->mark.at.index;
+    std::uint64_t expects = is_pending ? leading->followed : taken_from(source, *record);
     const bool continues =
         next.after == expects || (next.after > expects && MUTANT(partition_follows_over_gaps));
     const bool appends = continues && until > next.after;
@@ -79,11 +85,17 @@ Task<Result<Standing>> Follower::follow(GroupId id, Followed next, Told told) {
         leading->heard_at = world_.mono_now();
     }
     if (appends) {
-        CO_TRY(check_entries(next, record->state.space()));
+        const std::optional<time::Hlc> newest =
+            CO_TRY(check_entries(next, record->state.space(),
+                                 is_pending ? leading->followed_newest : record->seen.newest()));
+        if (!newest) {
+            co_return Standing{.differs = true};
+        }
         const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(next)));
         CHECK(at.index > leading->followed_index);
         leading->followed = expects = until;
         leading->followed_index = at.index;
+        leading->followed_newest = *newest;
         leading->last_index = at.index;
         CO_TRY(co_await host_.outcome(id, at));
         leading = CO_TRY(lead_follower(id, source, told.epoch));
@@ -96,12 +108,17 @@ Task<Result<Standing>> Follower::follow(GroupId id, Followed next, Told told) {
     co_return Standing{.taken = taken,
                        .expects = expects,
                        .newest = record->seen.newest(),
-                       .permits = told.asks_permission && (appends || host_.is_current(id))};
+                       .permits = told.asks_permission && (appends || host_.is_current(id)),
+                       .reign = record->tip().reign};
 }
 
 Task<Result<void>> Follower::join(GroupId id, std::uint64_t epoch, Joined home) {
     Leading* const leading = CO_TRY(lead_follower(id, home.source, epoch));
     const Record& record = store_.find(id)->now();
+    // Writes above that stamp are no orphans. This very home made them, and has forgotten them.
+    if (taken_from(home.source, record) > 0 && record.seen.newest() > home.reigns.last().above) {
+        co_return Result<void>();
+    }
     if (!record.reigns.may_join(record.seen.newest(), home.reigns)) {
         co_return check_listed(*leading, record, home.reigns);
     }

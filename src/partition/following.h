@@ -31,8 +31,18 @@ struct Standing {
     std::uint64_t expects = 0;  // The same, including pending entries.
     time::Hlc newest;           // The stamp of the last write up to `taken`.
     bool permits = false;       // See kStandbyPermission.
+    std::uint64_t reign = 0;    // The epoch in which the branch's last reign began.
+    bool differs = false;       // The entries were refused: they continue other writes than these.
 
     bool operator==(const Standing&) const = default;
+};
+
+// What the leader of a home knows about its own log. After a start on an older copy of its disk,
+// the log lacks entries that the branches have. Only they can tell.
+enum class History : std::uint8_t {
+    kAgreed,     // No branch has contradicted it.
+    kComparing,  // The node has just started, and some branches have not answered yet.
+    kOutdated,   // A branch is ahead of the home, or differs from it. The home must be deposed.
 };
 
 // How far a branch has come, as the home's leader knows it.

@@ -38,6 +38,7 @@ struct Leading {
     // `followed_index` is applied, the record has the position.
     std::uint64_t followed = 0;
     std::uint64_t followed_index = 0;
+    time::Hlc followed_newest;                 // The stamp of the last write up to `followed`.
     std::optional<time::MonoTime> current_at;  // The branch has all that its home had then.
     time::Hlc closed;                // Every write that will ever be stamped up to this is here.
     std::uint64_t closed_index = 0;  // The index of the last Closed entry.

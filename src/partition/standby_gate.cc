@@ -57,6 +57,13 @@ Result<void> StandbyGate::check_permission(GroupId id, const LocalReplica& here)
             Errc::kRetry,
             "the directory has not confirmed this home lately; another region may have taken over");
     }
+    if (const History history = history_of_(id); history != History::kAgreed) {
+        return base::fail(
+            Errc::kRetry,
+            history == History::kComparing
+                ? "the home has just started, and compares its log with other regions"
+                : "the home runs on an older copy of its disk, and is being replaced");
+    }
     for (const GroupId standby : state.standbys) {
         const auto receipt = leading.receipts.find(standby);
         if (receipt == leading.receipts.end() ||

@@ -2,15 +2,16 @@
 //
 // Permission: no other branch is the home yet. The directory gives it for some seconds, and so does
 // each standby with its receipts. A successor waits until one of the two has run out.
-//
 // Acknowledgement: every standby has the writes that the answer shows, so a successor has them too.
 // Writes are applied as soon as their region has committed them; only answers are held back.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <utility>
 
+#include "partition/following.h"
 #include "partition/local_replicas.h"
 
 namespace distkv::partition {
@@ -22,6 +23,10 @@ public:
     // Fails unless the group is a home that is led here, and no other region can have taken over.
     [[nodiscard]] base::Result<void> check_permission(base::GroupId id, const LocalReplica& here);
     [[nodiscard]] bool has_permission(base::GroupId id);
+
+    // The streams say whether the branches agree with a home's log. It has no permission otherwise.
+    void set_history(std::function<History(base::GroupId)> of) { history_of_ = std::move(of); }
+    [[nodiscard]] History history_of(base::GroupId id) const { return history_of_(id); }
 
     // Tells a home that is led here what a branch has answered to a parcel.
     void take_receipt(base::GroupId id, const Receipt& receipt);
@@ -58,6 +63,9 @@ private:
     world::World& world_ = replicas_.world();
     Store& store_ = replicas_.store();
     const PartitionOptions& options_ = replicas_.options();
+    std::function<History(base::GroupId)> history_of_ = [](base::GroupId) {
+        return History::kAgreed;
+    };
     std::multimap<std::pair<base::GroupId, time::Hlc>, world::Signal*> waiting_;
 };
 

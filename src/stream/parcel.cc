@@ -85,7 +85,7 @@ void fields(auto& f, Like<Taken> auto& taken) {
     const bool is_taken = status == kStanding || status == kPermits;
     f.alternative(taken, is_taken ? 1 : 0, [status]<class T>(auto& f, T& one) {
         if constexpr (Like<T, Standing>) {
-            f(one.taken, one.expects, one.newest);
+            f(one.taken, one.expects, one.newest, one.reign, one.differs);
             f.derive(one.permits, status == kPermits);
         } else if (status == kLedBy) {
             f(one.leader);

@@ -24,7 +24,8 @@
 //     varint  life, time in nanoseconds
 //     varint  number of parts, as many as were sent, then of each:
 //         byte   1, or 3 if the branch gives permission; varint positions that are taken over, and
-//                expected next; 8 bytes stamp of its last write
+//                expected next; 8 bytes stamp of its last write; varint epoch of its last reign;
+//                byte 1 if it holds other writes than those that the entries continue
 //         or byte 0: it was not taken
 //         or byte 2, varint node: it was not taken, and that one leads the branch
 #pragma once

@@ -21,10 +21,14 @@ Parcel parcel() {
 }
 
 ParcelReply receipt() {
-    return {
-        .now = {.life = 5, .at = time::MonoTime(time::Duration(300))},
-        .parts = {partition::Standing{.taken = 20, .expects = 22, .newest = {6}, .permits = true},
-                  NotTaken()}};
+    return {.now = {.life = 5, .at = time::MonoTime(time::Duration(300))},
+            .parts = {partition::Standing{.taken = 20,
+                                          .expects = 22,
+                                          .newest = {6},
+                                          .permits = true,
+                                          .reign = 4,
+                                          .differs = true},
+                      NotTaken()}};
 }
 
 ParcelReply led_by_nine() {
@@ -42,7 +46,8 @@ TEST(Parcel, GoldenBytes) {
                                     stamp(6) + Bytes("\x02\x01", 2) + "a\x02" + "bc" +
                                     Bytes("\x0a\x09\0\0\0\x04", 6) + stamp(0) + stamp(0) +
                                     Bytes("\x09\x04\x01\0\0\0\0\0", 8));
-    EXPECT_EQ(encode(receipt()), "\x01\x05\xac\x02\x02\x03\x14\x16" + stamp(6) + '\0');
+    EXPECT_EQ(encode(receipt()),
+              "\x01\x05\xac\x02\x02\x03\x14\x16" + stamp(6) + Bytes("\4\1\0", 3));
     EXPECT_EQ(encode(led_by_nine()), Bytes("\x01\0\0\x01\x02\x09", 6));
     EXPECT_EQ(decode_parcel_reply(encode(led_by_nine())).value(), led_by_nine());
     EXPECT_EQ(decode_parcel(encode(parcel())).value(), parcel());
@@ -50,7 +55,7 @@ TEST(Parcel, GoldenBytes) {
     EXPECT_EQ(decode_piece(encode(piece())).value(), piece());
     EXPECT_EQ(encode(piece()), Bytes("\1\x08\0\1\0\0\7\7\x14\0\1\0\1k\1v\0\0\0", 19));
     const ParcelReply no_permission{.parts = {partition::Standing{.taken = 2, .expects = 3}}};
-    EXPECT_EQ(encode(no_permission), Bytes("\1\0\0\1\1\2\3", 7) + stamp(0));
+    EXPECT_EQ(encode(no_permission), Bytes("\1\0\0\1\1\2\3", 7) + stamp(0) + Bytes(2, '\0'));
     EXPECT_EQ(decode_parcel_reply(encode(no_permission)).value(), no_permission);
     Parcel only_all = parcel();
     only_all.parts.front().asks_permission = false;

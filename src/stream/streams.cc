@@ -36,7 +36,10 @@ constexpr std::size_t kParcelBytes = std::size_t{1} << 20;  // Unless one entry 
 }  // namespace
 
 Streams::Streams(Parts parts)
-    : parts_(std::move(parts)), relay_(parts_), under_way_(parts_.world.scheduler()) {
+    : parts_(std::move(parts)),
+      history_(parts_),
+      relay_(parts_),
+      under_way_(parts_.world.scheduler()) {
     parts_.calls.serve(peer::Service::kStreams,
                        [this](world::Address, base::Bytes parcel, time::Budget) {
                            return serve(std::move(parcel));
@@ -50,6 +53,7 @@ Streams::Streams(Parts parts)
 Task<void> Streams::run() {
     under_way_.spawn("relay", relay_.run());
     for (;;) {
+        history_.tick();
         const bool is_busy = co_await round();
         begin_copies();
         if (feeds_.empty()) {
@@ -84,7 +88,8 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
         // No branch gets a copy before the home's log says that the home needs permission.
         const partition::Record& record = parts_.store.find(source)->now();
         const partition::GroupState& state = record.state;
-        if (!state.is_home() || !state.has_branches) {
+        if (!state.is_home() || !state.has_branches ||
+            history_.of(source) == partition::History::kOutdated) {
             continue;
         }
         for (const GroupId follower : followers) {
@@ -196,7 +201,7 @@ Task<std::vector<Streams::Packed>> Streams::pack(NodeId node,
         if (!part || feed == feeds_.end()) {
             continue;
         }
-        const bool is_last = vouch(*part);
+        const std::optional<time::Hlc> last = vouch(*part);
         const bool says_something = feed->second.asks || part->what.until > part->what.after ||
                                     part->acknowledged > feed->second.acknowledged;
         const time::MonoTime now = parts_.world.mono_now();
@@ -219,7 +224,7 @@ Task<std::vector<Streams::Packed>> Streams::pack(NodeId node,
                                       .round = feed->second.round,
                                       .epoch = part->epoch,
                                       .at = now,
-                                      .is_last = is_last,
+                                      .last = last,
                                       .closed = part->closed});
         packed.back().parcel.parts.push_back(*std::move(part));
     }
@@ -278,13 +283,14 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
     co_return part;
 }
 
-// Adds what the home can promise about a part. Returns whether the part ends where the log does.
-bool Streams::vouch(Part& part) {
+// Adds what the home can promise about a part. If the part ends where the log does, returns the
+// stamp of the last write.
+std::optional<time::Hlc> Streams::vouch(Part& part) {
     CHECK(part.what.entries.size() == part.what.until - part.what.after);
     const GroupId source = part.what.source;
     const partition::StoreMachine* const machine = parts_.store.find(source);
     if (machine == nullptr || machine->now().state.epoch != part.epoch) {
-        return false;
+        return std::nullopt;
     }
     const partition::Record& record = machine->now();
     if (part.what.until == 0 && record.state.home_since > 0) {
@@ -300,7 +306,7 @@ bool Streams::vouch(Part& part) {
     if (part.is_all) {
         part.closed = parts_.partitions.writes.close(source);
     }
-    return is_last;
+    return is_last ? std::optional(record.seen.newest()) : std::nullopt;
 }
 
 Task<void> Streams::deliver(NodeId node, Packed packed) {
@@ -338,6 +344,11 @@ void Streams::take(const Sent& sent, const Taken& taken) {
     }
     Feed& feed = found->second;
     if (const auto* standing = std::get_if<Standing>(&taken)) {
+        if (!history_.agrees(
+                sent.source, sent.group, *standing,
+                standing->taken == sent.until && sent.until > 0 ? sent.last : std::nullopt)) {
+            return;
+        }
         note_progress(sent, *standing, feed);
     }
     if (feed.round != sent.round || feed.leader != sent.to) {
@@ -369,7 +380,7 @@ void Streams::note_progress(const Sent& sent, const Standing& standing, Feed& fe
         standing.taken < std::max<std::uint64_t>(1, source->now().state.home_since)) {
         return;
     }
-    if (sent.is_last && standing.taken >= sent.until) {
+    if (sent.last && standing.taken >= sent.until) {
         feed.current_at = std::max(feed.current_at, sent.at);
         feed.caught_up = true;
         feed.closed = std::max(feed.closed, sent.closed);

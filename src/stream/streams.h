@@ -12,11 +12,14 @@
 //
 // A branch's data is as old as the last reading of its own clock that came back with "that is all".
 // So no two clocks are compared.
+//
+// Each receipt is also checked against the home's own log (history.h).
 #pragma once
 
 #include <map>
 #include <optional>
 
+#include "stream/history.h"
 #include "stream/parcel.h"
 #include "stream/position_history.h"
 #include "stream/relay.h"
@@ -75,7 +78,7 @@ private:
         std::uint64_t round = 0;
         std::uint64_t epoch = 0;
         time::MonoTime at{};
-        bool is_last = false;  // Nothing more was committed then.
+        std::optional<time::Hlc> last;  // Set if nothing more was committed then: the last write.
         time::Hlc closed;
     };
 
@@ -99,7 +102,7 @@ private:
     world::Task<std::vector<Packed>> pack(base::NodeId node,
                                           const std::vector<base::GroupId>& followers);
     world::Task<std::optional<Part>> next_part(base::GroupId follower, std::size_t bytes_max);
-    [[nodiscard]] bool vouch(Part& part);
+    [[nodiscard]] std::optional<time::Hlc> vouch(Part& part);
     world::Task<void> deliver(base::NodeId node, Packed packed);
     void take(const Sent& sent, const Taken& taken);
     void note_progress(const Sent& sent, const partition::Standing& standing, Feed& feed);
@@ -117,6 +120,7 @@ private:
     std::map<base::GroupId, PositionHistory> histories_;  // By the home.
     std::map<base::NodeId, Way> ways_;
     int copying_ = 0;
+    HistoryCheck history_;
     Packer packer_;
     Relay relay_;
     world::Scope under_way_;  // Declared last, so its tasks end before the members they use.

@@ -22,7 +22,9 @@ void Switchboard::connect(FrameFormat format, Actor actor) {
 Task<void> Switchboard::run() {
     for (int n = 1;; ++n) {
         const Frame frame = co_await world_.network().receive();
-        hand_over(frame);
+        if (!is_deaf_) {
+            hand_over(frame);
+        }
         if (n % kFramesAtOnce == 0) {
             co_await world_.yield();
         }

@@ -32,6 +32,10 @@ public:
     // While it runs, it is the reactor's only receiver of frames.
     Task<void> run();
 
+    // While it is deaf, it drops all frames. The other nodes then treat this one as cut off.
+    void set_deaf(bool is_deaf) { is_deaf_ = is_deaf; }
+    [[nodiscard]] bool is_deaf() const { return is_deaf_; }
+
     // Counts frames for which no actor is connected.
     [[nodiscard]] std::uint64_t refused() const { return refused_; }
 
@@ -41,6 +45,7 @@ private:
     World& world_;
     std::array<Actor, kFrameFormatsEnd> actors_;  // Index 0 is unused.
     std::uint64_t refused_ = 0;
+    bool is_deaf_ = false;
 };
 
 }  // namespace distkv::world
