@@ -150,6 +150,7 @@ void ClusterPlanet::judge_rest() {
         judge_regions(state);
     }
     if (run_.disasters) {
+        judge_health();
         judge_protection(state);
         judge_voters(*leads->second);
         judge_rebuilt(state);

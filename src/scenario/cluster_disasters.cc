@@ -54,8 +54,9 @@ void ClusterPlanet::plan_disasters() {
     if (run_.seed / 8 % 2 == 1) {
         protection_.orphans = directory::OrphanRule::kSum;
     }
-    for (time::Duration at = run_.length / 8; run_.random_disasters && at < run_.length * 2 / 3;
-         at += up_to(rng_, kDisasterMax)) {
+    plan_old_disks();
+    for (time::Duration at = std::max(run_.length / 8, spared_until_);
+         run_.random_disasters && at < run_.length * 2 / 3; at += up_to(rng_, kDisasterMax)) {
         planet_->stage().events.schedule_in(at, [this] { strike(); });
     }
 }
@@ -96,6 +97,8 @@ void ClusterPlanet::strike() {
     if (dead_.empty() && votes_to_spare > 0 && rng_.below(16) == 0) {
         tell(victims, "are lost for ever");
         std::ranges::for_each(victims, [this](NodeId node) { bury(node); });
+    } else if (hang_disks(victims, dead_.empty() && votes_to_spare > 0)) {
+        return;
     } else if (rng_.below(5) < 2) {
         black_out(victims, up_to(rng_, kDisasterMax));
     } else {
@@ -162,8 +165,8 @@ Task<void> ClusterPlanet::protect(node::Running& running) {
         if (keyspace->protection != protection_) {
             static_cast<void>(co_await running.directory.submit(
                 directory::SetProtection{kStruck, keyspace->policy_version, protection_}, budget));
-        } else if (run_.random_disasters && now() < (run_.length * 3 / 5).count() &&
-                   running.world.rng().below(60) == 0) {
+        } else if (run_.random_disasters && now() > spared_until_.count() &&
+                   now() < (run_.length * 3 / 5).count() && running.world.rng().below(60) == 0) {
             directory::FailOver hasty{.at = time::Hlc::at(running.clock.stamping_wall())};
             for (const GroupId home : state.branches_in(kStruck)) {
                 hasty.homes[home] = state.find(home)->epoch;
@@ -214,6 +217,9 @@ void ClusterPlanet::look_at_failovers(const directory::State& state) {
         revision_seen_ = state.revision();
         for (const directory::Failover& failover : state.find(kStruck)->failovers) {
             failovers_[{failover.id, failover.from}] = failover;
+            if (failover.cause == directory::FailoverCause::kOldDisk && counts_.old_disks == 0) {
+                violate("a branch contradicts its home, and no disk went back in time");
+            }
         }
     }
 }
@@ -222,6 +228,7 @@ void ClusterPlanet::judge_ledger() {
     time::Hlc kept_until = time::kHlcMax;
     for (const auto& [name, failover] : failovers_) {
         counts_.failovers += failover.to != failover.from ? 1 : 0;
+        counts_.outdated_homes += failover.cause == directory::FailoverCause::kOldDisk ? 1 : 0;
         if (failover.lossy > 0) {
             ++counts_.lossy_failovers;
             kept_until = std::min(kept_until, failover.kept_until);
@@ -232,8 +239,9 @@ void ClusterPlanet::judge_ledger() {
     std::ranges::move(travellers_.judge_tallies(counts_.lossy_failovers > 0),
                       std::back_inserter(violations_));
     counts_.losses_told = travellers_.losses_told();
-    const bool all_are_back =
-        run_.disasters && dead_.empty() && planet_->nemesis().broken_for_ever().empty();
+    // No list can name a write that only an overwritten disk had.
+    const bool all_are_back = run_.disasters && dead_.empty() && counts_.old_disks == 0 &&
+                              planet_->nemesis().broken_for_ever().empty();
     std::ranges::move(ledger_.judge_orphans(all_are_back), std::back_inserter(violations_));
     counts_.orphans = ledger_.orphans();
     for (const Ledger::Write& write : ledger_.writes()) {

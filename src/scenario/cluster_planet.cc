@@ -215,6 +215,7 @@ Task<void> ClusterPlanet::accompany(node::Running& running) {
         people.spawn("undertaker", remove_the_dead(running));
         people.spawn("protect", protect(running));
         people.spawn("ledger", keep_ledger(running));
+        people.spawn("health", watch_health(running));
     }
     if (run_.upgrades) {
         people.spawn("history", keep_history(running));

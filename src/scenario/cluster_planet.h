@@ -63,6 +63,13 @@ private:
     void judge_offset(const node::Running& running, base::NodeId peer);
     void judge_accusations(const node::Running& running, base::NodeId peer);
 
+    // cluster_disks.cc
+    bool hang_disks(const std::set<base::NodeId>& victims, bool may_last);
+    void plan_old_disks();
+    void back_up(time::Duration age);
+    world::Task<void> watch_health(node::Running& running);
+    void judge_health();
+
     // cluster_upgrade.cc
     [[nodiscard]] std::uint64_t feature_level_known(base::NodeId node) const;
     void plan_upgrades();
@@ -184,6 +191,8 @@ private:
     std::map<std::pair<model::KeyspaceId, model::SlotId>, std::pair<std::uint64_t, base::GroupId>>
         homes_;
     std::uint64_t revision_seen_ = 0;
+    base::Rng disks_rng_ = rng_.fork("disks");
+    time::Duration spared_until_{};  // No disaster strikes before, except the old disks.
     std::map<std::pair<std::uint64_t, directory::RegionId>, directory::Failover> failovers_;
     Ledger ledger_{{1}, [this] { return now(); }};
 

@@ -9,8 +9,7 @@ using namespace std::chrono_literals;
 
 ClusterReport run_cluster(const ClusterRun& run) {
     ClusterPlanet machines(run);
-    // Few failovers finish in bad weather, so every third run has disasters and no other faults.
-    const bool calm = run.calm || (run.disasters && run.seed % 3 == 0);
+    const bool calm = is_calm_run(run);
     sim::Planet planet(
         {.seed = run.seed,
          .sites = machines.sites(),
@@ -67,6 +66,9 @@ ClusterReport run_cluster(const ClusterRun& run) {
                                {"losses told", counts.losses_told},
                                {"cuts", counts.cuts},
                                {"orphans listed", counts.orphans},
+                               {"disks hung", counts.hung_disks},
+                               {"disks restored", counts.old_disks},
+                               {"homes found outdated", counts.outdated_homes},
                                {"writes read back", counts.writes_read_back},
                                {"writes lost", counts.writes_lost}});
     }

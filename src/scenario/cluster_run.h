@@ -45,6 +45,11 @@ struct ClusterRun {
     std::function<void(const node::Running&)> watch = {};   // Called after each event of a node.
 };
 
+// Few failovers finish in bad weather, so every third run has disasters and no other faults.
+inline bool is_calm_run(const ClusterRun& run) {
+    return run.calm || (run.disasters && run.seed % 3 == 0);
+}
+
 // Returns a cluster size for a swarm. Sizes vary from seed to seed.
 constexpr std::size_t cluster_nodes(std::uint64_t seed) {
     constexpr std::size_t kNodes[] = {3, 1, 5, 3, 9};
@@ -81,6 +86,9 @@ struct ClusterCounts {
     std::uint64_t writes_read_back = 0;  // Writes of the ledger.
     std::uint64_t writes_lost = 0;       // Those that were acknowledged and are missing.
     std::uint64_t orphans = 0;
+    std::uint64_t hung_disks = 0;                       // Disasters of that kind.
+    std::uint64_t old_disks = 0;                        // Nodes that went back to a backup.
+    std::uint64_t outdated_homes = 0;                   // Failovers because of that.
     std::map<std::string, std::uint64_t> applications;  // What their checkers judged, by name.
 };
 
