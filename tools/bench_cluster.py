@@ -97,13 +97,13 @@ class DistKv(Servers):
 
 
 class Redis(Servers):
-    def __init__(self):
+    def __init__(self, program="redis-server"):
         super().__init__()
         port = free_ports(1)[0]
         self.endpoints = [f"127.0.0.1:{port}"]
-        self.spawn("redis-server", "--port", port, "--appendonly", "yes", "--appendfsync", "always",
+        self.spawn(program, "--port", port, "--appendonly", "yes", "--appendfsync", "always",
                    "--save", "", "--dir", self.folder)
-        time.sleep(1)
+        wait("Redis listens", lambda: not is_free(port))
 
 
 class Etcd(Servers):
