@@ -13,33 +13,13 @@ import subprocess
 import sys
 import tempfile
 import time
-import urllib.error
-import urllib.request
 
-from real_nodes import PROGRAM, Node, Redis, expect, free_ports, must, ports_for_planet, wait
-
-REGIONS = ["us-east", "eu-west", "asia-pac"]
+from real_nodes import (PROGRAM, REGIONS, Node, Redis, expect, free_ports, http, must,
+                        ports_for_planet, says, wait)
 
 
-def http(port, path, body=None, headers=None):
-    """Returns the status and the body of a GET, or of a PUT if there is a body."""
-    request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", body, headers or {},
-                                     method="PUT" if body else "GET")
-    try:
-        with urllib.request.urlopen(request, timeout=40) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
-    except OSError as error:
-        return 0, str(error)
-
-
-def says(port, words, typed=None):
-    """Returns all that `distkv WORDS` prints. With `typed`, it runs on a terminal."""
+def says_on_terminal(port, words, typed):
     command = [PROGRAM, *words.split(), "--at", f"127.0.0.1:{port}"]
-    if typed is None:
-        return subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, check=False).stdout
     ours, theirs = pty.openpty()
     os.write(ours, typed.encode())
     subprocess.run(command, stdin=theirs, stdout=theirs, stderr=theirs, check=False)
@@ -57,7 +37,6 @@ def servers(stack, folder):
     for number, region in enumerate(REGIONS, 1):
         node = Node(number, folder, folder / f"data{number}", free_ports(3),
                     [f"127.0.0.1:{first.http}" for first in nodes[:1]], region=region)
-        node.config.write_text(node.config.read_text().replace("partitions = 16\n", ""))
         node.start()
         stack.callback(node.kill)
         node.wait_until_ready()
@@ -88,8 +67,8 @@ def servers(stack, folder):
     expect("a database is made without the dead region", client.ask(["SET", "a", "1"]) == "+OK")
     lower = "keyspace set shop acknowledge=async"
     expect("a script must say --yes", "add --yes" in says(far.http, lower))
-    expect("a person may say no", "add --yes" in says(far.http, lower, "n\n"))
-    expect("or yes", "has acknowledge async now" in says(far.http, lower, "y\n"))
+    expect("a person may say no", "add --yes" in says_on_terminal(far.http, lower, "n\n"))
+    expect("or yes", "has acknowledge async now" in says_on_terminal(far.http, lower, "y\n"))
 
 
 def dev(stack, folder):

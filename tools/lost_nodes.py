@@ -10,23 +10,8 @@ import shutil
 import sys
 import tempfile
 import time
-import urllib.error
-import urllib.request
 
-from real_nodes import Node, Redis, distkv, expect, free_ports, wait
-
-REGIONS = ("us-east", "eu-west", "asia-pac")
-
-
-def get(node, path):
-    """Returns the status and the body; 0 if the node does not answer."""
-    try:
-        with urllib.request.urlopen(f"http://{at(node)}{path}", timeout=10) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
-    except OSError:
-        return 0, ""
+from real_nodes import Redis, distkv, expect, http, start_regions, wait
 
 
 def at(node):
@@ -34,15 +19,11 @@ def at(node):
 
 
 def status(node):
-    return json.loads(get(node, "/v1/cluster")[1])
+    return json.loads(http(node.http, "/v1/cluster")[1])
 
 
 def voters(node):
     return {each["node"] for each in status(node)["nodes"] if each["directory_voter"]}
-
-
-def protection(node):
-    return json.loads(get(node, "/v1/keyspaces")[1])["keyspaces"][0].get("protection")
 
 
 def edit(node, old, new):
@@ -56,31 +37,15 @@ def empty_disk(node):
 
 @contextlib.contextmanager
 def planet(per_region):
-    """Three regions with a protected keyspace, whose home is the founder's region."""
     folder = pathlib.Path(tempfile.mkdtemp(prefix="distkv-lost-"))
-    nodes = []
-    ports = free_ports(9 * per_region)
     try:
-        for i in range(3 * per_region):
-            node = Node(i + 1, folder, folder / f"data{i + 1}", ports[3 * i:3 * i + 3],
-                        [at(founder) for founder in nodes[:1]], region=REGIONS[i // per_region])
-            edit(node, "partitions = 16", "partitions = 2")
-            node.start()
-            nodes.append(node)
-            node.wait_until_ready()
-        distkv(at(nodes[0]),
-               f"keyspace set default regions={','.join(REGIONS)} acknowledge=semi-sync")
-        wait("the cluster has formed",
-             lambda: status(nodes[0])["changes_in_all"] == 0 and protection(nodes[0]) == "protected"
-             and len(voters(nodes[0])) == min(len(nodes), 5))
-        expect("a write is taken", Redis(nodes[0].resp).ask(["SET", "greeting", "hello"]) == "+OK")
-        yield nodes
+        with contextlib.ExitStack() as stack:
+            nodes = start_regions(stack, folder, per_region)
+            expect("a write is taken", Redis(nodes[0].resp).ask(["SET", "greeting", "hello"]) == "+OK")
+            yield nodes
     except BaseException:
         print(f"logs and data: {folder}")
         raise
-    finally:
-        for node in nodes:
-            node.kill()
     shutil.rmtree(folder)
 
 
@@ -96,12 +61,12 @@ def expect_refusal(founder):
 def expect_own_copy(new, others):
     """Waits until the cluster is whole. Then the new node must answer without the others."""
     wait("the region's copy is rebuilt",
-         lambda: status(new)["healthy"] and get(new, "/v1/bdbs/1/availability?extend_check=lag"
+         lambda: status(new)["healthy"] and http(new.http, "/v1/bdbs/1/availability?extend_check=lag"
                                                 "&availability_lag_tolerance_ms=1000")[0] == 200)
     for node in others:
         node.kill()
     expect("the region has the key",
-           get(new, "/v1/kv/default/greeting?level=eventual") == (200, "hello"))
+           http(new.http, "/v1/kv/default/greeting?level=eventual") == (200, "hello"))
 
 
 def region_dies_in_turn():
@@ -113,7 +78,7 @@ def region_dies_in_turn():
         living = {1, 2, 3, 7, 8, 9}
         wait("living nodes replace a dead voter",
              lambda: len(voters(asked)) == 5 and len(voters(asked) & living) == 4)
-        expect("the region is available", get(asked, "/v1/bdbs/1/availability")[0] == 200)
+        expect("the region is available", http(asked.http, "/v1/bdbs/1/availability")[0] == 200)
         expect("no recovery is advised", "recover" not in status(asked)["verdict"])
         nodes[0].kill()  # Most likely it leads the directory.
         distkv(at(nodes[8]), "keyspace set default history=1h")

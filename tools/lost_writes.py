@@ -3,22 +3,18 @@
 The requests that wait through the failover must be told. Exit code 1 on failure.
 """
 import json
-import subprocess
 import urllib.request
 
-from real_nodes import PROGRAM, Planet, Redis, distkv, expect, must, wait
-
-PLACES = "regions=us-east,eu-west,asia-pac"
+from real_nodes import Planet, Redis, distkv, expect, must, says, wait
 
 
-def printed(at, words):
-    return subprocess.run([PROGRAM, *words.split(), "--at", at], capture_output=True, text=True,
-                          check=False).stdout
+def port_of(endpoint):
+    return int(endpoint.rsplit(":", 1)[1])
 
 
 def connect(planet, region, keyspace, token=None):
     endpoint = next(node["resp"] for node in planet.nodes if node["region"] == region)
-    client = Redis(int(endpoint.rsplit(":", 1)[1]), patience=40)
+    client = Redis(port_of(endpoint), patience=40)
     wait(f"{region} knows {keyspace}", lambda: client.ask(["SELECT", keyspace]) == "+OK")
     client.ask(["CONSISTENCY", "strong"])
     must(token is None or client.ask(["SESSION", token]) == "+OK", "the token is refused")
@@ -39,10 +35,10 @@ def prepare(planet, keyspace):
 def main():
     planet = Planet()
     with planet as at:
-        distkv(at, f"keyspace create notes {PLACES} partitions=4 acknowledge=async failover=always")
-        distkv(at, f"keyspace create bank {PLACES} partitions=1 acknowledge=semi-sync failover=lossless")
+        distkv(at, "keyspace create notes partitions=4 acknowledge=async failover=always")
+        distkv(at, "keyspace create bank partitions=1")
         notes, bank = prepare(planet, "notes"), prepare(planet, "bank")
-        wait("bank has a standby", lambda: "protected" in printed(at, "keyspace describe bank"))
+        wait("bank has a standby", lambda: "protected" in says(port_of(at), "keyspace describe bank"))
         careful = connect(planet, "asia-pac", "bank")
         must(careful.ask(["SET", "b", "safe"]) == "+OK", "a protected write fails")
 
@@ -73,7 +69,8 @@ def main():
         expect("a session with protected writes is not told",
                (careful.read(), careful.ask(["GET", "b"])) == (":5", "safe+"))
         tokyo = next(node["http"] for node in planet.nodes if node["region"] == "asia-pac")
-        row = next(line for line in printed(tokyo, "failover report").splitlines() if " bank " in line)
+        report = says(port_of(tokyo), "failover report")
+        row = next(line for line in report.splitlines() if " bank " in line)
         expect("the report names writes at the level quorum", "level quorum" in row)
 
 

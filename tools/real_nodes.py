@@ -8,12 +8,15 @@ import subprocess
 import sys
 import tempfile
 import time
+import urllib.error
+import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PROGRAM = pathlib.Path(os.environ.get("PROGRAM", ROOT / "build" / "distkv"))  # Or one with a bug.
 TOOLS = ROOT / "tools" / "faults"
 READY_WITHIN = 60  # Seconds, for a node to answer again.
 PATIENCE = 60  # Seconds, for anything else.
+REGIONS = ("us-east", "eu-west", "asia-pac")
 CLONE_NEWNET = 0x40000000
 
 
@@ -38,6 +41,26 @@ def expect(what, is_so):
 
 def distkv(at, words):
     subprocess.run([PROGRAM, *words.split(), "--at", at], check=True, stdout=subprocess.DEVNULL)
+
+
+def says(port, words):
+    """Returns all that `distkv WORDS` prints, whether it succeeds or not."""
+    return subprocess.run([PROGRAM, *words.split(), "--at", f"127.0.0.1:{port}"], text=True,
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          check=False).stdout
+
+
+def http(port, path, body=None, headers=None):
+    """Returns the status and the body of a GET, or of a PUT if there is a body; 0: no answer."""
+    request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", body, headers or {},
+                                     method="PUT" if body else "GET")
+    try:
+        with urllib.request.urlopen(request, timeout=40) as answer:
+            return answer.status, answer.read().decode()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+    except OSError as error:
+        return 0, str(error)
 
 
 def free_ports(count):
@@ -80,7 +103,7 @@ class Node:
         self.config.write_text(
             f"insecure = {json.dumps(host != '127.0.0.1')}\n"
             f'[node]\ndata = "{data}"\nregion = "{region}"\n'
-            f"[cluster]\njoin = {json.dumps(joins)}\npartitions = 16\n"
+            f"[cluster]\njoin = {json.dumps(joins)}\n"
             f'[listen]\npeer = "{host}:{self.peer}"\nresp = "{host}:{self.resp}"\n'
             f'http = "{host}:{self.http}"\n{for_cluster}'
             f'[disk]\nreserve = "64MiB"\n{more}')
@@ -126,6 +149,29 @@ def start_nodes(stack, count):
         stack.callback(node.kill)
         node.wait_until_ready()
         nodes.append(node)
+    return nodes
+
+
+def start_regions(stack, folder, each, home_disk=None):
+    """Three regions of `each` nodes that set nothing but their region. Returns them by region, the
+    home first, once the cluster would survive its loss. They live until the ExitStack ends."""
+    ports = free_ports(3 * each * len(REGIONS))
+    nodes = []
+    for i in range(each * len(REGIONS)):
+        disk = home_disk if home_disk and i < each else folder
+        node = Node(i + 1, folder, disk / f"data{i + 1}", ports[3 * i:3 * i + 3],
+                    [f"127.0.0.1:{first.http}" for first in nodes[:1]], region=REGIONS[i // each])
+        node.start()
+        stack.callback(node.kill)
+        node.wait_until_ready()
+        nodes.append(node)
+    distkv(f"127.0.0.1:{nodes[0].http}", "cluster rebalance")
+    wait("all regions have the keyspace", lambda: http(nodes[-1].http, "/v1/bdbs/1/availability"
+                                                       "?extend_check=lag")[0] == 200)
+    wait("it is protected", lambda: '"protected"' in http(nodes[-1].http, "/v1/keyspaces")[1])
+    wait("the voters are chosen", lambda: all(
+        '"voters_settled":true' in http(node.http, "/v1/regions/us-east/failover")[1]
+        for node in nodes))
     return nodes
 
 

@@ -98,7 +98,7 @@ class Run:
                 env=os.environ | {"COUNTS": str(step.file("count")), "NOTE": str(step.file("note"))},
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0)
 
-    def finish(self, step, cpu_seconds):
+    def finish(self, step):
         end(step)  # A step that ran out of time may have left servers behind.
         told = step.lines("count")
         # A step that reports no counts is one test.
@@ -109,8 +109,7 @@ class Run:
         self.totals = [a + b for a, b in zip(self.totals, counts)]
         counted = f"{counts[0]} passed, {counts[1]} failed" if told else ""
         counted += f", {counts[2]} skipped" if counts[2] else ""
-        self.report(step, f"{'ok' if step.passed else 'FAILED':6} {clock(step.began):>6}"
-                          f"  cpu {cpu_seconds:4.0f}s  {counted}")
+        self.report(step, f"{'ok' if step.passed else 'FAILED':6} {clock(step.began):>6}  {counted}")
         more = step.lines("note")
         if not step.passed:
             more += [*step.lines("txt")[-TAIL_LINES:], f"exit code {step.process.returncode}"]
@@ -131,10 +130,8 @@ class Run:
             self.start_what_can()
             time.sleep(0.2)
             for step in self.running():
-                pid, status, used = os.wait4(step.process.pid, os.WNOHANG)
-                if pid != 0:
-                    step.process.returncode = os.waitstatus_to_exitcode(status)
-                    self.finish(step, used.ru_utime + used.ru_stime)
+                if step.process.poll() is not None:
+                    self.finish(step)
             self.show_progress()
         self.say("")
         broken = [step for step in self.steps if not step.passed]

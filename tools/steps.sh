@@ -24,10 +24,14 @@ STEPS=(
     "swarm         | cores | a short swarm of each kind                        | release"
     "os_tests      | waits | unit tests with real sockets, disks and servers   | tests"
     "wan           | waits | three continents of real nodes in trouble         | release"
+    "bad_disks     | waits | the home's disk is old, hangs or is full          | release"
+    "lost_nodes    | waits | nodes die in turn, and come back with empty disks | release"
     "applications  | waits | BullMQ and others work, a node is killed          | release npm"
     "clients       | waits | ioredis and node-redis leave a node, and a region | release npm"
     "same_as_redis | waits | real nodes answer as a real Redis does            | tests"
     "torture       | waits | real nodes are killed, clients are judged         | release"
+    "defaults      | waits | the defaults survive a region; the README works   | release"
+    "lost_writes   | waits | requests that wait through a loss are told        | release"
     "failover      | waits | docs/failover.md, to the letter                   | release"
     "regions       | waits | docs/regions.md, to the letter                    | release"
     "recovery      | waits | docs/recovery.md, to the letter                   | release"
@@ -47,6 +51,7 @@ DEEP_STEPS=(
     "planted       | cores | build the program with planted bugs               | tests"
     "no_mutants    | cores | the release holds no planted bug                  | tests"
     "torture_judge | waits | the judge of real nodes catches a planted bug     | planted"
+    "bad_disks_3   | waits | the same disks fail in regions of three nodes     | release"
     "fixtures      | cores | every house rule refuses its fixture              |"
     "raft_swarm    | cores | simulator swarm of replicated groups              | release"
     "cluster_swarm | cores | simulator swarm of whole nodes with clients       | release"
@@ -195,6 +200,26 @@ step_wan() {
     ! tools/faults/powercut.sh possible || death=(--kills 0 --power 1)
     timeout 240 tools/wan/failover.py "${death[@]}" --cuts 1 --seed 1
 }
+step_lost_nodes() { timeout 300 tools/lost_nodes.py; }
+step_lost_writes() { timeout 180 tools/lost_writes.py; }
+step_defaults() {
+    timeout 180 tools/defaults.py servers
+    timeout 180 tools/defaults.py dev
+}
+
+# bad_disks NODES: with so many nodes in each region.
+bad_disks() {
+    timeout 240 tools/bad_disks.py old "$1"
+    echo "1 0 2" >"$COUNTS"  # The others are skipped where no file system can be made.
+    if tools/faults/powercut.sh possible; then
+        timeout 240 tools/bad_disks.py hang "$1"
+        timeout 240 tools/bad_disks.py full "$1"
+        echo "3 0 0" >"$COUNTS"
+    fi
+}
+step_bad_disks() { bad_disks 1; }
+step_bad_disks_3() { bad_disks 3; }
+
 step_golden() { tests/golden/golden.py open; }
 
 step_operations() {
