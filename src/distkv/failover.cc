@@ -130,7 +130,7 @@ void print_report(const Json::Array& failovers, bool as_json, const Output& outp
         const bool is_finished = word("state") == "finished";
         table.row({word("decided").substr(0, word("decided").find('.')), word("keyspace"),
                    word("cause"), word("from"), word("to"),
-                   word("cause") == "planned" ? "-" : span_of(each, "silent_ms"),
+                   number_of(each, "silent_ms") == 0 ? "-" : span_of(each, "silent_ms"),
                    is_finished
                        ? span_of(each, "took_ms")
                        : word("state") + ", " + word("settled") + " of " + word("partitions"),

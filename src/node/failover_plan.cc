@@ -125,9 +125,11 @@ Json majority_json(const State& state, RegionId region, const RegionReports& rep
 // before the last are deposed. The directory then has two records of what was one failover.
 bool continues(const directory::Failover& first, const directory::Failover& next,
                std::uint64_t partitions) {
+    constexpr std::uint64_t kApartMsMin = 2000;  // Not every cause begins with a silence.
     return next.cause == first.cause && next.cause != FailoverCause::kPlanned &&
            next.from == first.from && first.partitions + next.partitions <= partitions &&
-           next.decided.micros() <= first.finished.micros() + next.silent_ms * 1000;
+           next.decided.micros() <=
+               first.finished.micros() + std::max(next.silent_ms, kApartMsMin) * 1000;
 }
 
 std::vector<directory::Failover> joined_failovers(const directory::Keyspace& keyspace) {
@@ -141,6 +143,10 @@ std::vector<directory::Failover> joined_failovers(const directory::Keyspace& key
         if (next.lossy > 0) {
             first.kept_until =
                 first.lossy == 0 ? next.kept_until : std::min(first.kept_until, next.kept_until);
+        }
+        if (next.quorum_kept_until) {
+            first.quorum_kept_until =
+                std::min(*next.quorum_kept_until, first.quorum_kept_until.value_or(time::kHlcMax));
         }
         first.is_cut = false;  // Only a record of all partitions is cut.
         first.to = next.to == next.from ? first.to : next.to;

@@ -28,6 +28,8 @@ function failoverRow(failover) {
   const {keyspace, cause, from, to, state, settled, partitions, lossy} = failover;
   const clock = (moment) => new Date(moment).toLocaleTimeString('en-GB');
   const why = cause === 'planned' ? 'An operator asked for it.'
+    : cause === 'old disk' ? `${from} was started on an older copy of its disk.`
+    : cause === 'cannot write' ? `${from} could not write to its disks.`
     : `${from} was silent for ${span(failover.silent_ms)}.`;
   const quorum = failover.quorum_kept_until;
   const loss = lossy === 0 && !quorum ? 'Nothing was lost.'
