@@ -190,7 +190,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         const Route home = CO_TRY(keeping_doubt(route(keyspace, slot), may_have_happened));
         const Route where = nearby ? CO_TRY(route_nearby(*context, slot)) : home;
         note_route(asked, where.policy_version, context != nullptr ? where.epoch_for(*context) : 0);
-        const auto admitted = request != nullptr ? admit(request->context) : std::uint64_t{0};
+        const auto admitted = context != nullptr ? admit(*context) : std::uint64_t{0};
         if (!admitted) {
             last = admitted.error();
             break;
@@ -206,6 +206,8 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
                 const model::Reply& reply = std::get<model::Reply>(*answer);
                 certify(*request, node, reply);
                 add_answer(request->context, *admitted, reply.at, request->writes());
+            } else if (context != nullptr) {
+                add_answer(*context, *admitted, std::get<model::ScanPage>(*answer).at, false);
             }
             retries_.succeeded();
             counts_.local += n == 0 && node == parts_.world.node() ? 1 : 0;

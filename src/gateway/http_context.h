@@ -28,7 +28,7 @@ std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpT
                                                    base::ByteView keyspace);
 
 // Returns the answer if the session must hear of a loss, and counts it as told (model/losses.h).
-// Scans and versions carry no session, so their callers ask again after each page.
+// A query for versions carries no session, so its caller asks again afterwards.
 std::optional<HttpReply> http_loss(Service& service, HttpContext& context);
 
 // Returns the answer to a request that the cluster has failed.

@@ -64,10 +64,7 @@ Task<HttpReply> tell(Service& service, const HttpTurn& turn) {
         from->keys_max = wanted - keys.size();
         const auto page = co_await service.cluster().scan(asked, *from);
         if (!page) {
-            co_return http_problem(page.error(), false);
-        }
-        if (auto lost = http_loss(service, *context)) {
-            co_return *std::move(lost);
+            co_return http_failure(service, *context, page.error(), false);
         }
         note_seen(*context, page->at);
         for (const ScannedKey& each : page->keys) {

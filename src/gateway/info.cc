@@ -210,6 +210,7 @@ Task<void> count_keys(Facts& facts) {
         context.keyspace = keyspace.id;
         context.level = turn.client.consistency.level.value_or(keyspace.level);
         context.budget = budget;
+        context.session = nullptr;  // INFO never tells of a loss.
         return all.count_keys(std::move(context));
     };
     if (selected && (is_wanted(turn, "Memory") || is_wanted(turn, "Stats"))) {

@@ -48,7 +48,7 @@ void note_seen(Turn& turn, time::Hlc at) {
 template <class T>
 bool said_error(Turn& turn, const Result<T>& keyspace) {
     if (!keyspace) {
-        turn.out.error(error_text(keyspace.error(), false));
+        say_failure(turn, keyspace.error(), false);
     }
     return !keyspace;
 }
@@ -162,7 +162,7 @@ Task<void> dbsize(Turn& turn) {
         note_seen(turn, count->at);
         turn.out.integer(static_cast<std::int64_t>(count->keys));
     } else {
-        turn.out.error(error_text(count.error(), false));
+        say_failure(turn, count.error(), false);
     }
 }
 

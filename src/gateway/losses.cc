@@ -1,35 +1,17 @@
 #include "gateway/losses.h"
 
-#include <utility>
+#include <optional>
 
 #include "gateway/answer.h"
 #include "gateway/error_text.h"
 
 namespace distkv::gateway {
 
-bool tells_loss(Turn& turn, const Command& command) {
-    Connection& client = turn.client;
-    const model::Losses& losses = turn.service.cluster().losses();
-    if (client.at_stake.checked >= losses.latest || command.name == "info" || !keyspace_of(turn) ||
-        client.cleared() == losses.latest) {
-        return false;
-    }
-    client.at_stake.checked = losses.checked_for(client.token());
-    const auto lost = take_loss(turn.service, client, client.token());
-    client.no_loss_up_to = {losses.latest, client.keyspace->id};
-    if (!lost) {
-        return false;
-    }
-    if (command.name == "exec") {
-        client.transaction.reset();
-        client.watched.clear();
-    }
-    turn.out.error(lost->detail);
-    return true;
-}
+namespace {
 
-std::optional<base::Error> take_loss(Service& service, Connection& client,
-                                     model::SessionToken session) {
+// Returns the refusal if the connection must hear of a loss, and counts it as told.
+std::optional<base::Error> take_loss(Service& service, Connection& client) {
+    model::SessionToken session = client.token();
     const model::Losses& losses = service.cluster().losses();
     if (!client.keyspace || client.cleared() >= losses.latest) {
         return std::nullopt;
@@ -44,9 +26,32 @@ std::optional<base::Error> take_loss(Service& service, Connection& client,
     return model::lost_in_failover(*lost);
 }
 
+}  // namespace
+
+bool tells_loss(Turn& turn, const Command& command) {
+    Connection& client = turn.client;
+    const model::Losses& losses = turn.service.cluster().losses();
+    if (client.at_stake.checked >= losses.latest || command.name == "info" || !keyspace_of(turn) ||
+        client.cleared() == losses.latest) {
+        return false;
+    }
+    client.at_stake.checked = losses.checked_for(client.token());
+    const auto lost = take_loss(turn.service, client);
+    client.no_loss_up_to = {losses.latest, client.keyspace->id};
+    if (!lost) {
+        return false;
+    }
+    if (command.name == "exec") {
+        client.transaction.reset();
+        client.watched.clear();
+    }
+    turn.out.error(lost->detail);
+    return true;
+}
+
 void note_failure(Service& service, Connection& client, base::Error& error) {
     if (model::is_lost_in_failover(error)) {
-        error = take_loss(service, client, client.token()).value_or(error);
+        error = take_loss(service, client).value_or(error);
     }
 }
 

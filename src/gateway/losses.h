@@ -1,19 +1,12 @@
 // Tells a connection that a failover may have lost what it has written or read (model/losses.h).
 #pragma once
 
-#include <optional>
-
 #include "gateway/command.h"
 
 namespace distkv::gateway {
 
 // Answers LOST, and returns true, if the connection must hear of a loss before that command.
 bool tells_loss(Turn& turn, const Command& command);
-
-// Returns the refusal if the connection must hear of a loss, and counts it as told. `session` is
-// its token, now or at the beginning of a command.
-std::optional<base::Error> take_loss(Service& service, Connection& client,
-                                     model::SessionToken session);
 
 // Call it with each error of the cluster that the client will get. A LOST then counts as told.
 void note_failure(Service& service, Connection& client, base::Error& error);

@@ -289,15 +289,7 @@ Task<bool> RespSession::answer_pipeline() {
 
 Task<void> RespSession::wait_for(Turn& turn) {
     if (const auto* later = std::get_if<AnswerLater>(&command_->how)) {
-        const model::SessionToken session = client_.token();
-        const std::size_t before = replies_.size();
         co_await (*later)(turn);
-        // Scans and counts carry no session. They change nothing, so a check afterwards will do.
-        const bool has_read = (command_->flags & flag::kReadonly) != 0 && turn.out.errors() == 0;
-        if (const auto lost = has_read ? take_loss(service_, client_, session) : std::nullopt) {
-            replies_.resize(before);
-            turn.out.error(lost->detail);
-        }
     } else if (blocks(*command_)) {
         co_await block(turn);
         decoder_.feed(std::exchange(early_, {}));

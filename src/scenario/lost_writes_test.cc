@@ -100,6 +100,7 @@ TEST(LostWrites, ARequestThatWaitsIsToldAndNotCarriedOut) {
         {{{"BLPOP", "{a}list", "0"}}, "LOST"},
         {{{"WITH", "strong", "GET", "{a}"}}, "LOST"},
         {{{"KEYS", "*"}}, "LOST"},
+        {{{"DBSIZE"}}, "LOST"},
         {{{"FLUSHDB"}}, "LOST"}};
     for (const auto& [waits, heard] : requests) {
         tell(shop, {.writes = {{"SET", "{a}", "new"}}, .waits = waits, .heard = heard});
@@ -109,7 +110,7 @@ TEST(LostWrites, ARequestThatWaitsIsToldAndNotCarriedOut) {
     tell_over_http(shop, "", {.method = "PUT", .target = "/v1/kv/shop/h", .body = "2"});
     tell_over_http(shop, "", {.target = "/v1/kv/shop/h?level=strong"});
     tell_over_http(shop, "", {.target = "/v1/kv/shop/h?history=true"});
-    tell_over_http(shop, "", {.target = "/v1/keyspaces/shop/keys"});
+    tell_over_http(shop, "", {.target = "/v1/keyspaces/shop/keys?level=strong"});
     shop.play();
 }
 
