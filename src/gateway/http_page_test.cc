@@ -151,6 +151,7 @@ TEST(HttpPage, EveryExampleSaysWhatItPrints) {
         MemoryRegions regions;
         regions.region = "us-east";
         regions.spread = {.primary = "us-east", .on_the_way = {"eu-west", "asia-pac"}};
+        std::ranges::reverse(regions.planet.regions);  // The home comes first.
         for (RegionFacts& region : regions.planet.regions) {
             region.healthy = true;
             region.records = 1;
