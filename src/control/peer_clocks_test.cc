@@ -116,9 +116,12 @@ TEST(PeerClocks, NothingIsStampedBeforeTheClockHasBeenCompared) {
 
 TEST(PeerClocks, ARestartBeginsAnewAndWhatCameBeforeItIsForgotten) {
     with_clocks([](World& world, clock::DurableClock& clock, PeerClocks& clocks) -> Task<void> {
-        co_await probe(world, clock, clocks, {2}, 10s, 1);
-        co_await probe(world, clock, clocks, {2}, 0s, 2);
-        co_await probe(world, clock, clocks, {2}, 10s, 1);  // A late answer from the earlier life.
+        co_await probe(world, clock, clocks, {2}, 10s, 2);
+        const time::MonoTime sent = clock.read_clocks().mono;
+        ClockFacts late{.incarnation = 2, .reading = clock.read_clocks()};
+        late.reading.wall += 10s;
+        co_await probe(world, clock, clocks, {2}, 0s, 1);  // Incarnations have no order.
+        clocks.take({2}, sent, late);
         const auto offset = clocks.offset_of({2});
         EXPECT_TRUE(offset && offset->contains(0s) && !offset->contains(10s));
     });

@@ -13,16 +13,24 @@ namespace {
 
 using base::NodeId;
 
-constexpr time::Duration kFirstLossAt = 14s;
+// Nodes join one after the other.
+time::Duration formed_after(std::size_t nodes) {
+    return 2s + 4s * nodes;
+}
 
-// A cluster with an operator, who asks from the machine of the last node.
+// A cluster with an operator, who asks from the machine of the last node. Times count from when it
+// has formed.
 class Operated : public ThreeNodes {
 public:
     Operated(time::Duration length, const Regions& regions)
-        : ThreeNodes(1, kFirstLossAt + length, regions, true), last_(regions.size()) {}
+        : ThreeNodes(1, formed_after(regions.size()) + length, regions, true),
+          last_(regions.size()) {}
 
+    void then(time::Duration after, std::function<void(ThreeNodes&)> what) {
+        at(formed_after(last_) + after, std::move(what));
+    }
     void crash_at(time::Duration after, std::uint64_t node) {
-        at(kFirstLossAt + after, [node](ThreeNodes& its) { its.planet().node({node}).crash(); });
+        then(after, [node](ThreeNodes& its) { its.planet().node({node}).crash(); });
     }
 
     // The result has the status and the body, once the node has answered.
@@ -34,7 +42,7 @@ public:
                                           .target = std::move(target),
                                           .body = std::move(body),
                                           .is_json = true};
-        at(kFirstLossAt + after, [this, question, &answer](ThreeNodes&) {
+        then(after, [this, question, &answer](ThreeNodes&) {
             world::World& world = running(last_)->world;
             asking_.emplace_back(world.scheduler()).spawn("ask", ask(world, question, answer));
         });
@@ -43,7 +51,7 @@ public:
 
     // Returns the nodes that vote in the directory's group, and expects that it wants just these.
     std::vector<std::uint64_t> voters() {
-        const node::Running& node = *running(last_);
+        const node::Running& node = *running(1);
         const raft::Membership& group =
             node.host.find(directory::kDirectoryGroup)->core.membership();
         std::vector<std::uint64_t> voters;
@@ -84,7 +92,7 @@ void expect_to_outlast(const std::function<void(Operated&, time::Duration, std::
                        time::Duration gap) {
     const time::Duration settled = 2 * gap + 7s;
     Operated planet(settled + 3s, three_of_three());
-    planet.at(kFirstLossAt, [&](ThreeNodes&) {
+    planet.then(0s, [&](ThreeNodes&) {
         EXPECT_EQ(planet.voters(), (std::vector<std::uint64_t>{1, 2, 4, 5, 7}));
     });
     for (const int turn : {0, 1, 2}) {
@@ -92,7 +100,7 @@ void expect_to_outlast(const std::function<void(Operated&, time::Duration, std::
     }
     const std::string& available = planet.ask_at(settled, "GET", "/v1/bdbs/1/availability");
     const std::string& status = planet.ask_at(settled, "GET", "/v1/cluster");
-    planet.at(kFirstLossAt + settled, [&](ThreeNodes&) {
+    planet.then(settled, [&](ThreeNodes&) {
         const auto voters = planet.voters();
         EXPECT_EQ(voters.size(), 5);
         EXPECT_EQ(std::ranges::count_if(voters, [](auto node) { return node >= 4 && node <= 6; }),
@@ -114,7 +122,7 @@ TEST(LostNodesLong, TheDirectoryOutlastsARegionThatDiesNodeByNode) {
 // Their probes still arrive, so they seem to be up.
 TEST(LostNodesLong, TheDirectoryOutlastsARegionThatGoesDeafNodeByNode) {
     const auto deafen = [](Operated& planet, time::Duration after, std::uint64_t node) {
-        planet.at(kFirstLossAt + after, [node](ThreeNodes& its) {
+        planet.then(after, [node](ThreeNodes& its) {
             for (std::uint64_t other = 1; other <= 9; ++other) {
                 if (other != node) {
                     its.planet().fabric().cut({other}, {node});
@@ -127,8 +135,8 @@ TEST(LostNodesLong, TheDirectoryOutlastsARegionThatGoesDeafNodeByNode) {
 
 TEST(LostNodes, AdminVerbsWaitForAnElectionOfTheDirectory) {
     Operated planet(8s, three_continents());
-    planet.at(kFirstLossAt,
-              [](ThreeNodes& its) { EXPECT_NE(its.running(1)->directory.leads_in_term(), 0); });
+    planet.then(0s,
+                [](ThreeNodes& its) { EXPECT_NE(its.running(1)->directory.leads_in_term(), 0); });
     planet.crash_at(0s, 1);
     const std::string& set =
         planet.ask_at(10ms, "PUT", "/v1/keyspaces/default/history", R"({"history":"1h"})");
