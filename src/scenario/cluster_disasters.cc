@@ -94,10 +94,11 @@ void ClusterPlanet::strike() {
     if (strike_in_turn(victims)) {
         return;
     }
-    if (dead_.empty() && votes_to_spare > 0 && rng_.below(16) == 0) {
+    const bool may_last = dead_.empty() && votes_to_spare > 0 && empty_disks() == 0;
+    if (may_last && rng_.below(16) == 0) {
         tell(victims, "are lost for ever");
         std::ranges::for_each(victims, [this](NodeId node) { bury(node); });
-    } else if (hang_disks(victims, dead_.empty() && votes_to_spare > 0)) {
+    } else if (hang_disks(victims, may_last)) {
         return;
     } else if (rng_.below(5) < 2) {
         black_out(victims, up_to(rng_, kDisasterMax));
