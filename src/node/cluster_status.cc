@@ -246,6 +246,8 @@ ClusterStatus look(const directory::State& directory, const control::Probes& pro
         const control::AddressGossip::Last* const last = probes.gossip().last_of(node);
         if (last != nullptr) {
             seen.disk = last->news.disk;
+            // The sizes are gossip, and seconds old. Probes tell at once.
+            seen.disk->is_short = probes.excuses_of(node).has(control::Excuse::kNoRoom);
         }
         // If a node is silent, it is unknown which nodes it hears now.
         if (last != nullptr && probes.is_up(node)) {

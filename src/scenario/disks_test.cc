@@ -14,8 +14,8 @@ namespace {
 using directory::FailoverCause;
 using world::Task;
 
-constexpr time::Duration kBackedUpAt = 24s;
-constexpr time::Duration kDiskFailsAt = 28s;
+constexpr time::Duration kBackedUpAt = 36s;  // Nine nodes have settled by then.
+constexpr time::Duration kDiskFailsAt = 40s;
 constexpr time::Duration kTakesOverWithin = 15s;
 constexpr std::uint64_t kSimulatedFreeBytes = std::uint64_t{1} << 40U;
 
@@ -27,6 +27,11 @@ Regions regions_of(std::uint64_t each) {
     return all;
 }
 
+Task<void> submit(node::Running& running, directory::Command command) {
+    EXPECT_TRUE(co_await running.directory.submit(
+        std::move(command), time::Budget::starting(running.world.mono_now(), 5s)));
+}
+
 // Virginia has the first nodes, and is the home. The last node is in Tokyo, and stays well.
 class Disks : public ThreeNodes {
 public:
@@ -35,6 +40,7 @@ public:
           each_(each),
           ends_(kDiskFailsAt + after) {
         keep_defaults();
+        at(ends_ - 2s, [this](ThreeNodes&) { note_newest(); });
     }
 
     [[nodiscard]] std::vector<std::uint64_t> region(std::uint64_t number) const {
@@ -50,6 +56,7 @@ public:
 
     void in_tokyo(time::Duration when, std::function<Task<void>(node::Running&)> what) {
         at(when, [this, what = std::move(what)](ThreeNodes&) {
+            ASSERT_NE(running(far()), nullptr);
             if (!tasks_) {
                 tasks_.emplace(running(far())->world.scheduler());
             }
@@ -57,9 +64,8 @@ public:
         });
     }
     void order(time::Duration when, std::function<directory::Command()> command) {
-        in_tokyo(when, [command = std::move(command)](node::Running& running) -> Task<void> {
-            EXPECT_TRUE(co_await running.directory.submit(
-                command(), time::Budget::starting(running.world.mono_now(), 5s)));
+        in_tokyo(when, [command = std::move(command)](node::Running& running) {
+            return submit(running, command());
         });
     }
     void make_async() {
@@ -123,16 +129,15 @@ public:
             ->status;
     }
 
-    // Every replica has the latest writes of its partition, and every node the whole directory.
+    // Every replica has what any had a moment ago, and every node has the whole directory.
     void expect_all_is_well() {
         for (std::uint64_t node = 1; node <= far(); ++node) {
             EXPECT_TRUE(status_at(node).healthy) << status_at(node).text;
             EXPECT_EQ(running(node)->directory.state().revision(), state().revision()) << node;
             for (const auto& [group, machine] : running(node)->store.machines()) {
                 const partition::Record& record = machine->now();
-                const auto age = running(node)->world.wall_now() - record.seen.newest().physical();
-                EXPECT_TRUE(record.state.keyspace != kDefault || age < 3s)
-                    << "node " << node << ", group " << group.value << ": " << age / 1ms << " ms";
+                EXPECT_GE(record.seen.newest(), newest_.at(partition_of(record)))
+                    << "node " << node << ", group " << group.value;
             }
         }
     }
@@ -146,7 +151,21 @@ public:
 private:
     static constexpr model::KeyspaceId kDefault{1};
 
+    using Partition = std::pair<model::KeyspaceId, model::SlotId>;
+    static Partition partition_of(const partition::Record& record) {
+        return {record.state.keyspace, record.state.slots.from};
+    }
+    void note_newest() {
+        for (std::uint64_t node = 1; node <= far(); ++node) {
+            for (const auto& [group, machine] : running(node)->store.machines()) {
+                time::Hlc& newest = newest_[partition_of(machine->now())];
+                newest = std::max(newest, machine->now().seen.newest());
+            }
+        }
+    }
+
     std::uint64_t each_;
+    std::map<Partition, time::Hlc> newest_;
     time::Duration ends_;
     Ledger ledger_{kDefault, [] { return 0; }};
     std::map<std::uint64_t, sim::DiskImage::Backup> backups_;
@@ -155,15 +174,21 @@ private:
 
 const std::vector<std::string> kNothingWrong = {};
 
+void expect_deposed(std::uint64_t each) {
+    Disks planet(each, 20s);
+    planet.go_back(planet.region(0), 100ms);
+    EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
+    planet.expect_writes_go_on();
+    planet.expect_all_is_well();
+    EXPECT_TRUE(each > 1 || planet.first_failover() == FailoverCause::kOldDisk);
+}
+
 TEST(OldDisk, ABranchThatIsAheadDeposesItsHome) {
-    for (const std::uint64_t each : {1, 3}) {
-        Disks planet(each, 20s);
-        planet.go_back(planet.region(0), 100ms);
-        EXPECT_EQ(planet.run_with_ledger(), kNothingWrong) << each;
-        planet.expect_writes_go_on();
-        planet.expect_all_is_well();
-        EXPECT_TRUE(each > 1 || planet.first_failover() == FailoverCause::kOldDisk);
-    }
+    expect_deposed(1);
+}
+
+TEST(OldDiskLong, ABranchThatIsAheadDeposesItsHome) {
+    expect_deposed(3);
 }
 
 // It may return before it is deposed for its silence, just after that, or after the failover.
@@ -197,18 +222,23 @@ TEST(OldDisk, ABranchThatDiffersDeposesItsHome) {
 }
 
 // The leaders of the directory and of the region's groups count on entries that it has lost.
+void expect_follower_catches_up(std::uint64_t each) {
+    Disks planet(each, 14s);
+    planet.order(kBackedUpAt + 1s, [&planet] {
+        return directory::SetLevel{{1}, planet.keyspace().policy_version, model::Level::kEventual};
+    });
+    planet.go_back({2}, 100ms);
+    EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
+    EXPECT_EQ(planet.first_failover(), std::nullopt);
+    planet.expect_all_is_well();
+}
+
 TEST(OldDisk, AFollowerCatchesUpWithoutAFailover) {
-    for (const std::uint64_t each : {1, 3}) {
-        Disks planet(each, 14s);
-        planet.order(kBackedUpAt + 1s, [&planet] {
-            return directory::SetLevel{
-                {1}, planet.keyspace().policy_version, model::Level::kEventual};
-        });
-        planet.go_back({2}, 100ms);
-        EXPECT_EQ(planet.run_with_ledger(), kNothingWrong) << each;
-        EXPECT_EQ(planet.first_failover(), std::nullopt);
-        planet.expect_all_is_well();
-    }
+    expect_follower_catches_up(1);
+}
+
+TEST(OldDiskLong, AFollowerCatchesUpWithoutAFailover) {
+    expect_follower_catches_up(3);
 }
 
 void hang(Disks& planet, const std::vector<std::uint64_t>& nodes, time::Duration length) {
@@ -218,27 +248,33 @@ void hang(Disks& planet, const std::vector<std::uint64_t>& nodes, time::Duration
     }
 }
 
-TEST(HangingDisk, TheStandbyTakesOverAndTheNodesSayWhy) {
-    for (const std::uint64_t each : {1, 3}) {
-        Disks planet(each, 30s);
-        hang(planet, planet.region(0), 20s);
-        planet.at(kDiskFailsAt + 6s, [&planet](ThreeNodes&) {
-            for (const std::uint64_t asked : {std::uint64_t{1}, planet.far()}) {
-                const node::Verdict verdict = planet.status_at(asked);
-                EXPECT_TRUE(!verdict.healthy && verdict.text.contains(" hangs")) << verdict.text;
-            }
-        });
-        EXPECT_EQ(planet.run_with_ledger(), kNothingWrong) << each;
-        EXPECT_EQ(planet.health_of(1, kDiskFailsAt + 6s), 503);
-        EXPECT_EQ(planet.health_of(planet.far(), kDiskFailsAt + 6s), 200);
-        EXPECT_EQ(planet.health_of(1, kDiskFailsAt + 22s), 200);
-        EXPECT_EQ(planet.first_failover(), FailoverCause::kCannotWrite);
-        planet.expect_writes_go_on();
-        planet.expect_all_is_well();
-    }
+void expect_takeover_from_hanging_disks(std::uint64_t each) {
+    Disks planet(each, 30s);
+    hang(planet, planet.region(0), 20s);
+    planet.at(kDiskFailsAt + 6s, [&planet](ThreeNodes&) {
+        for (const std::uint64_t asked : {std::uint64_t{1}, planet.far()}) {
+            const node::Verdict verdict = planet.status_at(asked);
+            EXPECT_TRUE(!verdict.healthy && verdict.text.contains(" hangs")) << verdict.text;
+        }
+    });
+    EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
+    EXPECT_EQ(planet.health_of(1, kDiskFailsAt + 6s), 503);
+    EXPECT_EQ(planet.health_of(planet.far(), kDiskFailsAt + 6s), 200);
+    EXPECT_EQ(planet.health_of(1, kDiskFailsAt + 22s), 200);
+    EXPECT_EQ(planet.first_failover(), FailoverCause::kCannotWrite);
+    planet.expect_writes_go_on();
+    planet.expect_all_is_well();
 }
 
-TEST(HangingDisk, OneOfThreeIsReplacedWithinItsRegion) {
+TEST(HangingDisk, TheStandbyTakesOverAndTheNodesSayWhy) {
+    expect_takeover_from_hanging_disks(1);
+}
+
+TEST(HangingDiskLong, TheStandbyTakesOverAndTheNodesSayWhy) {
+    expect_takeover_from_hanging_disks(3);
+}
+
+TEST(HangingDiskLong, OneOfThreeIsReplacedWithinItsRegion) {
     Disks planet(3, 18s);
     hang(planet, {1}, 1h);
     planet.run();
