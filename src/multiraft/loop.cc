@@ -148,6 +148,14 @@ void Loop::fire_timers() {
 
 void Loop::take(Address from, GroupMessage& item) {
     Group* const group = host_.find(item.group);
+    // A candidate gives way to a rival with a lower id. A rival that hears nothing campaigns for
+    // ever, and would keep a healthy majority from electing anybody.
+    if (group != nullptr && item.message.kind == raft::MessageKind::kPreVote &&
+        group->core.role() == raft::Role::kPreCandidate) {
+        if (const Neighbour* const rival = sleep_.find(from); rival != nullptr && rival->silent) {
+            return;
+        }
+    }
     if (group != nullptr && trim_to_room(*group, item.message)) {
         refuse_future(from, *group, item.message);
         step(*group, std::move(item.message));
