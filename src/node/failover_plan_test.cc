@@ -64,12 +64,12 @@ TEST_F(FailoverPlanTest, ASuccessorThatHasNothingKeepsUntilNoTime) {
 }
 
 TEST_F(FailoverPlanTest, OneSilenceIsOneRowOfTheReport) {
-    // Returns the rows if the second home is deposed a second after the first has moved.
+    // Returns the rows if the second home is deposed 3 s after the first has moved.
     const auto rows = [this](std::uint64_t silent_ms) {
         directory::State after = state;
         time::Hlc now{1};
         for (const base::GroupId home : homes) {
-            now = now.ahead_by(std::chrono::seconds(1));
+            now = now.ahead_by(std::chrono::seconds(3));
             test::apply(after, directory::FailOver{
                                    .homes = {{home, 1}}, .at = now, .silent_ms = silent_ms});
             test::apply(
@@ -79,10 +79,10 @@ TEST_F(FailoverPlanTest, OneSilenceIsOneRowOfTheReport) {
         }
         return *failovers_json(after).find("failovers")->items();
     };
-    ASSERT_EQ(rows(2000).size(), 1);
-    const std::string row = rows(2000).front().line();
-    EXPECT_TRUE(row.contains(R"("took_ms":1000,"partitions":2,"settled":2)")) << row;
-    EXPECT_EQ(rows(500).size(), 2) << "the second home was heard after the first had moved";
+    ASSERT_EQ(rows(4000).size(), 1);
+    const std::string row = rows(4000).front().line();
+    EXPECT_TRUE(row.contains(R"("took_ms":3000,"partitions":2,"settled":2)")) << row;
+    EXPECT_EQ(rows(2000).size(), 2) << "the second home was heard after the first had moved";
 }
 
 TEST_F(FailoverPlanTest, ASilentVoterDoesNotCountForTheMajority) {
