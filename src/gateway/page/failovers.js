@@ -19,9 +19,11 @@ function lossOf({rpo_ms: ms, rpo_writes: writes}) {
 function keyspaceRow(keyspace) {
   const {name, protection, home, standbys} = keyspace;
   const standby = standbys.length > 0 ? `, standby ${standbys.join(' and ')}` : '';
+  const loss = protection === 'one region' ? 'No other region has a copy.'
+    : lossOf(keyspace) + growthOf(keyspace);
   return {tone: {protected: 'good', async: '', 'one region': ''}[protection] ?? 'bad',
           title: `${name}: ${protection}`,
-          text: `Home ${home}${standby}. ${lossOf(keyspace)}${growthOf(keyspace)}`};
+          text: `Home ${home}${standby}. ${loss}`};
 }
 
 function failoverRow(failover) {
