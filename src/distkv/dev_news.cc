@@ -28,16 +28,21 @@ struct Fact {
     std::string text;
     std::string when_gone = {};  // Empty: its end is no news.
 };
-using Facts = std::map<std::string, Fact>;  // By subject.
+using Facts = std::map<std::string, Fact>;  // By subject, which also orders the lines.
 
 Facts facts_of(const DevFaults& faults) {
     Facts facts;
     for (const Json& fault : items_of(faults.json(), "faults")) {
         const std::string kind = text_of(fault, "fault");
-        const std::string regions = list_of(fault, "regions");
-        facts[kind + regions] = {fault_text(fault), kind == "kill"
-                                                        ? regions + " starts again"
-                                                        : "Healed: " + fault_text(fault)};
+        std::string regions;
+        for (const Json& region : items_of(fault, "regions")) {
+            regions += (regions.empty() ? "" : " and ") + *region.text();
+        }
+        facts[kind + regions] = {fault_text(fault),
+                                 regions + (kind == "kill"   ? " starts again"
+                                            : kind == "cut"  ? " hear each other again"
+                                            : kind == "slow" ? " are as near as usual again"
+                                                             : ": clocks are right again")};
     }
     return facts;
 }
@@ -45,19 +50,21 @@ Facts facts_of(const DevFaults& faults) {
 std::string failover_news(const Json& failover) {
     return "Keyspace " + text_of(failover, "keyspace") + " has failed over from " +
            text_of(failover, "from") + " to " + text_of(failover, "to") +
-           (number_of(failover, "lossy") == 0
+           (number_of(failover, "lossy") > 0
+                ? ", and may have lost writes: see `distkv failover report`"
+            : text_of(failover, "quorum_kept_until").empty()
                 ? ", and lost nothing"
-                : ", and may have lost writes: see `distkv failover report`");
+                : ", and lost nothing, unless written at the level quorum");
 }
 
 // Fails if the node reaches no majority of the directory: it would call all the others silent.
 Task<Result<Facts>> facts_at(const Asker& asker) {
-    const Json keyspaces = CO_TRY(co_await asker.ask("GET", "/v1/keyspaces?rpo=false"));
-    const Json regions = CO_TRY(co_await asker.ask("GET", "/v1/regions"));
     const Json report = CO_TRY(co_await asker.ask("GET", "/v1/failovers"));
     if (!is_yes(report, "current")) {
         co_return base::fail(base::Errc::kRetry, "the node is cut off");
     }
+    const Json keyspaces = CO_TRY(co_await asker.ask("GET", "/v1/keyspaces?rpo=false"));
+    const Json regions = CO_TRY(co_await asker.ask("GET", "/v1/regions"));
     Facts facts;
     for (const Json& region : items_of(regions, "regions")) {
         const std::string name = text_of(region, "name");

@@ -18,7 +18,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kReadyWithin = 60s;
+// Nine nodes on two busy cores have needed half a minute.
+constexpr time::Duration kReadyWithin = 3min;
 constexpr time::Duration kAskIfReadyEvery = 50ms;
 
 Result<void> expect_that(bool holds, std::string otherwise) {

@@ -8,7 +8,7 @@
 
 namespace distkv::distkv {
 
-// Polls over HTTP, as any client would. After a minute, the error says what is still missing.
+// Polls over HTTP, as any client would. If it takes minutes, the error says what is missing.
 base::Result<void> wait_until_ready(const DevPlan& plan, os::Together& together);
 
 }  // namespace distkv::distkv
