@@ -110,7 +110,8 @@ Task<void> ThreeNodes::accompany(node::Running& running) {
         node::Running*& place;
     };
     const Presence presence(running_[running.world.node()], running);
-    if (branches_ && !keeps_defaults_ && running.world.node() == NodeId{1}) {
+    const bool is_first_start = now() < TrueTime(kBegins);
+    if (branches_ && !keeps_defaults_ && running.world.node() == NodeId{1} && is_first_start) {
         co_await open_branches(running);
     }
     co_await running.world.sleep_for(24h);
