@@ -80,7 +80,7 @@ void ClusterPlanet::judge_clocks() {
     const auto is_healed_member = [this](NodeId node) {
         const directory::Member* const member = newest_directory()->find(node);
         return member != nullptr && member->state == directory::MemberState::kActive &&
-               !planet_->nemesis().broken_for_ever().contains(node);
+               !dead_.contains(node) && !planet_->nemesis().broken_for_ever().contains(node);
     };
     for (const auto& [node, running] : up_) {
         for (const auto& [peer, light] : running->probes.light().counts()) {

@@ -39,7 +39,9 @@ bool ClusterPlanet::hang_disks(const std::set<NodeId>& victims, bool may_last) {
         return false;
     }
     const bool lasts = may_last && disks_rng_.below(4) == 0;
-    const time::Duration length = lasts ? run_.length : span_up_to(disks_rng_, kHangMax);
+    const time::Duration left = run_.length * 4 / 5 - time::Duration(now());
+    const time::Duration length =
+        lasts ? run_.length : span_up_to(disks_rng_, std::min(kHangMax, left));
     tell(victims, "have disks that hang for " + std::to_string(length / 1ms) + " ms");
     for (const NodeId node : victims) {
         planet_->node(node).disk().hang_for(length);
@@ -82,6 +84,7 @@ void ClusterPlanet::back_up(time::Duration age) {
             black_out({node.id()}, down);
             node.disk().restore(backup);
             highest_stamps_.erase(node.id());
+            committed_.clear();  // Its logs will use the lost positions again.
             ++counts_.old_disks;
         });
         if (one_only) {
