@@ -152,6 +152,17 @@ TEST(ClusterStatus, ANodeThatCameBackWithAnEmptyDiskIsRecognised) {
     EXPECT_TRUE(judge(status).text.contains("distkv cluster remove 2 --dead"));
 }
 
+TEST(ClusterStatus, ALostCopyWaitsForANodeAndALostHomeForAFailoverToo) {
+    for (const std::uint64_t node : {1, 2}) {
+        State state = test::planet();
+        test::apply(state, directory::SetDirectoryVoter{{3}, true});
+        test::apply(state, directory::Remove{.node = {node}, .forced = true});
+        const std::string text = judge(status_of(state)).text;
+        EXPECT_TRUE(text.contains("a node is up there")) << text;
+        EXPECT_EQ(text.contains("distkv failover run us-east"), node == 1) << text;
+    }
+}
+
 TEST(ClusterStatus, ACutLinkIsNoSilentNode) {
     const State state = cluster_of(3, 3, 3);
     for (const auto& [one, other] : {std::pair(1, 2), std::pair(2, 1), std::pair(3, 2)}) {
