@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "control/cluster_view.h"
+#include "control/succession.h"
 #include "directory/spread.h"
 #include "directory/weight.h"
 #include "node/safety.h"
@@ -21,7 +22,7 @@ bool has_taker_up(const directory::State& directory, const control::Probes& prob
                   directory::RegionId region) {
     return std::ranges::any_of(directory.contents().members, [&](const auto& at) {
         return at.second.region == region && directory::takes_replicas(at.second) &&
-               probes.is_up(at.first);
+               probes.is_up(at.first) && probes.silence_of(at.first) < control::kFailoverSilence;
     });
 }
 

@@ -151,13 +151,16 @@ TEST(LostNodes, ADroppedKeyspaceIsCreatedAgainWhileARegionIsDead) {
     Operated planet(13s, three_continents());
     planet.ask_at(-4s, "POST", "/v1/keyspaces", kShop);
     const std::string& old = planet.ask_at(-2s, "PUT", "/v1/kv/shop/old", "1");
-    planet.crash_at(0s, 2);
-    planet.ask_at(1s, "DELETE", "/v1/keyspaces/shop");
-    const std::string& created = planet.ask_at(3s, "POST", "/v1/keyspaces", kShop);
+    planet.crash_at(0s, 1);  // The home, which counts as up for four more seconds.
+    planet.ask_at(10ms, "DELETE", "/v1/keyspaces/shop");
+    planet.ask_at(2500ms, "POST", "/v1/keyspaces", R"({"name":"early","partitions":1})");
+    const std::string& early = planet.ask_at(9s, "PUT", "/v1/kv/early/new", "1");
+    const std::string& created = planet.ask_at(6s, "POST", "/v1/keyspaces", kShop);
     const std::string& written = planet.ask_at(9s, "PUT", "/v1/kv/shop/new", "1");
     const std::string& read = planet.ask_at(9s, "GET", "/v1/kv/shop/old");
     planet.run();
     EXPECT_TRUE(old.starts_with("20")) << old;
+    EXPECT_TRUE(early.starts_with("20")) << early;
     EXPECT_TRUE(created.starts_with("200")) << created;
     EXPECT_TRUE(written.starts_with("20")) << written;
     EXPECT_TRUE(read.starts_with("404")) << read;
