@@ -82,7 +82,9 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
     for (const base::ByteView bytes : bundled) {
         TRY(stage(TRY(read(bytes, staged)), entry.index, staged));
     }
-    if (bundled.size() > 1 && MUTANT(partition_answers_the_neighbour)) {
+    // An answer of another shape would end in a CHECK, before any checker could see it.
+    if (MUTANT(partition_answers_the_neighbour) && bundled.size() > 1 &&
+        staged.done.back().answer.size() == std::prev(staged.done.end(), 2)->answer.size()) {
         std::swap(staged.done.back().answer, std::prev(staged.done.end(), 2)->answer);
     }
     return {};
