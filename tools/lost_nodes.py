@@ -19,7 +19,9 @@ def at(node):
 
 
 def status(node):
-    return json.loads(http(node.http, "/v1/cluster")[1])
+    """Returns nothing while a new node does not know its cluster."""
+    code, body = http(node.http, "/v1/cluster")
+    return json.loads(body) if code == 200 else {}
 
 
 def voters(node):
@@ -61,7 +63,7 @@ def expect_refusal(founder):
 def expect_own_copy(new, others):
     """Waits until the cluster is whole. Then the new node must answer without the others."""
     wait("the region's copy is rebuilt",
-         lambda: status(new)["healthy"] and http(new.http, "/v1/bdbs/1/availability?extend_check=lag"
+         lambda: status(new).get("healthy") and http(new.http, "/v1/bdbs/1/availability?extend_check=lag"
                                                 "&availability_lag_tolerance_ms=1000")[0] == 200)
     for node in others:
         node.kill()
