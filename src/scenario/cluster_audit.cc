@@ -129,7 +129,15 @@ void ClusterPlanet::judge_rest() {
     const auto leads = std::ranges::find_if(
         up_, [](const auto& at) { return at.second->directory.leads_in_term() != 0; });
     if (leads == up_.end()) {
-        miss("nobody leads the directory");
+        std::string replicas;
+        for (const auto& [node, running] : up_) {
+            if (const auto* const group = running->host.find(directory::kDirectoryGroup)) {
+                raft::Status status = group->core.status();
+                status.terms.clear();
+                replicas += "; node " + to_string(node) + " " + to_json(status);
+            }
+        }
+        miss("nobody leads the directory" + replicas);
         return;
     }
     if (counts_.after_healing == 0) {
