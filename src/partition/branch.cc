@@ -21,6 +21,13 @@ void StoreMachine::stage(const Configure& configure, std::uint64_t index, Staged
         staged.cuts.firm = staged.seen.newest();
         staged.cuts.last_closed = {};
     }
+    // A position from an earlier reign of the new home means nothing: if that home has been on an
+    // older copy of its disk meanwhile, it uses the position again.
+    const base::GroupId source = staged.followed.value_or(now_.followed).source;
+    if (!configure.state.is_home() && configure.state.follows != now.follows &&
+        configure.state.follows == source) {
+        staged.followed = Record::Cursor{group_, index};
+    }
     staged.state = configure.state;
     staged.state->home_since = now.home_since;
     if (!configure.state.is_home()) {
