@@ -80,7 +80,7 @@ step_tests() { build release all all_tests; }
 step_planted() { build release distkv_planted; }
 
 # The suites that simulate for minutes, or that look for planted bugs.
-DEEP_SUITES='*Long.*:*Bug.*:*Bugs.*'
+DEEP_SUITES='*Long.*:*Bug.*:*Bugs.*:*Mutants.*'
 OS_TESTS='^(distkv|gateway|os|storage_log|storage_rocksdb)_test$'
 run_unit_tests() {
     [[ ${DEEP:-} ]] || export GTEST_FILTER=-$DEEP_SUITES
