@@ -108,6 +108,28 @@ void expect_same(Store& here, Store& there, const Two& two) {
     EXPECT_EQ(sum_of_branch(there, two), sum_of(here, home.seen));
 }
 
+// The home may have been on an old disk meanwhile, and may use that position again.
+TEST(Branch, DropsItsPositionInAnEarlierReignOfItsHome) {
+    on_one_node([](World& world) -> Task<void> {
+        const auto here = co_await open_store(world);
+        const auto there = co_await open_store(world, {.directory = "there"});
+        Two two(*here, *there);
+        co_await two.open();
+        home_log().play(two.home);
+        two.take(Configure{branch_state()});
+        co_await two.copy();
+        EXPECT_EQ(two.branch.now().followed.source, kHome);
+        GroupState state = two.branch.now().state;
+        for (const storage::GroupId next : {storage::GroupId{9}, kHome}) {
+            ++state.epoch;
+            state.follows = next;
+            two.take(Configure{state});
+        }
+        EXPECT_EQ(two.branch.now().followed.source, kBranch);
+        EXPECT_TRUE(two.branch.now().is_whole());
+    });
+}
+
 TEST(Branch, HasWhatItsHomeHasAfterACopyAndTheRestOfTheLog) {
     on_one_node([](World& world) -> Task<void> {
         const auto here = co_await open_store(world);
