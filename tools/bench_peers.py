@@ -45,13 +45,17 @@ def version_of(program):
 
 
 def beside(table, name, make):
+    rows = {f"{words[0]}, pipeline {depth}, {name}": ("-P", depth, *words)
+            for words in (("SET", "key:" + NUMBER, VALUE), ("GET", "key:" + NUMBER))
+            for depth in (1, 16)}
+    if not any(table.options.only in what for what in rows):
+        return
     both = [Benchmarked(DistKv(1)), Benchmarked(make())]
     try:
         for one in both:
             one.send(("SET", f"key:{number:012}", VALUE) for number in range(KEYS))
-        for words in (("SET", "key:" + NUMBER, VALUE), ("GET", "key:" + NUMBER)):
-            for depth in (1, 16):
-                table.compare(f"{words[0]}, pipeline {depth}, {name}", 0, *both, "-P", depth, *words)
+        for what, words in rows.items():
+            table.compare(what, 0, *both, *words)
     finally:
         for one in both:
             one.servers.end()
