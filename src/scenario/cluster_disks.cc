@@ -116,9 +116,7 @@ Task<void> ClusterPlanet::watch_health(node::Running& running) {
 void ClusterPlanet::judge_health() {
     for (const auto& [node, running] : up_) {
         const node::Verdict verdict = verdict_of(*running);
-        // A node that has not compared its clock writes nothing, and is not ready either.
-        if (dead_.contains(node) && !running->clock.asks() &&
-            node::disk_trouble(running->probes).empty()) {
+        if (dead_.contains(node) && node::disk_trouble(running->probes).empty()) {
             violate("the disk of node " + to_string(node) +
                     " hangs, and /health is silent about it");
         } else if (dead_.empty() && !verdict.healthy) {
