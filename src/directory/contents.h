@@ -188,9 +188,9 @@ struct Keyspace {
     Protection protection;
     std::vector<Failover> failovers;  // Oldest first.
     model::MemoryLimit limit = {};    // Each partition has an equal share.
-    // Nobody has named its regions, so it gets a branch in each region that appears (spread.h).
+    // No user has named its regions, so it gets a branch in each region that appears (spread.h).
     bool spreads = true;
-    // Somebody has named its level, so the level stays when it spreads.
+    // A user has named its level, so the level stays when it spreads.
     bool level_is_named = false;
 
     bool operator==(const Keyspace&) const = default;

@@ -1,4 +1,4 @@
-// Where a keyspace is if nobody has named its regions: in every region that takes data.
+// Where a keyspace is if no user has named its regions: in every region that takes data.
 //
 // While there is one such region, the keyspace has no regions of its own. When a second appears,
 // the keyspace gets its home where its replicas are, and a branch in the other. No replica moves,
@@ -16,7 +16,7 @@ namespace distkv::directory {
 // Returns the regions with a node that takes replicas, ascending.
 std::vector<RegionId> regions_with_data(const State& state);
 
-// Returns the level of a keyspace in that many regions, if nobody names one.
+// Returns the level of a keyspace in that many regions, if no user names one.
 constexpr model::Level default_level(std::size_t regions) {
     return regions > 1 ? model::Level::kSession : model::Level::kStrong;
 }

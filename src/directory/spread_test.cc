@@ -1,4 +1,4 @@
-// Tests which regions a keyspace gets if nobody names them.
+// Tests which regions a keyspace gets if no user names them.
 #include "directory/spread.h"
 
 #include <gtest/gtest.h>
