@@ -44,7 +44,9 @@ bool ClusterPlanet::hang_disks(const std::set<NodeId>& victims, bool may_last) {
         lasts ? run_.length : span_up_to(disks_rng_, std::min(kHangMax, left));
     tell(victims, "have disks that hang for " + std::to_string(length / 1ms) + " ms");
     for (const NodeId node : victims) {
-        planet_->node(node).disk().hang_for(length);
+        if (!dead_.contains(node)) {  // A short hang must not end one that lasts.
+            planet_->node(node).disk().hang_for(length);
+        }
         if (lasts) {
             dead_.insert(node);
         }
