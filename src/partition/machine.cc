@@ -83,8 +83,12 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
         TRY(stage(TRY(read(bytes, staged)), entry.index, staged));
     }
     // An answer of another shape would end in a CHECK, before any checker could see it.
+    const auto shape_of = [](const auto& done) {
+        const Result<model::Reply> reply = decode_answer(done.answer);
+        return std::pair(done.answer.size(), reply ? reply->answers.size() : 0);
+    };
     if (MUTANT(partition_answers_the_neighbour) && bundled.size() > 1 &&
-        staged.done.back().answer.size() == std::prev(staged.done.end(), 2)->answer.size()) {
+        shape_of(staged.done.back()) == shape_of(*std::prev(staged.done.end(), 2))) {
         std::swap(staged.done.back().answer, std::prev(staged.done.end(), 2)->answer);
     }
     return {};
