@@ -84,7 +84,8 @@ ThreeNodes::ThreeNodes(std::uint64_t seed, time::Duration length, Regions region
 
 // A node that was asked to stop does not restart.
 Task<void> ThreeNodes::serve(World& world) {
-    for (std::uint64_t before = 1; before < world.node().value; ++before) {
+    const bool joins = now() < TrueTime(kBegins);  // Nodes join in the order of their numbers.
+    for (std::uint64_t before = 1; joins && before < world.node().value; ++before) {
         while (running(before) == nullptr ||
                running(before)->directory.state().find(NodeId{before}) == nullptr) {
             co_await world.sleep_for(100ms);
