@@ -69,7 +69,7 @@ constexpr auto kSurvivorFields = [](auto& f, auto& survivors) {
         f.number(one.silence);
         f.number(one.permitted);
         f.number(one.unheard);
-        f(one.was_told);
+        f.bits(one.was_told, one.is_verified);
     });
 };
 
@@ -121,6 +121,7 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
                              .is_takeover = true};
     bool has_run_out =
         since >= kDirectoryPermission + kDriftMargin || MUTANT(control_promotes_too_early);
+    bool is_verified = false;
     time::Hlc closed;
     time::Duration unheard = kDirectoryPermission;
     time::Duration permitted = partition::kStandbyPermission;
@@ -131,6 +132,7 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
         permitted = std::min(permitted, one.permitted);
         if (is_confirmed(home_branch, branch)) {
             move.lossy = false;
+            is_verified = is_verified || one.is_verified;
             has_run_out =
                 has_run_out || one.permitted >= partition::kStandbyPermission + kDriftMargin;
         }
@@ -139,6 +141,7 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
         (move.lossy && !state.may_lose(home_branch) && !are_enough(state, home, fenced.size()))) {
         return std::nullopt;
     }
+    move.is_unverified = !move.lossy && !is_verified;
     // If stamps run ahead of all clocks, the old home kept stamping from there while permitted.
     move.after = std::max(move.after, closed.ahead_by(move.lossy ? unheard : permitted));
     const auto tip_of = [&](GroupId branch) { return survivors.at(branch).tip; };

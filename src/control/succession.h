@@ -19,7 +19,7 @@ inline constexpr time::Duration kFailoverSilence = std::chrono::seconds(2);
 //     byte    version, 1
 //     varint  number of branches, then of each, ascending: varint group, epoch, reign; newest,
 //             closed and firm stamp; silence, permitted and unheard in nanoseconds;
-//             1 if it was told the closed stamp
+//             byte 1 if it was told the closed stamp, + 2 if it is verified
 using Survivors = std::map<base::GroupId, partition::Survivor>;
 base::Bytes encode(const Survivors& survivors);
 base::Result<Survivors> decode_survivors(base::ByteView bytes);

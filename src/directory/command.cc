@@ -114,7 +114,7 @@ void fields(auto& f, Like<MoveHome> auto& command) {
     f(command.group, command.to, command.epoch, command.after, command.at);
     f.list(command.level, kRegionsMax, "branch");
     f(command.lossy, command.kept_until);
-    f.bits(command.cuts, command.is_takeover);
+    f.bits(command.cuts, command.is_takeover, command.is_unverified);
 }
 
 void fields(auto& f, Like<SetStandbys> auto& command) {

@@ -204,6 +204,7 @@ struct MoveHome {
     bool cuts = false;     // `to` takes back what it has above that stamp.
     // The home has not handed over, so `to` may lack writes at the level quorum above that stamp.
     bool is_takeover = false;
+    bool is_unverified = false;  // As in Failover.
     bool operator==(const MoveHome&) const = default;
 };
 

@@ -39,7 +39,8 @@ void fields(auto& f, Like<Failover> auto& failover) {
     f(failover.id);
     f.choice(failover.cause, FailoverCause::kSilence, FailoverCause::kCannotWrite);
     f(failover.from, failover.to, failover.silent_ms, failover.decided, failover.finished);
-    f(failover.partitions, failover.settled, failover.lossy, failover.kept_until, failover.is_cut);
+    f(failover.partitions, failover.settled, failover.lossy, failover.kept_until);
+    f.bits(failover.is_cut, failover.is_unverified);
     f.maybe(failover.quorum_kept_until, "quorum kept until");
     f(failover.loss_revision);
 }

@@ -51,6 +51,7 @@ void note_settled(const MoveHome& command, RegionId to, std::uint64_t revision,
     failover.is_cut =
         command.cuts &&
         (failover.settled == 0 || (failover.is_cut && failover.kept_until == command.kept_until));
+    failover.is_unverified = failover.is_unverified || command.is_unverified;
     ++failover.settled;
     failover.finished = std::max(failover.finished, command.at);
     failover.to = to == failover.from ? failover.to : to;

@@ -94,6 +94,9 @@ struct Failover {
     // write, but may lack those at the level quorum above this stamp.
     std::optional<time::Hlc> quorum_kept_until = {};
     std::uint64_t loss_revision = 0;  // The directory's revision when the loss last grew.
+    // The standby has not caught up with the home since it started. If it was started on an older
+    // copy of its disk, protected writes are lost too, and no survivor can tell.
+    bool is_unverified = false;
 
     [[nodiscard]] bool is_finished() const { return settled >= partitions; }
     bool operator==(const Failover&) const = default;

@@ -50,7 +50,7 @@ Facts facts_of(const DevFaults& faults) {
 std::string failover_news(const Json& failover) {
     return "Keyspace " + text_of(failover, "keyspace") + " has failed over from " +
            text_of(failover, "from") + " to " + text_of(failover, "to") +
-           (number_of(failover, "lossy") > 0
+           (number_of(failover, "lossy") > 0 || text_of(failover, "unverified") == "true"
                 ? ", and may have lost writes: see `distkv failover report`"
             : text_of(failover, "quorum_kept_until").empty()
                 ? ", and lost nothing"

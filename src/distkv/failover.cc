@@ -104,6 +104,11 @@ Cell lost_cell(const Json& failover) {
         return Cell("-");
     }
     const std::string quorum = word("quorum_kept_until");
+    if (word("unverified") == "true") {
+        return Cell("at most writes after " + quorum +
+                        ", if at the level quorum or if the standby restarted on an old disk",
+                    Tone::kWarn);
+    }
     return Cell(quorum.empty() ? "nothing"
                                : "nothing, unless written at the level quorum after " + quorum);
 }

@@ -148,6 +148,7 @@ std::vector<directory::Failover> joined_failovers(const directory::Keyspace& key
             first.quorum_kept_until =
                 std::min(*next.quorum_kept_until, first.quorum_kept_until.value_or(time::kHlcMax));
         }
+        first.is_unverified = first.is_unverified || next.is_unverified;
         first.is_cut = false;  // Only a record of all partitions is cut.
         first.to = next.to == next.from ? first.to : next.to;
         first.finished = std::max(first.finished, next.finished);
@@ -165,7 +166,8 @@ Json failover_json(const State& state, KeyspaceId id, const directory::Failover&
         std::max(one.finished, one.decided).micros() - one.decided.micros();
     // A branch that has never heard its home keeps nothing, and has no stamp.
     const bool has_stamp = one.lossy > 0 && one.kept_until != time::Hlc{};
-    const auto quorum = one.quorum_kept_until;
+    const auto quorum = one.quorum_kept_until.transform(
+        [&](time::Hlc kept) { return std::max(kept, state.find(id)->created); });
     return Json::Object{
         {"id", one.id},
         {"keyspace", state.find(id)->name},
@@ -182,6 +184,7 @@ Json failover_json(const State& state, KeyspaceId id, const directory::Failover&
         {"settled", one.settled},
         {"lossy", one.lossy},
         {"cut", one.is_cut},
+        {"unverified", one.is_unverified},
         {"kept_until", has_stamp ? Json(time::to_string(one.kept_until.physical())) : Json()},
         {"quorum_kept_until", quorum ? Json(time::to_string(quorum->physical())) : Json()}};
 }

@@ -60,7 +60,8 @@ TEST_F(FailoverPlanTest, ASuccessorThatHasNothingKeepsUntilNoTime) {
                                            .epoch = state.find(homes[0])->epoch,
                                            .lossy = true});
     const std::string report = failovers_json(state).line();
-    EXPECT_TRUE(report.contains(R"("lossy":1,"cut":false,"kept_until":null)")) << report;
+    EXPECT_TRUE(report.contains(R"("lossy":1,"cut":false,"unverified":false,"kept_until":null)"))
+        << report;
 }
 
 TEST_F(FailoverPlanTest, OneSilenceIsOneRowOfTheReport) {

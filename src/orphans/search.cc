@@ -115,7 +115,7 @@ bool may_have_lost(const std::vector<directory::Failover>& failovers, time::Hlc 
     std::size_t later = 0;
     for (const directory::Failover& each : failovers) {
         if (each.finished.ahead_by(time::SkewLimits{}.refusal) >= at) {
-            if (each.lossy > 0) {
+            if (each.lossy > 0 || each.is_unverified) {
                 return true;
             }
             ++later;

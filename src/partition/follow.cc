@@ -60,6 +60,7 @@ void Follower::take_news(GroupId id, Leading& leading, const Told& told) {
     CHECK(leading.epoch == told.epoch || MUTANT(partition_follows_old_epochs));
     leading.current_at = std::max(leading.current_at, told.current_at);
     leading.closed = std::max(leading.closed, told.closed);
+    leading.is_verified = leading.is_verified || (told.asks_permission && told.current_at);
     const time::Hlc newest = store_.find(id)->now().seen.newest();
     leading.acknowledged = std::max(leading.acknowledged, std::min(told.acknowledged, newest));
     standbys_.wake_answers(id, leading.acknowledged);
@@ -141,7 +142,8 @@ Result<Survivor> Follower::survivor(GroupId id, bool may_be_empty) {
                     .permitted = world_.mono_now() - leading.permitted_at,
                     .unheard = world_.mono_now() - leading.heard_at,
                     .firm = std::min(record.cuts.firm_at(told), record.seen.newest()),
-                    .was_told = told != time::Hlc{}};
+                    .was_told = told != time::Hlc{},
+                    .is_verified = leading.is_verified};
 }
 
 Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied piece) {

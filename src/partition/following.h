@@ -66,6 +66,7 @@ struct Survivor {
     time::Duration unheard{};    // Since it last got news, from its home or through another region.
     time::Hlc firm;              // It can take back every write above this.
     bool was_told = false;       // `closed` came from the home. Else it is only the last write.
+    bool is_verified = false;    // Its disk cannot be an older copy: it has caught up since.
 
     bool operator==(const Survivor&) const = default;
 };

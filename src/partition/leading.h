@@ -61,6 +61,7 @@ struct Leading {
     std::map<base::GroupId, Receipt> receipts;  // At a home: the best one per branch.
     time::MonoTime permitted_at{};              // At a branch: it gave no permission after this.
     time::MonoTime heard_at{};                  // At a branch: it got no news after this.
+    bool is_verified = false;  // At a standby: it has had the home's whole log under this leader.
 
     std::optional<Loss> loss;
     std::optional<Loss> listed;

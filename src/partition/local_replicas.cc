@@ -68,6 +68,7 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
             leading.evaluated_at = before.evaluated_at;
             leading.closed = before.closed;
             leading.acknowledged = before.acknowledged;
+            leading.is_verified = before.is_verified;
         }
         leading.permitted_at = leads_on ? before.permitted_at : world_.mono_now();
         leading.heard_at = leads_on ? before.heard_at : world_.mono_now();

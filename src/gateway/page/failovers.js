@@ -35,6 +35,9 @@ function failoverRow(failover) {
     : `${from} was silent for ${span(failover.silent_ms)}.`;
   const quorum = failover.quorum_kept_until;
   const loss = lossy === 0 && !quorum ? 'Nothing was lost.'
+    : lossy === 0 && failover.unverified
+      ? `Writes after ${clock(quorum)} may be lost: those at the level quorum, and all others if ` +
+        'the standby was started on an old disk.'
     : lossy === 0 ? `Nothing was lost, unless written at the level quorum after ${clock(quorum)}.`
     : failover.kept_until === null ? 'Any write may be lost.'
     : `Writes after ${clock(failover.kept_until)} may be lost.`;
