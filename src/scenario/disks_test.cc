@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "node/cluster_status.h"
 #include "node/http_call.h"
+#include "orphans/search.h"
 #include "scenario/ledger.h"
 #include "scenario/three_nodes_test.h"
 
@@ -97,11 +98,13 @@ public:
         }
     }
 
+    Task<void> write(node::Running& running) { return ledger_.write(running); }
+
     // Writes between the backup and the failure, and reads each key once, as soon as it can.
     // Returns what is wrong with the answers.
     std::vector<std::string> run_with_ledger(time::Duration reads_from = kDiskFailsAt) {
         for (time::Duration when = kBackedUpAt; when < kDiskFailsAt - 2s; when += 100ms) {
-            in_tokyo(when, [this](node::Running& running) { return ledger_.write(running); });
+            in_tokyo(when, [this](node::Running& running) { return write(running); });
         }
         for (time::Duration when = reads_from; when < ends_; when += 1s) {
             in_tokyo(when, [this](node::Running& running) { return ledger_.read_back(running); });
@@ -157,6 +160,9 @@ private:
     }
     void note_newest() {
         for (std::uint64_t node = 1; node <= far(); ++node) {
+            if (running(node) == nullptr) {
+                continue;
+            }
             for (const auto& [group, machine] : running(node)->store.machines()) {
                 time::Hlc& newest = newest_[partition_of(machine->now())];
                 newest = std::max(newest, machine->now().seen.newest());
@@ -241,6 +247,68 @@ TEST(OldDiskLong, AFollowerCatchesUpWithoutAFailover) {
     expect_follower_catches_up(3);
 }
 
+// Tokyo is down, so only the home and the standby have the last writes.
+TEST(OldDisk, AStandbyThatTakesOverAfterARestartIsUnverified) {
+    Disks planet(1, 16s);
+    planet.at(kBackedUpAt - 1s, [](ThreeNodes& its) { its.planet().node({3}).crash(); });
+    planet.go_back({2}, 100ms);
+    planet.at(kDiskFailsAt, [](ThreeNodes& its) {
+        its.planet().node({1}).crash();
+        its.planet().node({3}).start();
+    });
+    planet.run();
+    ASSERT_EQ(planet.first_failover(), FailoverCause::kSilence);
+    const directory::Failover& failover = planet.keyspace().failovers.front();
+    EXPECT_TRUE(failover.is_finished() && failover.is_unverified);
+    EXPECT_TRUE(orphans::may_have_lost({failover}, *failover.quorum_kept_until));
+}
+
+// Tokyo is cut off while the home goes to Europe and back. Then it hears only Europe, and its
+// position in the home's first log lies beyond the end of the second.
+TEST(OldDisk, ARelayDoesNotVouchForAPositionOfAnEarlierReign) {
+    Disks planet(1, 20s);
+    const auto set_links = [&planet](void (sim::Fabric::*set)(base::NodeId, base::NodeId)) {
+        for (const std::uint64_t other : {1, 2}) {
+            (planet.planet().fabric().*set)({3}, {other});
+            (planet.planet().fabric().*set)({other}, {3});
+        }
+    };
+    for (time::Duration when = kBackedUpAt; when < kDiskFailsAt - 1s; when += 5ms) {
+        planet.in_tokyo(when, [&planet](node::Running& running) { return planet.write(running); });
+    }
+    planet.at(kDiskFailsAt, [&](ThreeNodes&) { set_links(&sim::Fabric::cut); });
+    planet.go_back({1}, 100ms);
+    std::optional<world::Scope> in_europe;
+    planet.at(kDiskFailsAt + 8s, [&in_europe](ThreeNodes& its) {
+        in_europe.emplace(its.running(2)->world.scheduler());
+        in_europe->spawn("move", ThreeNodes::set_regions(*its.running(2), three_continents()));
+    });
+    planet.at(kDiskFailsAt + 16s, [&](ThreeNodes& its) {
+        its.planet().node({1}).crash();
+        set_links(&sim::Fabric::mend);
+    });
+    std::size_t compared = 0;
+    const auto compare = [&compared](ThreeNodes& its) {
+        for (const auto& [here, tokyo] : its.running(3)->store.machines()) {
+            const auto fresh = its.running(3)->partitions.replicas.freshness_of(here);
+            for (const auto& [there, europe] : its.running(2)->store.machines()) {
+                const partition::Record& record = europe->now();
+                if (record.state.keyspace == tokyo->now().state.keyspace &&
+                    record.state.slots == tokyo->now().state.slots &&
+                    record.tip().reign > tokyo->now().tip().reign) {
+                    ++compared;
+                    EXPECT_TRUE(!fresh || fresh->age > 10s) << "group " << here.value;
+                }
+            }
+        }
+    };
+    for (time::Duration when = 16s; when < 19s; when += 50ms) {
+        planet.at(kDiskFailsAt + when, compare);
+    }
+    planet.run();
+    EXPECT_GT(compared, 0U);
+}
+
 void hang(Disks& planet, const std::vector<std::uint64_t>& nodes, time::Duration length) {
     for (const std::uint64_t node : nodes) {
         planet.at(kDiskFailsAt,
@@ -261,7 +329,8 @@ void expect_takeover_from_hanging_disks(std::uint64_t each) {
     EXPECT_EQ(planet.health_of(1, kDiskFailsAt + 6s), 503);
     EXPECT_EQ(planet.health_of(planet.far(), kDiskFailsAt + 6s), 200);
     EXPECT_EQ(planet.health_of(1, kDiskFailsAt + 22s), 200);
-    EXPECT_EQ(planet.first_failover(), FailoverCause::kCannotWrite);
+    ASSERT_EQ(planet.first_failover(), FailoverCause::kCannotWrite);
+    EXPECT_FALSE(planet.keyspace().failovers.front().is_unverified);
     planet.expect_writes_go_on();
     planet.expect_all_is_well();
 }

@@ -59,7 +59,7 @@ Result<std::uint64_t> add_followed(const std::vector<raft::Entry>& entries, std:
 void fields(auto& f, base::Like<std::vector<CatchUpRequest>> auto& lacking) {
     f.version(1);
     f.list(lacking, base::limits::kGroupsMax, "branch",
-           [](auto& f, auto& one) { f(one.group, one.source, one.after); });
+           [](auto& f, auto& one) { f(one.group, one.source, one.after, one.reign); });
 }
 
 void fields(auto& f, base::Like<Relayed> auto& relayed) {
@@ -135,7 +135,8 @@ Task<Result<Part>> Relay::passed_on(const CatchUpRequest& lacking, GroupId mine,
     const partition::StoreMachine* const machine = parts_.store.find(mine);
     const multiraft::GroupView* const group = parts_.host.find(mine);
     if (machine == nullptr || group == nullptr ||
-        machine->now().followed.source != lacking.source) {
+        machine->now().followed.source != lacking.source ||
+        machine->now().tip().reign != lacking.reign) {
         co_return base::fail(Errc::kNotFound, "nothing of that is here");
     }
     const std::uint64_t life = group->life;
@@ -228,7 +229,8 @@ std::map<NodeId, std::vector<CatchUpRequest>> Relay::silent_ones() {
         }
         const NodeId node = parts_.leader_of(others[turn_ % others.size()]);
         if (node != NodeId{} && node != parts_.world.node() && !asked_.contains(node)) {
-            silent[node].push_back({group, source, machine->now().followed.index});
+            silent[node].push_back(
+                {group, source, machine->now().followed.index, machine->now().tip().reign});
         }
     }
     return silent;

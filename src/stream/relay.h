@@ -4,13 +4,15 @@
 //     branch that hears nothing ── where I am, of each ──► branch elsewhere
 //                               ◄── what it has taken over behind that, and how old it can be ──
 //
-// Positions are always those of the home's log. Nothing is durable here: duplicate or late entries
+// Positions are always those of the home's log, in one reign: a home that was on an old disk
+// between two reigns uses positions again. Nothing is durable here: duplicate or late entries
 // change nothing (partition/entry.h, Followed). Ages add up along the way.
 //
 // The question:
 //
 //     byte    version, 1
-//     varint  number of branches, then of each: group that asks, group that is followed, position
+//     varint  number of branches, then of each: group that asks, group that is followed, position,
+//             epoch of the reign
 //
 // The answer is packed (packer.h):
 //
@@ -35,6 +37,7 @@ struct CatchUpRequest {
     base::GroupId group;
     base::GroupId source;
     std::uint64_t after = 0;
+    std::uint64_t reign = 0;
 
     bool operator==(const CatchUpRequest&) const = default;
 };

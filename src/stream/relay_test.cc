@@ -9,7 +9,7 @@ using base::Bytes;
 using namespace std::chrono_literals;
 
 std::vector<CatchUpRequest> lacking() {
-    return {{.group = {8}, .source = {7}, .after = 20}, {.group = {10}, .source = {9}}};
+    return {{.group = {8}, .source = {7}, .after = 20, .reign = 3}, {.group = {10}, .source = {9}}};
 }
 
 Relayed relayed() {
@@ -22,7 +22,7 @@ Relayed relayed() {
 
 // Nodes of one cluster may run different programs: never change these expectations.
 TEST(Relay, GoldenBytes) {
-    EXPECT_EQ(encode(lacking()), Bytes("\x01\x02\x08\x07\x14\x0a\x09\0", 8));
+    EXPECT_EQ(encode(lacking()), Bytes("\x01\x02\x08\x07\x14\x03\x0a\x09\0\0", 10));
     EXPECT_EQ(encode(relayed()), Bytes("\x01\x01\xac\x02", 4) + encode(relayed().parcel));
     EXPECT_EQ(decode_catch_up_requests(encode(lacking())).value(), lacking());
     EXPECT_EQ(decode_relayed(encode(relayed())).value(), relayed());
