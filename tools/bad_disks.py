@@ -3,7 +3,8 @@
 
     tools/bad_disks.py old [NODES]     the home starts on an older copy of its data folders
     tools/bad_disks.py hang [NODES]    its file system is frozen; needs root and xfsprogs
-    tools/bad_disks.py full [NODES]    its file system fills up; needs the same
+    tools/bad_disks.py full [NODES]    it shares a file system with its standby, which fills up;
+                                       needs the same
 
 NODES is the number of nodes in each of three regions; 1 if left out.
 """
@@ -106,7 +107,8 @@ def main():
             subprocess.run([TOOLS / "powercut.sh", "up", disk.parent, "4096"], check=True)
             stack.callback(subprocess.run, [TOOLS / "powercut.sh", "down", disk.parent], check=True)
         disk.mkdir(parents=True, exist_ok=True)
-        nodes = start_regions(stack, folder, each, home_disk=disk)
+        nodes = start_regions(stack, folder, each, home_disk=disk,
+                              regions_on_it=2 if sys.argv[1] == "full" else 1)
         must(write_all(nodes[-1], "first"), "a write failed")
         cases[sys.argv[1]](stack, disk, nodes[:each], nodes[-1])
 

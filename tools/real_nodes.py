@@ -152,13 +152,13 @@ def start_nodes(stack, count):
     return nodes
 
 
-def start_regions(stack, folder, each, home_disk=None):
+def start_regions(stack, folder, each, home_disk=None, regions_on_it=1):
     """Three regions of `each` nodes that set nothing but their region. Returns them by region, the
     home first, once the cluster would survive its loss. They live until the ExitStack ends."""
     ports = free_ports(3 * each * len(REGIONS))
     nodes = []
     for i in range(each * len(REGIONS)):
-        disk = home_disk if home_disk and i < each else folder
+        disk = home_disk if home_disk and i < each * regions_on_it else folder
         node = Node(i + 1, folder, disk / f"data{i + 1}", ports[3 * i:3 * i + 3],
                     [f"127.0.0.1:{first.http}" for first in nodes[:1]], region=REGIONS[i // each])
         node.start()

@@ -11,6 +11,7 @@ enum class Excuse : std::uint8_t {
     kLeaves = 0,     // It is about to stop.
     kNoRoom = 1,     // Its disk is nearly full.
     kDiskHangs = 2,  // Its disk finishes no write. It still sends probes, but hears nothing.
+    kDiskFull = 3,   // Beside kNoRoom: it refuses even the directory's entries.
 };
 
 class Excuses {

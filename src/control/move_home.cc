@@ -98,11 +98,12 @@ std::optional<GroupId> Reconciler::next_home(GroupId group) const {
     const directory::State& state = client_.state();
     const directory::Branch& home = *state.find(group);
     std::vector<GroupId> branches;
-    if (const auto wanted = state.home_wanted(group)) {
-        branches = {*wanted};
-    } else if (home.deposed != directory::Deposed::kNo && !probes_.can_write(home)) {
+    if (home.deposed != directory::Deposed::kNo && !probes_.can_write(home)) {
         branches.assign(state.followers_of(group).begin(), state.followers_of(group).end());
         sort_as_standbys(state, group, branches);
+    }
+    if (const auto wanted = state.home_wanted(group)) {
+        branches.insert(branches.begin(), *wanted);
     }
     const auto next = std::ranges::find_if(branches, [&](GroupId branch) {
         return probes_.can_write(*state.find(branch)) && !state.is_paused(*state.find(branch));
@@ -131,6 +132,12 @@ Task<Result<void>> Reconciler::tend_standbys(GroupId group, std::uint64_t term) 
     std::vector branches(directory.followers_of(group).begin(),
                          directory.followers_of(group).end());
     sort_as_standbys(directory, group, branches);
+    // A standby that cannot write could not take over, so the others are preferred.
+    std::vector<GroupId> stuck;
+    const auto is_stuck = [&](GroupId one) { return !probes_.can_write(*directory.find(one)); };
+    std::ranges::copy_if(branches, std::back_inserter(stuck), is_stuck);
+    std::erase_if(branches, is_stuck);
+    branches.insert(branches.end(), stuck.begin(), stuck.end());
     directory::SetStandbys next{
         .group = group, .epoch = now->epoch, .version = now->standbys_version};
     std::vector<Follower> followers;

@@ -141,7 +141,7 @@ Result<Position> Host::append(GroupId id, raft::Body body) {
                                               " bytes; at most " + std::to_string(kBodyBytesMax) +
                                               " are allowed");
     }
-    if (!parts_->has_room) {
+    if (!parts_->has_room && !parts_->services.is_essential(id, body.view())) {
         return base::fail(Errc::kRetry, "the disk of the node that leads here is full");
     }
     return parts_->loop.propose(*group, std::move(body));

@@ -73,8 +73,15 @@ struct HostServices {
         return time::Span{};
     };
 
-    // Whether a snapshot may be sent there; false if that node's disk is full.
-    std::function<bool(world::Address)> has_room = [](world::Address) { return true; };
+    // Whether the group's snapshot may be sent there; false if that node's disk is full.
+    std::function<bool(GroupId, world::Address)> has_room = [](GroupId, world::Address) {
+        return true;
+    };
+
+    // Whether this proposal is written even without room. See Host::set_room().
+    std::function<bool(GroupId, base::ByteView)> is_essential = [](GroupId, base::ByteView) {
+        return false;
+    };
 
     // Returns a stamp at or below which the leaders on this host will stamp nothing more. Zero
     // promises nothing.
@@ -216,8 +223,8 @@ public:
     // Returns a host that may reach `silent`; nullopt if `silent` is heard, or no other host is.
     [[nodiscard]] std::optional<world::Address> detour_to(world::Address silent);
 
-    // Tells whether the disk has room. Without room, groups accept no proposals, here or from their
-    // leaders, and logs are cut early. Votes, membership changes and elections' writes go on.
+    // Tells whether the disk has room. Without room, groups accept only essential proposals, here
+    // or from their leaders, and logs are cut early. Votes, membership changes and elections go on.
     void set_room(bool has_room);
 
     // Woken when a replica here becomes the leader of its group.

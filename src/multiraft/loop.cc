@@ -162,16 +162,17 @@ void Loop::take(Address from, GroupMessage& item) {
     }
 }
 
-// On a full disk, drops new proposals, except those before a no-op or membership entry, which must
-// be written. The core must not see them: it would have to persist them before its next vote.
-// Returns false if nothing is left of the message. The leader will resend it.
+// On a full disk, drops new proposals, except those up to an essential, no-op or membership entry,
+// which must be written. The core must not see them: it would have to persist them before its next
+// vote. Returns false if nothing is left of the message. The leader will resend it.
 bool Loop::trim_to_room(const Group& group, raft::Message& message) const {
     std::vector<raft::Entry>& entries = message.entries;
     if (host_.has_room || entries.empty()) {
         return true;
     }
     while (!entries.empty() && entries.back().kind == raft::EntryKind::kNormal &&
-           !group.core.log().holds(entries.back().position())) {
+           !group.core.log().holds(entries.back().position()) &&
+           !host_.services.is_essential(group.id, entries.back().body.view())) {
         entries.pop_back();
     }
     return !entries.empty();

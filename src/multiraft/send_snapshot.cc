@@ -34,7 +34,7 @@ bool has_outgoing(const Group& group, std::uint64_t transfer) {
 Task<void> Snapshots::send(Group& group, raft::ReplicaId to) {
     raft::SnapshotSent sent{.to = to, .at = {}, .delivered = false};
     const auto where = host_.services.address_of(group.id, to);
-    if (where && !host_.services.has_room(*where)) {
+    if (where && !host_.services.has_room(group.id, *where)) {
         co_await host_.world.sleep_for(group.timeouts.election_max);
         loop_.step(group, sent);
         co_return;

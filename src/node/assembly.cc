@@ -27,6 +27,7 @@
 #include "node/served_regions.h"
 #include "node/traffic.h"
 #include "orphans/tend.h"
+#include "partition/entry.h"
 #include "stream/streams.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
@@ -66,6 +67,10 @@ struct Ground {
     // Returns the latest stamp of that node that is believed.
     std::function<time::Hlc(NodeId)> latest_from = [](NodeId) { return time::kHlcMax; };
 
+    [[nodiscard]] bool has_excuse(NodeId node, control::Excuse why) const {
+        return probes != nullptr && probes->excuses_of(node).has(why);
+    }
+
     multiraft::HostServices services(clock::DurableClock& clock) {
         return {
             .address_of = [this](GroupId group,
@@ -79,9 +84,15 @@ struct Ground {
                 return std::make_unique<partition::StoreMachine>(store, group);
             },
             .has_room =
-                [this](world::Address at) {
-                    return probes == nullptr ||
-                           !probes->excuses_of(at.node).has(control::Excuse::kNoRoom);
+                [this](GroupId group, world::Address at) {
+                    return !has_excuse(at.node, group == control::kDirectoryGroup
+                                                    ? control::Excuse::kDiskFull
+                                                    : control::Excuse::kNoRoom);
+                },
+            .is_essential =
+                [this](GroupId group, base::ByteView entry) {
+                    return !has_excuse(world.node(), control::Excuse::kDiskFull) &&
+                           (group == control::kDirectoryGroup || partition::is_steering(entry));
                 },
             .close_time = [&clock] { return clock.stamp_now().value_or(time::Hlc{}); },
             .ceiling_max = [this](world::Address from) { return latest_from(from.node); },
@@ -366,6 +377,8 @@ void tend(world::Scope& actors, Running& running) {
 // Lets other nodes lead while this one is short of room, and publishes its disk use.
 void tell_room(Running& running, Room now) {
     running.probes.excuse(control::Excuse::kNoRoom, now != Room::kEnough);
+    running.probes.excuse(control::Excuse::kDiskFull,
+                          now == Room::kNone && running.room.free_bytes() < kSteeringBytesMin);
     running.host.set_room(now != Room::kNone);
     running.probes.gossip().set_disk(
         {.used_bytes = running.store.engine().stats().disk_bytes + running.host.log().bytes(),

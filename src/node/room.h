@@ -1,6 +1,7 @@
 // Watches the free space on the disk. Half of the reserve is for requests that free space. The
 // other half is for the store itself, which must still cut its log and compact: on a disk that is
-// really full, nothing could ever free space.
+// really full, nothing could ever free space. It is also for the few entries that steer the
+// cluster, so that a home can leave a full region.
 #pragma once
 
 #include <functional>
@@ -13,8 +14,11 @@ namespace distkv::node {
 enum class Room : std::uint8_t {
     kEnough,
     kShort,  // Below the reserve: other nodes lead, and removals continue.
-    kNone,   // Below half of it: the log stops growing.
+    kNone,   // Below half of it: the log takes only entries that steer the cluster.
 };
+
+// With fewer free bytes than this, the log refuses those entries too. The rest is for votes.
+inline constexpr std::uint64_t kSteeringBytesMin = std::uint64_t{2} << 20;
 
 class RoomWatch {
 public:

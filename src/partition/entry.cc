@@ -260,6 +260,15 @@ Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
     return entry;
 }
 
+bool is_steering(base::ByteView bytes) {
+    base::Decoder in(bytes);
+    if (!model::EntryHeader::decode(in)) {
+        return false;
+    }
+    const auto kind = static_cast<Kind>(in.fixed<std::uint8_t>().value_or(0));
+    return kind == Kind::kConfigure || kind == Kind::kJoined;
+}
+
 Result<std::optional<Followed>> followed_in(const raft::Entry& entry,
                                             std::optional<base::GroupId> source) {
     if (entry.kind != raft::EntryKind::kNormal) {

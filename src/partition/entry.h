@@ -214,6 +214,9 @@ base::Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space);
 base::Result<std::optional<Followed>> followed_in(
     const raft::Entry& entry, std::optional<base::GroupId> source = std::nullopt);
 
+// Whether the bytes are a Configure or Joined entry. These are small, and a failover needs them.
+bool is_steering(base::ByteView bytes);
+
 // Encodes the field `answer`: the reply, or the failure.
 base::Bytes encode_answer(const base::Result<model::Reply>& answer);
 base::Result<model::Reply> decode_answer(base::ByteView bytes);
