@@ -73,6 +73,27 @@ Result<void> check_majorities(const State& directory, const raft::Membership& gr
     return {};
 }
 
+Result<void> check_steering(const State& directory, const raft::Membership& group,
+                            directory::KeyspaceId keyspace, const IsHeard& appends) {
+    if (is_directory_majority(directory, group, appends)) {
+        return {};
+    }
+    const auto is_stuck = [&](GroupId id) {
+        const directory::Branch* const branch = directory.find(id);
+        return branch == nullptr || branch->deposed != directory::Deposed::kNo ||
+               !hears_partition(*branch, appends);
+    };
+    for (const GroupId home : directory.branches_in(keyspace)) {
+        if (is_stuck(home) ||
+            std::ranges::any_of(directory.find(home)->standbys.wanted, is_stuck)) {
+            return base::fail(Errc::kRetry,
+                              "a home or its standby cannot write, and cannot be replaced: most "
+                              "voters of the directory have full disks or are silent");
+        }
+    }
+    return {};
+}
+
 Result<void> check_lag(const State& directory, const raft::Membership& group,
                        KeyspaceInRegion asked, const RegionReports& reports,
                        std::chrono::milliseconds tolerated) {

@@ -23,6 +23,12 @@ base::Result<void> check_majorities(const directory::State& directory,
                                     const raft::Membership& group, KeyspaceInRegion asked,
                                     const std::function<bool(base::NodeId)>& is_up);
 
+// Returns kRetry if the keyspace needs another home or standby, and the directory cannot commit.
+// `appends` says whether a node is up, and its log takes the directory's entries.
+base::Result<void> check_steering(const directory::State& directory, const raft::Membership& group,
+                                  directory::KeyspaceId keyspace,
+                                  const std::function<bool(base::NodeId)>& appends);
+
 // Returns kRedirect if the region's copy is older than tolerated. If a majority has reported and
 // the home has not, the copy is measured against the freshest one that is left.
 base::Result<void> check_lag(const directory::State& directory, const raft::Membership& group,

@@ -54,6 +54,33 @@ std::string hanging_disks(const ClusterStatus& status) {
                               "device, and at `distkv keyspace list` on another node.";
 }
 
+std::string stuck_directory(const ClusterStatus& status) {
+    const auto is_up = [&](NodeId node) { return status.is_up(node); };
+    const auto full =
+        those(status, [&](NodeId node) { return status.nodes.at(node).disk_is_full; });
+    const auto appends = [&](NodeId node) {
+        return is_up(node) && !std::ranges::binary_search(full, node);
+    };
+    if (!is_directory_majority(status.directory, status.directory_group, is_up) ||
+        is_directory_majority(status.directory, status.directory_group, appends)) {
+        return "";
+    }
+    const auto silent = those(status, [&](NodeId node) { return !is_up(node); });
+    return "The disk of " + names_of(full) +
+           " is full, so the directory cannot commit, and no failover can end. Make room" +
+           (silent.empty() ? "." : ", or start " + names_of(silent) + " again.");
+}
+
+std::string short_disks(const ClusterStatus& status) {
+    const auto full = those(status, [&](NodeId node) {
+        const auto& disk = status.nodes.at(node).disk;
+        return disk && disk->is_short && status.is_up(node);
+    });
+    return full.empty() ? ""
+                        : capital(names_of(full)) + (full.size() == 1 ? " has" : " have") +
+                              " too little room on the disk for writes: make room, and they go on.";
+}
+
 std::string silent_nodes(const ClusterStatus& status) {
     const auto silent = those(status, [&](NodeId node) { return !status.is_up(node); });
     if (silent.empty()) {
@@ -77,6 +104,13 @@ std::string silent_nodes(const ClusterStatus& status) {
     }
     return capital(names_of(silent)) + (one ? " is" : " are") + " silent" + lost + ". Start " +
            (one ? "it" : "them") + " again; " + otherwise;
+}
+
+// A silent node does not hide a full disk: the disk may be what stops the writes.
+std::string silent_or_short(const ClusterStatus& status) {
+    const std::string silent = silent_nodes(status);
+    const std::string disks = short_disks(status);
+    return silent + (silent.empty() || disks.empty() ? "" : " ") + disks;
 }
 
 // A node that comes back with an empty disk joins under a new number.
@@ -163,14 +197,6 @@ std::string lost_partitions(const directory::Overview& overview) {
 }
 
 std::string troubled_nodes(const ClusterStatus& status) {
-    const auto full = those(status, [&](NodeId node) {
-        const auto& disk = status.nodes.at(node).disk;
-        return disk && disk->is_short;
-    });
-    if (!full.empty()) {
-        return capital(names_of(full)) + (full.size() == 1 ? " has" : " have") +
-               " too little room on the disk for writes: make room, and they go on.";
-    }
     const auto off = those(status, [&](NodeId node) { return status.nodes.at(node).clock_is_off; });
     if (!off.empty()) {
         return "The clock of " + names_of(off) +
@@ -264,6 +290,7 @@ ClusterStatus look(const directory::State& directory, const control::Probes& pro
         }
         seen.heard_ago = probes.heard_ago(node);
         seen.disk_hangs = probes.says(node, control::Excuse::kDiskHangs);
+        seen.disk_is_full = probes.says(node, control::Excuse::kDiskFull);
         seen.clock_is_off = probes.clocks().off().contains(node);
     }
     for (const auto& [group, branch] : directory.contents().branches) {
@@ -298,9 +325,10 @@ std::string why_it_stays(const ClusterStatus& status, NodeId node) {
 Verdict judge(const ClusterStatus& status) {
     const directory::Overview overview = directory::describe(status.directory, 0);
     for (const std::string& wrong :
-         {hanging_disks(status), lost_branches(status.directory), lost_partitions(overview),
-          replaced_nodes(status), silent_nodes(status), cut_links(status), troubled_nodes(status),
-          stopped_homes(status.directory), missing_replicas(status, overview)}) {
+         {hanging_disks(status), stuck_directory(status), lost_branches(status.directory),
+          lost_partitions(overview), replaced_nodes(status), silent_or_short(status),
+          cut_links(status), troubled_nodes(status), stopped_homes(status.directory),
+          missing_replicas(status, overview)}) {
         if (!wrong.empty()) {
             return {.healthy = false, .text = wrong};
         }

@@ -18,6 +18,7 @@ struct NodeStatus {
     std::optional<control::DiskUse> disk;     // nullopt if it has not said.
     bool clock_is_off = false;
     bool disk_hangs = false;
+    bool disk_is_full = false;  // It refuses even the directory's entries.
 };
 
 struct ClusterStatus {

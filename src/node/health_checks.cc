@@ -122,6 +122,9 @@ Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
     const raft::Membership group = probes_.directory_group();
     CO_TRY(check_majorities(directory, group, asked,
                             [this](base::NodeId node) { return probes_.is_up(node); }));
+    CO_TRY(check_steering(directory, group, asked.keyspace, [this](base::NodeId node) {
+        return probes_.is_up(node) && !probes_.says(node, control::Excuse::kDiskFull);
+    }));
     co_return tolerated ? check_lag(directory, group, asked, reports_, *tolerated) : Result<void>();
 }
 
