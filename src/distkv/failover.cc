@@ -42,7 +42,8 @@ std::string loss_of(const Json& keyspace) {
 std::string what_run_does(const Json& keyspace) {
     const std::string way = text_of(keyspace, "way");
     if (way == "impossible") {
-        return "cannot move: no other region is ready to take over";
+        const std::string why = printable(text_of(keyspace, "obstacle"));
+        return "cannot move: " + (why.empty() ? "no other region is ready to take over" : why);
     }
     if (way == "undecided") {
         return "must wait: its home does not answer, but was heard lately";
@@ -113,6 +114,16 @@ Cell lost_cell(const Json& failover) {
                                : "nothing, unless written at the level quorum after " + quorum);
 }
 
+// Says what a planned failover waits for; empty if nothing is in its way.
+std::string what_stops(const Json& failover) {
+    const auto word = [&](std::string_view name) { return printable(text_of(failover, name)); };
+    return word("obstacle").empty()
+               ? ""
+               : word("keyspace") + " stays in " + word("from") + " while " + word("obstacle") +
+                     ", and moves after that; `distkv failover run " + word("from") +
+                     "` chooses another region";
+}
+
 void print_report(const Json::Array& failovers, bool as_json, const Output& output) {
     if (as_json) {
         output.out << Json(Json::Object{{"failovers", failovers}}).line() << "\n";
@@ -142,6 +153,11 @@ void print_report(const Json::Array& failovers, bool as_json, const Output& outp
                    lost_cell(each)});
     }
     table.print(output.out, output.out_colours);
+    for (const Json& each : failovers) {
+        if (const std::string stops = what_stops(each); !stops.empty()) {
+            output.out << "Keyspace " << stops << ".\n";
+        }
+    }
 }
 
 // ---- Conversations
@@ -194,7 +210,7 @@ Json::Array failovers_for(const Json& plan, const Json& report) {
     return failovers;
 }
 
-// Shows progress, and returns the failovers when none is under way any more.
+// Shows progress, and returns the failovers when none is under way. Fails if one is stopped.
 Task<Result<Json::Array>> await_failovers(const Asker& asker, const Json& plan,
                                           std::ostream& progress) {
     const auto budget = time::Budget::starting(asker.world().mono_now(), kMovedWithin);
@@ -203,6 +219,9 @@ Task<Result<Json::Array>> await_failovers(const Asker& asker, const Json& plan,
         Json::Array failovers = failovers_for(plan, report);
         std::uint64_t left = 0;
         for (const Json& each : failovers) {
+            if (const std::string stops = what_stops(each); !stops.empty()) {
+                co_return base::fail(Errc::kRetry, "keyspace " + stops);
+            }
             if (text_of(each, "state") == "under way") {
                 left += number_of(each, "partitions") - number_of(each, "settled");
             }

@@ -41,7 +41,7 @@ std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
         const bool is_heard = std::ranges::any_of(others, [&](GroupId branch) {
             return survivors.at(branch).silence < control::kFailoverSilence;
         });
-        // A home that cannot write cannot seal its log either, so it is deposed like a dead one.
+        // A home that cannot write may be unable to seal its log, so it is deposed like a dead one.
         const bool can_write = safety.can_write(home);
         if (can_write && survivors.contains(home)) {
             return to(FailoverWay::kPlanned, std::ranges::find_if(others, [&](GroupId branch) {
@@ -49,12 +49,18 @@ std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
                       }));
         }
         if (can_write && (is_heard || !safety.is_silent(home))) {
-            return to(FailoverWay::kUndecided, others.begin());
+            return to(FailoverWay::kUndecided, std::ranges::find_if(others, safety.can_write));
         }
     }
-    const auto standby = std::ranges::find_first_of(others, home_branch.standbys.confirmed);
-    return standby != others.end() ? to(FailoverWay::kLossless, standby)
-                                   : to(FailoverWay::kForced, others.begin());
+    // A full standby still vouches for the writes, but the home ends up in a region with room.
+    const auto is_confirmed = [&](GroupId branch) {
+        return std::ranges::binary_search(home_branch.standbys.confirmed, branch);
+    };
+    const bool has_standby = std::ranges::any_of(others, is_confirmed);
+    const auto standby = std::ranges::find_if(
+        others, [&](GroupId branch) { return is_confirmed(branch) && safety.can_write(branch); });
+    return to(has_standby ? FailoverWay::kLossless : FailoverWay::kForced,
+              standby != others.end() ? standby : std::ranges::find_if(others, safety.can_write));
 }
 
 Json region_named(const State& state, RegionId region) {
@@ -102,6 +108,9 @@ Json keyspace_plan_json(const Safety& safety, const KeyspacePlan& plan,
     if (keyspace.protection.acknowledge == directory::Acknowledge::kSync &&
         keyspace.regions.size() == 2) {
         json.emplace_back("lacks_standby", true);
+    }
+    if (!plan.obstacle.empty()) {
+        json.emplace_back("obstacle", plan.obstacle);
     }
     rpo.add_to(json);
     return json;
@@ -247,11 +256,17 @@ Json plan_json(const Safety& safety, RegionId region, const std::vector<Keyspace
         {"keyspaces", std::move(keyspaces)}};
 }
 
-Json failovers_json(const State& state) {
+Json failovers_json(const State& state, const Obstacle& obstacle) {
     std::multimap<std::uint64_t, Json> by_id;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         for (const directory::Failover& one : joined_failovers(keyspace)) {
-            by_id.emplace(one.id, failover_json(state, id, one));
+            Json::Object json = *failover_json(state, id, one).members();
+            if (obstacle && one.cause == FailoverCause::kPlanned && is_under_way(state, id, one)) {
+                if (std::string why = obstacle(id, keyspace.regions.front()); !why.empty()) {
+                    json.emplace_back("obstacle", std::move(why));
+                }
+            }
+            by_id.emplace(one.id, std::move(json));
         }
     }
     Json::Array all;

@@ -1,7 +1,9 @@
 // What `distkv failover run` would do to the homes in a region. Pure.
 #pragma once
 
+#include <functional>
 #include <map>
+#include <string>
 #include <vector>
 
 #include "control/succession.h"
@@ -22,8 +24,12 @@ struct KeyspacePlan {
     directory::KeyspaceId keyspace;
     std::map<base::GroupId, FailoverWay> homes;
     FailoverWay way = FailoverWay::kPlanned;
-    directory::RegionId to;  // After a silence another region may turn out to be further ahead.
+    directory::RegionId to;     // After a silence another region may turn out to be further ahead.
+    std::string obstacle = {};  // If it is impossible: what is wrong with the other regions.
 };
+
+// Says why a region cannot take the homes of a keyspace; empty if no reason is known.
+using Obstacle = std::function<std::string(directory::KeyspaceId, directory::RegionId)>;
 
 // Returns a plan for each keyspace with homes in the region.
 std::vector<KeyspacePlan> plan_failover(const Safety& safety, directory::RegionId region,
@@ -38,6 +44,6 @@ std::vector<directory::FailOver> commands_for(const directory::State& state,
 wire::Json plan_json(const Safety& safety, directory::RegionId region,
                      const std::vector<KeyspacePlan>& plans, const RegionReports& reports,
                      const raft::Membership& directory_group);
-wire::Json failovers_json(const directory::State& state);
+wire::Json failovers_json(const directory::State& state, const Obstacle& obstacle = {});
 
 }  // namespace distkv::node

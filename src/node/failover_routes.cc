@@ -24,13 +24,53 @@ struct RegionPlan {
     std::vector<KeyspacePlan> keyspaces;
 };
 
-Result<RegionPlan> plan_for(const Safety& safety, const HttpTurn& turn,
+std::string obstacle_of(const Safety& safety, const control::Probes& probes, base::GroupId group) {
+    const directory::Branch& branch = *safety.state.find(group);
+    const std::string& region = safety.state.cluster().regions.at(branch.region).name;
+    if (safety.can_write(group)) {
+        return safety.is_silent(group)          ? region + " is silent"
+               : safety.state.is_paused(branch) ? region + " is paused"
+                                                : "";
+    }
+    for (const auto& [id, replica] : branch.replicas) {
+        const std::string disk = "the disk of node " + to_string(replica.node) + " in " + region;
+        if (probes.says(replica.node, control::Excuse::kDiskHangs)) {
+            return disk + " hangs";
+        }
+        if (probes.says(replica.node, control::Excuse::kNoRoom)) {
+            return disk + " has too little room";
+        }
+    }
+    return region + " has lost its replicas";
+}
+
+std::string obstacle_in(const FailoverRouteParts& parts, directory::KeyspaceId keyspace,
+                        directory::RegionId region) {
+    const Safety safety = parts.watch.safety();
+    for (const base::GroupId group : safety.state.branches_in(keyspace, region)) {
+        if (std::string why = obstacle_of(safety, parts.probes, group); !why.empty()) {
+            return why;
+        }
+    }
+    return "";
+}
+
+Result<RegionPlan> plan_for(const FailoverRouteParts& parts, const HttpTurn& turn,
                             const control::Survivors& survivors) {
+    const Safety safety = parts.watch.safety();
     const auto region = TRY(directory::find_region(safety.state, turn.target.segments.at(2)));
     RegionPlan plan{region, plan_failover(safety, region, survivors)};
     if (const auto name = turn.target.find("keyspace")) {
         const directory::KeyspaceId only = TRY(find_keyspace(safety.state, *name));
         std::erase_if(plan.keyspaces, [only](const auto& each) { return each.keyspace != only; });
+    }
+    for (KeyspacePlan& each : plan.keyspaces) {
+        for (const directory::RegionId other : safety.state.find(each.keyspace)->regions) {
+            if (each.way == FailoverWay::kImpossible && other != region) {
+                const std::string why = obstacle_in(parts, each.keyspace, other);
+                each.obstacle += (each.obstacle.empty() || why.empty() ? "" : ", and ") + why;
+            }
+        }
     }
     return plan;
 }
@@ -39,7 +79,7 @@ Task<HttpReply> tell_plan(const FailoverRouteParts& parts, const HttpTurn& turn)
     const control::Survivors survivors = co_await parts.failovers.ask_survivors();
     const RegionReports reports = co_await parts.watch.ask_for_rpo(turn.budget);
     const Safety safety = parts.watch.safety();
-    const auto plan = plan_for(safety, turn, survivors);
+    const auto plan = plan_for(parts, turn, survivors);
     if (!plan) {
         co_return gateway::http_problem(plan.error(), false);
     }
@@ -54,7 +94,10 @@ Task<HttpReply> tell_plan(const FailoverRouteParts& parts, const HttpTurn& turn)
 Task<HttpReply> tell_failovers(const FailoverRouteParts& parts) {
     constexpr time::Duration kCurrentWithin = std::chrono::seconds(1);
     const bool is_current = co_await parts.change.catch_up(kCurrentWithin);
-    const wire::Json report = failovers_json(parts.change.state());
+    const wire::Json report = failovers_json(
+        parts.change.state(), [&](directory::KeyspaceId keyspace, directory::RegionId region) {
+            return obstacle_in(parts, keyspace, region);
+        });
     const wire::Json::Object all{{"failovers", *report.find("failovers")}, {"current", is_current}};
     co_return gateway::http_json(wire::Json(all).line() + "\n");
 }
@@ -79,7 +122,7 @@ Result<ClusterChange::Commands> decide_failover(const FailoverRouteParts& parts,
                                                 const HttpTurn& turn,
                                                 const control::Survivors& survivors) {
     const directory::State& state = parts.change.state();
-    const RegionPlan plan = TRY(plan_for(parts.watch.safety(), turn, survivors));
+    const RegionPlan plan = TRY(plan_for(parts, turn, survivors));
     for (const KeyspacePlan& each : plan.keyspaces) {
         TRY(check_may_run(state, each, turn.target.find("forced") == "true"));
     }
@@ -94,9 +137,12 @@ Result<ClusterChange::Commands> decide_failover(const FailoverRouteParts& parts,
         commands.emplace_back(std::move(command));
     }
     if (commands.empty() && !plan.keyspaces.empty()) {
+        const std::string& why = plan.keyspaces.front().obstacle;
         return base::fail(
             Errc::kInvalid,
-            "no other region can take over; one must answer, have a whole copy, and not be paused");
+            "no other region can take over" +
+                (why.empty() ? "; one must answer, have a whole copy, and not be paused"
+                             : ": " + why));
     }
     return commands;
 }
