@@ -54,6 +54,10 @@ void fields(auto& f, Like<SetDirectoryVoter> auto& command) {
     f(command.node, command.voter);
 }
 
+void fields(auto& f, Like<SetDirectoryVoters> auto& command) {
+    f.list(command.nodes, kNodesMax, "node");
+}
+
 // The nodes of each partition.
 void placement_fields(auto& f, auto& placement) {
     f.list(placement, kPartitionsMax, "partition",
@@ -198,7 +202,8 @@ std::string_view name_of(const Command& command) {
         "fail over",
         "give up cut",
         "change settings",
-        "set limit"};
+        "set limit",
+        "set directory voters"};
     return kNames[command.index()];
 }
 

@@ -78,10 +78,16 @@ struct Remove {
     bool forced = false;
     bool operator==(const Remove&) const = default;
 };
+// Changes the wish for one node. A cluster of feature level 1 has only this command.
 struct SetDirectoryVoter {
     NodeId node;
     bool voter = false;
     bool operator==(const SetDirectoryVoter&) const = default;
+};
+// Names all nodes that shall vote. A draining node is allowed: it may still vote in the group.
+struct SetDirectoryVoters {
+    std::vector<NodeId> nodes;
+    bool operator==(const SetDirectoryVoters&) const = default;
 };
 
 // ---- Keyspaces ----------------------------------------------------------------------------------
@@ -289,7 +295,7 @@ using Command =
                  SetDirectoryVoter, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
                  ReportMembers, ReplicaGone, ReplicaLost, SetHistory, SetRegions, OpenBranches,
                  SetLevel, AddRegion, PauseRegion, MoveHome, SetStandbys, SetProtection, FailOver,
-                 GiveUpCut, ChangeSettings, SetLimit>;
+                 GiveUpCut, ChangeSettings, SetLimit, SetDirectoryVoters>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 

@@ -124,6 +124,7 @@ TEST(DirectoryBytes, OfEachCommand) {
         {ChangeSettings{7, {{"a", "x"}, {"b", {}, model::SettingChange::Only::kIfPresent}}},
          "021d070201610101780001620002"},
         {SetLimit{KeyspaceId{2}, 3, {300, model::Eviction::kAllkeysLru}}, "021e0203ac0204"},
+        {SetDirectoryVoters{{NodeId{2}, NodeId{5}}}, "021f020205"},
     };
     static_assert(std::size(cases) == std::variant_size_v<Command>);
     for (const auto& [command, bytes] : cases) {

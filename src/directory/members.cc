@@ -251,4 +251,23 @@ base::Result<Answer> State::run(const SetDirectoryVoter& command) {
     return Answer{.changed = true};
 }
 
+base::Result<Answer> State::run(const SetDirectoryVoters& command) {
+    if (command.nodes.empty() || command.nodes.size() > kDirectoryVotersMax) {
+        return fail(Errc::kInvalid,
+                    "the directory has 1 to " + std::to_string(kDirectoryVotersMax) + " voters");
+    }
+    for (const NodeId node : command.nodes) {
+        const Member& member = *TRY(member_at(node));
+        if (member.state == MemberState::kJoining) {
+            return fail(Errc::kInvalid, "node " + to_string(node) + " is joining: it cannot vote");
+        }
+    }
+    bool changed = false;
+    for (auto& [node, member] : contents_.members) {
+        const bool votes = std::ranges::find(command.nodes, node) != command.nodes.end();
+        changed = std::exchange(member.directory_voter, votes) != votes || changed;
+    }
+    return Answer{.changed = changed};
+}
+
 }  // namespace distkv::directory

@@ -18,6 +18,7 @@ struct Goal {
     Predicate is_alive;
     std::size_t voters_min = 0;        // Below this, a living voter leaves only if replaced.
     const Branch* reported = nullptr;  // The reported roles; null for the directory's group.
+    bool at_once = false;              // The voters change in one step, or not yet.
 };
 
 bool is_reported(const Goal& goal, ReplicaId id, Role role) {
@@ -90,6 +91,14 @@ raft::Change change_voters(const Goal& goal, const raft::Membership& now,
     return change;
 }
 
+// Whether all new voters have caught up, and a majority of the wanted ones.
+bool are_all_ready(const Goal& goal, const raft::Membership& now, const Predicate& caught_up) {
+    const auto ready = static_cast<std::size_t>(std::ranges::count_if(goal.voters, caught_up));
+    return ready > goal.voters.size() / 2 && std::ranges::all_of(goal.voters, [&](ReplicaId id) {
+               return now.is_voter(id) || caught_up(id);
+           });
+}
+
 bool is_empty(const raft::Change& change) {
     return change.add_voters.empty() && change.add_learners.empty() && change.remove.empty();
 }
@@ -104,7 +113,8 @@ Changed next(const Goal& goal, const raft::Membership& now, ReplicaId not_given,
         return std::nullopt;  // This copy of the directory is older than the group.
     }
     raft::Change change = change_learners(goal, now);
-    if (is_empty(change) && are_voters_reported(goal, now)) {
+    if (is_empty(change) && are_voters_reported(goal, now) &&
+        (!goal.at_once || are_all_ready(goal, now, caught_up))) {
         change = change_voters(goal, now, caught_up);
     }
     return is_empty(change) ? std::nullopt : Changed(std::move(change));
@@ -141,6 +151,7 @@ std::optional<raft::Change> next_change(const State& state, GroupId group,
 std::optional<raft::Change> next_directory_change(const State& state, const raft::Membership& now,
                                                   const std::function<bool(ReplicaId)>& caught_up) {
     Goal goal;
+    goal.at_once = true;
     for (const auto& [node, member] : state.contents().members) {
         if (!member.is_removed()) {
             (member.directory_voter ? goal.voters : goal.learners).insert(member.directory_replica);

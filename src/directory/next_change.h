@@ -30,7 +30,8 @@ std::optional<raft::Change> next_change(const State& state, GroupId group,
                                         const raft::Membership& now,
                                         const std::function<bool(ReplicaId)>& caught_up);
 
-// The same for the directory's own group: every node is in it, most as learners.
+// The same for the directory's own group: every node is in it, most as learners. Its voters change
+// all at once or not yet, because only the whole of the wish is spread over the regions.
 std::optional<raft::Change> next_directory_change(const State& state, const raft::Membership& now,
                                                   const std::function<bool(ReplicaId)>& caught_up);
 

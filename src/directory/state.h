@@ -82,6 +82,7 @@ private:
     base::Result<Answer> run(const Drain& command);
     base::Result<Answer> run(const Undrain& command);
     base::Result<Answer> run(const SetDirectoryVoter& command);
+    base::Result<Answer> run(const SetDirectoryVoters& command);
     base::Result<Member*> member_at(NodeId node);
     [[nodiscard]] base::Result<void> check_joiner(const Join& command) const;
     NodeId add_member(const Join& command, RegionId region);

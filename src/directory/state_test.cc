@@ -293,6 +293,19 @@ TEST(DirectoryState, VotersOfTheDirectory) {
     EXPECT_FALSE(state.find(NodeId{9})->directory_voter);
 }
 
+TEST(DirectoryState, AllVotersOfTheDirectoryAtOnce) {
+    State state = cluster_of(4);
+    done(state, SetFeatureLevel{2});
+    done(state, Drain{NodeId{3}});
+    done(state, Remove{NodeId{4}});
+    refused(state, SetDirectoryVoters{}, Errc::kInvalid, "1 to 7 voters");
+    refused(state, SetDirectoryVoters{{NodeId{2}, NodeId{4}}}, Errc::kInvalid, "removed");
+    EXPECT_TRUE(done(state, SetDirectoryVoters{{NodeId{2}, NodeId{3}}}).changed);
+    unchanged(state, SetDirectoryVoters{{NodeId{2}, NodeId{3}}});
+    EXPECT_FALSE(state.find(NodeId{1})->directory_voter);
+    EXPECT_TRUE(state.find(NodeId{3})->directory_voter);
+}
+
 // ---- Keyspaces ----------------------------------------------------------------------------------
 
 CreateKeyspace keyspace_of(std::string name, std::vector<std::vector<NodeId>> placement) {

@@ -1,10 +1,9 @@
 #include "directory/voters.h"
 
 #include <algorithm>
+#include <iterator>
 #include <tuple>
 #include <utility>
-
-#include "directory/next_change.h"
 
 namespace distkv::directory {
 namespace {
@@ -28,14 +27,17 @@ std::size_t room_with(const Candidates& candidates, std::size_t each) {
     return room;
 }
 
-}  // namespace
+struct Seen {
+    std::function<bool(NodeId)> votes;
+    std::function<bool(NodeId)> is_up;
+    std::function<bool(NodeId)> works;  // It is up, and acknowledges new entries.
+};
 
-std::vector<NodeId> choose_directory_voters(const State& state,
-                                            const std::function<bool(NodeId)>& is_up) {
+std::vector<NodeId> choose(const State& state, const Seen& seen) {
     const auto drains = [](const Member& member) { return member.state == MemberState::kDraining; };
     Candidates candidates;
     for (const auto& [node, member] : state.contents().members) {
-        if (member.directory_voter || (member.state == MemberState::kActive && is_up(node))) {
+        if (seen.votes(node) || (member.state == MemberState::kActive && seen.works(node))) {
             candidates[node] = &member;
         }
     }
@@ -51,13 +53,14 @@ std::vector<NodeId> choose_directory_voters(const State& state,
             : std::max(count_for(active), std::min<std::size_t>(count_for(candidates.size()), 3));
     while (chosen.size() < count) {
         // Regions with room come first, then nodes that are up, then those that stay; then the
-        // region and the rack with the fewest voters, nodes that vote already, the lowest number.
+        // region and the rack with the fewest voters, nodes that vote already, nodes that work, the
+        // lowest number. So a voter that lags is not replaced, but leaves first if one must.
         const auto best = std::ranges::min_element(candidates, {}, [&](const auto& at) {
             const auto& [node, member] = at;
-            return std::tuple(spreads && regions[member->region] >= count / 2, !is_up(node),
+            return std::tuple(spreads && regions[member->region] >= count / 2, !seen.is_up(node),
                               drains(*member), regions[member->region],
-                              racks[{member->region, member->info.rack}], !member->directory_voter,
-                              node);
+                              racks[{member->region, member->info.rack}], !seen.votes(node),
+                              !seen.works(node), node);
         });
         ++regions[best->second->region];
         ++racks[{best->second->region, best->second->info.rack}];
@@ -68,42 +71,58 @@ std::vector<NodeId> choose_directory_voters(const State& state,
     return chosen;
 }
 
-std::optional<SetDirectoryVoter> next_voter_change(const State& state, const raft::Membership& now,
-                                                   const std::function<bool(NodeId)>& is_up,
-                                                   const std::function<bool(ReplicaId)>& keeps_up) {
-    const auto works = [&](NodeId node) {
-        return is_up(node) && keeps_up(state.find(node)->directory_replica);
-    };
+// Feature level 1 changes the wish one node at a time. Such a cluster has only one region.
+std::optional<Command> step_towards(const std::vector<NodeId>& chosen,
+                                    const std::vector<NodeId>& wanted, const Seen& seen) {
+    std::vector<NodeId> come;
+    std::vector<NodeId> leave;
+    std::ranges::set_difference(chosen, wanted, std::back_inserter(come));
+    std::ranges::set_difference(wanted, chosen, std::back_inserter(leave));
+    if (const auto late = std::ranges::find_if_not(leave, seen.votes); late != leave.end()) {
+        return SetDirectoryVoter{.node = *late, .voter = false};
+    }
+    if (!std::ranges::all_of(wanted, seen.votes)) {
+        return std::nullopt;  // The group has not taken the last step yet.
+    }
+    if (wanted.size() <= chosen.size()) {
+        return SetDirectoryVoter{.node = come.front(), .voter = true};
+    }
+    return SetDirectoryVoter{.node = std::ranges::min(leave, {}, seen.works), .voter = false};
+}
+
+}  // namespace
+
+std::vector<NodeId> choose_directory_voters(const State& state,
+                                            const std::function<bool(NodeId)>& is_up) {
+    const auto votes = [&state](NodeId node) { return state.find(node)->directory_voter; };
+    return choose(state, {.votes = votes, .is_up = is_up, .works = is_up});
+}
+
+std::optional<Command> next_voter_change(const State& state, const raft::Membership& now,
+                                         const std::function<bool(NodeId)>& is_up,
+                                         const std::function<bool(ReplicaId)>& keeps_up) {
+    if (now.is_joint()) {
+        return std::nullopt;
+    }
+    const auto replica_of = [&state](NodeId node) { return state.find(node)->directory_replica; };
+    const Seen seen{
+        .votes = [&](NodeId node) { return now.is_voter(replica_of(node)); },
+        .is_up = is_up,
+        .works = [&](NodeId node) { return is_up(node) && keeps_up(replica_of(node)); }};
     std::vector<NodeId> wanted;
     for (const auto& [node, member] : state.contents().members) {
-        if (member.directory_voter && !now.is_voter(member.directory_replica) && !works(node)) {
-            return SetDirectoryVoter{.node = node, .voter = false};
-        }
         if (member.directory_voter) {
             wanted.push_back(node);
         }
     }
-    if (now.is_joint() || next_directory_change(state, now, [](ReplicaId) { return true; })) {
+    std::vector<NodeId> chosen = choose(state, seen);
+    if (chosen.empty() || chosen == wanted) {
         return std::nullopt;
     }
-    const std::vector<NodeId> chosen = choose_directory_voters(state, [&](NodeId node) {
-        return state.find(node)->directory_voter ? is_up(node) : works(node);
-    });
-    const auto working = static_cast<std::size_t>(std::ranges::count_if(wanted, works));
-    std::optional<SetDirectoryVoter> leaves;
-    for (const NodeId node : wanted) {
-        const bool leaves_a_majority = working - (works(node) ? 1 : 0) > (wanted.size() - 1) / 2;
-        if (!std::ranges::binary_search(chosen, node) && leaves_a_majority &&
-            (!leaves || !is_up(node))) {
-            leaves = {.node = node, .voter = false};
-        }
+    if (state.cluster().feature_level < 2) {
+        return step_towards(chosen, wanted, seen);
     }
-    const auto comes = std::ranges::find_if(
-        chosen, [&state](NodeId node) { return !state.find(node)->directory_voter; });
-    if (comes == chosen.end() || (leaves && !is_up(leaves->node))) {
-        return leaves;
-    }
-    return SetDirectoryVoter{.node = *comes, .voter = true};
+    return SetDirectoryVoters{std::move(chosen)};
 }
 
 bool is_directory_majority(const State& state, const raft::Membership& now,

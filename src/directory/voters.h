@@ -22,15 +22,17 @@ namespace distkv::directory {
 std::vector<NodeId> choose_directory_voters(const State& state,
                                             const std::function<bool(NodeId)>& is_up);
 
-// Returns the next change of what the directory wants; nullopt if there is none, or none yet. `now`
-// is the membership in effect, and `keeps_up` says whether a replica acknowledges new entries.
+// Returns the command that corrects what the directory wants; nullopt if there is none, or none
+// yet. `now` is the membership in effect. `keeps_up` says whether a replica acknowledges entries.
 //
-// Any node may be dead and not yet count as silent. So a node that is wanted as a voter and does
-// not keep up is given up, or the group would wait for it for ever. And a silent voter leaves
-// before its successor comes, or one region could die with half of the votes.
-std::optional<SetDirectoryVoter> next_voter_change(const State& state, const raft::Membership& now,
-                                                   const std::function<bool(NodeId)>& is_up,
-                                                   const std::function<bool(ReplicaId)>& keeps_up);
+// The command names all voters, and the group gets there in one change (next_change.h). Single
+// steps would pass through four or six voters, and one region could die with half of the votes.
+//
+// Any node may be dead and not yet count as silent. So the choice starts from the voters of `now`,
+// not from the last wish. A node that is wanted, and stops before it votes, is thus given up.
+std::optional<Command> next_voter_change(const State& state, const raft::Membership& now,
+                                         const std::function<bool(NodeId)>& is_up,
+                                         const std::function<bool(ReplicaId)>& keeps_up);
 
 // Whether the nodes for which `has` is true are a majority of those that really vote, in `now`.
 // Member::directory_voter is only a wish.
