@@ -119,6 +119,8 @@ RegionReport RegionWatch::own() const {
 }
 
 Safety RegionWatch::safety() const {
+    const multiraft::GroupView* const voters = parts_.host.find(directory::kDirectoryGroup);
+    const auto is_up = [this](NodeId node) { return parts_.probes.is_up(node); };
     return {parts_.copy.state(),
             [this](base::GroupId group) {
                 return parts_.failovers.silence_of(*parts_.copy.state().find(group)) >=
@@ -126,7 +128,9 @@ Safety RegionWatch::safety() const {
             },
             [this](base::GroupId group) {
                 return parts_.probes.can_write(*parts_.copy.state().find(group));
-            }};
+            },
+            voters == nullptr ||
+                is_directory_majority(parts_.copy.state(), voters->core.membership(), is_up)};
 }
 
 bool RegionWatch::are_voters_settled() const {

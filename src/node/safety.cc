@@ -20,7 +20,7 @@ SafetyState state_of_home(const Safety& safety, GroupId home) {
     const directory::Branch& branch = *state.find(home);
     const directory::Keyspace& keyspace = *state.find(branch.keyspace);
     if (safety.is_silent(home)) {
-        return SafetyState::kHomeSilent;
+        return safety.directory_has_majority ? SafetyState::kHomeSilent : SafetyState::kNoMajority;
     }
     if (keyspace.regions.size() == 1) {
         return SafetyState::kOneRegion;
@@ -125,7 +125,7 @@ std::vector<RegionId> Safety::standbys_of(KeyspaceId id) const {
 SafetyState Safety::state_of(KeyspaceId id) const {
     if (std::ranges::any_of(state.find(id)->failovers,
                             [&](const auto& each) { return is_under_way(state, id, each); })) {
-        return SafetyState::kFailingOver;
+        return directory_has_majority ? SafetyState::kFailingOver : SafetyState::kNoMajority;
     }
     SafetyState worst = SafetyState::kProtected;
     for (const GroupId home : state.branches_in(id)) {

@@ -23,9 +23,11 @@ enum class SafetyState : std::uint8_t {
     kDegraded,    // It lacks one, and the regions that could become one are silent or paused.
     kHomeSilent,  // No failover has been decided yet.
     kFailingOver,
+    kNoMajority,  // One of the last two, and the directory can neither begin nor end a failover.
 };
-inline constexpr auto kSafetyNames = std::to_array<std::string_view>(
-    {"protected", "async", "one region", "catching up", "degraded", "home silent", "failing over"});
+inline constexpr auto kSafetyNames =
+    std::to_array<std::string_view>({"protected", "async", "one region", "catching up", "degraded",
+                                     "home silent", "failing over", "no majority"});
 
 // Upper bounds on the acknowledged writes that a failover loses: those of the last `us`
 // microseconds, and at most `writes` of them. nullopt means that no bound is known.
@@ -59,6 +61,7 @@ struct Safety {
     const directory::State& state;
     std::function<bool(base::GroupId)> is_silent;
     std::function<bool(base::GroupId)> can_write = [](base::GroupId) { return true; };
+    bool directory_has_majority = true;
 
     // Returns the confirmed standbys of a home that are not silent.
     [[nodiscard]] std::vector<base::GroupId> standbys_of(base::GroupId home) const;

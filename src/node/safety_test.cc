@@ -40,6 +40,8 @@ TEST_F(SafetyTest, TheWorstPartitionGivesTheState) {
     EXPECT_EQ(now(), SafetyState::kHomeSilent);
     test::apply(state, directory::FailOver{.homes = {{homes[0], 1}}});
     EXPECT_EQ(now(), SafetyState::kFailingOver);
+    safety.directory_has_majority = false;
+    EXPECT_EQ(now(), SafetyState::kNoMajority);
 }
 
 TEST_F(SafetyTest, TheRpoIsABoundOrUnknown) {

@@ -146,6 +146,15 @@ TEST(LostNodes, AdminVerbsWaitForAnElectionOfTheDirectory) {
     EXPECT_TRUE(orphans.starts_with("200")) << orphans;
 }
 
+TEST(LostNodes, AKeyspaceSaysThatTheDirectoryHasNoMajority) {
+    Operated planet(8s, three_continents());
+    planet.crash_at(0s, 1);
+    planet.crash_at(0s, 2);
+    const std::string& list = planet.ask_at(5s, "GET", "/v1/keyspaces");
+    planet.run();
+    EXPECT_TRUE(list.contains(R"("protection":"no majority")")) << list;
+}
+
 TEST(LostNodes, ADroppedKeyspaceIsCreatedAgainWhileARegionIsDead) {
     constexpr const char* kShop = R"({"name":"shop","partitions":2})";
     Operated planet(13s, three_continents());
