@@ -71,8 +71,10 @@ void ClusterPlanet::strike() {
     const directory::Branch& home = *state->find(homes[rng_.below(homes.size())]);
     const std::vector<directory::RegionId>& regions = state->find(kStruck)->regions;
     const directory::RegionId any = regions[rng_.below(regions.size())];
-    const directory::RegionId standby =
-        home.standbys.wanted.empty() ? any : state->find(home.standbys.wanted.front())->region;
+    // A branch that has been rebuilt may still be named as a standby.
+    const directory::Branch* const wanted =
+        home.standbys.wanted.empty() ? nullptr : state->find(home.standbys.wanted.front());
+    const directory::RegionId standby = wanted == nullptr ? any : wanted->region;
     if (rng_.below(4) == 0) {
         protection_.standby = any;
     } else if (rng_.below(10) == 0) {
@@ -276,7 +278,9 @@ bool ClusterPlanet::is_lost(const directory::Branch& branch) const {
 void ClusterPlanet::judge_protection(const directory::State& state) {
     for (const GroupId group : state.branches_in(kStruck)) {
         const directory::Branch& home = *state.find(group);
-        const auto lives = [&](GroupId branch) { return !is_lost(*state.find(branch)); };
+        const auto lives = [&](GroupId branch) {
+            return state.find(branch) != nullptr && !is_lost(*state.find(branch));
+        };
         const bool has_standby = std::ranges::any_of(home.standbys.confirmed, lives);
         const std::string name = "group " + to_string(group);
         if (is_lost(home)) {
