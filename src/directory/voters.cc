@@ -53,14 +53,16 @@ std::vector<NodeId> choose(const State& state, const Seen& seen) {
             : std::max(count_for(active), std::min<std::size_t>(count_for(candidates.size()), 3));
     while (chosen.size() < count) {
         // Regions with room come first, then nodes that are up, then those that stay; then the
-        // region and the rack with the fewest voters, nodes that vote already, nodes that work, the
-        // lowest number. So a voter that lags is not replaced, but leaves first if one must.
+        // region and the rack with the fewest voters, nodes that are wanted already, nodes that
+        // vote, nodes that work, the lowest number. So a voter that lags is not replaced, but
+        // leaves first if one must. The wish counts more than the group, or the two could swap
+        // places for ever.
         const auto best = std::ranges::min_element(candidates, {}, [&](const auto& at) {
             const auto& [node, member] = at;
             return std::tuple(spreads && regions[member->region] >= count / 2, !seen.is_up(node),
                               drains(*member), regions[member->region],
-                              racks[{member->region, member->info.rack}], !seen.votes(node),
-                              !seen.works(node), node);
+                              racks[{member->region, member->info.rack}], !member->directory_voter,
+                              !seen.votes(node), !seen.works(node), node);
         });
         ++regions[best->second->region];
         ++racks[{best->second->region, best->second->info.rack}];

@@ -50,6 +50,18 @@ public:
             group_ = raft::apply(*change, group_).value();
         }
     }
+    // The planner and the group's leader act at once, each without seeing the other's step.
+    void race() {
+        group_.outgoing.clear();
+        const auto all = [](auto) { return true; };
+        const auto wish = next_voter_change(state_, group_, all, all);
+        if (const auto change = next_directory_change(state_, group_, all)) {
+            group_ = raft::apply(*change, group_).value();
+        }
+        if (wish) {
+            apply(*wish);
+        }
+    }
     void settle() {
         for (int i = 0; i < 30; ++i) {
             step();
@@ -177,6 +189,15 @@ TEST(DirectoryVoters, SurviveAnyRegionWhenASilentVoterReturns) {
         ASSERT_NO_FATAL_FAILURE(expect_safe_steps(cluster, 30));
         ASSERT_EQ(cluster.voters(), "+++++");
     }
+}
+
+TEST(DirectoryVoters, SettleWhenTheWishAndTheGroupAreEquallyGood) {
+    NineNodes cluster;
+    cluster.apply(SetDirectoryVoters{{{2}, {3}, {5}, {6}, {9}}});
+    for (int round = 0; round < 4; ++round) {
+        cluster.race();
+    }
+    EXPECT_EQ(cluster.voters(), "+++++");
 }
 
 TEST(DirectoryVoters, SurviveAnyRegionWhileTheyShrinkAndGrow) {
