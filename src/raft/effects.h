@@ -22,7 +22,8 @@ struct HardState {
     time::Hlc ceiling;         // The highest ceiling acknowledged to a leader, or used as leader.
 
     // Disk damage destroyed entries up to this index, in this term, and they are not back yet. The
-    // replica may have acknowledged them, so it neither votes nor leads. {0, 0}: no damage.
+    // replica may have acknowledged them, so it does not lead, and votes only for a log that
+    // reaches this far. {0, 0}: no damage.
     Position repair;
 
     bool operator==(const HardState&) const = default;

@@ -160,15 +160,19 @@ bool Core::is_bound_to_leader(const Message& m) const {
            now_ - *leader_heard_ < options_.timeouts.election_min;
 }
 
+// A log under repair counts as it was before the damage. If its replica refused every vote, two
+// such replicas would keep the one that has everything from being elected.
 bool Core::is_up_to_date(const Message& m) const {
-    const Position last = log_.last();
-    return std::pair(m.at.term, m.at.index) >= std::pair(last.term, last.index);
+    const auto reaches = [&m](Position end) {
+        return std::pair(m.at.term, m.at.index) >= std::pair(end.term, end.index);
+    };
+    return reaches(log_.last()) && reaches(hard_state_.repair);
 }
 
 void Core::take_vote_request(const Message& m) {
     const bool pre = m.kind == MessageKind::kPreVote;
     const bool bound = !m.forced && is_bound_to_leader(m);
-    bool grants = !bound && !is_repairing() && !snapshot_ && is_up_to_date(m);
+    bool grants = !bound && !snapshot_ && is_up_to_date(m);
     if (pre) {
         grants = grants && m.term > hard_state_.term;
     } else {

@@ -101,7 +101,7 @@ void Lab::tell_rest(ReplicaId id, const Told& now) {
         tell(id, "in effect: " + to_string(core.membership()));
     }
     if (now.repairing != before.repairing) {
-        tell(id, now.repairing ? "has lost entries: it neither votes nor leads" : "is whole again");
+        tell(id, now.repairing ? "has lost entries: it does not lead" : "is whole again");
     }
     if (now.asleep != before.asleep) {
         tell(id, now.asleep ? "falls asleep" : "wakes up");
