@@ -30,6 +30,13 @@ bool shows_the_home(const GroupState& state, const model::Context& context, bool
     return state.is_home() && (strong || context.level == model::Level::kEventual);
 }
 
+// A replica that has not heard of a failover may hold writes that are lost. The session has been
+// told of that loss, and would not be told again when they vanish.
+bool misses_epoch(const GroupState& state, const model::Context& context, std::uint64_t epoch,
+                  bool strong) {
+    return !strong && context.level == model::Level::kSession && state.epoch < epoch;
+}
+
 }  // namespace
 
 // A replica that answers without the leader may lag, but must show a state that once existed. A
@@ -65,6 +72,7 @@ std::optional<model::ValueView> Reads::get_now(GroupId id, std::uint64_t policy_
     }
     const Result<Leading*> leading = replicas_.lead(id, *replica);
     if ((!leading && !strong && !check_non_leader_read(*replica)) ||
+        misses_epoch(state, context, epoch, strong) ||
         !check_branch(id, *replica, context, strong)) {
         return std::nullopt;
     }
@@ -185,6 +193,12 @@ Result<void> Reads::check_branch(GroupId id, const LocalReplica& here,
     if (!here.machine.now().is_whole()) {
         return base::fail(Errc::kRedirect, "the branch here has not received everything yet");
     }
+    // Until it has joined a new home, it may hold writes that this home has lost.
+    const Record& record = here.machine.now();
+    if (context.level == model::Level::kSession && !record.state.is_home() &&
+        record.followed.source != record.state.follows) {
+        return base::fail(Errc::kRedirect, "the branch here does not follow its new home yet");
+    }
     if (context.level == model::Level::kSession && !has_seen(id, here, context.seen)) {
         return base::fail(Errc::kRedirect, "what the client has seen has not come here yet");
     }
@@ -243,6 +257,9 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
         ++(*leading)->requests;
     } else if (!strong) {
         TRY(check_non_leader_read(here));
+    }
+    if (misses_epoch(here.machine.now().state, request.context, request.epoch, strong)) {
+        return base::fail(Errc::kRedirect, "the branch here has not heard of a failover yet");
     }
     TRY(check_branch(id, here, request.context, strong));
     Reply reply{.age_us = age_us_of(id, here, request.context, strong)};

@@ -114,6 +114,15 @@ TEST(LostWrites, ARequestThatWaitsIsToldAndNotCarriedOut) {
     shop.play();
 }
 
+// The old home still holds the lost write for some seconds after it has heard of the failover.
+TEST(LostWrites, AreNotShownToASessionThatHasBeenTold) {
+    SplitBrain shop(Acknowledge::kAsync, directory::OrphanRule::kReview);
+    tell(shop, {.writes = {{"SET", "{a}", "new"}, {"CONSISTENCY", "session"}},
+                .waits = {{"APPEND", "{a}", "+"}},
+                .heard = "LOST"});
+    shop.play();
+}
+
 TEST(LostWrites, AtTheLevelQuorumAreToldAndReported) {
     SplitBrain shop(Acknowledge::kSemiSync, directory::OrphanRule::kReview);
     tell(shop, {.writes = {{"WITH", "WRITE", "quorum", "SET", "{a}", "new"}},
