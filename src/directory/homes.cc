@@ -54,7 +54,7 @@ void note_settled(const MoveHome& command, RegionId to, std::uint64_t revision,
     failover.is_unverified = failover.is_unverified || command.is_unverified;
     ++failover.settled;
     failover.finished = std::max(failover.finished, command.at);
-    failover.to = to == failover.from ? failover.to : to;
+    failover.to = failover.to == failover.from ? to : failover.to;  // The others follow the first.
     if (command.lossy) {
         failover.kept_until = failover.lossy++ == 0
                                   ? command.kept_until

@@ -81,7 +81,7 @@ struct Failover {
     std::uint64_t id = 0;  // The directory's revision; the same for keyspaces that moved together.
     FailoverCause cause = FailoverCause::kSilence;
     model::RegionId from;
-    model::RegionId to;           // The region of the last home that moved; `from` if none moved.
+    model::RegionId to;           // The region of the first home that moved; `from` if none did.
     std::uint64_t silent_ms = 0;  // How long the home was silent before the decision.
     time::Hlc decided;
     time::Hlc finished;  // When the last of `settled` got its home.

@@ -159,7 +159,7 @@ std::vector<directory::Failover> joined_failovers(const directory::Keyspace& key
         }
         first.is_unverified = first.is_unverified || next.is_unverified;
         first.is_cut = false;  // Only a record of all partitions is cut.
-        first.to = next.to == next.from ? first.to : next.to;
+        first.to = first.to == first.from ? next.to : first.to;
         first.finished = std::max(first.finished, next.finished);
         first.partitions += next.partitions;
         first.settled += next.settled;
