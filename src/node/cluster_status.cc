@@ -307,13 +307,14 @@ std::string why_it_stays(const ClusterStatus& status, NodeId node) {
         return "";
     }
     for (const base::GroupId group : status.directory.branches_on(node)) {
-        const directory::Keyspace& keyspace =
-            *status.directory.find(status.directory.find(group)->keyspace);
-        const std::size_t others = takers(status, status.directory.find(group)->region);
-        if (keyspace.replication_factor > others) {
+        const directory::Branch& branch = *status.directory.find(group);
+        const directory::Keyspace& keyspace = *status.directory.find(branch.keyspace);
+        const std::size_t others = takers(status, branch.region);
+        const std::uint64_t wanted = status.directory.replicas_wanted(branch);
+        if (wanted > others) {
             return "node " + to_string(node) + " cannot be drained: keyspace '" + keyspace.name +
-                   "' is to have " + std::to_string(keyspace.replication_factor) +
-                   " replicas, and without it only " + many(others, "node") +
+                   "' is to have " + many(wanted, "replica") + ", and without it only " +
+                   many(others, "node") +
                    " could hold them. Add a node (distkv cluster add), and it goes on by itself; "
                    "or let it stay: distkv cluster undrain " +
                    to_string(node);

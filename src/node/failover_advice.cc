@@ -29,13 +29,16 @@ bool lacks_majority(const ClusterStatus& status, base::GroupId group) {
 Advice advise_on_home(const Safety& safety, base::GroupId home) {
     const directory::State& state = safety.state;
     const directory::Branch& branch = *state.find(home);
-    if (!safety.is_silent(home) ||
-        std::ranges::all_of(state.followers_of(home), safety.is_silent)) {
+    if (!safety.is_silent(home) || state.cluster().regions.size() == 1) {
         return {};
     }
     const directory::Keyspace& keyspace = *state.find(branch.keyspace);
     const directory::FailoverRule rule = keyspace.protection.failover;
     const std::string& region = state.cluster().regions.at(branch.region).name;
+    if (std::ranges::all_of(state.followers_of(home), safety.is_silent)) {
+        return {Fate::kWaits, "Keyspace '" + keyspace.name + "' takes no writes without " + region +
+                                  ", and no other region can take over. Start it again."};
+    }
     const bool has_standby = !safety.standbys_of(home).empty() || keyspace.protection.strong_only;
     const bool is_automatic = rule == directory::FailoverRule::kAlways || state.may_lose(branch) ||
                               (has_standby && (rule == directory::FailoverRule::kLossless ||
