@@ -39,7 +39,7 @@ class Browser:
             ["chromium", "--headless=new", "--remote-debugging-pipe", "--no-sandbox",
              "--disable-gpu", "--hide-scrollbars", f"--user-data-dir={self.profile.name}",
              "about:blank"],
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, close_fds=False, preexec_fn=adopt)
+            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, close_fds=False, preexec_fn=adopt)
         os.close(theirs_in)
         os.close(theirs_out)
         self.number = 0
@@ -57,7 +57,8 @@ class Browser:
 
     def __exit__(self, *_):
         self.process.terminate()
-        self.process.wait()
+        # Chromium's children outlive it and write to the profile. Its output ends with the last.
+        self.process.communicate()
         self.profile.cleanup()
 
     def tell(self, method, **params):
