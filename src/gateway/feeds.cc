@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "world/deadline.h"
 
 namespace distkv::gateway {
@@ -105,8 +106,9 @@ Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
             break;
         }
         if (!page) {
-            if (world_.mono_now() - answered_at >
-                (is_changes ? kChangesUnheardMax : kMessagesUnheardMax)) {
+            const time::Duration patience = is_changes ? kChangesUnheardMax : kMessagesUnheardMax;
+            if (world_.mono_now() - answered_at > patience &&
+                !MUTANT(partition_hides_missing_events)) {
                 answered_at = world_.mono_now();
                 listener_.miss(keyspace, feed.slots);
             }
