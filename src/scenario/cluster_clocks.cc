@@ -9,6 +9,7 @@
 //   - No answer seemed faster than light if both clocks were always right.
 #include <algorithm>
 
+#include "base/limits.h"
 #include "scenario/cluster_planet.h"
 #include "time/duration_text.h"
 
@@ -104,8 +105,15 @@ void ClusterPlanet::judge_offset(const node::Running& running, NodeId peer) {
     const NodeId node = running.world.node();
     const auto offset = running.probes.clocks().offset_of(peer);
     const time::Duration truth = clock_error(peer) - clock_error(node);
-    if (!offset || running.probes.silence_of(peer) > kHeardWithin) {
-        miss("node " + to_string(node) + " does not measure the clock of node " + to_string(peer));
+    // Tiny outboxes stay after the healing, and may drop any number of probes in a row. The bounds
+    // must hold once a probe has been answered since the clocks were last set.
+    const bool drops_probes =
+        planet_->stage().weather.outbox_bytes_max < base::limits::kPeerOutboxBytesMax;
+    const time::Duration heard_within =
+        drops_probes ? planet_->stage().now() - planet_->heals_at() - kHeardWithin : kHeardWithin;
+    if (!offset || running.probes.silence_of(peer) > heard_within) {
+        miss("node " + to_string(node) + " does not measure the clock of node " + to_string(peer) +
+             ", which last answered " + time::to_text(running.probes.silence_of(peer)) + " ago");
     } else if (!offset->contains(truth)) {
         violate("node " + to_string(node) + " bounds the clock of node " + to_string(peer) +
                 " to " + time::to_text(offset->low) + " .. " + time::to_text(offset->high) +
