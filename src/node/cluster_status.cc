@@ -231,6 +231,11 @@ std::string stopped_homes(const directory::State& state) {
                    "' takes no writes: it is sync, and all other regions are paused. Resume one: "
                    "distkv region resume.";
         }
+        if (keyspace.protection.acknowledge == directory::Acknowledge::kSync &&
+            home.standbys.confirmed.empty()) {
+            return "Keyspace '" + keyspace.name +
+                   "' takes no writes until another region has caught up, because it is sync.";
+        }
     }
     return "";
 }

@@ -138,6 +138,18 @@ TEST(ClusterStatus, ASilentHomeIsFailedOverAndNotRemoved) {
     expect("'default' has failed over from us-east to eu-west");
 }
 
+TEST(ClusterStatus, ASyncKeyspaceWithoutAStandbyIsNotHealthy) {
+    State state = test::planet();
+    test::apply(state, directory::SetProtection{test::kDefault,
+                                                state.find(test::kDefault)->policy_version,
+                                                {.acknowledge = directory::Acknowledge::kSync}});
+    for (const base::GroupId home : state.branches_in(test::kDefault)) {
+        EXPECT_TRUE(judge(status_of(state)).text.contains("until another region has caught up"));
+        test::protect(state, home);
+    }
+    EXPECT_TRUE(judge(status_of(state)).healthy) << judge(status_of(state)).text;
+}
+
 TEST(ClusterStatus, ANodeThatCameBackWithAnEmptyDiskIsRecognised) {
     State state = cluster_of(3, 3, 3);
     test::apply(
