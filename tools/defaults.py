@@ -61,6 +61,7 @@ def servers(stack, folder):
     print(f"writes went on after {time.monotonic() - died:.1f} s")
     wait("status tells of the failover", lambda: "has failed over" in says(far.http, "cluster status"))
     rows = json.loads(says(far.http, "failover report --json"))["failovers"]
+    print(*rows, sep="\n")
     expect("the report has one row for each keyspace",
            sorted(row["keyspace"] for row in rows) == ["db1", "default", "shop"])
     client.ask(["SELECT", "2"])

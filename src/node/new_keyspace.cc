@@ -18,11 +18,18 @@ namespace {
 constexpr time::Duration kStandbysWithin = std::chrono::seconds(5);
 constexpr time::Duration kLookForStandbysEvery = std::chrono::milliseconds(20);
 
+// A node that has just started has the others' answers up to two seconds before their probes.
+bool is_reachable(const control::Probes& probes, base::NodeId node) {
+    const bool has_only_answered = !probes.heard_ago(node) && probes.clocks().offset_of(node);
+    return (probes.is_up(node) || has_only_answered) &&
+           probes.silence_of(node) < control::kFailoverSilence;
+}
+
 bool has_taker_up(const directory::State& directory, const control::Probes& probes,
                   directory::RegionId region) {
     return std::ranges::any_of(directory.contents().members, [&](const auto& at) {
         return at.second.region == region && directory::takes_replicas(at.second) &&
-               probes.is_up(at.first) && probes.silence_of(at.first) < control::kFailoverSilence;
+               is_reachable(probes, at.first);
     });
 }
 

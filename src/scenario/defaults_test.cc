@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "node/http_call.h"
+#include "node/new_keyspace.h"
 #include "scenario/three_nodes_test.h"
 
 namespace distkv::scenario::test {
@@ -85,6 +86,30 @@ TEST(Defaults, EveryKeyspaceSurvivesItsHome) {
         });
         planet.run();
     }
+}
+
+// The others' last probes to the node were lost, and they send the next ones seconds later.
+TEST(Defaults, ANodeThatHasJustStartedChoosesTheUsualHome) {
+    Untold planet(20s);
+    planet.at(10s, [](ThreeNodes& its) { its.planet().node({3}).crash(); });
+    planet.at(10600ms, [](ThreeNodes& its) { its.planet().node({3}).start(); });
+    int plans_while_unheard = 0;
+    for (time::Duration when = 10700ms; when < 14s; when += 10ms) {
+        planet.at(when, [&](ThreeNodes& its) {
+            node::Running* const node = its.running(3);
+            if (node == nullptr || !node->probes.clocks().offset_of({1})) {
+                return;
+            }
+            const auto plan = node::planned({.name = "shop", .partitions = 1}, node->clock,
+                                            node->directory.state(), node->probes);
+            if (plan && !node->probes.heard_ago({1})) {
+                ++plans_while_unheard;
+                EXPECT_EQ(plan->regions.at(0), directory::RegionId{1});
+            }
+        });
+    }
+    planet.run();
+    EXPECT_GT(plans_while_unheard, 0);
 }
 
 TEST(Defaults, ADatabaseIsReadInTheNearestRegion) {
