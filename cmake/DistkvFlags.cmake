@@ -14,7 +14,7 @@ target_compile_options(distkv_flags INTERFACE
   -ffp-contract=off
   # Without this, ccache never recognises a precompiled header again.
   "SHELL:-Xclang -fno-pch-timestamp"
-  # Keep the build machine's paths out of binaries: a failed CHECK says src/raft/log.cc.
+  # Keep the build machine's paths out of binaries: a failed CHECK says src/consensus/raft/log.cc.
   -ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 target_link_options(distkv_flags INTERFACE -fuse-ld=lld-19)
 

@@ -5,7 +5,7 @@
 
 Every figure is the median of N runs that alternate between them. All promise the same: what is
 acknowledged is on disk (on a majority of three disks), and reads see it. CPU is that of the servers.
-The bare loop (src/os/bare_bench.cc) only reads, appends, syncs and answers, for the same clients
+The bare loop (src/ground/os/bare_bench.cc) only reads, appends, syncs and answers, for the same clients
 and with the same promise. It shows the limit of this machine; its ratio is to Redis or etcd too.
 Exit code 1 when a ratio is below its target.
 """

@@ -6,9 +6,10 @@ set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 
 fuzz_one() {
-    local target=$1 seconds=$2 name seeds corpus log
+    local target=$1 seconds=$2 name module seeds corpus log
     name=${target#build/dev/fuzz/}  # wire/frame
-    seeds=src/${name%/*}/testdata/fuzz/${name#*/}
+    module=src/$(grep -oP "^([a-z]+/)?${name%/*}(?=:)" src/layers.txt)
+    seeds=$module/testdata/fuzz/${name#*/}
     corpus=build/fuzz/corpus/$name
     log=build/fuzz/log/$name.txt
     mkdir -p "$corpus" "${log%/*}" build/fuzz/found
@@ -19,7 +20,7 @@ fuzz_one() {
         echo "ok    $name: $(sed -n 's/^stat::number_of_executed_units: *//p' "$log") runs in $seconds s"
     else
         tail -n 30 "$log"
-        echo "FOUND $name: build/fuzz/found; keep it in src/${name%/*}/testdata/fuzz/${name#*/}"
+        echo "FOUND $name: build/fuzz/found; keep it in $module/testdata/fuzz/${name#*/}"
         return 1
     fi
 }

@@ -76,8 +76,10 @@ def touched():
                          capture_output=True, text=True).stdout
     names = {line[3:].split(" -> ")[-1] for line in out.splitlines()}
     for name in [name for name in names if name.endswith(".h")]:
-        folder, _, header = name.rpartition("/")
-        names |= {name.removesuffix(".h") + ".cc", f"build/lint/{folder}/alone/{header}.cc"}
+        module = next(folder for folder in pathlib.Path(name).parents
+                      if (folder / "CMakeLists.txt").exists())
+        header = pathlib.Path(name).relative_to(module)
+        names |= {name.removesuffix(".h") + ".cc", f"build/lint/{module}/alone/{header}.cc"}
     return {ROOT / name for name in names}
 
 

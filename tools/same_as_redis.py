@@ -3,7 +3,7 @@
 
     ./dev build release distkv gateway_test && tools/same_as_redis.py [LINES [SEED]]
 
-The grammars of src/gateway/testdata/redis run against one node, against three, and against three
+The grammars of src/front/gateway/testdata/redis run against one node, against three, and against three
 as a cluster client. Stories that need several connections are in tools/clients/stories.txt. They
 are played on one node, on the first of three, and spread over three.
 """

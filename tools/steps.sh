@@ -81,7 +81,7 @@ step_planted() { build release distkv_planted; }
 
 # The suites that simulate for minutes, or that look for planted bugs.
 DEEP_SUITES='*Long.*:*Bug.*:*Bugs.*:*Mutants.*'
-OS_TESTS='^(distkv|gateway|os|storage_log|storage_rocksdb)_test$'
+OS_TESTS='^(cli|gateway|os|wal|rocks_engine)_test$'
 run_unit_tests() {
     [[ ${DEEP:-} ]] || export GTEST_FILTER=-$DEEP_SUITES
     run_ctest release "$@"
@@ -103,7 +103,7 @@ step_no_mutants() {
         say "build/distkv holds planted bugs: $(grep -ao 'mutant:[a-z_]*' build/distkv | sort -u)"
         return 1
     fi
-    grep -aoq 'mutant:[a-z_]*' build/release/bin/distkv_test ||
+    grep -aoq 'mutant:[a-z_]*' build/release/bin/cli_test ||
         die "no planted bug is in the tests either, so the search above proves nothing"
 }
 
@@ -312,18 +312,23 @@ test_deep() {
     fi
 }
 
+# Prints a module's folder, or without an argument those of all modules.
+folder_of() { grep -oP "^([a-z]+/)?${1:-[a-z_]+}(?=:)" src/layers.txt | sed 's|^|src/|'; }
+
 # The quick check while editing: rules, then the release tests of the named or touched modules.
 test_fast() {
-    local modules=("$@") module tests=() code=0
+    local modules=("$@") module folder tests=() code=0
     if [[ $# -eq 0 ]]; then
-        mapfile -t modules < <(git status --porcelain -- src | sed -n 's|^...src/\([a-z0-9_]*\)/.*|\1|p' |
-            sort -u)
+        for folder in $(folder_of); do
+            [[ -z $(git status --porcelain -- "$folder") ]] || modules+=("${folder##*/}")
+        done
     fi
     tools/tidy.py || code=1
     [[ ${#modules[@]} -gt 0 ]] || die "test --fast: nothing under src is touched; name a module"
     configure release
     for module in "${modules[@]}"; do
-        ! compgen -G "src/$module/*_test.cc" >/dev/null || tests+=("${module}_test")
+        folder=$(folder_of "$module") || die "test --fast: src/layers.txt has no module $module"
+        [[ -z $(find "$folder" -name '*_test.cc') ]] || tests+=("${module}_test")
     done
     [[ ${#tests[@]} -gt 0 ]] || die "test --fast: no tests in: ${modules[*]}"
     build release "${tests[@]}"

@@ -17,8 +17,8 @@ from tidy import read_layers
 # Modules that are the real world, and why.
 REAL_WORLD = {
     "os": "it implements the world on the operating system",
-    "distkv": "the program: files, terminal, exit codes",
-    "storage_rocksdb": "RocksDB has threads and files of its own",
+    "cli": "the program: files, terminal, exit codes",
+    "rocks_engine": "RocksDB has threads and files of its own",
 }
 
 # Symbols that pure modules may not use, by mangled or C name, and what to use instead.
@@ -69,7 +69,7 @@ def readable(symbol):
 
 
 def check(module, folder, layers):
-    allowed, errors = read_layers(layers)
+    allowed, _, errors = read_layers(layers)
     library = folder / f"libdistkv_{module}.a"
     if not library.exists():
         return [f"{library}:1: no such library: ./dev build release"]
@@ -80,13 +80,13 @@ def check(module, folder, layers):
         if other == module or other in allowed.get(module, set()) or not neighbour.exists():
             continue
         for symbol in sorted(wanted.keys() & nm(neighbour, "--defined-only").keys() - own.keys()):
-            errors.append(f"src/{module}/{wanted[symbol]}:1: needs {readable(symbol)} of {other}: "
+            errors.append(f"{module}/{wanted[symbol]}:1: needs {readable(symbol)} of {other}: "
                           f"add {other} to the line of {module} in layers.txt, or do without")
     if module not in REAL_WORLD:
         for symbol in sorted(wanted):
             for names, instead in FORBIDDEN:
                 if names.fullmatch(symbol) and (module, symbol) not in EXEMPT:
-                    errors.append(f"src/{module}/{wanted[symbol]}:1: calls {readable(symbol)}, which "
+                    errors.append(f"{module}/{wanted[symbol]}:1: calls {readable(symbol)}, which "
                                   f"asks the machine: {instead}")
     return errors
 

@@ -4,6 +4,7 @@
 Usage: tools/tidy.py [ROOT]    ROOT holds src/ (default: the repository).
 Every rule has a fixture in tests/rules that it must refuse.
 """
+import collections
 import pathlib
 import re
 import sys
@@ -13,13 +14,14 @@ from cpp_text import Blocks, blank, without_comments_and_literals
 FILE_LINES_MAX = 500
 FUNCTION_LINES_MAX = 70
 COLUMNS_MAX = 100
+FOLDER_FILES_MAX = 60
 
 # Mechanisms are functions of (state, input, now): nothing in them may wait.
 MECHANISMS = {"time", "geo", "metrics", "wire", "model", "raft", "crdt", "directory", "storage", "commands",
               "lua", "placement"}
 NOWHERE = set()
 # Benchmarks measure the real machine, so they may use what `os` uses.
-REAL_WORLD = {"os", "storage_rocksdb", "bench"}
+REAL_WORLD = {"os", "rocks_engine", "bench"}
 
 # (pattern, modules that may, what to do instead). `bench` stands for every *_bench.cc.
 BANNED = [
@@ -50,15 +52,15 @@ VAGUE_FILE = re.compile(r"(?:^|_)(?:utils?|common|helpers?|managers?|misc)(?:_|$
 # Heavy or foreign libraries: (header, folders that may include it, folders whose headers may).
 # Two cores compile everything, so a heavy header stays behind the one wrapper that needs it.
 LIBRARIES = [
-    (r"rocksdb/", {"storage_rocksdb"}, {"storage_rocksdb"}),
+    (r"rocksdb/", {"rocks_engine"}, {"rocks_engine"}),
     (r"openssl/", {"os", "wire"}, {"os"}),
     (r"boost/(?:asio|beast)", {"os", "wire"}, NOWHERE),
-    (r"boost/json", {"wire", "distkv"}, NOWHERE),
-    (r"CLI/", {"distkv"}, NOWHERE),
-    (r"toml\+\+/|toml\.hpp", {"distkv", "scenario", "node"}, NOWHERE),
+    (r"boost/json", {"wire", "cli"}, NOWHERE),
+    (r"CLI/", {"cli"}, NOWHERE),
+    (r"toml\+\+/|toml\.hpp", {"cli", "scenario", "node"}, NOWHERE),
     (r"google/protobuf/|.*\.pb\.h$", {"wire"}, NOWHERE),
     (r"spdlog/", NOWHERE, NOWHERE),
-    (r"fmt/(?!core\.h)", {"distkv", "scenario"}, NOWHERE),
+    (r"fmt/(?!core\.h)", {"cli", "scenario"}, NOWHERE),
     (r"lua5\.1/", {"lua"}, {"lua"}),
     (r"nghttp2/", {"load"}, NOWHERE),
     (r"GeographicLib/", {"geo"}, NOWHERE),
@@ -74,8 +76,8 @@ PUBLIC_HEADERS = {
 # (file, what it may use): the reason for the exemption. Keep this list short.
 EXEMPT = {
     ("base/mutant.cc", "static"): "a planted bug must reach pure functions, in its own build only",
-    ("distkv/parallel.cc", "std::thread"): "whole simulations side by side, sharing nothing",
-    ("distkv/stopwatch.cc", "steady_clock::now"): "tells people how long a run took, outside of it",
+    ("cli/parallel.cc", "std::thread"): "whole simulations side by side, sharing nothing",
+    ("cli/stopwatch.cc", "steady_clock::now"): "tells people how long a run took, outside of it",
 }
 # A planted bug may do what is banned. Only the tests' libraries contain it.
 PLANTED = re.compile(r"^#if DISTKV_MUTANTS\b.*?^#(?:else|endif)\b", re.MULTILINE | re.DOTALL)
@@ -98,13 +100,14 @@ FUNCTION_NAME = re.compile(r"([\w:~]+)\s*\(")
 
 
 def read_layers(path):
-    """Returns a map from each module to those it may include, and the errors in the file."""
-    allowed, errors = {}, []
+    """Returns for each module those it may include, for each its folder, and the file's errors."""
+    allowed, folders, errors = {}, {}, []
     for number, line in enumerate(path.read_text().splitlines(), 1):
         if not line.strip() or line.startswith("#"):
             continue
-        module, colon, deps = line.partition(":")
-        if not colon or not re.fullmatch(r"[a-z][a-z0-9_]*", module):
+        folder, colon, deps = line.partition(":")
+        module = folder.rpartition("/")[2]
+        if not colon or not re.fullmatch(r"([a-z]+/)?[a-z][a-z0-9_]*", folder):
             errors.append(f"{path}:{number}: cannot read {line!r}: write `module: earlier modules`")
             continue
         if module in allowed:
@@ -114,16 +117,17 @@ def read_layers(path):
                 errors.append(f"{path}:{number}: {module} names {dep}, which is not on an earlier "
                               "line: move the line, or turn the dependency round")
         allowed[module] = set(deps.split())
-    return allowed, errors
+        folders[module] = path.parent / folder
+    return allowed, folders, errors
 
 
 class File:
     """One source file, read once, with the roles that decide which rules apply."""
 
-    def __init__(self, path, src):
+    def __init__(self, path, folder):
         self.path, self.name = path, path.name
-        self.key = str(path.relative_to(src))
-        self.module = path.relative_to(src).parts[0]
+        self.key = str(path.relative_to(folder.parent))  # As an include names it.
+        self.module = folder.name
         self.is_header = path.suffix == ".h"
         self.is_test = self.name.endswith(("_test.cc", "_fuzz.cc", "_test.h", "_bench.cc"))
         self.roles = {self.module}
@@ -243,20 +247,27 @@ def check_shape(file):
                                          "folder, one namespace")
 
 
-def check_folders(src, allowed):
-    for folder in sorted(p for p in src.iterdir() if p.is_dir()):
-        if folder.name not in allowed:
+def check_folders(src, folders):
+    tiers = {folder.parent for folder in folders.values()} | {src}
+    for folder in sorted(p for tier in tiers for p in tier.glob("*/") if p not in tiers):
+        if folder not in folders.values():
             yield f"{folder}:1: folder is not in layers.txt: add a line with what it may include"
         elif not (folder / "CMakeLists.txt").exists():
             yield f"{folder}:1: no CMakeLists.txt: write one with distkv_module({folder.name})"
-    for module in allowed:
-        if not (src / module).is_dir():
+    for module, folder in folders.items():
+        if not folder.is_dir():
             yield f"{src}/layers.txt:1: {module} has no folder: add it or drop the line"
 
 
-def check_mutants(root, src, files):
+def check_crowding(files):
+    for folder, count in collections.Counter(file.path.parent for file in files).items():
+        if count > FOLDER_FILES_MAX:
+            yield f"{folder}:1: {count} files, limit {FOLDER_FILES_MAX}: give it subfolders"
+
+
+def check_mutants(root, folders, files):
     """Every planted bug is used by the product and named by a test that catches it."""
-    mutant_list = src / "base/mutant.h"
+    mutant_list = folders["base"] / "mutant.h"
     names = re.findall(r"\bX\((\w+), \"", mutant_list.read_text()) if mutant_list.exists() else []
     product, tests = [], []
     for file in files:
@@ -298,9 +309,9 @@ def check_architecture(root, files):
         path, function = hit.groups()
         number = text.count("\n", 0, hit.start()) + 1
         if path not in by_key:
-            yield f"{page}:{number}: there is no src/{path}: name the file that defines {function}"
+            yield f"{page}:{number}: there is no {path}: name the file that defines {function}"
         elif function not in functions_of(by_key[path]):
-            yield (f"{page}:{number}: src/{path} does not define {function}: write its name and "
+            yield (f"{page}:{number}: {path} does not define {function}: write its name and "
                    "file as the code has them")
 
 
@@ -313,20 +324,22 @@ def read_ratchet(path):
 def check_tree(root):
     """(errors, warnings) of the tree that holds src/."""
     src = root / "src"
-    allowed, errors = read_layers(src / "layers.txt")
-    errors += check_folders(src, allowed)
+    allowed, folders, errors = read_layers(src / "layers.txt")
+    errors += check_folders(src, folders)
     ratchet = read_ratchet(src / "ratchet.txt")
+    files = [File(path, folder) for folder in folders.values()
+             for path in sorted(folder.rglob("*")) if path.suffix in (".h", ".cc")]
     errors += [f"{src}/ratchet.txt:1: {name} is gone: drop its line"
-               for name in ratchet if not (src / name).exists()]
-    paths = sorted(p for p in src.rglob("*") if p.suffix in (".h", ".cc") and p.parent != src)
-    files, warnings = [File(path, src) for path in paths], []
+               for name in sorted(ratchet.keys() - {file.key for file in files})]
+    errors += check_crowding(files)
+    warnings = []
     for file in files:
         found = [*check_sizes(file, ratchet), *check_blocks(file), *check_words(file),
                  *check_includes(file, allowed), *check_shape(file)]
         errors += [f"{file.path}:{number}: {what}" for number, what in sorted(found)]
         warnings += [f"{file.path}:{file.at(hit.start())}: shared_ptr to something mutable: who "
                      "owns it?" for hit in SHARED.finditer(file.code) if "os" not in file.roles]
-    errors += check_mutants(root, src, files)
+    errors += check_mutants(root, folders, files)
     errors += check_architecture(root, files)
     return errors, warnings
 

@@ -1,1 +1,1 @@
-distkv_module(node LIBS tomlplusplus::tomlplusplus TEST_DEPS sim storage_memory)
+distkv_module(node LIBS tomlplusplus::tomlplusplus TEST_DEPS sim memory_engine)

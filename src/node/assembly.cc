@@ -28,7 +28,7 @@
 #include "node/traffic.h"
 #include "orphans/tend.h"
 #include "partition/entry.h"
-#include "stream/streams.h"
+#include "replication/streams.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
 
@@ -125,8 +125,8 @@ struct Ground {
                     }};
     }
 
-    stream::Parts stream_parts(Host& host, partition::Partitions& partitions,
-                               const clock::DurableClock& clock) {
+    replication::Parts stream_parts(Host& host, partition::Partitions& partitions,
+                                    const clock::DurableClock& clock) {
         return {.world = world,
                 .calls = calls,
                 .host = host,
@@ -138,7 +138,7 @@ struct Ground {
     }
 
     RegionWatch::Parts watch_parts(Host& host, const partition::Partitions& partitions,
-                                   const stream::Streams& streams,
+                                   const replication::Streams& streams,
                                    const control::Failovers& failovers) {
         return {.world = world,
                 .calls = calls,
@@ -386,7 +386,7 @@ void tell_room(Running& running, Room now) {
          .is_short = now != Room::kEnough});
 }
 
-control::FollowerPlaces places_in(const stream::Streams& streams) {
+control::FollowerPlaces places_in(const replication::Streams& streams) {
     return [&streams](GroupId follower) { return streams.progress_of(follower); };
 }
 
@@ -414,7 +414,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     control::DirectoryClient directory(
         world, *host, ground.calls, clock, ground.copy, ground.addresses,
         [&probes](NodeId from, const control::Probe& probe) { probes.take(from, probe); });
-    stream::Streams streams(ground.stream_parts(*host, partitions, clock));
+    replication::Streams streams(ground.stream_parts(*host, partitions, clock));
     control::Reconciler reconciler(world, *host, ground.store, partitions, directory, probes, clock,
                                    places_in(streams), std::move(options.watch));
     control::Planner planner(world, *host, directory, probes);

@@ -26,7 +26,7 @@
 #include "node/room.h"
 #include "node/served_cluster.h"
 #include "partition/partitions.h"
-#include "stream/streams.h"
+#include "replication/streams.h"
 
 namespace distkv::node {
 
@@ -87,7 +87,7 @@ struct Running {
     control::Probes& probes;
     control::Auditor& auditor;
     control::Failovers& failovers;
-    stream::Streams& streams;
+    replication::Streams& streams;
     coordinator::Coordinator& coordinator;
     gateway::Service& service;
     ServedCluster& served;

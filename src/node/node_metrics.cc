@@ -60,7 +60,7 @@ void write_groups(const Running& node, MetricsText& text) {
 }
 
 void write_log(const Running& node, MetricsText& text) {
-    const storage_log::LogCounts& log = node.host.log().counts();
+    const wal::LogCounts& log = node.host.log().counts();
     one(text, "distkv_log_syncs_total", Kind::kCounter, "Times that the log waited for the disk.",
         log.syncs);
     one(text, "distkv_log_bytes_total", Kind::kCounter, "Bytes written to the log.", log.bytes);

@@ -7,7 +7,7 @@
 #include "control/probes.h"
 #include "node/region_report.h"
 #include "node/safety.h"
-#include "stream/streams.h"
+#include "replication/streams.h"
 
 namespace distkv::node {
 
@@ -19,7 +19,7 @@ public:
         multiraft::Host& host;
         partition::Store& store;
         const partition::Partitions& partitions;
-        const stream::Streams& streams;
+        const replication::Streams& streams;
         const control::DirectoryCopy& copy;
         const control::Probes& probes;
         const control::Failovers& failovers;

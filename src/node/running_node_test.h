@@ -6,10 +6,10 @@
 
 #include <gtest/gtest.h>
 
+#include "memory_engine/memory_engine.h"
 #include "node/assembly.h"
 #include "node/joining.h"
 #include "sim/one_node.h"
-#include "storage_memory/memory_engine.h"
 
 namespace distkv::node::test {
 
@@ -33,7 +33,7 @@ inline AssemblyOptions founder(const std::string& secret) {
     options.open_engine = [](world::World& world) {
         return []([[maybe_unused]] world::World& its)
                    -> world::Task<base::Result<std::unique_ptr<storage::Engine>>> {
-            co_return CO_TRY(co_await storage_memory::MemoryEngine::open(its, {}));
+            co_return CO_TRY(co_await memory_engine::MemoryEngine::open(its, {}));
         }(world);
     };
     options.http.endpoint = kHttp;

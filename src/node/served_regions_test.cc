@@ -1,4 +1,4 @@
-// Tests what one whole node says about regions. distkv/dev_test.cc tests three nodes.
+// Tests what one whole node says about regions. cli/dev_test.cc tests three nodes.
 #include "node/served_regions.h"
 
 #include "node/http_call.h"

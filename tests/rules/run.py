@@ -28,7 +28,7 @@ import symbols  # noqa: E402
 import tidy  # noqa: E402
 
 LAYERS = {"base": "", "time": "base", "world": "base time", "os": "base world", "sim": "world",
-          "distkv": "base time sim"}
+          "cli": "base time sim"}
 FIRST = re.compile(r"// (?:refused: (.+)|accepted)\n")
 
 

@@ -1,0 +1,7 @@
+distkv_module(cli LIBS Boost::json CLI11::CLI11 tomlplusplus::tomlplusplus Threads::Threads)
+
+# Tests that start processes start the program that users run.
+if(TARGET cli_test)
+  add_dependencies(cli_test distkv)
+  target_compile_definitions(cli_test PRIVATE DISTKV_PROGRAM="$<TARGET_FILE:distkv>")
+endif()

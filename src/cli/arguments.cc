@@ -1,0 +1,135 @@
+#include "cli/arguments.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+#include "cli/number_text.h"
+#include "cli/table.h"
+#include "os/endpoint.h"
+#include "time/duration_text.h"
+#include "time/saturate.h"
+
+namespace distkv::cli {
+namespace {
+
+using base::Errc;
+using base::fail;
+
+constexpr std::size_t kQuotedMax = 60;
+constexpr std::size_t kSpanBytesMax = 40;
+
+bool is_digit(char c) {
+    return c >= '0' && c <= '9';
+}
+
+}  // namespace
+
+std::string in_quotes(std::string_view text) {
+    const std::string clean = printable(text.substr(0, kQuotedMax));
+    return "'" + clean + (text.size() > kQuotedMax ? "...'" : "'");
+}
+
+base::Result<std::uint64_t> parse_whole(std::string_view text, WholeRange range) {
+    const std::string right = range.max == UINT64_MAX ? " would be right"
+                                                      : "; " + grouped(range.min) + " to " +
+                                                            grouped(range.max) + " would be right";
+    std::uint64_t number = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+    if (error == std::errc::result_out_of_range) {
+        return fail(Errc::kInvalid, in_quotes(text) + " is too large" +
+                                        (range.max == UINT64_MAX ? "; up to 2^64-1" : "") + right);
+    }
+    if (error != std::errc() || end != text.data() + text.size()) {
+        return fail(Errc::kInvalid, in_quotes(text) + " is not a whole number" +
+                                        (range.max == UINT64_MAX ? "; something like 7" : "") +
+                                        right);
+    }
+    if (number < range.min || number > range.max) {
+        return fail(Errc::kInvalid, in_quotes(text) + " is out of range" + right);
+    }
+    return number;
+}
+
+base::Result<double> parse_decimal(std::string_view text, DecimalRange range) {
+    double number = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+    const bool whole = error == std::errc() && end == text.data() + text.size();
+    // Written so that a NaN is refused too.
+    if (!whole || !(number >= range.min && number <= range.max)) {
+        return fail(Errc::kInvalid, in_quotes(text) + " is not a number from " +
+                                        fixed_decimals(range.min, 0) + " to " +
+                                        fixed_decimals(range.max, 0) + "; 2.5 would be right");
+    }
+    return number;
+}
+
+base::Result<time::Duration> parse_span(std::string_view text, SpanRange range) {
+    const auto wrong = [&](std::string_view what) {
+        return fail(Errc::kInvalid, in_quotes(text) + std::string(what) + "; " +
+                                        exact_text(range.min) + " to " + exact_text(range.max) +
+                                        " would be right (units: ms, s, m, h)");
+    };
+    if (text.empty() || text.size() > kSpanBytesMax) {
+        return wrong(" is not a duration");
+    }
+    time::Duration sum{0};
+    for (std::string_view rest = text; !rest.empty();) {
+        // A part ends where, after its unit, the next number begins.
+        std::size_t end = 0;
+        while (end < rest.size() && (is_digit(rest[end]) || rest[end] == '.')) {
+            ++end;
+        }
+        while (end < rest.size() && !is_digit(rest[end])) {
+            ++end;
+        }
+        const auto part = time::parse_duration(rest.substr(0, end));
+        if (!part) {
+            return wrong(" is not a duration");
+        }
+        sum = time::saturating_add(sum, *part);
+        rest.remove_prefix(end);
+    }
+    if (sum < range.min || sum > range.max) {
+        return wrong(sum < range.min ? " is too short" : " is too long");
+    }
+    return sum;
+}
+
+std::string exact_text(time::Duration span) {
+    struct Unit {
+        std::string_view name;
+        std::int64_t nanos;
+    };
+    constexpr std::array kUnits{
+        Unit{"h", 3'600'000'000'000}, Unit{"m", 60'000'000'000}, Unit{"s", 1'000'000'000},
+        Unit{"ms", 1'000'000},        Unit{"us", 1'000},         Unit{"ns", 1}};
+    if (span == time::Duration::zero()) {
+        return "0s";
+    }
+    const auto unit = std::ranges::find_if(
+        kUnits, [&](const Unit& candidate) { return span.count() % candidate.nanos == 0; });
+    return std::to_string(span.count() / unit->nanos).append(unit->name);
+}
+
+base::Result<std::vector<std::string>> parse_endpoints(const std::string& text) {
+    constexpr std::size_t kEndpointsMax = 64;
+    std::vector<std::string> endpoints;
+    for (std::string_view rest = text; !rest.empty();) {
+        const std::string_view endpoint = rest.substr(0, rest.find(','));
+        if (!os::parse_endpoint(endpoint) || endpoints.size() == kEndpointsMax) {
+            endpoints.clear();
+            break;
+        }
+        endpoints.emplace_back(endpoint);
+        rest.remove_prefix(std::min(endpoint.size() + 1, rest.size()));
+    }
+    if (endpoints.empty()) {
+        return fail(Errc::kInvalid, in_quotes(text) +
+                                        " is no list of endpoints; something like "
+                                        "127.0.0.1:7001,127.0.0.1:7002 would be right");
+    }
+    return endpoints;
+}
+
+}  // namespace distkv::cli

@@ -1,0 +1,43 @@
+// From the words of a command line to values, each within its limits. The error says what was wrong
+// and what would be right.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "time/instant.h"
+
+namespace distkv::cli {
+
+struct WholeRange {
+    std::uint64_t min = 0;
+    std::uint64_t max = UINT64_MAX;
+};
+base::Result<std::uint64_t> parse_whole(std::string_view text, WholeRange range);
+
+struct DecimalRange {
+    double min;
+    double max;
+};
+base::Result<double> parse_decimal(std::string_view text, DecimalRange range);
+
+struct SpanRange {
+    time::Duration min;
+    time::Duration max;
+};
+// Parses a span as configuration files write it, or several in a row: "10m", "1h30m".
+base::Result<time::Duration> parse_span(std::string_view text, SpanRange range);
+
+// Uses the largest unit that leaves no fraction, so parse_span() gives the same span back.
+std::string exact_text(time::Duration span);
+
+// Returns "'x'", cut short. Untrusted text goes into messages only like this.
+std::string in_quotes(std::string_view text);
+
+// "HOST:PORT,HOST:PORT".
+base::Result<std::vector<std::string>> parse_endpoints(const std::string& text);
+
+}  // namespace distkv::cli

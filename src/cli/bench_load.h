@@ -1,0 +1,46 @@
+// `distkv bench kv` and `distkv bench etcd`: the same load on either kind of server.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/options.h"
+#include "cli/output.h"
+#include "load/recipe.h"
+#include "load/workload.h"
+#include "time/instant.h"
+
+namespace distkv::cli {
+
+struct BenchLoad {
+    enum class Server : std::uint8_t { kRedis, kEtcd };
+    Server server = Server::kRedis;
+    std::vector<std::string> endpoints;
+    std::string workload;  // As it was written.
+    load::Recipe recipe;
+    std::optional<load::Distribution> distribution;  // nullopt: that of the recipe.
+    std::uint64_t keys = 100'000;
+    load::ValueSize size;
+    std::uint64_t clients = 50;
+    std::uint64_t pipeline = 1;
+    std::uint64_t rate = 0;  // Operations a second; 0: as fast as it goes.
+    time::Duration length = std::chrono::seconds(10);
+    std::uint64_t seed = 1;
+    bool load = false;  // Every key is written before the clock starts.
+    bool cluster = false;
+    bool any_replica = false;
+    bool strict = false;
+    bool json = false;
+};
+
+// The defaults of each verb, and its options.
+BenchLoad default_load(BenchLoad::Server server);
+void add_load_options(CLI::App& app, BenchLoad& into);
+
+Exit run_bench_load(const BenchLoad& options, const Output& output);
+
+}  // namespace distkv::cli

@@ -1,0 +1,17 @@
+// `distkv physics budget FILE`: can the timeouts of these services be kept?
+#pragma once
+
+#include <string>
+
+#include "cli/output.h"
+
+namespace distkv::cli {
+
+struct PhysicsBudget {
+    std::string file;
+    bool json = false;
+};
+
+Exit run_budget(const PhysicsBudget& options, const Output& output);
+
+}  // namespace distkv::cli

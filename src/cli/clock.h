@@ -1,0 +1,31 @@
+// `distkv clock`: what time it is, how certain that is, and by which source.
+#pragma once
+
+#include <optional>
+
+#include "cli/output.h"
+#include "time/clock_sources.h"
+
+namespace distkv::cli {
+
+struct ClockQuestion {
+    std::optional<time::Duration> declared;
+    time::Duration limit = time::EpsilonOptions{}.limit;
+    bool json = false;
+};
+
+// What this machine shows at one moment.
+struct MachineClock {
+    time::ClockReadings readings;
+    time::MonoTime mono;
+    time::WallTime wall;
+};
+
+inline constexpr time::Duration kClockLimitMax = std::chrono::hours(1);
+
+// Exit code 1 when there is no epsilon that can be trusted.
+Exit show_clock(const ClockQuestion& question, const MachineClock& machine, const Output& output);
+
+Exit run_clock(const ClockQuestion& question, const Output& output);
+
+}  // namespace distkv::cli

@@ -1,0 +1,371 @@
+#include "cli/command_line.h"
+
+#include <algorithm>
+#include <ostream>
+#include <utility>
+
+#include <CLI/CLI.hpp>
+
+#include "base/suggestion.h"
+#include "base/version.h"
+#include "cli/arguments.h"
+#include "cli/bench_load.h"
+#include "cli/budget.h"
+#include "cli/check_kv.h"
+#include "cli/clock.h"
+#include "cli/cone.h"
+#include "cli/help_text.h"
+#include "cli/log_files.h"
+#include "cli/options.h"
+#include "cli/physics.h"
+#include "cli/raft_replay.h"
+#include "cli/server_verbs.h"
+#include "cli/sim_verbs.h"
+#include "cli/store_files.h"
+
+namespace distkv::cli {
+namespace {
+
+constexpr std::size_t kWordsMax = 200;
+constexpr std::size_t kWordBytesMax = 4096;
+
+Exit print_help(const CLI::App& app, const Output& output) {
+    output.out << app.help();
+    return Exit::kFine;
+}
+
+class CommandLine {
+public:
+    CommandLine() : app_(std::string(help::kProgram), "distkv") {
+        app_.require_subcommand(0, 1);  // Else `bench clock` would run `clock`.
+        app_.footer(std::string(help::kProgramExamples));
+        app_.set_version_flag("--version", "distkv " + std::string(base::kVersion),
+                              "Print the version");
+        server_verbs_.add_to(app_, actions_);
+        sim_verbs_.add_to(app_, actions_);
+        add_physics();
+        add_clock();
+        add_log();
+        add_store();
+        add_raft();
+        add_bench();
+        add_check();
+    }
+
+    Exit run(std::vector<std::string> words, const Output& output);
+    Exit run_help(const std::vector<std::string>& verbs, const Output& output);
+
+private:
+    void add_physics();
+    void add_physics_budget(CLI::App& physics);
+    void add_physics_cone(CLI::App& physics);
+    void add_clock();
+    void add_log();
+    void add_store();
+    void add_raft();
+    void add_bench();
+    void add_check();
+
+    Exit dispatch(const Output& output);
+    [[nodiscard]] const CLI::App& deepest() const;
+    [[nodiscard]] std::string path_of(const CLI::App& app) const;
+    [[nodiscard]] std::string in_our_words(const std::string& what) const;
+    [[nodiscard]] std::string missing() const;
+    [[nodiscard]] std::string unexpected() const;
+    [[nodiscard]] std::string unexpected(const CLI::App& app, const std::string& word) const;
+
+    CLI::App app_;
+    BenchLoad bench_kv_ = default_load(BenchLoad::Server::kRedis);
+    BenchLoad bench_etcd_ = default_load(BenchLoad::Server::kEtcd);
+    CheckKv check_;
+    Physics physics_;
+    PhysicsBudget budget_;
+    PhysicsCone cone_;
+    ClockQuestion clock_;
+    LogQuestion log_;
+    StoreQuestion store_;
+    RaftReplay replay_;
+    ServerVerbs server_verbs_;
+    SimVerbs sim_verbs_;
+    // What to do when this verb is the last one on the line.
+    Actions actions_;
+};
+
+void CommandLine::add_physics() {
+    CLI::App& app = add_verb(app_, "physics", "What distance costs, and the timeouts it asks for",
+                             help::kPhysics, help::kPhysicsExamples);
+    app.add_option("places", physics_.places, "Two places or more: names, or lat,lon")
+        ->type_name("PLACE");
+    add_parsed(app, {.name = "--route-factor", .type = "X"}, physics_.route_factor,
+               [](const std::string& text) { return parse_decimal(text, {1, kRouteFactorMax}); })
+        ->description("How much longer cables are than the straight line (default 2.5)");
+    app.add_option("--cut", physics_.cuts,
+                   "What changes when this link is cut, like "
+                   "us-east-eu-west; may be repeated")
+        ->type_name("A-B")
+        ->allow_extra_args(false);
+    add_flag(app, "--json", physics_.json, "One line of JSON");
+    actions_[&app] = [this](const Output& output) {
+        return physics_.places.empty() ? print_help(app_, output) : run_physics(physics_, output);
+    };
+    add_physics_budget(app);
+    add_physics_cone(app);
+}
+
+void CommandLine::add_physics_budget(CLI::App& physics) {
+    CLI::App& app = add_verb(physics, "budget", "Can the timeouts of these services be kept?",
+                             help::kBudget, help::kBudgetExamples);
+    app.add_option("file", budget_.file, "A tree of services, in TOML")
+        ->type_name("FILE")
+        ->required();
+    add_flag(app, "--json", budget_.json, "One line of JSON");
+    actions_[&app] = [this](const Output& output) { return run_budget(budget_, output); };
+}
+
+void CommandLine::add_physics_cone(CLI::App& physics) {
+    CLI::App& app = add_verb(physics, "cone", "Can one event have influenced another?", help::kCone,
+                             help::kConeExamples);
+    app.add_option("a", cone_.a, "An event")->type_name("PLACE@TIME")->required();
+    app.add_option("b", cone_.b, "Another")->type_name("PLACE@TIME")->required();
+    add_flag(app, "--json", cone_.json, "One line of JSON");
+    actions_[&app] = [this](const Output& output) { return run_cone(cone_, output); };
+}
+
+void CommandLine::add_clock() {
+    CLI::App& app = add_verb(app_, "clock", "What time it is here, and how surely", help::kClock,
+                             help::kClockExamples);
+    add_span(app, "--declared", clock_.declared, {time::Duration(1), kClockLimitMax})
+        ->description("Your word that the clock is never further off than this");
+    add_span(app, "--limit", clock_.limit, {time::Duration(1), kClockLimitMax})
+        ->description("The largest uncertainty to accept (default 250ms)");
+    add_flag(app, "--json", clock_.json, "One line of JSON");
+    actions_[&app] = [this](const Output& output) { return run_clock(clock_, output); };
+}
+
+void CommandLine::add_log() {
+    CLI::App& log = add_verb(app_, "log", "Look inside the log of a node that does not run",
+                             help::kLog, help::kLogExamples);
+    const auto add = [&](const std::string& name, std::string_view one_line,
+                         auto run) -> CLI::App& {
+        CLI::App& app = add_verb(log, name, one_line, help::kLog, help::kLogExamples);
+        app.add_option("directory", log_.directory, "The data directory of a node")
+            ->type_name("DIR")
+            ->required();
+        add_flag(app, "--json", log_.json, "Lines of JSON");
+        actions_[&app] = [this, run](const Output& output) { return run(log_, output); };
+        return app;
+    };
+    add("verify", "Is it whole? If not, what is missing?", run_log_verify);
+    add_whole(add("dump", "Every record, in order, without users' data", run_log_dump), "--group",
+              log_.group, {})
+        ->description("Only the records of this group");
+}
+
+void CommandLine::add_store() {
+    CLI::App& store = add_verb(app_, "store", "Look inside the store of a node that does not run",
+                               help::kStore, help::kStoreExamples);
+    const auto add = [&](const std::string& name, std::string_view one_line, auto run) {
+        CLI::App& app = add_verb(store, name, one_line, help::kStore, help::kStoreExamples);
+        app.add_option("directory", store_.directory, "The directory of the store")
+            ->type_name("DIR")
+            ->required();
+        add_flag(app, "--json", store_.json, "One line of JSON");
+        actions_[&app] = [this, run](const Output& output) { return run(store_, output); };
+    };
+    add("verify", "Is every checksum right? If not, which file is damaged?", run_store_verify);
+    add("stats", "Files, levels, sizes", run_store_stats);
+}
+
+void CommandLine::add_raft() {
+    CLI::App& raft = add_verb(app_, "raft", "Experiments with the consensus of one group",
+                              help::kRaft, help::kRaftExamples);
+    CLI::App& app = add_verb(raft, "replay", "A group does, line by line, what a file says",
+                             help::kReplay, help::kReplayExamples);
+    app.add_option("file", replay_.file, "Lines of the language below; - reads them as you type")
+        ->type_name("FILE")
+        ->required();
+    add_flag(app, "--trace", replay_.trace,
+             "What happened (messages, elections, entries) instead of the state of each core");
+    actions_[&app] = [this](const Output& output) { return run_raft_replay(replay_, output); };
+}
+
+void CommandLine::add_bench() {
+    CLI::App& bench =
+        add_verb(app_, "bench", "Measure servers under a load", help::kBench, help::kBenchExamples);
+    const auto add_load = [&](const std::string& name, std::string_view one_line, BenchLoad& load,
+                              std::string_view text, std::string_view examples) {
+        CLI::App& app = add_verb(bench, name, one_line, text, examples);
+        add_load_options(app, load);
+        actions_[&app] = [&load](const Output& output) { return run_bench_load(load, output); };
+    };
+    add_load("kv", "A load on servers that speak Redis' protocol", bench_kv_, help::kBenchKv,
+             help::kBenchKvExamples);
+    add_load("etcd", "The same load on etcd", bench_etcd_, help::kBenchEtcd,
+             help::kBenchEtcdExamples);
+}
+
+void CommandLine::add_check() {
+    CLI::App& check = add_verb(app_, "check", "Judge what clients of a running service see",
+                               help::kCheckKv, help::kCheckKvExamples);
+    CLI::App& app = add_verb(check, "kv", "Registers, counters, pairs and lifetimes, over RESP",
+                             help::kCheckKv, help::kCheckKvExamples);
+    actions_[&app] = [this](const Output& output) { return run_check_kv(check_, output); };
+    add_parsed(app, {.name = "--endpoints", .type = "HOST:PORT,..."}, check_.endpoints,
+               parse_endpoints)
+        ->description("The nodes (default " + check_.endpoints.front() + ")");
+    add_whole(app, "--clients", check_.clients, {1, kCheckClientsMax})
+        ->description("Clients, each at one node until that does not answer (default 20)");
+    add_span(app, "--for", check_.length, {std::chrono::seconds(1), kSimulatedMax})
+        ->description("How long they work (default 20s)");
+    add_span(app, "--skew", check_.skew, {time::Duration{}, kSimulatedMax})
+        ->description(
+            "How far the nodes' clocks may stand apart: so much early or late may keys "
+            "expire (default 800ms)");
+    add_flag(app, "--json", check_.json, "One line of JSON");
+}
+
+const CLI::App& CommandLine::deepest() const {
+    const CLI::App* app = &app_;
+    while (!app->get_subcommands().empty()) {
+        app = app->get_subcommands().back();
+    }
+    return *app;
+}
+
+std::string CommandLine::path_of(const CLI::App& app) const {
+    return &app == &app_ ? "distkv" : path_of(*app.get_parent()) + " " + app.get_name();
+}
+
+// Returns the error for the first unexpected word.
+std::string CommandLine::unexpected() const {
+    const std::vector<std::string> extras = app_.remaining(true);
+    return unexpected(deepest(), extras.empty() ? "" : extras.front());
+}
+
+std::string CommandLine::unexpected(const CLI::App& app, const std::string& word) const {
+    const std::string name = word.substr(0, word.find('='));
+    std::vector<std::string> candidates;
+    const bool option = name.starts_with("-");
+    if (option) {
+        for (const CLI::Option* known : app.get_options()) {
+            candidates.push_back(known->get_name());
+        }
+    } else {
+        for (const CLI::App* verb : app.get_subcommands({})) {
+            candidates.push_back(verb->get_name());
+        }
+    }
+    const std::string kind = option               ? " has no option "
+                             : candidates.empty() ? " takes no "
+                                                  : " has no verb ";
+    const std::string near = base::suggestion(name, candidates);
+    return path_of(app) + kind + in_quotes(word) + "; " +
+           (near.empty() ? path_of(app) + " --help lists what there is" : near);
+}
+
+// Our own checks say what would be right; the parser's do not.
+std::string CommandLine::in_our_words(const std::string& what) const {
+    if (what.find(';') != std::string::npos) {
+        return what;
+    }
+    const std::string option = what.substr(0, what.find(": "));
+    std::string said = what;
+    if (const std::size_t at = what.find(" was given a disallowed flag override");
+        at < what.size()) {
+        said = "--" + what.substr(0, at) + " takes no value";
+    } else if (what.find(": At Most 1 required") < what.size()) {
+        return option + " stands there more than once; once would be right";
+    } else if (what.ends_with(" missing")) {
+        said = option + " needs a value";
+    }
+    return said + "; " + path_of(deepest()) + " --help shows what would be right";
+}
+
+// Returns an error that names all required options of the verb.
+std::string CommandLine::missing() const {
+    std::string needs;
+    for (const CLI::Option* option : deepest().get_options()) {
+        if (option->get_required()) {
+            needs += (needs.empty() ? " needs " : " and ") + option->get_type_name();
+        }
+    }
+    return path_of(deepest()) + needs + "; " + path_of(deepest()) +
+           " --help shows what would be right";
+}
+
+Exit CommandLine::run_help(const std::vector<std::string>& verbs, const Output& output) {
+    const CLI::App* app = &app_;
+    for (const std::string& verb : verbs) {
+        const auto named = app->get_subcommands(
+            [&verb](const CLI::App* each) { return each->get_name() == verb; });
+        if (named.empty()) {
+            return complain(output, Exit::kBadUsage, unexpected(*app, verb));
+        }
+        app = named.front();
+    }
+    std::vector<std::string> words = verbs;
+    words.emplace_back("--help");
+    return run(std::move(words), output);
+}
+
+Exit CommandLine::run(std::vector<std::string> words, const Output& output) {
+    // The parser takes the last word first.
+    std::ranges::reverse(words);
+    try {
+        app_.parse(std::move(words));
+    } catch (const CLI::CallForHelp&) {
+        output.out << app_.help();
+        return Exit::kFine;
+    } catch (const CLI::CallForVersion& version) {
+        output.out << version.what() << '\n';
+        return Exit::kFine;
+    } catch (const CLI::ExtrasError&) {
+        return complain(output, Exit::kBadUsage, unexpected());
+    } catch (const CLI::RequiredError&) {
+        return complain(output, Exit::kBadUsage, missing());
+    } catch (const CLI::Error& error) {
+        return complain(output, Exit::kBadUsage, in_our_words(error.what()));
+    }
+    return dispatch(output);
+}
+
+Exit CommandLine::dispatch(const Output& output) {
+    const CLI::App& verb = deepest();
+    const auto action = actions_.find(&verb);
+    // Without a verb, or with one that only has subverbs, print the help.
+    return action == actions_.end() ? print_help(app_, output) : action->second(output);
+}
+
+// Fails if the answer could not be written whole: half an answer must not look like success.
+Exit written(Exit verdict, const Output& output) {
+    if (output.out.flush()) {
+        return verdict;
+    }
+    Output elsewhere = output;
+    elsewhere.json = false;
+    return complain(elsewhere, verdict == Exit::kFine ? Exit::kRefused : verdict,
+                    "could not write all of the answer; is the disk full?");
+}
+
+}  // namespace
+
+Exit run_command_line(std::vector<std::string> words, const Output& given) {
+    Output output = given;
+    output.json = std::ranges::find(words, "--json") != words.end();
+    const bool too_long =
+        words.size() > kWordsMax || std::ranges::any_of(words, [](const std::string& word) {
+            return word.size() > kWordBytesMax;
+        });
+    if (too_long) {
+        return complain(
+            output, Exit::kBadUsage,
+            "the command line is too long; up to 200 words of 4096 bytes would be right");
+    }
+    if (!words.empty() && words.front() == "help") {
+        words.erase(words.begin());
+        return written(CommandLine().run_help(words, output), output);
+    }
+    return written(CommandLine().run(std::move(words), output), output);
+}
+
+}  // namespace distkv::cli

@@ -1,0 +1,157 @@
+#include <fstream>
+
+#include <gtest/gtest.h>
+
+#include "cli/verb_test.h"
+
+namespace distkv::cli {
+namespace {
+
+struct Refusal {
+    const char* line;
+    const char* says;
+};
+
+// Each message says what was wrong and what would be right.
+TEST(CommandLine, RefusesWithAReason) {
+    for (const Refusal& c : std::vector<Refusal>{
+             {"smi", "distkv has no verb 'smi'; did you mean 'sim'?"},
+             {"--bogus", "distkv has no option '--bogus'; distkv --help lists what there is"},
+             {"help phsyics", "distkv has no verb 'phsyics'; did you mean 'physics'?"},
+             {"help sim clustr", "distkv sim has no verb 'clustr'; did you mean 'cluster'?"},
+             {"bench raft", "distkv bench has no verb 'raft'"},
+             {"sim clustr", "distkv sim has no verb 'clustr'; did you mean 'cluster'?"},
+             {"sim cluster --nodse 3", "has no option '--nodse'; did you mean '--nodes'?"},
+             {"sim cluster --sed=3", "has no option '--sed=3'; did you mean '--seed'?"},
+             {"sim cluster foo", "distkv sim cluster takes no 'foo'"},
+             {"sim cluster --nodes 0", "--nodes: '0' is out of range; 1 to 9 would be right"},
+             {"sim cluster --nodes 10", "1 to 9"},
+             {"sim cluster --nodes x", "'x' is not a whole number"},
+             {"sim cluster --nodes", "--nodes needs a value; distkv sim cluster --help"},
+             {"sim cluster --seed -1", "--seed"},
+             {"sim cluster --seed 18446744073709551616", "too large"},
+             {"sim cluster --seed 1 --seed 2", "--seed stands there more than once; once"},
+             {"sim cluster --seeds 0", "1 to 1,000,000"},
+             {"sim cluster --seeds 1000001", "1 to 1,000,000"},
+             {"sim cluster --seed 18446744073709551615 --seeds 2", "pass 2^64-1"},
+             {"sim cluster --for 59s", "too short"},
+             {"sim cluster --for 25h", "too long"},
+             {"sim cluster --for 10", "not a duration"},
+             {"sim cluster --regions 3 --for 60s", "too short for a cluster to grow"},
+             {"sim cluster --jobs 0", "1 to 256"},
+             {"sim cluster --json=3", "--json takes no value"},
+             {"sim cluster --seeds 2 --trace /dev/null", "--trace writes the events of one run"},
+             {"sim cluster --hash-list /nonexistent/x", "cannot write /nonexistent/x"},
+             {"sim cluster --trace /nonexistent/x", "cannot write /nonexistent/x"},
+             {"sim demo --seed x", "'x' is not a whole number"},
+             {"physics us-east", "1 place; 2 to 64 would be right"},
+             {"physics us-est eu-west", "did you mean 'us-east'?"},
+             {"physics budgte x", "distkv physics has no verb 'budgte'; did you mean 'budget'?"},
+             {"physics us-east virginia", "there already"},
+             {"physics 91,0 us-east", "latitude goes from -90 to 90"},
+             {"physics us-east tokyo --cut us-east", "is no link between two of the places"},
+             {"physics us-east tokyo --cut us-east-lagos", "is no link"},
+             {"physics us-east tokyo --route-factor 0.5", "1 to 100"},
+             {"physics us-east tokyo --route-factor nan", "1 to 100"},
+             {"physics budget", "distkv physics budget needs FILE; distkv physics budget --help"},
+             {"physics budget /nonexistent", "cannot read /nonexistent"},
+             {"physics budget /dev/zero", "cannot read /dev/zero"},
+             {"physics us-east tokyo --cut", "--cut needs a value"},
+             {"physics cone a@b", "distkv physics cone needs PLACE@TIME and PLACE@TIME; "},
+             {"physics cone us-east x", "is no event"},
+             {"physics cone nowhere@2026-11-20T10:15:00Z lagos@2026-11-20T10:15:00Z", "no place"},
+             {"clock --limit 0s", "too short"},
+             {"clock --declared 2h", "too long"},
+             {"log verify", "distkv log verify needs DIR"},
+             {"store stats", "distkv store stats needs DIR"},
+             {"keyspace set shop", "distkv keyspace set needs "},
+             {"keyspace set shop colour=red", "'colour=red'"},
+             {"keyspace set shop histroy=1h", "did you mean 'history'? There are history=24h, "},
+             {"keyspace set shop partitions=4", "'partitions=4' that could be set"},
+             {"keyspace create shop partitions=four", "'four' is not a whole number"},
+             {"region pause", "distkv region pause needs REGION"},
+             {"region add fra --at 50.1,8.7", "--place 50.1,8.7 would be right"},
+             {"keyspace set Shop! history=1h", "no keyspace is called 'Shop!'"},
+             {"clock now", "distkv clock takes no 'now'"},
+         }) {
+        const Ran ran = run_line(c.line);
+        EXPECT_EQ(ran.code, Exit::kBadUsage) << c.line;
+        EXPECT_EQ(ran.out, "") << c.line;
+        EXPECT_TRUE(ran.err.starts_with("distkv: ")) << c.line << '\n' << ran.err;
+        EXPECT_NE(ran.err.find(c.says), std::string::npos) << c.line << '\n' << ran.err;
+        EXPECT_NE(ran.err.find_first_of(";:", 8), std::string::npos) << c.line << '\n' << ran.err;
+    }
+}
+
+TEST(CommandLine, WhoReadsJsonGetsMistakesAsJson) {
+    const Ran ran = run_line("cluster statsu --json");
+    EXPECT_EQ(ran.code, Exit::kBadUsage);
+    EXPECT_EQ(ran.err, "");
+    EXPECT_EQ(ran.out, R"({"error":"distkv cluster has no verb 'statsu'; did you mean 'status'?"})"
+                       "\n");
+}
+
+TEST(CommandLine, BareVerbsAndHelpTeach) {
+    for (const char* line : {"", "help", "--help", "-h"}) {
+        const Ran ran = run_line(line);
+        EXPECT_EQ(ran.code, Exit::kFine) << line;
+        for (const char* verb : {"  sim  ", "  physics  ", "  clock  ", "Try:"}) {
+            EXPECT_NE(ran.out.find(verb), std::string::npos) << line;
+        }
+    }
+    EXPECT_NE(run_line("sim").out.find("cluster"), std::string::npos);
+    EXPECT_EQ(run_line("physics").out, run_line("physics --help").out);
+    EXPECT_EQ(run_line("help sim cluster").out, run_line("sim cluster --help").out);
+    EXPECT_NE(run_line("physics budget --help").out.find("[services.web]"), std::string::npos);
+    EXPECT_NE(run_line("sim cluster --help").out.find("distkv sim cluster --"), std::string::npos);
+    EXPECT_NE(run_line("physics cone --help").out.find("Timelike"), std::string::npos)
+        << "every level has a help of its own";
+}
+
+// An output that accepts nothing, like a full disk.
+struct Nowhere : std::streambuf {};
+
+TEST(CommandLine, AnAnswerThatCannotBeWrittenIsNoSuccess) {
+    for (const char* verb : {"help", "physics", "sim"}) {
+        Nowhere nowhere;
+        std::ostream out(&nowhere);
+        std::ostringstream err;
+        EXPECT_EQ(run_command_line({verb}, {.out = out, .err = err}), Exit::kRefused) << verb;
+        EXPECT_EQ(err.str(), "distkv: could not write all of the answer; is the disk full?\n");
+    }
+}
+
+TEST(CommandLine, EachMistakeInTheSettingsHasItsOwnLine) {
+    const std::string path = testing::TempDir() + "two-mistakes.toml";
+    std::ofstream(path) << "data = \"/nonexistent\"\n";
+    const Ran ran = run_words({"server", "--config", path});
+    EXPECT_EQ(ran.code, Exit::kBadUsage);
+    EXPECT_TRUE(ran.err.contains("did you mean 'node.data'?\ndistkv: ")) << ran.err;
+}
+
+TEST(CommandLine, SaysItsVersion) {
+    EXPECT_EQ(run_line("--version").out, "distkv 0.1.0\n");
+}
+
+TEST(CommandLine, LimitsWhatAStrangerSends) {
+    EXPECT_EQ(run_words(std::vector<std::string>(10'000, "sim")).code, Exit::kBadUsage);
+    EXPECT_EQ(run_words({std::string(1'000'000, 'x')}).code, Exit::kBadUsage);
+    const std::string red = "\x1b[31msim";
+    for (const std::vector<std::string>& words : std::vector<std::vector<std::string>>{
+             {red},
+             {"physics", red, "tokyo"},
+             {"physics", "budget", red},
+             {"physics", "cone", red + "@x", "tokyo@x"},
+             {"sim", "cluster", "--hash-list", "/nonexistent/" + red},
+             {"log", "verify", red},
+             {"store", "stats", red},
+         }) {
+        const Ran ran = run_words(words);
+        EXPECT_EQ(ran.code, Exit::kBadUsage) << ran.err;
+        EXPECT_NE(ran.err.find("?[31msim"), std::string::npos) << ran.err;
+        EXPECT_EQ(ran.err.find('\x1b'), std::string::npos) << ran.err;
+    }
+}
+
+}  // namespace
+}  // namespace distkv::cli

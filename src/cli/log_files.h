@@ -1,0 +1,23 @@
+// `distkv log verify` and `distkv log dump`: inspect the shared log of a stopped node. They change
+// nothing, and report a damaged directory instead of failing on it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "cli/output.h"
+
+namespace distkv::cli {
+
+struct LogQuestion {
+    std::string directory;               // A node's data directory, or the log's own.
+    std::optional<std::uint64_t> group;  // For dump: only this group.
+    bool json = false;
+};
+
+// Exit code 1 when the log is damaged, 2 when there is no log.
+Exit run_log_verify(const LogQuestion& question, const Output& output);
+Exit run_log_dump(const LogQuestion& question, const Output& output);
+
+}  // namespace distkv::cli

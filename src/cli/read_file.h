@@ -1,0 +1,12 @@
+// Reads a whole file that a person wrote. Refuses one that is too large for that.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+
+namespace distkv::cli {
+
+base::Result<std::string> read_config_file(const std::string& path);
+
+}  // namespace distkv::cli

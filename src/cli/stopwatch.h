@@ -1,0 +1,17 @@
+// How long something took on this machine; for reports and progress, never for decisions.
+#pragma once
+
+#include "time/instant.h"
+
+namespace distkv::cli {
+
+class Stopwatch {
+public:
+    Stopwatch();
+    [[nodiscard]] time::Duration elapsed() const;
+
+private:
+    time::Duration began_;
+};
+
+}  // namespace distkv::cli

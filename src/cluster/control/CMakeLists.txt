@@ -1,0 +1,1 @@
+distkv_module(control TEST_DEPS sim memory_engine)

@@ -1,0 +1,1 @@
+distkv_module(coordinator TEST_DEPS sim memory_engine)

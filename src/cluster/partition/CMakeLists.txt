@@ -1,0 +1,1 @@
+distkv_module(partition TEST_DEPS sim memory_engine history wire)

@@ -1,0 +1,150 @@
+// Helpers for tests of machines: a store on a node's disk, and entries as a leader would make them.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "crdt/writer.h"
+#include "memory_engine/memory_engine.h"
+#include "partition/machine.h"
+#include "partition/pieces_test.h"
+#include "storage/checksum.h"
+#include "storage/trim.h"
+
+namespace distkv::partition::test {
+
+constexpr model::Origin kOrigin{{1}, 1};
+
+inline GroupState state_of(std::uint64_t from, std::uint64_t until) {
+    return {.keyspace = {1},
+            .policy_version = 1,
+            .lineage = 1,
+            .epoch = 1,
+            .slots = {{from}, {until}},
+            .sealed = false};
+}
+
+// The log of one group. It can be played any number of times.
+class Log {
+public:
+    void configure(const GroupState& state) {
+        add({.header = {.feature_level = model::kFeatureLevelKnown}, .what = Configure{state}});
+    }
+
+    void set(std::uint64_t slot, const base::Bytes& key, const base::Bytes& value) {
+        write({{1}, {slot}, key}, value, [&value](const auto& state, const crdt::Writer& writer) {
+            return crdt::Effects{crdt::set_value(state, crdt::Tag::kRegister, {}, writer, value)};
+        });
+    }
+
+    void remove(std::uint64_t slot, const base::Bytes& key) {
+        write({{1}, {slot}, key}, "", [](const auto& state, const crdt::Writer& writer) {
+            return crdt::clear_key(state, writer);
+        });
+    }
+
+    // Advances the stamp of the next entry.
+    void wait(time::Duration time) { now_ = now_.ahead_by(time); }
+
+    void add(const Entry& entry) {
+        entries_.push_back({.index = entries_.size() + 1,
+                            .term = 1,
+                            .kind = raft::EntryKind::kNormal,
+                            .body = raft::Body(encode(entry))});
+    }
+    void audit() { add({.header = {.feature_level = model::kFeatureLevelKnown}, .what = Audit{}}); }
+
+    // Applies the entries after the machine's mark, up to `until`, in term 1.
+    void play(StoreMachine& machine, std::uint64_t until) const {
+        const std::uint64_t from = machine.now().mark.at.index;
+        ASSERT_LE(from, until);
+        ASSERT_LE(until, entries_.size());
+        const multiraft::Mark after{.at = {until, 1}, .membership = {}};
+        EXPECT_TRUE(machine
+                        .apply(std::span(entries_).subspan(static_cast<std::size_t>(from),
+                                                           static_cast<std::size_t>(until - from)),
+                               after)
+                        .has_value());
+    }
+    void play(StoreMachine& machine) const { play(machine, entries_.size()); }
+
+    [[nodiscard]] std::uint64_t last() const { return entries_.size(); }
+    [[nodiscard]] const std::vector<raft::Entry>& entries() const { return entries_; }
+    [[nodiscard]] time::Hlc now() const { return now_.ahead_by(std::chrono::milliseconds(1)); }
+
+private:
+    template <class Command>
+    void write(const model::KeyName& name, const base::Bytes& answer, const Command& command) {
+        const std::uint64_t sequence = entries_.size() + 1;
+        const model::Dot dot{{now_.word + sequence}, kOrigin};
+        crdt::KeyState& state = states_[name];
+        std::vector<crdt::Dropped> dropped;
+        KeyCounts adds;
+        adds -= counted(name.key, state);
+        crdt::Effects effects = command(state, {dot, seen_});
+        seen_.raise(dot);
+        storage::ChangeSet set{
+            {storage::merge_and_trim(state, name, std::move(effects), seen_, dropped)}};
+        adds += counted(name.key, state);
+        Outcome outcome{.request = {1, 1, sequence},
+                        .needs_from = 0,
+                        .client = {},
+                        .answer = answer,
+                        .adds = adds,
+                        .set = std::move(set)};
+        add({.header = {.feature_level = model::kFeatureLevelKnown,
+                        .hlc = dot.hlc,
+                        .origin = kOrigin},
+             .what = Changes{{std::move(outcome)}}});
+    }
+
+    std::vector<raft::Entry> entries_;
+    std::map<model::KeyName, crdt::KeyState> states_;
+    model::VersionVector seen_;
+    time::Hlc now_{0x1000};
+};
+
+// Opens a store. Destroying it acts as a crash: what the engine has not flushed is lost.
+inline world::Task<std::unique_ptr<Store>> open_store(
+    world::World& world, memory_engine::MemoryEngineOptions options = {},
+    std::size_t tier_bytes = std::size_t{64} << 10) {
+    auto engine = co_await memory_engine::MemoryEngine::open(world, std::move(options));
+    EXPECT_TRUE(engine.has_value());
+    co_return std::make_unique<Store>(world, *std::move(engine), tier_bytes);
+}
+
+// Returns the checksum of all keys in these slots.
+inline storage::Checksum sum_of(Store& store, const model::VersionVector& seen,
+                                std::uint64_t from = 0, std::uint64_t until = model::kSlots) {
+    const auto snapshot = store.engine().snapshot();
+    storage::Summer summer;
+    const auto step = storage::checksum(store.engine(), storage::slots({1}, {{from}, {until}}),
+                                        seen, *snapshot, 1'000'000, summer);
+    EXPECT_TRUE(step.has_value() && !step->next);
+    return step ? summer.finish() : storage::Checksum();
+}
+
+// Counts all rows of the engine: the store's own records, and those of keys.
+inline std::size_t rows_of(Store& store) {
+    const auto cursor = store.engine().cursor({"", base::Bytes(8, '\xff')}, nullptr);
+    EXPECT_TRUE(cursor.has_value());
+    std::size_t rows = 0;
+    for (auto place = *(*cursor)->seek(""); place == storage::Cursor::Place::kAtKey;
+         place = *(*cursor)->next()) {
+        ++rows;
+    }
+    return rows;
+}
+
+inline Log twenty_keys() {
+    Log log;
+    log.configure(state_of(0, 100));
+    for (std::uint64_t i = 0; i < 40; ++i) {
+        log.set(i % 20, "key-" + std::to_string(i % 20), "value " + std::to_string(i));
+    }
+    return log;
+}
+
+}  // namespace distkv::partition::test

@@ -1,0 +1,116 @@
+// Sends a full copy of a home to a branch that cannot continue from the log.
+#include <utility>
+
+#include "base/check.h"
+#include "replication/streams.h"
+
+namespace distkv::replication {
+
+using base::Errc;
+using base::GroupId;
+using base::NodeId;
+using base::Result;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kCopyAgainAfter = 100ms;
+constexpr time::Duration kCopyPatience = 30s;
+constexpr std::size_t kPieceBytes = std::size_t{1} << 20;  // One piece per copy is in flight.
+constexpr int kCopiesMax = 16;
+
+}  // namespace
+
+void Streams::begin_copies() {
+    for (auto& [follower, feed] : feeds_) {
+        if (feed.sent == 0 && !feed.copies && copying_ < kCopiesMax &&
+            feed.again <= parts_.world.mono_now()) {
+            feed.copies = true;
+            ++copying_;
+            under_way_.spawn("copy", copy(follower, feed));
+        }
+    }
+}
+
+Task<void> Streams::copy(GroupId follower, Feed began) {
+    const Result<std::uint64_t> copied = co_await copy_all(follower, began);
+    CHECK(copying_ > 0);
+    --copying_;
+    const auto found = feeds_.find(follower);
+    if (found == feeds_.end() || found->second.term != began.term ||
+        found->second.epoch != began.epoch) {
+        co_return;
+    }
+    Feed& feed = found->second;
+    feed.copies = false;
+    ++feed.round;
+    keep_logs();
+    if (copied) {
+        feed.sent = *copied;
+        parts_.world.log().info("branch_copied", {{"group", follower}, {"as_of", *copied}});
+        co_return;
+    }
+    feed.sent.reset();
+    feed.again = parts_.world.mono_now() + kCopyAgainAfter;
+    parts_.world.log().debug("branch_not_copied",
+                             {{"group", follower}, {"why", to_string(copied.error())}});
+}
+
+// Returns the position in the home's log that the copy is as of.
+Task<Result<std::uint64_t>> Streams::copy_all(GroupId follower, const Feed& began) {
+    const GroupId source = began.source;
+    const multiraft::GroupView* const group = parts_.host.find(source);
+    if (group == nullptr) {
+        co_return base::fail(Errc::kRetry, "the group is not here any more");
+    }
+    partition::Copied piece{
+        .source = source, .index = group->applied.at.index, .attempt = parts_.world.rng().next()};
+    if (const auto feed = feeds_.find(follower); feed != feeds_.end()) {
+        feed->second.taken = piece.index;  // The branch will need the entries after it.
+        keep_logs();
+    }
+    std::size_t bytes = 0;
+    const auto pass_on = [&]() -> Task<Result<void>> {
+        partition::Copied next{.source = source,
+                               .index = piece.index,
+                               .attempt = piece.attempt,
+                               .number = piece.number + 1};
+        bytes = 0;
+        co_return co_await send({follower, std::exchange(piece, std::move(next)), began.epoch});
+    };
+    const auto take = [&](partition::Copied::Row row) -> Task<Result<void>> {
+        const std::size_t more = row.name.size() + row.value.size();
+        if (bytes + more > kPieceBytes && !piece.rows.empty()) {
+            CO_TRY(co_await pass_on());
+        }
+        bytes += more;
+        piece.rows.push_back(std::move(row));
+        co_return Result<void>();
+    };
+    const partition::StoreMachine::Copy copy =
+        CO_TRY(co_await parts_.partitions.replicas.copy(source, take));
+    base::Bytes record = partition::encode(copy.record);
+    CHECK(!record.empty());  // The record marks the last piece.
+    if (bytes + record.size() > kPieceBytes && !piece.rows.empty()) {
+        CO_TRY(co_await pass_on());
+    }
+    piece.record = std::move(record);
+    piece.past_from = copy.past_from;
+    const std::uint64_t index = piece.index;
+    CO_TRY(co_await pass_on());
+    co_return index;
+}
+
+Task<Result<void>> Streams::send(Piece piece) {
+    const auto feed = feeds_.find(piece.group);
+    const NodeId leader = feed == feeds_.end() ? NodeId{} : feed->second.leader;
+    if (leader == NodeId{}) {
+        co_return base::fail(Errc::kRetry, "nobody is known to lead the branch");
+    }
+    static_cast<void>(CO_TRY(co_await parts_.calls.ask(
+        {leader, {0}}, peer::Service::kCopies, packer_.pack(encode(piece)), kCopyPatience)));
+    co_return Result<void>();
+}
+
+}  // namespace distkv::replication

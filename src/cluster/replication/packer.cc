@@ -1,0 +1,76 @@
+#include "replication/packer.h"
+
+#include <zstd.h>
+
+#include "base/check.h"
+#include "base/limits.h"
+
+namespace distkv::replication {
+
+using base::Bytes;
+using base::ByteView;
+using base::Errc;
+using base::Result;
+
+namespace {
+
+constexpr char kAsItWas = 0;
+constexpr char kCompressed = 1;
+constexpr std::size_t kWorthIt = 256;
+// The fastest level that still finds repetitions: parcels must not wait for better compression.
+constexpr int kLevel = 1;
+
+}  // namespace
+
+void Packer::End::operator()(ZSTD_CCtx_s* context) const {
+    ZSTD_freeCCtx(context);
+}
+
+void Packer::End::operator()(ZSTD_DCtx_s* context) const {
+    ZSTD_freeDCtx(context);
+}
+
+Packer::Packer() : packs_(ZSTD_createCCtx()), unpacks_(ZSTD_createDCtx()) {
+    CHECK(packs_ && unpacks_, "there is no memory left");
+}
+
+Packer::~Packer() = default;
+
+Bytes Packer::pack(ByteView bytes) {
+    if (bytes.size() >= kWorthIt) {
+        Bytes packed(1 + ZSTD_compressBound(bytes.size()), kCompressed);
+        const std::size_t size = ZSTD_compressCCtx(
+            packs_.get(), packed.data() + 1, packed.size() - 1, bytes.data(), bytes.size(), kLevel);
+        if (ZSTD_isError(size) == 0 && size < bytes.size()) {
+            packed.resize(1 + size);
+            return packed;
+        }
+    }
+    Bytes packed(1, kAsItWas);
+    packed += bytes;
+    return packed;
+}
+
+Result<Bytes> Packer::unpack(ByteView packed) {
+    if (packed.empty() || packed[0] < kAsItWas || packed[0] > kCompressed) {
+        return base::fail(Errc::kCorrupt, "nothing that was packed begins like this");
+    }
+    const ByteView rest = packed.substr(1);
+    if (packed[0] == kAsItWas) {
+        return Bytes(rest);
+    }
+    // zstd's values for "size unknown" and "error" also exceed the limit.
+    const unsigned long long size = ZSTD_getFrameContentSize(rest.data(), rest.size());
+    if (size > base::limits::kFrameBytesMax) {
+        return base::fail(Errc::kCorrupt, "what was packed comes to more than a frame may have");
+    }
+    Bytes bytes(static_cast<std::size_t>(size), '\0');
+    const std::size_t made =
+        ZSTD_decompressDCtx(unpacks_.get(), bytes.data(), bytes.size(), rest.data(), rest.size());
+    if (ZSTD_isError(made) != 0 || made != bytes.size()) {
+        return base::fail(Errc::kCorrupt, "what was packed cannot be read");
+    }
+    return bytes;
+}
+
+}  // namespace distkv::replication

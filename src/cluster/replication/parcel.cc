@@ -1,0 +1,127 @@
+#include "replication/parcel.h"
+
+#include "base/fields.h"
+#include "base/limits.h"
+
+namespace distkv::replication {
+
+using base::Errc;
+using base::Like;
+using base::Result;
+using partition::Standing;
+
+namespace {
+
+// The status of a part in a receipt.
+constexpr std::uint8_t kNotTaken = 0;
+constexpr std::uint8_t kStanding = 1;
+constexpr std::uint8_t kLedBy = 2;
+constexpr std::uint8_t kPermits = 3;
+
+std::uint8_t status_of(const Taken& taken) {
+    if (const auto* standing = std::get_if<Standing>(&taken)) {
+        return standing->permits ? kPermits : kStanding;
+    }
+    return std::get<NotTaken>(taken).leader == base::NodeId{} ? kNotTaken : kLedBy;
+}
+
+base::Bytes encode_copied(const partition::Copied& copied) {
+    return partition::encode(partition::Entry{.header = {}, .what = copied});
+}
+
+Result<partition::Copied> decode_copied(base::ByteView bytes) {
+    partition::Entry entry = TRY(partition::decode_entry(bytes, {}));
+    auto* const copied = std::get_if<partition::Copied>(&entry.what);
+    if (copied == nullptr) {
+        return base::fail(Errc::kCorrupt, "this is no piece of a copy");
+    }
+    return std::move(*copied);
+}
+
+}  // namespace
+
+std::size_t bytes_of(const Part& part) {
+    std::size_t bytes = 0;
+    for (const base::Bytes& entry : part.what.entries) {
+        bytes += entry.size();
+    }
+    return bytes;
+}
+
+void fields(auto& f, Like<Piece> auto& piece) {
+    f.version(1);
+    f(piece.group, piece.epoch);
+    f.tail(piece.what, decode_copied, encode_copied);
+}
+
+void fields(auto& f, Like<Moment> auto& moment) {
+    f(moment.life);
+    f.number(moment.at, INT64_MAX, "moment");
+}
+
+void fields(auto& f, Like<Part> auto& part) {
+    auto& what = part.what;
+    f(part.group, what.source, part.epoch, what.after, what.until);
+    bool has_began = part.began.has_value();
+    f.bits(part.is_all, part.asks_permission, has_began);
+    f(part.closed, part.acknowledged);
+    if (has_began) {
+        f(f.present(part.began));
+    }
+    f.list(what.entries, base::kUnbounded, "entry", base::BytesUpTo{base::limits::kFrameBytesMax});
+    f.check(what.after <= what.until && what.entries.size() == what.until - what.after,
+            "it goes back, or lacks entries, or has too many");
+}
+
+void fields(auto& f, Like<Parcel> auto& parcel) {
+    f.version(1);
+    f(parcel.echo);
+    f.list(parcel.parts, base::limits::kGroupsMax, "part");
+}
+
+void fields(auto& f, Like<Taken> auto& taken) {
+    std::uint8_t status = status_of(taken);
+    f.choice(status, kPermits, "status");
+    const bool is_taken = status == kStanding || status == kPermits;
+    f.alternative(taken, is_taken ? 1 : 0, [status]<class T>(auto& f, T& one) {
+        if constexpr (Like<T, Standing>) {
+            f(one.taken, one.expects, one.newest, one.reign, one.differs);
+            f.derive(one.permits, status == kPermits);
+        } else if (status == kLedBy) {
+            f(one.leader);
+            f.check(one.leader != base::NodeId{}, "no node leads the branch");
+        }
+    });
+}
+
+void fields(auto& f, Like<ParcelReply> auto& receipt) {
+    f.version(1);
+    f(receipt.now);
+    f.list(receipt.parts, base::limits::kGroupsMax, "part");
+}
+
+base::Bytes encode(const Piece& piece) {
+    return base::to_bytes(piece);
+}
+
+Result<Piece> decode_piece(base::ByteView bytes) {
+    return base::from_bytes<Piece>(bytes);
+}
+
+base::Bytes encode(const Parcel& parcel) {
+    return base::to_bytes(parcel);
+}
+
+Result<Parcel> decode_parcel(base::ByteView bytes) {
+    return base::from_bytes<Parcel>(bytes);
+}
+
+base::Bytes encode(const ParcelReply& receipt) {
+    return base::to_bytes(receipt);
+}
+
+Result<ParcelReply> decode_parcel_reply(base::ByteView bytes) {
+    return base::from_bytes<ParcelReply>(bytes);
+}
+
+}  // namespace distkv::replication

@@ -1,0 +1,107 @@
+// A parcel carries committed entries from the homes that one node leads to the branches that a node
+// of another region leads. One parcel covers all of them. Its answer acknowledges the entries, says
+// where to continue, and carries a reading of the receiver's clock. Parcels and pieces of copies
+// travel packed (packer.h).
+//
+//     byte    version, 1
+//     varint  life of the receiver, its time in nanoseconds: from its last answer; 0: none yet
+//     varint  number of parts, then of each:
+//         varint group that follows, group that is followed, epoch
+//         varint position before the first entry, position of the last
+//         byte   1 if that is all that was committed when the parcel was made; + 2 if the home
+//                asks for permission; + 4 if it says how its reign began
+//         8 bytes stamp: no later entry will be stamped at or below this
+//         8 bytes stamp: all other standbys have the writes up to this
+//         ...    how the reign began (partition/entry.h, Joined), if it says so
+//         varint number of entries, then bytes of each
+//
+// A copy of a branch is sent in separate calls (kCopies), one piece each: byte 1, varint group that
+// follows, epoch, then the entry (partition/entry.h) that it becomes. The answer is empty.
+//
+// The answer to a parcel:
+//
+//     byte    version, 1
+//     varint  life, time in nanoseconds
+//     varint  number of parts, as many as were sent, then of each:
+//         byte   1, or 3 if the branch gives permission; varint positions that are taken over, and
+//                expected next; 8 bytes stamp of its last write; varint epoch of its last reign;
+//                byte 1 if it holds other writes than those that the entries continue
+//         or byte 0: it was not taken
+//         or byte 2, varint node: it was not taken, and that one leads the branch
+#pragma once
+
+#include <cstdint>
+#include <variant>
+#include <vector>
+
+#include "base/limits.h"
+#include "base/result.h"
+#include "partition/partitions.h"
+#include "time/instant.h"
+
+namespace distkv::replication {
+
+// A reading of a node's steady clock, which restarts with each life of the node.
+struct Moment {
+    std::uint64_t life = 0;
+    time::MonoTime at{};
+
+    bool operator==(const Moment&) const = default;
+};
+
+struct Part {
+    base::GroupId group;
+    partition::Followed what;
+    bool is_all = false;
+    time::Hlc closed;  // These four are as in partition::Told.
+    std::uint64_t epoch = 0;
+    time::Hlc acknowledged;
+    bool asks_permission = false;
+    // Set by a home that has taken over, until it knows the branch's position.
+    std::optional<partition::Joined> began = {};
+
+    bool operator==(const Part&) const = default;
+};
+
+struct Parcel {
+    Moment echo;
+    std::vector<Part> parts;
+
+    bool operator==(const Parcel&) const = default;
+};
+
+// The most bytes that the entries of one parcel may have: the whole parcel must fit into a frame.
+inline constexpr std::size_t kPartsBytesMax =
+    base::limits::kFrameBytesMax - (std::size_t{256} << 10);
+std::size_t bytes_of(const Part& part);
+
+struct NotTaken {
+    base::NodeId leader;  // The branch's leader; 0: not known.
+
+    bool operator==(const NotTaken&) const = default;
+};
+using Taken = std::variant<NotTaken, partition::Standing>;
+
+struct ParcelReply {
+    Moment now;
+    std::vector<Taken> parts;
+
+    bool operator==(const ParcelReply&) const = default;
+};
+
+struct Piece {
+    base::GroupId group;
+    partition::Copied what;
+    std::uint64_t epoch = 0;
+
+    bool operator==(const Piece&) const = default;
+};
+
+base::Bytes encode(const Piece& piece);
+base::Result<Piece> decode_piece(base::ByteView bytes);
+base::Bytes encode(const Parcel& parcel);
+base::Result<Parcel> decode_parcel(base::ByteView bytes);
+base::Bytes encode(const ParcelReply& receipt);
+base::Result<ParcelReply> decode_parcel_reply(base::ByteView bytes);
+
+}  // namespace distkv::replication

@@ -1,0 +1,28 @@
+// Any bytes are decoded or refused, without a crash. What is decoded encodes to the same bytes.
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/check.h"
+#include "replication/relay.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+    using namespace distkv;
+    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    if (const auto parcel = replication::decode_parcel(bytes)) {
+        CHECK(replication::encode(*parcel) == bytes);
+    }
+    if (const auto receipt = replication::decode_parcel_reply(bytes)) {
+        CHECK(replication::encode(*receipt) == bytes);
+    }
+    if (const auto piece = replication::decode_piece(bytes)) {
+        const auto again = replication::decode_piece(replication::encode(*piece));
+        CHECK(again.has_value() && *again == *piece);
+    }
+    replication::Packer packer;
+    static_cast<void>(packer.unpack(bytes));
+    static_cast<void>(replication::decode_catch_up_requests(bytes));
+    static_cast<void>(replication::decode_relayed(bytes));
+    CHECK(packer.unpack(packer.pack(bytes)) == bytes);
+    return 0;
+}

@@ -1,0 +1,25 @@
+// The parts of a node that streams between regions use.
+#pragma once
+
+#include <functional>
+
+#include "clock/durable_clock.h"
+#include "directory/state.h"
+#include "multiraft/host.h"
+#include "partition/partitions.h"
+#include "peer/calls.h"
+
+namespace distkv::replication {
+
+struct Parts {
+    world::World& world;
+    peer::Calls& calls;
+    multiraft::Host& host;
+    partition::Store& store;
+    partition::Partitions& partitions;
+    const clock::DurableClock& clock;
+    std::function<const directory::State&()> directory;
+    std::function<base::NodeId(base::GroupId)> leader_of;  // kNoNode: not known.
+};
+
+}  // namespace distkv::replication

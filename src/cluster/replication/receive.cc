@@ -1,0 +1,70 @@
+// The receiving end of a stream: the node that leads a branch takes in what its home sends.
+#include <utility>
+
+#include "directory/branch.h"
+#include "replication/streams.h"
+
+namespace distkv::replication {
+
+using base::GroupId;
+using base::Result;
+using partition::Standing;
+using world::Task;
+
+Task<Result<base::Bytes>> Streams::serve(base::Bytes bytes) {
+    Parcel parcel = CO_TRY(decode_parcel(CO_TRY(packer_.unpack(bytes))));
+    const std::uint64_t life = parts_.clock.incarnation();
+    ParcelReply receipt;
+    receipt.parts.resize(parcel.parts.size());
+    const auto take = [&](std::size_t place) -> Task<void> {
+        const GroupId group = parcel.parts[place].group;
+        const auto standing = co_await take_part(std::move(parcel.parts[place]), parcel.echo);
+        if (standing) {
+            receipt.parts[place] = *standing;
+        } else {
+            receipt.parts[place] = not_taken(group);
+            parts_.world.log().debug("parcel_not_taken",
+                                     {{"group", group}, {"why", to_string(standing.error())}});
+        }
+    };
+    world::Scope all(parts_.world.scheduler());
+    for (std::size_t place = 0; place < parcel.parts.size(); ++place) {
+        all.spawn("part", take(place));
+    }
+    co_await all.join();
+    receipt.now = {life, parts_.world.mono_now()};
+    co_return encode(receipt);
+}
+
+Task<Result<Standing>> Streams::take_part(Part part, Moment echo) {
+    if (part.began) {
+        CO_TRY(co_await parts_.partitions.follower.join(part.group, part.epoch,
+                                                        *std::move(part.began)));
+    }
+    const bool tells_age = part.is_all && echo.life == parts_.clock.incarnation();
+    co_return co_await parts_.partitions.follower.follow(
+        part.group, std::move(part.what),
+        {.epoch = part.epoch,
+         .current_at = tells_age ? std::optional(echo.at) : std::nullopt,
+         .closed = part.closed,
+         .acknowledged = part.acknowledged,
+         .asks_permission = part.asks_permission});
+}
+
+// Names the branch's leader, as far as the local replica knows.
+NotTaken Streams::not_taken(GroupId id) const {
+    const multiraft::GroupView* const group = parts_.host.find(id);
+    const directory::Branch* const branch = parts_.directory().find(id);
+    return group == nullptr || branch == nullptr
+               ? NotTaken()
+               : NotTaken{directory::node_of(*branch, group->core.leader())};
+}
+
+Task<Result<base::Bytes>> Streams::serve_copy(base::Bytes bytes) {
+    Piece piece = CO_TRY(decode_piece(CO_TRY(packer_.unpack(bytes))));
+    CO_TRY(co_await parts_.partitions.follower.take_copy(piece.group, piece.epoch,
+                                                         std::move(piece.what)));
+    co_return base::Bytes();
+}
+
+}  // namespace distkv::replication

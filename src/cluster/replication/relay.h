@@ -1,0 +1,102 @@
+// When a branch cannot reach the home, it fetches the missing entries from another region's branch.
+// That one may still hear the home, or may have received more before the home was lost.
+//
+//     branch that hears nothing ── where I am, of each ──► branch elsewhere
+//                               ◄── what it has taken over behind that, and how old it can be ──
+//
+// Positions are always those of the home's log, in one reign: a home that was on an old disk
+// between two reigns uses positions again. Nothing is durable here: duplicate or late entries
+// change nothing (partition/entry.h, Followed). Ages add up along the way.
+//
+// The question:
+//
+//     byte    version, 1
+//     varint  number of branches, then of each: group that asks, group that is followed, position,
+//             epoch of the reign
+//
+// The answer is packed (packer.h):
+//
+//     byte    version, 1
+//     varint  number of ages, one for each part, in nanoseconds
+//     ...     a parcel (parcel.h)
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "replication/packer.h"
+#include "replication/parcel.h"
+#include "replication/parts.h"
+#include "world/scope.h"
+
+namespace distkv::replication {
+
+// A branch that asks for the entries after a position of the home's log.
+struct CatchUpRequest {
+    base::GroupId group;
+    base::GroupId source;
+    std::uint64_t after = 0;
+    std::uint64_t reign = 0;
+
+    bool operator==(const CatchUpRequest&) const = default;
+};
+base::Bytes encode(const std::vector<CatchUpRequest>& lacking);
+base::Result<std::vector<CatchUpRequest>> decode_catch_up_requests(base::ByteView bytes);
+
+struct Relayed {
+    std::vector<time::Duration> ages;  // One per part; meaningful only if the part is_all.
+    Parcel parcel;
+
+    bool operator==(const Relayed&) const = default;
+};
+base::Bytes encode(const Relayed& relayed);
+base::Result<Relayed> decode_relayed(base::ByteView bytes);
+
+class Relay {
+public:
+    explicit Relay(Parts parts);
+
+    // Runs until it is cancelled.
+    world::Task<void> run();
+
+private:
+    // Caches where a branch's own log continues after a position of the home's log.
+    struct Place {
+        std::uint64_t life = 0;
+        base::GroupId source;     // The home.
+        std::uint64_t after = 0;  // A position in the home's log.
+        std::uint64_t index = 0;  // The index in our own log.
+    };
+
+    // A branch's log is kept after `from`. When the window next advances, `next` becomes `from`.
+    struct Kept {
+        std::uint64_t from = 0;
+        std::uint64_t next = 0;
+        time::Hlc newest;  // The last write up to `next`.
+    };
+
+    world::Task<base::Result<base::Bytes>> serve(base::Bytes question);
+    world::Task<base::Result<Part>> passed_on(const CatchUpRequest& lacking, base::GroupId mine,
+                                              std::size_t bytes_max);
+    world::Task<base::Result<std::uint64_t>> find(base::GroupId mine, base::GroupId source,
+                                                  std::uint64_t after);
+
+    [[nodiscard]] std::map<base::NodeId, std::vector<CatchUpRequest>> silent_ones();
+    void ask_all();
+    void keep_logs();
+    world::Task<void> ask(base::NodeId node, std::vector<CatchUpRequest> lacking);
+    world::Task<base::Result<bool>> take(base::Bytes answer, time::MonoTime asked_at,
+                                         const std::vector<CatchUpRequest>& lacking);
+
+    Parts parts_;
+    Packer packer_;
+    std::map<base::GroupId, Place> places_;            // By the group that asks.
+    std::map<base::GroupId, time::MonoTime> relayed_;  // Until when each branch goes on asking.
+    std::set<base::NodeId> asked_;                     // Nodes that have not answered yet.
+    std::map<base::GroupId, Kept> kept_;
+    std::size_t turn_ = 0;    // Rotates among the branches that can be asked.
+    world::Scope under_way_;  // Declared last, so its tasks end before the members they use.
+};
+
+}  // namespace distkv::replication

@@ -1,0 +1,129 @@
+// Streams between regions. Sends the committed entries of the homes that this node leads to their
+// branches, in log order, and passes the entries from other regions to the branches led here.
+//
+//     home's leader ── parcel: entries, "that is all", echo of your clock ──► branch's leader
+//                   ◄── receipt: taken over up to, expected next, my clock ──  one entry of its log
+//
+// A branch that has nothing yet, or was away for longer than the log reaches back, first gets a
+// full copy, piece by piece.
+//
+// Nothing is durable here. After a crash or a change of leader on either side, the home asks the
+// branch for its position, and the stream continues from there. Duplicates change nothing.
+//
+// A branch's data is as old as the last reading of its own clock that came back with "that is all".
+// So no two clocks are compared.
+//
+// Each receipt is also checked against the home's own log (history.h).
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "replication/history.h"
+#include "replication/parcel.h"
+#include "replication/position_history.h"
+#include "replication/relay.h"
+#include "world/scope.h"
+
+namespace distkv::replication {
+
+class Streams {
+public:
+    explicit Streams(Parts parts);
+
+    // Runs until it is cancelled. Also runs the relay for branches whose home is silent (relay.h).
+    world::Task<void> run();
+
+    // Returns the progress of a branch whose home is led here; nullopt for any other.
+    [[nodiscard]] std::optional<partition::Progress> progress_of(base::GroupId follower) const;
+    // The same, as if the branch had taken back its writes above `cut`; nullopt if that is unknown.
+    [[nodiscard]] std::optional<partition::Progress> progress_of(base::GroupId follower,
+                                                                 time::Hlc cut) const;
+
+private:
+    // The stream to one branch, since this node became the leader of its home.
+    struct Feed {
+        base::GroupId source;
+        std::uint64_t term = 0;
+        std::uint64_t life = 0;
+        std::uint64_t epoch = 0;
+        time::MonoTime current_at{};  // See partition::Progress.
+        bool caught_up = false;
+        time::Hlc closed;
+        bool is_standby = false;
+        time::Hlc acknowledged;  // As last sent to the branch.
+        base::NodeId leader;     // The branch's leader; 0: not known.
+        base::NodeId refused;  // A node that denies leading the branch, though others say it does.
+        base::NodeId led_by;   // The leader that `refused` named instead.
+        std::optional<std::uint64_t> has;    // The branch's durable position, as last reported.
+        std::optional<std::uint64_t> taken;  // The entries after this must stay in the log.
+        std::optional<std::uint64_t> sent;  // Sent up to here. nullopt: ask first. 0: needs a copy.
+        bool asks = false;                  // It is being asked for its position.
+        bool copies = false;                // A copy is being sent.
+        std::uint64_t round = 0;   // Grows when `sent` is reset, which voids the parts in flight.
+        time::MonoTime again{};    // Send nothing before this time.
+        time::MonoTime said_at{};  // When the last part was sent.
+    };
+    struct Way {  // The traffic to one node.
+        int under_way = 0;
+        std::size_t bytes = 0;  // Bytes in flight.
+        time::MonoTime sent_at{};
+        Moment said;
+    };
+    struct Sent {  // A part in flight, remembered for its receipt.
+        base::NodeId to;
+        base::GroupId group;
+        base::GroupId source;
+        std::uint64_t until = 0;
+        std::uint64_t round = 0;
+        std::uint64_t epoch = 0;
+        time::MonoTime at{};
+        std::optional<time::Hlc> last;  // Set if nothing more was committed then: the last write.
+        time::Hlc closed;
+    };
+
+    // receive.cc
+    world::Task<base::Result<base::Bytes>> serve(base::Bytes parcel);
+    world::Task<base::Result<partition::Standing>> take_part(Part part, Moment echo);
+    [[nodiscard]] NotTaken not_taken(base::GroupId group) const;
+    world::Task<base::Result<base::Bytes>> serve_copy(base::Bytes piece);
+
+    // streams.cc
+    world::Task<bool> round();
+    world::Task<base::Result<void>> something_new();
+    void look_again();
+    [[nodiscard]] std::map<base::NodeId, std::vector<base::GroupId>> due();
+    void look_who_leads(base::GroupId follower, Feed& feed) const;
+    struct Packed {
+        Parcel parcel;
+        std::vector<Sent> sent;  // One for each part.
+        std::size_t bytes = 0;
+    };
+    world::Task<std::vector<Packed>> pack(base::NodeId node,
+                                          const std::vector<base::GroupId>& followers);
+    world::Task<std::optional<Part>> next_part(base::GroupId follower, std::size_t bytes_max);
+    [[nodiscard]] std::optional<time::Hlc> vouch(Part& part);
+    world::Task<void> deliver(base::NodeId node, Packed packed);
+    void take(const Sent& sent, const Taken& taken);
+    void note_progress(const Sent& sent, const partition::Standing& standing, Feed& feed);
+    void go_back(const Sent& sent, const NotTaken& why, Feed& feed);
+    void keep_logs();
+
+    // copy.cc
+    void begin_copies();
+    world::Task<void> copy(base::GroupId follower, Feed began);
+    world::Task<base::Result<std::uint64_t>> copy_all(base::GroupId follower, const Feed& began);
+    world::Task<base::Result<void>> send(Piece piece);
+
+    Parts parts_;
+    std::map<base::GroupId, Feed> feeds_;                 // By the group that follows.
+    std::map<base::GroupId, PositionHistory> histories_;  // By the home.
+    std::map<base::NodeId, Way> ways_;
+    int copying_ = 0;
+    HistoryCheck history_;
+    Packer packer_;
+    Relay relay_;
+    world::Scope under_way_;  // Declared last, so its tasks end before the members they use.
+};
+
+}  // namespace distkv::replication

@@ -1,0 +1,107 @@
+// Brings a whole state to a member whose next entries were cut from the leader's log.
+//
+// A snapshot is on the disk, whole and verified, before the core hears of it. The machine loads it
+// only after an intent is durable in the log, so a start can finish what a crash interrupted.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "multiraft/frame.h"
+#include "multiraft/fwd.h"
+#include "multiraft/notes.h"
+#include "world/world.h"
+
+namespace distkv::multiraft {
+
+// A snapshot that is on its way here.
+struct Incoming {
+    world::Address from;
+    SnapshotOffer offer;
+    std::uint64_t have = 0;                        // Bytes in the file, perhaps not synced yet.
+    std::map<std::uint64_t, base::Bytes> arrived;  // Pieces not yet written, by offset.
+    time::MonoTime offered{};                      // When the sender last offered it.
+    Guard counted;                                 // Counts it in Snapshots::incoming_.
+};
+
+// A snapshot that is saved once for all members that need it.
+struct Outgoing {
+    std::uint64_t transfer = 0;
+    std::string path;
+    std::uint64_t size = 0;
+    std::uint32_t crc = 0;
+    Mark mark;
+    std::shared_ptr<world::File> file;
+    time::MonoTime wanted{};                               // When a member last wanted it.
+    std::map<raft::ReplicaId, std::optional<bool>> taken;  // Each receiver's answer.
+    int offers = 0;                                        // Offers in progress.
+};
+
+class Snapshots {
+public:
+    struct PerGroup {
+        explicit PerGroup(world::Scheduler& scheduler) : progress(scheduler) {}
+
+        // The index of the snapshot that is being offered; UINT64_MAX if there is none.
+        [[nodiscard]] std::uint64_t offered_index() const {
+            return outgoing && outgoing->offers > 0 ? outgoing->mark.at.index : UINT64_MAX;
+        }
+
+        std::optional<Staged> staged;  // From the core's acceptance until the intent is cleared.
+        std::optional<Incoming> incoming;  // While receive() runs.
+        std::optional<Outgoing> outgoing;
+        bool saving = false;
+        world::Signal progress;  // A piece or an answer has arrived, or `outgoing` has changed.
+    };
+
+    Snapshots(Context& host, Loop& loop, Sleep& sleep, Retention& retention)
+        : host_(host), loop_(loop), sleep_(sleep), retention_(retention) {}
+
+    // Ends by telling the core whether the member has got a snapshot.
+    world::Task<void> send(Group& group, raft::ReplicaId to);
+    void take(world::Address from, SnapshotWant& item);
+    void take(world::Address from, SnapshotTaken& item);
+
+    void take(world::Address from, SnapshotOffer& item);
+    void take(world::Address from, SnapshotChunk& item);
+    // Returns the intent to install the staged snapshot, and the records that restart the log after
+    // it. Call install() when they are durable.
+    std::vector<wal::Record> prepare_install(Group& group, const Mark& mark);
+    void install(Group& group);
+
+    // Removes the files of an earlier start, except partly received ones that may be resumed. Call
+    // it only after all begun installations are finished, and need their files no more.
+    world::Task<base::Result<void>> sort_out_files();
+    // Ignores errors: the next start removes the remaining files.
+    world::Task<void> remove_files(GroupId id);
+
+private:
+    // send_snapshot.cc
+    world::Task<base::Result<void>> have_outgoing(Group& group);
+    world::Task<base::Result<void>> save(Group& group);
+    world::Task<bool> offer(Group& group, raft::ReplicaId to, SnapshotOffer what);
+    world::Task<void> send_chunk(Group& group, world::Address to, SnapshotWant want, Guard counted);
+    world::Task<void> drop_outgoing(Group& group);
+    world::Task<void> drop_unwanted(Group& group);
+
+    // receive_snapshot.cc
+    world::Task<void> receive(Group& group);
+    void give_to_core(Group& group, world::Address from, const SnapshotOffer& offer);
+    world::Task<base::Result<void>> pull(Group& group, std::string path);
+    world::Task<void> want_more(Group& group);
+    world::Task<void> load_staged(Group& group);
+    world::Task<base::Result<void>> load(Group& group, const Staged& staged);
+
+    Context& host_;
+    Loop& loop_;
+    Sleep& sleep_;
+    Retention& retention_;
+    std::map<GroupId, std::string> partial_files_;  // Paths of partly received snapshots.
+    time::MonoTime paid_until_{};  // When the rate limit has allowed all bytes received so far.
+    std::size_t chunks_in_flight_ = 0;
+    std::size_t incoming_ = 0;
+};
+
+}  // namespace distkv::multiraft

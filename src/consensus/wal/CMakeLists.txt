@@ -1,0 +1,1 @@
+distkv_module(wal OPTIMISE_TESTS TEST_DEPS sim os)

@@ -1,0 +1,19 @@
+// A block, from when it is built until it is durable or taken back. Private to the log.
+#pragma once
+
+#include <vector>
+
+#include "wal/log.h"
+
+namespace distkv::wal {
+
+struct Log::Block {
+    Place at;
+    std::size_t size = 0;
+    base::Bytes bytes;  // Emptied once they are handed to the disk.
+    std::vector<Place> places;
+    Summary summary_before;     // Restored if the block is taken back.
+    bool zeros_behind = false;  // Also write zeros behind it, for later small blocks.
+};
+
+}  // namespace distkv::wal

@@ -1,1 +1,0 @@
-distkv_module(control TEST_DEPS sim storage_memory)

@@ -1,1 +1,0 @@
-distkv_module(coordinator TEST_DEPS sim storage_memory)

@@ -1,0 +1,176 @@
+// Runs each example of docs/http.md in a shell, over real sockets, and checks that it prints what
+// the page says. DISTKV_REWRITE=1 rewrites the page.
+//
+// Times differ from run to run. So each time on the page is mapped to the one of this run, wherever
+// it appears again, even in later commands.
+#include <cstdlib>
+#include <fstream>
+#include <map>
+#include <regex>
+#include <sstream>
+
+#include <gtest/gtest.h>
+
+#include "gateway/http_planet.h"
+#include "gateway/http_problem.h"
+#include "gateway/http_server.h"
+#include "gateway/memory_cluster_test.h"
+#include "gateway/memory_regions_test.h"
+#include "os/node.h"
+#include "os/run_program.h"
+#include "world/off_reactor.h"
+
+namespace distkv::gateway {
+namespace {
+
+using world::Task;
+using namespace std::chrono_literals;
+
+constexpr std::string_view kPage = "docs/http.md";
+constexpr std::string_view kAddress = "localhost:8009";
+
+std::string page() {
+    std::ostringstream text;
+    text << std::ifstream(std::string(kPage)).rdbuf();
+    return text.str();
+}
+
+std::string replaced(std::string text, std::string_view what, std::string_view by) {
+    for (std::size_t at = 0; (at = text.find(what, at)) != std::string::npos; at += by.size()) {
+        text.replace(at, what.size(), by);
+    }
+    return text;
+}
+
+// Splits a text into the parts that are the same in every run, and those that vary.
+struct Parts {
+    std::vector<std::string> same;
+    std::vector<std::string> moments;
+
+    explicit Parts(const std::string& text) {
+        const std::regex moment(R"(\d{4}-\d\d-\d\dT[\d:.]+Z\+\d+|\w{3}, \d\d \w{3} [\d: ]+ GMT)"
+                                R"(|Expires: \d+|up_seconds":\d+|latency_ms":[\d.e-]+)"
+                                R"(|AY63cX[\w-]{21})");  // A token of this cluster.
+        std::sregex_iterator each(text.begin(), text.end(), moment);
+        auto from = text.begin();
+        for (; each != std::sregex_iterator(); ++each) {
+            same.emplace_back(from, (*each)[0].first);
+            moments.push_back(each->str());
+            from = (*each)[0].second;
+        }
+        same.emplace_back(from, text.end());
+    }
+};
+
+class Examples {
+public:
+    Examples(world::World& world, std::uint16_t port)
+        : world_(world), address_("127.0.0.1:" + std::to_string(port)) {}
+
+    // Runs the command. Returns its output, with the page's times put back in.
+    Task<std::string> run(std::string command, std::string told) {
+        for (const auto& [on_page, now] : moments_) {
+            command = replaced(std::move(command), on_page, now);
+        }
+        command = replaced(std::move(command), kAddress, address_);
+        // Drop stderr, where curl shows its progress.
+        const auto ran = co_await world::off_reactor(world_, [command] {
+            return os::run_program({.words = {"sh", "-c", "exec 2>/dev/null; " + command},
+                                    .limit = 60s,
+                                    .output_bytes_max = 100'000});
+        });
+        EXPECT_TRUE(ran.has_value()) << command << ": curl is of the Debian package of that name";
+        std::string printed = replaced(ran.value_or(""), "\r", "");
+        printed += printed.ends_with('\n') ? "" : "\n";
+        const Parts now(printed);
+        const std::vector<std::string> on_page = Parts(told).moments;
+        std::string shown = now.same[0];
+        for (std::size_t i = 0; i < now.moments.size(); ++i) {
+            shown += i < on_page.size() ? as_told(on_page[i], now.moments[i]) : now.moments[i];
+            shown += now.same[i + 1];
+        }
+        co_return shown;
+    }
+
+private:
+    // A stamp or token on the page must always map to the same one. Other values may vary.
+    std::string as_told(const std::string& on_page, const std::string& now) {
+        const bool is_exact = now.contains('+') || now.starts_with("AY");
+        return !is_exact || moments_.emplace(on_page, now).first->second == now ? on_page : now;
+    }
+
+    world::World& world_;
+    std::string address_;
+    std::map<std::string, std::string> moments_;  // From the page's to this run's.
+};
+
+// Returns the page with the current output of its examples.
+Task<std::string> with_fresh_examples(Examples& examples, std::string text) {
+    std::istringstream in(text);
+    std::string fresh;
+    bool in_example = false;
+    std::string line;
+    for (bool more = !std::getline(in, line).fail(); more;) {
+        fresh += line + "\n";
+        in_example = line.starts_with("```") ? line == "```console" : in_example;
+        const std::string command = line.starts_with("$ ") ? line.substr(2) : "";
+        more = !std::getline(in, line).fail();
+        if (!in_example || command.empty()) {
+            continue;
+        }
+        std::string told;
+        while (more && !line.starts_with("$ ") && line != "```") {
+            told += line + "\n";
+            more = !std::getline(in, line).fail();
+        }
+        fresh += co_await examples.run(command, told);
+    }
+    co_return fresh;
+}
+
+std::string with_fresh_table(std::string text) {
+    constexpr std::string_view kBegin = "<!-- the table: -->\n";
+    std::string table = "| type | status | what it means |\n|---|---|---|\n";
+    for (const ProblemKind& kind : problem_kinds()) {
+        table += "| `" + std::string(kind.name) + "` | " + std::to_string(kind.status) + " | " +
+                 std::string(kind.title) + ". " + std::string(kind.advice) + " |\n";
+    }
+    const std::size_t begin = text.find(kBegin) + kBegin.size();
+    return text.replace(begin, text.find("<!-- the end of the table -->") - begin, table);
+}
+
+TEST(HttpPage, EveryExampleSaysWhatItPrints) {
+    const std::string text = page();
+    std::string fresh;
+    auto node = os::Node::make({.node = {1}, .log_lines = [](auto) {}});
+    ASSERT_TRUE(node.has_value());
+    (*node)->start([&](world::World& world) -> Task<void> {
+        MemoryCluster cluster(world);
+        Service service(world, cluster);
+        // Act as the home region of `distkv dev`, which answers clients that name no region.
+        MemoryRegions regions;
+        regions.region = "us-east";
+        regions.spread = {.primary = "us-east", .on_the_way = {"eu-west", "asia-pac"}};
+        std::ranges::reverse(regions.planet.regions);  // The home comes first.
+        for (RegionFacts& region : regions.planet.regions) {
+            region.healthy = true;
+            region.records = 1;
+        }
+        cluster.age_us = 0;
+        HttpServer server(service, {.endpoint = "127.0.0.1:0"}, {},
+                          planet_routes(service, regions));
+        EXPECT_TRUE((co_await server.start()).has_value());
+        Examples examples(world, server.port());
+        fresh = with_fresh_table(co_await with_fresh_examples(examples, text));
+        co_await server.stop();
+    });
+    (*node)->join();
+    if (std::getenv("DISTKV_REWRITE") != nullptr) {
+        std::ofstream(std::string(kPage)) << fresh;
+    } else {
+        EXPECT_EQ(text, fresh) << kPage << ": ./dev rewrite refreshes it";
+    }
+}
+
+}  // namespace
+}  // namespace distkv::gateway

@@ -1,0 +1,5 @@
+distkv_module(os LIBS OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
+if(TARGET os_test)
+  target_sources(os_test PRIVATE ${PROJECT_SOURCE_DIR}/src/ground/world/stream_conformance_test.cc
+    ${PROJECT_SOURCE_DIR}/src/ground/world/stream_conversation_test.cc)
+endif()

@@ -1,0 +1,298 @@
+// Runs the conformance suite on the memory engine, on a simulated machine that crashes.
+#include <functional>
+
+#include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "base/slowness.h"
+#include "memory_engine/memory_engine.h"
+#include "sim/planet.h"
+#include "storage/engine_conformance_test.h"
+#include "storage/versions_model_test.h"
+#include "write_buffer/late_engine.h"
+
+namespace distkv::memory_engine {
+namespace {
+
+using base::Result;
+using storage::conformance::Ledger;
+using world::Task;
+using world::World;
+using namespace std::chrono_literals;
+
+class MemoryStores : public storage::conformance::Stores {
+public:
+    MemoryStores(std::uint64_t seed, bool late) {
+        base::Rng rng = base::Rng(seed).fork("options");
+        options_.would_block_ppm = rng.chance(500'000) ? 200'000 : 0;
+        options_.stall_ppm = rng.chance(500'000) ? 50'000 : 0;
+        options_.journal_bytes_min = std::size_t{1} << rng.between(8, 16);
+        if (late) {
+            const std::size_t bytes = std::size_t{1} << rng.between(8, 16);
+            late_ = {.write_bytes = bytes, .bytes_max = 4 * bytes};
+        }
+    }
+
+    Task<Result<std::unique_ptr<Engine>>> open(World& world, std::string name) override {
+        MemoryEngineOptions options = options_;
+        options.directory = std::move(name);
+        auto engine = CO_TRY(co_await MemoryEngine::open(world, std::move(options)));
+        if (late_) {
+            co_return write_buffer::write_late(world, std::move(engine), *late_);
+        }
+        co_return std::move(engine);
+    }
+    [[nodiscard]] std::string directory(const std::string& name) const override { return name; }
+
+private:
+    MemoryEngineOptions options_;
+    std::optional<write_buffer::LateOptions> late_;
+};
+
+// Crashes the one node soon after each of its starts, half of the time in the middle of a write.
+class Crasher {
+public:
+    Crasher(sim::Planet& planet, std::uint64_t seed, int crashes)
+        : planet_(planet), rng_(base::Rng(seed).fork("crashes")), left_(crashes) {}
+
+    void next() {
+        if (left_-- <= 0) {
+            return;
+        }
+        const auto delay = time::Duration(static_cast<std::int64_t>(rng_.below(8'000'000)));
+        const bool in_a_write = rng_.chance(500'000);
+        planet_.stage().events.schedule_in(delay, [this, in_a_write] {
+            if (in_a_write) {
+                node().disk().on_next_write([this] { strike_in(1us); });
+            } else {
+                strike_in(0us);
+            }
+        });
+    }
+
+private:
+    [[nodiscard]] sim::Node& node() { return planet_.node({1}); }
+
+    void strike_in(time::Duration delay) {
+        planet_.stage().events.schedule_in(delay, [this] {
+            node().crash();
+            node().start();
+            next();
+        });
+    }
+
+    sim::Planet& planet_;
+    base::Rng rng_;
+    int left_;
+};
+
+struct Troubles {
+    int crashes = 0;
+    sim::Weather weather = sim::Weather::calm();
+    std::size_t steps = 300;
+    bool late = false;  // Puts the late-writing engine in front.
+};
+
+Task<void> for_ever(World& world) {
+    co_await world.sleep_for(1h);
+}
+
+using LifeOf = std::function<Task<void>(World& world, storage::conformance::Stores& stores,
+                                        std::size_t steps)>;
+
+// Runs each life until it crashes. The life after the last crash runs for a while.
+void run(std::uint64_t seed, Troubles troubles, const LifeOf& live,
+         const std::vector<std::string>& problems) {
+    MemoryStores stores(seed, troubles.late);
+    // Small sectors, so that a write is often torn between two batches.
+    troubles.weather.sector_bytes = std::size_t{1} << base::Rng(seed).fork("sectors").between(5, 9);
+    int lives_left = troubles.crashes;
+    sim::Planet planet({.seed = seed,
+                        .sites = {{"here", {0, 0}}},
+                        .length = 1000s,
+                        .weather = troubles.weather,
+                        .reactors_per_node = 1},
+                       [&](World& world) -> Task<void> {
+                           const std::size_t steps =
+                               lives_left-- > 0 ? std::size_t{1} << 30 : troubles.steps;
+                           co_await live(world, stores, steps);
+                           co_await for_ever(world);
+                       });
+    Crasher crasher(planet, seed, troubles.crashes);
+    crasher.next();
+    planet.run([&] { return !problems.empty(); });
+}
+
+void run(Ledger& ledger, const Troubles& troubles) {
+    ledger.faults = troubles.weather.disk_write_error_ppm > 0;
+    run(
+        ledger.seed, troubles,
+        [&](World& world, storage::conformance::Stores& stores, std::size_t steps) -> Task<void> {
+            co_await storage::conformance::live(world, stores, ledger, steps);
+        },
+        ledger.problems);
+}
+
+// Adds the ledger's counts of operations to `sum`.
+void add(std::map<std::string, std::uint64_t>& sum, const Ledger& ledger) {
+    for (const auto& [what, times] : ledger.done) {
+        sum[what] += times;
+    }
+}
+
+TEST(MemoryEngineConformance, RandomOperationsMatchTheModel) {
+    std::map<std::string, std::uint64_t> done;
+    for (std::uint64_t seed = 0; seed < base::seeds_here(100); ++seed) {
+        Ledger ledger{.seed = seed};
+        run(ledger, {.steps = 600});
+        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
+        add(done, ledger);
+    }
+    for (const char* what :
+         {"applied", "stalled", "got", "get would block", "cursor would block", "compared", "walks",
+          "flushed", "compacted", "checkpoints", "batches lost", "nothing lost"}) {
+        EXPECT_GT(done[what], 20U / base::kSlowness) << what;
+    }
+}
+
+TEST(MemoryEngineConformance, CrashesGoBackToAFlushedPrefix) {
+    std::map<std::string, std::uint64_t> done;
+    for (std::uint64_t seed = 1000; seed < 1000 + base::seeds_here(500); ++seed) {
+        Ledger ledger{.seed = seed};
+        run(ledger, {.crashes = 3, .steps = 100});
+        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
+        ASSERT_GE(ledger.done["opened"], 3U);
+        add(done, ledger);
+    }
+    EXPECT_GT(done["batches lost"], 300U / base::kSlowness);
+    EXPECT_GT(done["nothing lost"], 100U / base::kSlowness);
+}
+
+// Writes and syncs fail now and then, and the power fails too.
+TEST(MemoryEngineConformance, ADiskThatFailsCostsNothingAcknowledged) {
+    std::map<std::string, std::uint64_t> done;
+    for (std::uint64_t seed = 2000; seed < 2000 + base::seeds_here(200); ++seed) {
+        Ledger ledger{.seed = seed};
+        Troubles troubles{.crashes = 3, .steps = 100};
+        troubles.weather.disk_write_error_ppm = 100'000;
+        troubles.weather.on[static_cast<std::size_t>(sim::Fault::kDiskWriteError)] = true;
+        run(ledger, troubles);
+        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
+        add(done, ledger);
+    }
+    EXPECT_GT(done["flush failed"], 200U / base::kSlowness);
+    EXPECT_GT(done["flushed"], 200U / base::kSlowness);
+}
+
+TEST(MemoryEngineConformance, TheLargestValues) {
+    Ledger ledger{.seed = 7, .large_values_every = 10};
+    run(ledger, {.crashes = 1, .steps = 60});
+    ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
+}
+
+TEST(LateEngineConformance, MatchesTheModelThroughCrashesAndAFailingDisk) {
+    std::map<std::string, std::uint64_t> done;
+    for (std::uint64_t seed = 3000; seed < 3000 + base::seeds_here(400); ++seed) {
+        Ledger ledger{.seed = seed};
+        Troubles troubles{.crashes = static_cast<int>(seed % 4), .late = true};
+        if (seed % 3 == 0) {
+            troubles.weather.disk_write_error_ppm = 100'000;
+            troubles.weather.on[static_cast<std::size_t>(sim::Fault::kDiskWriteError)] = true;
+        }
+        run(ledger, troubles);
+        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
+        add(done, ledger);
+    }
+    for (const char* what :
+         {"stalled", "get would block", "first would block", "cursor would block", "walks",
+          "flushed", "flush failed", "compacted", "checkpoints", "batches lost", "nothing lost"}) {
+        EXPECT_GT(done[what], 50U / base::kSlowness) << what;
+    }
+}
+
+// ---- the versioned store on this engine
+
+void run(storage::versions::Ledger& ledger, const Troubles& troubles) {
+    run(
+        ledger.seed, troubles,
+        [&](World& world, storage::conformance::Stores& stores, std::size_t steps) -> Task<void> {
+            co_await storage::versions::live(world, stores, ledger, steps);
+        },
+        ledger.problems);
+}
+
+storage::versions::Ledger versions(std::uint64_t seed, bool late = false) {
+    storage::versions::Ledger ledger{.seed = seed, .plan = storage::versions::make_plan(seed, 150)};
+    run(ledger, {.crashes = seed % 3 == 0 ? 0 : 2, .steps = 250, .late = late});
+    return ledger;
+}
+
+TEST(VersionsInMemory, MatchTheModelAndSurviveCrashes) {
+    std::map<std::string, std::uint64_t> done;
+    for (std::uint64_t seed = 0; seed < base::seeds_here(500); ++seed) {
+        const storage::versions::Ledger ledger = versions(seed, seed % 2 == 1);
+        ASSERT_TRUE(ledger.problems.empty()) << ledger.problems.front();
+        for (const auto& [what, times] : ledger.done) {
+            done[what] += times;
+        }
+    }
+    for (const char* what :
+         {"applied", "applied, something dropped", "arrivals lost", "would block", "flushed",
+          "collected a part", "collected all", "versions collected", "keys checked", "tier checked",
+          "pasts checked", "scans", "elements checked", "histories checked", "sums checked"}) {
+        EXPECT_GT(done[what], 300U / base::kSlowness) << what;
+    }
+}
+
+// Each seed once found a bug. An owner continued from an amount whose absorption was collected. A
+// hidden member changed a result. A stepwise collection missed a write before its resume point.
+TEST(VersionsInMemory, SeedsThatFoundBugs) {
+    for (const std::uint64_t seed : {7, 289, 437, 1474, 3270}) {
+        const storage::versions::Ledger ledger = versions(seed);
+        EXPECT_TRUE(ledger.problems.empty()) << ledger.problems.front();
+    }
+}
+
+#if DISTKV_MUTANTS
+
+// Returns whether the checker of any seed catches the bug.
+bool is_caught(std::string_view bug, bool late = false) {
+    const base::PlantedBug planted(bug);
+    for (std::uint64_t seed = 1000; seed < 1500; ++seed) {
+        Ledger ledger{.seed = seed};
+        run(ledger, {.crashes = 3, .steps = 100, .late = late});
+        if (!ledger.problems.empty()) {
+            return true;
+        }
+    }
+    return false;
+}
+
+TEST(MemoryEngineConformance, CatchesPlantedBugs) {
+    EXPECT_TRUE(is_caught("engine_skips_sync"));
+    EXPECT_TRUE(is_caught("engine_mark_outside_batch"));
+    EXPECT_TRUE(is_caught("engine_loses_range"));
+}
+
+TEST(LateEngineConformance, CatchesPlantedBugs) {
+    EXPECT_TRUE(is_caught("engine_flush_forgets_the_buffer", true));
+    EXPECT_TRUE(is_caught("engine_drops_a_refused_buffer", true));
+    EXPECT_TRUE(is_caught("engine_reads_past_the_buffer", true));
+}
+
+// The engine's own suite must catch a mark outside its batch. These tests would survive that bug,
+// because applying effects again changes nothing.
+TEST(VersionsInMemory, CatchAPlantedBug) {
+    const base::PlantedBug planted("collect_keeps_what_a_tombstone_hid");
+    std::uint64_t seed = 0;
+    while (seed < 500 && versions(seed).problems.empty()) {
+        ++seed;
+    }
+    EXPECT_LT(seed, 500U);
+    std::printf("caught by seed %llu\n", static_cast<unsigned long long>(seed));
+}
+
+#endif
+
+}  // namespace
+}  // namespace distkv::memory_engine

@@ -1,5 +1,0 @@
-distkv_module(os LIBS OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
-if(TARGET os_test)
-  target_sources(os_test PRIVATE ${PROJECT_SOURCE_DIR}/src/world/stream_conformance_test.cc
-    ${PROJECT_SOURCE_DIR}/src/world/stream_conversation_test.cc)
-endif()

@@ -1,5 +1,0 @@
-distkv_module(sim OPTIMISE_TESTS LIBS xxhash)
-if(TARGET sim_test)
-  target_sources(sim_test PRIVATE ${PROJECT_SOURCE_DIR}/src/world/stream_conformance_test.cc
-    ${PROJECT_SOURCE_DIR}/src/world/stream_conversation_test.cc)
-endif()

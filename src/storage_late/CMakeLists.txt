@@ -1,1 +1,0 @@
-distkv_module(storage_late LIBS xxhash)

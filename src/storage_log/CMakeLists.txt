@@ -1,1 +1,0 @@
-distkv_module(storage_log OPTIMISE_TESTS TEST_DEPS sim os)

@@ -1,0 +1,12 @@
+# The static library: docs/decisions/0005-rocksdb-settings.md has what it gains. The rest is what it
+# was built with, all of it dependencies of librocksdb-dev.
+find_library(ROCKSDB_STATIC librocksdb.a REQUIRED)
+distkv_module(rocks_engine OPTIMISE_TESTS
+  LIBS ${ROCKSDB_STATIC} snappy bz2 z lz4 zstd Threads::Threads ${CMAKE_DL_LIBS}
+  TEST_DEPS sim write_buffer os)
+if(TARGET rocks_engine_test)
+  target_sources(rocks_engine_test PRIVATE ${PROJECT_SOURCE_DIR}/src/store/storage/engine_conformance_test.cc
+    ${PROJECT_SOURCE_DIR}/src/store/storage/engine_ledger_test.cc
+    ${PROJECT_SOURCE_DIR}/src/store/storage/versions_plan_test.cc
+    ${PROJECT_SOURCE_DIR}/src/store/storage/versions_model_test.cc)
+endif()

@@ -1,0 +1,80 @@
+#include "rocks_engine/info_log.h"
+
+#include <fstream>
+#include <memory>
+#include <sstream>
+#include <string>
+
+#include <gtest/gtest.h>
+#include <rocksdb/file_system.h>
+
+#include "rocks_engine/rocks_stores_test.h"
+
+namespace distkv::rocks_engine {
+namespace {
+
+TEST(InfoLog, KeepsWarningsAndNothingLess) {
+    const TemporaryDirectory root;
+    const auto log = make_info_log(root.path());
+    rocksdb::Info(log, "all is well");
+    rocksdb::Warn(log, "%d files wait", 7);
+    std::ostringstream logged;
+    logged << std::ifstream(root.path() + "/LOG").rdbuf();
+    EXPECT_TRUE(logged.str().ends_with("7 files wait\n")) << logged.str();
+    EXPECT_FALSE(logged.str().contains("all is well"));
+}
+
+// Files can be made, but nothing can be written to them.
+class FileSystemWithoutBlocks : public rocksdb::FileSystemWrapper {
+public:
+    FileSystemWithoutBlocks() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+
+    const char* Name() const override { return "FileSystemWithoutBlocks"; }
+    rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSWritableFile>* result,
+                                      rocksdb::IODebugContext* context) override {
+        const auto status = FileSystemWrapper::NewWritableFile(name, options, result, context);
+        if (status.ok()) {
+            *result = std::make_unique<File>(std::move(*result));
+        }
+        return status;
+    }
+
+private:
+    struct File : rocksdb::FSWritableFileOwnerWrapper {
+        using FSWritableFileOwnerWrapper::Append;
+        using FSWritableFileOwnerWrapper::FSWritableFileOwnerWrapper;
+
+        rocksdb::IOStatus Append(const rocksdb::Slice& /*data*/,
+                                 const rocksdb::IOOptions& /*options*/,
+                                 rocksdb::IODebugContext* /*context*/) override {
+            return rocksdb::IOStatus::NoSpace("the test's disk is full");
+        }
+    };
+};
+
+// RocksDB's own logger failed an assertion here.
+TEST(InfoLog, OpeningOnAFullDiskIsRefusedAndLosesNothing) {
+    const TemporaryDirectory root;
+    const RocksOptions options = small_options(root.path() + "/store");
+    on_one_node([&](world::World& world) -> world::Task<void> {
+        const auto engine = (co_await open(world, options)).value();
+        storage::Batch batch;
+        batch.put("a", "1");
+        EXPECT_TRUE(engine->apply(batch));
+        EXPECT_TRUE(co_await engine->flush());
+    });
+    const std::unique_ptr<rocksdb::Env> env =
+        rocksdb::NewCompositeEnv(std::make_shared<FileSystemWithoutBlocks>());
+    on_one_node([&](world::World& world) -> world::Task<void> {
+        const auto opened = co_await open_on(world, options, env.get());
+        EXPECT_TRUE(!opened && opened.error().code == base::Errc::kFull);
+    });
+    std::string rows;
+    EXPECT_TRUE(for_each_entry(options.directory,
+                               [&](auto name, auto value) { rows.append(name).append(value); }));
+    EXPECT_EQ(rows, "a1");
+}
+
+}  // namespace
+}  // namespace distkv::rocks_engine

@@ -1,0 +1,301 @@
+#include "rocks_engine/rocks_store.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include <rocksdb/convenience.h>
+#include <rocksdb/filter_policy.h>
+#include <rocksdb/table.h>
+#include <rocksdb/utilities/checkpoint.h>
+
+#include "base/check.h"
+#include "rocks_engine/info_log.h"
+#include "rocks_engine/key_filter.h"
+#include "rocks_engine/memtable.h"
+
+namespace distkv::rocks_engine {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+
+base::Error to_error(const rocksdb::Status& status) {
+    std::string text = status.ToString();
+    if (status.IsNoSpace()) {
+        return {Errc::kFull, std::move(text)};
+    }
+    if (status.IsCorruption()) {
+        return {Errc::kCorrupt, std::move(text)};
+    }
+    if (status.IsIncomplete() || status.IsBusy() || status.IsTryAgain()) {
+        return {Errc::kRetry, std::move(text)};
+    }
+    if (status.IsInvalidArgument()) {
+        return {Errc::kInvalid, std::move(text)};
+    }
+    return {Errc::kUnknown, std::move(text)};
+}
+
+// One cache shard: a block of the largest value must fit into it, and only one reactor uses it.
+std::shared_ptr<rocksdb::Cache> make_cache(const RocksOptions& options) {
+    return rocksdb::NewLRUCache(options.cache_bytes, 0);
+}
+
+namespace {
+
+// A background error is not the caller's fault, and its outcome is unknown.
+base::Error background_error(const rocksdb::Status& status) {
+    base::Error error = to_error(status);
+    if (error.code == Errc::kRetry || error.code == Errc::kInvalid) {
+        error.code = Errc::kUnknown;
+    }
+    return error;
+}
+
+}  // namespace
+
+rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::Cache> cache,
+                          rocksdb::Env* env) {
+    rocksdb::Options chosen;
+    if (env != nullptr) {
+        chosen.env = env;
+    }
+    chosen.create_if_missing = true;
+    chosen.write_buffer_size = options.memtable_bytes;
+    chosen.max_write_buffer_number = kMemtablesMax;
+    chosen.memtable_factory = make_memtables();
+    chosen.memtable_prefix_bloom_size_ratio = 0.02;
+    chosen.allow_concurrent_memtable_write = false;
+    chosen.max_background_jobs = options.background_threads;
+    // RocksDB must not retry by itself; see Store::flush().
+    chosen.max_bgerror_resume_count = 0;
+    // Unflushed data is in the node's log, so shutdown need not wait for a flush.
+    chosen.avoid_flush_during_shutdown = true;
+    // The load is many small keys, each a version of its own: level compaction keeps space low.
+    chosen.compaction_style = rocksdb::kCompactionStyleLevel;
+    chosen.level_compaction_dynamic_level_bytes = true;
+    // Twice the default. Adding or removing a partition flushes everything, and each such file
+    // would bring the next compaction nearer, which rewrites the level below.
+    chosen.level0_file_num_compaction_trigger = 8;
+    chosen.max_bytes_for_level_base = 8 * options.memtable_bytes;
+    // For level 0 and the levels in use below it; the last holds for all deeper ones. The upper
+    // levels are rewritten all the time, even if they are the bottom of a small store.
+    chosen.compression_per_level = {rocksdb::kLZ4Compression, rocksdb::kLZ4Compression,
+                                    rocksdb::kLZ4Compression, rocksdb::kZSTD};
+    chosen.bytes_per_sync = 1 << 20;
+    // All files stay open: a lookup must never have to open one.
+    chosen.max_open_files = -1;
+    rocksdb::BlockBasedTableOptions table;
+    table.block_cache = std::move(cache);
+    table.cache_index_and_filter_blocks = true;
+    table.cache_index_and_filter_blocks_with_high_priority = true;
+    table.pin_l0_filter_and_index_blocks_in_cache = true;
+    table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+    chosen.prefix_extractor = std::make_shared<PartOfRow>();
+    table.block_size = 8 << 10;
+    table.format_version = 5;
+    table.checksum = rocksdb::kXXH3;  // Debian's build has CRC32C in software only.
+    chosen.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+    return chosen;
+}
+
+Result<void> check_current_is_there(const std::string& directory) {
+    std::error_code error;
+    if (std::filesystem::exists(directory + "/CURRENT", error)) {
+        return {};
+    }
+    for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end;
+         it.increment(error)) {
+        const std::string name = it->path().filename().string();
+        if (name.ends_with(".sst") || name.starts_with("MANIFEST-")) {
+            std::string text = directory;
+            text += "/CURRENT is missing, though ";
+            text += name;
+            text += " is there: it says which files count";
+            return fail(Errc::kCorrupt, std::move(text));
+        }
+    }
+    return {};
+}
+
+// ---- Events from RocksDB's threads
+
+void Watcher::raise_durable(std::uint64_t sequence) {
+    std::uint64_t known = durable_.load();
+    while (known < sequence && !durable_.compare_exchange_weak(known, sequence)) {
+    }
+}
+
+void Watcher::OnFlushCompleted(rocksdb::DB*, const rocksdb::FlushJobInfo& info) {
+    raise_durable(info.largest_seqno);
+    ++news_;
+    news_.notify_all();
+}
+
+void Watcher::OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo&) {
+    ++compactions_;
+}
+
+void Watcher::OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* status) {
+    const std::lock_guard lock(mutex_);
+    trouble_ = background_error(*status);
+    troubled_ = true;
+    ++news_;
+    news_.notify_all();
+}
+
+// RocksDB would look for free space every five seconds, and refuse to resume meanwhile.
+void Watcher::OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status,
+                                   bool* auto_recovery) {
+    *auto_recovery = false;
+}
+
+std::optional<base::Error> Watcher::trouble() const {
+    if (!troubled_) {
+        return std::nullopt;
+    }
+    const std::lock_guard lock(mutex_);
+    return trouble_;
+}
+
+void Watcher::clear_trouble() {
+    const std::lock_guard lock(mutex_);
+    trouble_.reset();
+    troubled_ = false;
+}
+
+// ---- the database
+
+Result<StoreRef> Store::open(const RocksOptions& options, rocksdb::Env* env) {
+    TRY(check_current_is_there(options.directory));
+    auto cache = std::make_shared<WatchedCache>(make_cache(options));
+    rocksdb::Options chosen = settings(options, cache, env);
+    chosen.info_log = make_info_log(options.directory);
+    auto watcher = std::make_shared<Watcher>();
+    chosen.listeners.push_back(watcher);
+    rocksdb::DB* opened = nullptr;
+    const rocksdb::Status status = rocksdb::DB::Open(chosen, options.directory, &opened);
+    std::unique_ptr<rocksdb::DB> db(opened);
+    if (!status.ok()) {
+        base::Error error = to_error(status);
+        if (status.IsIOError() && error.detail.contains("lock ")) {
+            error.code = Errc::kRetry;
+        } else if (error.code == Errc::kUnknown) {
+            // Every file that is named must be there and be readable.
+            error.code = Errc::kCorrupt;
+        }
+        error.detail = options.directory + ": " + error.detail;
+        return std::unexpected(std::move(error));
+    }
+    watcher->raise_durable(db->GetLatestSequenceNumber());
+    return std::make_shared<const Store>(std::move(db), std::move(watcher), std::move(cache));
+}
+
+Store::~Store() {
+    rocksdb::CancelAllBackgroundWork(db_.get(), true);
+    static_cast<void>(db_->Close());
+}
+
+// Whether the disk can take the memtables. Resume() flushes them, and hangs if there is no room.
+bool Store::has_room() const {
+    std::uint64_t bytes = 0;
+    db_->GetIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &bytes);
+    std::error_code error;
+    const auto space = std::filesystem::space(db_->GetName(), error);
+    return error || space.available > 2 * bytes + (std::uint64_t{16} << 20);
+}
+
+Result<void> Store::flush(std::uint64_t applied) const {
+    const std::lock_guard alone(flushing_);
+    rocksdb::FlushOptions how;
+    how.wait = true;
+    how.allow_write_stall = true;  // A stall waits for a flush, so the flush must not wait.
+    rocksdb::Status status = db_->Flush(how);
+    if (!status.ok() && has_room()) {
+        // RocksDB stays stopped after an error, even once its cause is gone, until Resume().
+        status = db_->Resume();
+        if (status.ok()) {
+            watcher_->clear_trouble();
+            status = db_->Flush(how);
+        }
+    }
+    if (!status.ok()) {
+        return std::unexpected(background_error(status));
+    }
+    TRY(wait_until_flushed(applied));
+    watcher_->clear_trouble();
+    watcher_->raise_durable(applied);
+    return {};
+}
+
+// After a Resume() that failed, Flush() may begin the work and report success without waiting.
+Result<void> Store::wait_until_flushed(std::uint64_t applied) const {
+    for (;;) {
+        const std::uint32_t seen = watcher_->news().load();
+        std::uint64_t waiting = 0;
+        CHECK(db_->GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &waiting));
+        if (waiting == 0 || watcher_->durable() >= applied) {
+            return {};
+        }
+        if (auto trouble = watcher_->trouble()) {
+            return std::unexpected(*std::move(trouble));
+        }
+        watcher_->news().wait(seen);
+    }
+}
+
+Result<void> Store::compact(const storage::Range& range) const {
+    rocksdb::CompactRangeOptions how;
+    how.exclusive_manual_compaction = false;
+    how.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+    how.allow_write_stall = true;
+    const rocksdb::Slice from(range.from);
+    const rocksdb::Slice until(range.until);
+    const rocksdb::Status status =
+        db_->CompactRange(how, &from, range.until.empty() ? nullptr : &until);
+    return status.ok() ? Result<void>() : Result<void>(std::unexpected(to_error(status)));
+}
+
+Result<std::uint64_t> Store::disk_bytes(const storage::Range& range) const {
+    const rocksdb::Range asked(range.from, range.until);
+    std::uint64_t bytes = 0;
+    const rocksdb::Status status =
+        db_->GetApproximateSizes({.include_memtables = false, .include_files = true},
+                                 db_->DefaultColumnFamily(), &asked, 1, &bytes);
+    if (!status.ok()) {
+        return std::unexpected(to_error(status));
+    }
+    return bytes;
+}
+
+Result<void> Store::checkpoint(const std::string& directory) const {
+    std::error_code error;
+    if (std::filesystem::exists(directory, error)) {
+        return fail(Errc::kInvalid, directory + " is there already: a checkpoint needs a new one");
+    }
+    rocksdb::Checkpoint* made = nullptr;
+    rocksdb::Status status = rocksdb::Checkpoint::Create(db_.get(), &made);
+    const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
+    if (status.ok()) {
+        status = checkpoint->CreateCheckpoint(directory);
+    }
+    if (!status.ok()) {
+        return std::unexpected(to_error(status));
+    }
+    // RocksDB syncs the new directory, but not its entry in the parent.
+    const std::string parent = std::filesystem::path(directory).parent_path().string();
+    const int fd = ::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool synced = fd >= 0 && ::fsync(fd) == 0;
+    if (fd >= 0) {
+        ::close(fd);
+    }
+    return synced ? Result<void>()
+                  : Result<void>(fail(Errc::kUnknown, parent + " could not be synced"));
+}
+
+}  // namespace distkv::rocks_engine

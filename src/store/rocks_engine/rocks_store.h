@@ -1,0 +1,114 @@
+// A RocksDB database with our settings; internal to this module. Work that runs off the reactor
+// shares ownership, so the database outlives an engine whose task was cancelled meanwhile.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include <rocksdb/db.h>
+#include <rocksdb/listener.h>
+
+#include "base/result.h"
+#include "rocks_engine/rocks_engine.h"
+#include "rocks_engine/watched_cache.h"
+
+namespace distkv::rocks_engine {
+
+// kFull for no space, kCorrupt, kRetry for a stall or a held lock, else kUnknown.
+base::Error to_error(const rocksdb::Status& status);
+
+// Returns our settings, with that block cache. A null `env` means the default one.
+rocksdb::Options settings(const RocksOptions& options, std::shared_ptr<rocksdb::Cache> cache,
+                          rocksdb::Env* env);
+std::shared_ptr<rocksdb::Cache> make_cache(const RocksOptions& options);
+
+// A damaged file can make a library throw while it parses text. This turns that into kCorrupt.
+template <class Work>
+auto without_exceptions(Work work) -> decltype(work()) {
+    try {
+        return work();
+    } catch (const std::exception& thrown) {
+        return base::fail(base::Errc::kCorrupt,
+                          std::string("RocksDB could not read its files: ") + thrown.what());
+    }
+}
+
+// Fails if the directory has database files but no CURRENT file, which says which of them count.
+// RocksDB would start a new database and delete them.
+base::Result<void> check_current_is_there(const std::string& directory);
+
+// Receives events from RocksDB's threads.
+class Watcher : public rocksdb::EventListener {
+public:
+    void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo& info) override;
+    void OnCompactionCompleted(rocksdb::DB* db, const rocksdb::CompactionJobInfo& info) override;
+    void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* status) override;
+    void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason reason, rocksdb::Status error,
+                              bool* auto_recovery) override;
+
+    // Notes that everything up to this sequence is durable.
+    void raise_durable(std::uint64_t sequence);
+    [[nodiscard]] std::uint64_t durable() const { return durable_.load(); }
+    [[nodiscard]] std::uint64_t compactions() const { return compactions_.load(); }
+
+    // Returns the background error that has not been recovered from, if any.
+    [[nodiscard]] std::optional<base::Error> trouble() const;
+    void clear_trouble();
+
+    // Counts completed flushes and background errors. A thread can wait for the next one.
+    [[nodiscard]] const std::atomic<std::uint32_t>& news() const { return news_; }
+
+private:
+    std::atomic<std::uint64_t> durable_ = 0;
+    std::atomic<std::uint64_t> compactions_ = 0;
+    std::atomic<std::uint32_t> news_ = 0;
+    std::atomic<bool> troubled_ = false;  // So that the usual case takes no lock.
+    mutable std::mutex mutex_;
+    std::optional<base::Error> trouble_;
+};
+
+// The pointers are constant, the database behind them is not; it does its own locking.
+class Store {
+public:
+    // Blocks the calling thread.
+    static base::Result<std::shared_ptr<const Store>> open(const RocksOptions& options,
+                                                           rocksdb::Env* env);
+    Store(std::unique_ptr<rocksdb::DB> db, std::shared_ptr<Watcher> watcher,
+          std::shared_ptr<WatchedCache> cache)
+        : cache_(std::move(cache)), watcher_(std::move(watcher)), db_(std::move(db)) {}
+    ~Store();
+    Store(const Store&) = delete;
+    Store& operator=(const Store&) = delete;
+
+    [[nodiscard]] rocksdb::DB& db() const { return *db_; }
+    [[nodiscard]] Watcher& watcher() const { return *watcher_; }
+    [[nodiscard]] WatchedCache& cache() const { return *cache_; }
+
+    // Each of these blocks the calling thread.
+    [[nodiscard]] base::Result<void> flush(std::uint64_t applied) const;
+    [[nodiscard]] base::Result<void> compact(const storage::Range& range) const;
+    [[nodiscard]] base::Result<std::uint64_t> disk_bytes(const storage::Range& range) const;
+    [[nodiscard]] base::Result<void> checkpoint(const std::string& directory) const;
+
+private:
+    [[nodiscard]] bool has_room() const;
+    [[nodiscard]] base::Result<void> wait_until_flushed(std::uint64_t applied) const;
+
+    std::shared_ptr<WatchedCache> cache_;
+    std::shared_ptr<Watcher> watcher_;
+    std::unique_ptr<rocksdb::DB> db_;
+    mutable std::mutex flushing_;
+};
+
+using StoreRef = std::shared_ptr<const Store>;
+
+// For tests, which bring an Env that fails.
+world::Task<base::Result<std::unique_ptr<storage::BulkEngine>>> open_on(world::World& world,
+                                                                        RocksOptions options,
+                                                                        rocksdb::Env* env);
+
+}  // namespace distkv::rocks_engine

@@ -1,0 +1,58 @@
+// Tests what our settings make RocksDB do.
+#include <set>
+
+#include <gtest/gtest.h>
+
+#include "base/rng.h"
+#include "rocks_engine/rocks_stores_test.h"
+
+namespace distkv::rocks_engine {
+namespace {
+
+constexpr std::size_t kValueBytes = 1024;
+
+// Half of it is random, so it shrinks to a half.
+std::string value(std::size_t row) {
+    base::Rng rng(row);
+    std::string bytes(kValueBytes, 'x');
+    std::generate_n(bytes.begin(), kValueBytes / 2,
+                    [&] { return static_cast<char>(rng.below(256)); });
+    return bytes;
+}
+
+// Fills a store with so many memtables, reads it back, and returns how its files are compressed.
+std::set<std::string> compressions_after(std::size_t memtables) {
+    const TemporaryDirectory root;
+    const RocksOptions options = small_options(root.path());
+    rocksdb::DB* opened = nullptr;
+    CHECK(rocksdb::DB::Open(settings(options, make_cache(options), nullptr), root.path(), &opened)
+              .ok());
+    const std::unique_ptr<rocksdb::DB> db(opened);
+    const std::size_t rows = memtables * options.memtable_bytes / kValueBytes;
+    for (std::size_t row = 0; row < rows; ++row) {
+        EXPECT_TRUE(db->Put({}, std::to_string(row), value(row)).ok());
+    }
+    rocksdb::CompactRangeOptions everything;
+    everything.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
+    EXPECT_TRUE(db->CompactRange(everything, nullptr, nullptr).ok());
+    for (std::size_t row = 0; row < rows; ++row) {
+        std::string found;
+        EXPECT_TRUE(db->Get({}, std::to_string(row), &found).ok() && found == value(row)) << row;
+    }
+    rocksdb::TablePropertiesCollection files;
+    EXPECT_TRUE(db->GetPropertiesOfAllTables(&files).ok());
+    std::set<std::string> names;
+    for (const auto& [path, file] : files) {
+        names.insert(file->compression_name);
+    }
+    return names;
+}
+
+// The limit is files of 80 memtables: 5 GiB with those of a node.
+TEST(RocksStore, OnlyALargeStoreUsesZstd) {
+    EXPECT_EQ(compressions_after(120), std::set<std::string>{"LZ4"});
+    EXPECT_EQ(compressions_after(200), std::set<std::string>{"ZSTD"});
+}
+
+}  // namespace
+}  // namespace distkv::rocks_engine

@@ -1,0 +1,86 @@
+// What the tests of this module share: temporary directories, a simulated machine whose engine is
+// on the real disk, and the conformance suite's view of it.
+#pragma once
+
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <gtest/gtest.h>
+
+#include "rocks_engine/rocks_store.h"
+#include "sim/one_node.h"
+#include "storage/engine_conformance_test.h"
+#include "write_buffer/late_engine.h"
+
+namespace distkv::rocks_engine {
+
+class TemporaryDirectory {
+public:
+    // Uses memory if possible. A killed process loses nothing that the kernel has, so a disk would
+    // only be slower.
+    TemporaryDirectory()
+        : path_((std::filesystem::is_directory("/dev/shm") ? "/dev/shm/" : testing::TempDir()) +
+                std::string("rocks-XXXXXX")) {
+        EXPECT_NE(mkdtemp(path_.data()), nullptr);
+    }
+    ~TemporaryDirectory() {
+        std::error_code error;
+        std::filesystem::remove_all(path_, error);
+    }
+    TemporaryDirectory(const TemporaryDirectory&) = delete;
+    TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
+
+    [[nodiscard]] const std::string& path() const { return path_; }
+
+private:
+    std::string path_;
+};
+
+// Small memtables, so that much is written to the disk.
+inline RocksOptions small_options(std::string directory) {
+    return {.directory = std::move(directory),
+            .cache_bytes = kCacheBytesMin,
+            .memtable_bytes = std::size_t{64} << 10,
+            .background_threads = 2};
+}
+
+class RocksStores : public storage::conformance::Stores {
+public:
+    // Two seeds in three write late, as a node does.
+    RocksStores(std::string root, std::uint64_t seed, rocksdb::Env* env = nullptr)
+        : root_(std::move(root)), seed_(seed), env_(env) {}
+
+    world::Task<base::Result<std::unique_ptr<storage::Engine>>> open(world::World& world,
+                                                                     std::string name) override {
+        auto opened = co_await open_on(world, small_options(directory(name)), env_);
+        if (!opened && opened.error().code == base::Errc::kRetry) {
+            // A write of the previous engine still holds the store.
+            co_await world.sleep_for(std::chrono::milliseconds(100));
+            opened = co_await open_on(world, small_options(directory(name)), env_);
+        }
+        auto rocks = CO_TRY(std::move(opened));
+        if (seed_ % 3 == 0) {
+            co_return std::move(rocks);
+        }
+        const std::size_t bytes = std::size_t{1} << (8 + seed_ % 8);
+        co_return write_buffer::write_late(world, std::move(rocks),
+                                           {.write_bytes = bytes, .bytes_max = 8 * bytes});
+    }
+    [[nodiscard]] std::string directory(const std::string& name) const override {
+        return root_ + "/" + name;
+    }
+
+private:
+    std::string root_;
+    std::uint64_t seed_;
+    rocksdb::Env* env_;
+};
+
+// Runs `program` once in simulated time, where off-reactor calls run inline.
+inline void on_one_node(const sim::Program& program) {
+    EXPECT_TRUE(sim::run_on_one_node(program));
+}
+
+}  // namespace distkv::rocks_engine

@@ -1,0 +1,162 @@
+// An ordered map from bytes to bytes that keeps what was flushed: the layer below the versioned
+// store. It has two implementations: RocksDB (rocks_engine), and memory (memory_engine.h), which
+// the simulator uses. A node puts a third in front of either, which writes late and sorted
+// (write_buffer). One conformance suite holds all three to the promises below.
+//
+//   * apply() is atomic, takes effect at once, and is durable after a flush: a crash goes back to
+//     some prefix of the batches, at least to that of the last flush that was acknowledged. There
+//     is no log of its own. To know which prefix it was, a caller writes a mark into each batch
+//     (the applied log index) and reads it back after the start.
+//   * Nothing called directly waits. What would need the disk answers "would block"; the caller
+//     lets prefetch() bring it into memory, off the reactor, and asks again. It may have been
+//     dropped again by then, so a caller asks in a loop with a bound.
+//   * Keys are ordered as unsigned bytes. Any bytes are a valid key, even empty ones.
+//
+// One engine belongs to one reactor. Snapshots and cursors must be gone before their engine.
+//
+// Errors: kRetry: writes are stalled, nothing happened, try again later; kFull: no space, nothing
+// happened; kCorrupt: damaged on the disk, the detail names what; kUnknown from flush(): nothing is
+// known about what is durable beyond durable().
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/id.h"
+#include "base/result.h"
+#include "storage/batch.h"
+#include "world/task.h"
+
+namespace distkv::storage {
+
+// Numbers the applied batches, from an arbitrary start: a later batch has a greater number.
+using Sequence = base::Id<struct SequenceTag>;
+
+enum class Presence : std::uint8_t { kFound, kAbsent, kWouldBlock };
+
+struct Lookup {
+    Presence presence = Presence::kAbsent;
+    base::Bytes value;
+};
+
+// The state at one moment, for as long as it lives.
+class Snapshot {
+public:
+    Snapshot() = default;
+    virtual ~Snapshot() = default;
+    Snapshot(const Snapshot&) = delete;
+    Snapshot& operator=(const Snapshot&) = delete;
+};
+
+// The keys in [from, until). An empty `until` means the end of all keys.
+struct Range {
+    base::Bytes from;
+    base::Bytes until;
+};
+
+// Walks a range of one unchanging state in ascending order. After kWouldBlock or an error its
+// position is undefined: seek() again.
+class Cursor {
+public:
+    enum class Place : std::uint8_t { kAtKey, kEnd, kWouldBlock };
+
+    Cursor() = default;
+    virtual ~Cursor() = default;
+    Cursor(const Cursor&) = delete;
+    Cursor& operator=(const Cursor&) = delete;
+
+    // Moves to the first key that is not below `key`.
+    virtual base::Result<Place> seek(base::ByteView key) = 0;
+    virtual base::Result<Place> next() = 0;
+
+    // Valid until the cursor moves.
+    [[nodiscard]] virtual base::ByteView key() const = 0;
+    [[nodiscard]] virtual base::ByteView value() const = 0;
+};
+
+// What first() found. The views are valid until the engine is called again.
+struct First {
+    Presence presence = Presence::kAbsent;
+    base::ByteView key;
+    base::ByteView value;
+};
+
+struct EngineStats {
+    std::uint64_t keys_estimated = 0;
+    std::uint64_t disk_bytes = 0;
+    std::uint64_t memory_bytes = 0;  // Unflushed.
+    std::uint64_t cache_bytes = 0;
+    std::uint64_t compactions = 0;
+};
+
+inline constexpr std::size_t kPrefetchBytesMax = std::size_t{16} << 20;
+
+class Engine {
+public:
+    Engine() = default;
+    virtual ~Engine() = default;
+    Engine(const Engine&) = delete;
+    Engine& operator=(const Engine&) = delete;
+
+    // A null `at` means the newest state.
+    virtual base::Result<Lookup> get(base::ByteView key, const Snapshot* at) = 0;
+
+    // The first entry of the range in the newest state: cheaper than a cursor that is asked once.
+    // An empty `until` is not allowed.
+    virtual base::Result<First> first(base::ByteView from, base::ByteView until) = 0;
+    virtual base::Result<std::unique_ptr<Cursor>> cursor(Range range, const Snapshot* at) = 0;
+    virtual std::unique_ptr<Snapshot> snapshot() = 0;
+
+    // These bring rows of the state `at` into memory, as far as there is room: the rows that get()
+    // of these keys, first() of a range, or a cursor over the first `bytes_max` bytes of a range
+    // will look at, and at least enough to reach the first key. (The state matters: an old version
+    // lies elsewhere than the newest, and a cursor over an old state may have to pass any number of
+    // newer keys.) The snapshot may be destroyed before the task ends. Without a snapshot, make a
+    // new cursor afterwards: the rows may have moved, even if nothing was applied.
+    //
+    // Ranges are taken in order, as many as fit into kPrefetchBytesMax. So a caller that asks in a
+    // loop makes progress with each turn.
+    virtual world::Task<base::Result<void>> prefetch(std::vector<base::Bytes> keys,
+                                                     const Snapshot* at) = 0;
+    virtual world::Task<base::Result<void>> prefetch_ranges(std::vector<Range> ranges,
+                                                            std::size_t bytes_max,
+                                                            const Snapshot* at) = 0;
+
+    virtual base::Result<Sequence> apply(const Batch& batch) = 0;
+
+    // Makes durable what was applied before the call.
+    virtual world::Task<base::Result<void>> flush() = 0;
+
+    // All batches up to this one are durable. It also grows without flush(). Cheap to poll.
+    [[nodiscard]] virtual Sequence durable() const = 0;
+
+    // Rewrites the range to free the space of removed rows.
+    virtual world::Task<base::Result<void>> compact(Range range) = 0;
+
+    // Writes a durable copy of the current state to a new directory, on which an engine of the same
+    // kind can be opened. Cheap where files can be shared.
+    virtual world::Task<base::Result<void>> checkpoint(std::string directory) = 0;
+
+    [[nodiscard]] virtual EngineStats stats() const = 0;
+
+    // Roughly what the range takes on the disk. What is not flushed yet may count for nothing.
+    virtual world::Task<base::Result<std::uint64_t>> disk_bytes(Range range) = 0;
+};
+
+// An engine that can stand behind the one that writes late.
+class BulkEngine : public Engine {
+public:
+    // As apply(), for many changes, best in the order of their keys. `make` is called off the
+    // reactor, and owns the bytes that it names. The changes take effect at some moment before the
+    // answer. Nothing else may be applied meanwhile.
+    using MakeChanges = std::function<std::vector<Batch::Change>()>;
+    virtual world::Task<base::Result<Sequence>> apply_off_reactor(MakeChanges make) = 0;
+};
+
+}  // namespace distkv::storage

@@ -1,0 +1,1 @@
+distkv_module(write_buffer LIBS xxhash)

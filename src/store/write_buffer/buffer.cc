@@ -1,0 +1,181 @@
+#include "write_buffer/buffer.h"
+
+#include <xxhash.h>
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "storage/part.h"
+#include "storage/version_key.h"
+
+namespace distkv::write_buffer {
+
+using base::ByteView;
+using Kind = storage::Batch::Kind;
+
+namespace {
+
+constexpr std::size_t kRowBytes = 64;  // What a row takes beside its name and value, roughly.
+
+// What all rows of the row's key begin with; it ends with a zero. The store's own rows pass for one
+// key. Empty: the row has no key.
+ByteView key_of(ByteView row) {
+    constexpr ByteView kOwn("\0\0\0\0", 4);
+    return row.starts_with(kOwn) ? kOwn : row.substr(0, storage::key_extent(row).value_or(0));
+}
+
+// The first bytes as a number, which decides most comparisons without a look at the row.
+std::uint64_t head_of(ByteView name) {
+    static_assert(std::endian::native == std::endian::little);
+    std::uint64_t head = 0;
+    name.copy(reinterpret_cast<char*>(&head), sizeof(head));
+    return std::byteswap(head);
+}
+
+}  // namespace
+
+Buffer::Buffer(std::size_t bytes_expected)
+    : last_notes_(std::bit_ceil(bytes_expected / kRowBytes), kNone) {}
+
+void Buffer::add(const storage::Batch& batch) {
+    for (const Change& change : batch.changes()) {
+        const bool is_range = change.kind == Kind::kRemoveRange;
+        if (is_range) {
+            ranges_.push_back(count());
+        } else {
+            const ByteView key = key_of(change.key);
+            note(key);
+            if (const ByteView part = storage::part_of(change.key); part.size() > key.size()) {
+                note(part);
+            }
+        }
+        rows_.push_back({{change.kind, keep(change.key), keep(change.value)}, is_range});
+    }
+    bytes_ += batch.bytes() + batch.size() * kRowBytes;
+}
+
+ByteView Buffer::keep(ByteView bytes) {
+    if (bytes.empty()) {
+        return "";
+    }
+    char* const room = static_cast<char*>(memory_.allocate(bytes.size(), 1));
+    return {room, bytes.copy(room, bytes.size())};
+}
+
+Buffer::Count& Buffer::last_note(ByteView prefix) {
+    return last_notes_[XXH3_64bits(prefix.data(), prefix.size()) & (last_notes_.size() - 1)];
+}
+
+// Of the row that is being added.
+void Buffer::note(ByteView prefix) {
+    const auto next = static_cast<Count>(notes_.size());
+    notes_.push_back({.row = count(), .before = std::exchange(last_note(prefix), next)});
+}
+
+// ---- looking
+
+bool Buffer::touches(ByteView from, ByteView until) {
+    const auto is_below_until = [until](ByteView name) { return until.empty() || name < until; };
+    bool may_have_rows = true;
+    if (storage::is_of_one_part(from, until)) {
+        may_have_rows = put_noted_in_order(storage::part_of(from));
+    } else if (const ByteView key = key_of(from);
+               !key.empty() && storage::ends_with_prefix(key, until)) {
+        may_have_rows = put_noted_in_order(key);
+    } else {
+        for (; in_order_until_ < count(); ++in_order_until_) {
+            put_in_order(in_order_until_);
+        }
+    }
+    const auto first = may_have_rows ? names_.lower_bound(from) : names_.end();
+    return (first != names_.end() && is_below_until(first->first)) ||
+           std::ranges::any_of(ranges_, [&](Count row) {
+               return is_below_until(rows_[row].change.key) && from < rows_[row].change.value;
+           });
+}
+
+// Older rows first, so that each name ends with its newest. False: no row has that prefix.
+bool Buffer::put_noted_in_order(ByteView prefix) {
+    Count& last = last_note(prefix);
+    if (last == kNone) {
+        return false;
+    }
+    for (Count at = std::exchange(last, kInOrder); at < kInOrder; at = notes_[at].before) {
+        scratch_.push_back(notes_[at].row);
+    }
+    for (; !scratch_.empty(); scratch_.pop_back()) {
+        put_in_order(scratch_.back());
+    }
+    return true;
+}
+
+void Buffer::put_in_order(Count row) {
+    if (!std::exchange(rows_[row].is_in_order, true)) {
+        Count& newest = names_.try_emplace(rows_[row].change.key, kNone).first->second;
+        rows_[row].before = std::exchange(newest, row);
+    }
+}
+
+const Buffer::Change* Buffer::newest(Names::const_iterator name, Count count) const {
+    Count row = name->second;
+    while (row != kNone && row >= count) {
+        row = rows_[row].before;
+    }
+    const bool is_there = row != kNone && range_over(name->first, row, count) == nullptr;
+    return is_there ? &rows_[row].change : nullptr;
+}
+
+std::optional<ByteView> Buffer::removed_until(ByteView name, Count count) const {
+    const Change* const range = range_over(name, 0, count);
+    return range == nullptr ? std::nullopt : std::optional(range->value);
+}
+
+// One of the changes from `from` to before `until` that removes a range with the name in it.
+const Buffer::Change* Buffer::range_over(ByteView name, Count from, Count until) const {
+    for (const Count row : ranges_) {
+        const Change& range = rows_[row].change;
+        if (from <= row && row < until && range.key <= name && name < range.value) {
+            return &range;
+        }
+    }
+    return nullptr;
+}
+
+// ---- writing
+
+// Of a row it reads the change only: the reactor may be putting it in order.
+std::vector<Buffer::Change> Buffer::sorted() const {
+    struct Place {
+        std::uint64_t head;
+        Count row;
+    };
+    std::vector<Change> changes;
+    std::vector<Place> places;
+    changes.reserve(count());
+    places.reserve(count());
+    for (Count row = 0; row < count(); ++row) {
+        const Change& change = rows_[row].change;
+        if (change.kind == Kind::kRemoveRange) {
+            changes.push_back(change);
+        } else if (range_over(change.key, row, count()) == nullptr) {
+            places.push_back({head_of(change.key), row});
+        }
+    }
+    const auto name = [this](const Place& place) { return rows_[place.row].change.key; };
+    std::ranges::sort(places, [&](const Place& a, const Place& b) {
+        if (a.head != b.head) {
+            return a.head < b.head;
+        }
+        const int order = name(a).compare(name(b));
+        return order != 0 ? order < 0 : a.row < b.row;
+    });
+    for (std::size_t i = 0; i < places.size(); ++i) {
+        if (i + 1 == places.size() || name(places[i]) != name(places[i + 1])) {
+            changes.push_back(rows_[places[i].row].change);
+        }
+    }
+    return changes;
+}
+
+}  // namespace distkv::write_buffer

@@ -1,0 +1,86 @@
+// Changes that wait to be written, in the order in which they came; internal to this module.
+//
+// A buffer only grows, so a count of changes names one of its states for ever. Adding a row copies
+// its bytes and notes it under the hash of its key, and of its element if it has one. Rows are put
+// in order only when a reader looks for them: those of one element, those of one key, or all.
+//
+// It belongs to the reactor. Once nothing is added any more, any thread may call sorted().
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory_resource>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "storage/batch.h"
+
+namespace distkv::write_buffer {
+
+class Buffer {
+public:
+    using Change = storage::Batch::Change;
+    using Count = std::uint32_t;
+    using Names = std::pmr::map<base::ByteView, Count>;  // To the newest row of each name.
+
+    explicit Buffer(std::size_t bytes_expected);
+
+    void add(const storage::Batch& batch);
+
+    [[nodiscard]] Count count() const { return static_cast<Count>(rows_.size()); }
+    [[nodiscard]] std::size_t bytes() const { return bytes_; }  // With what rows cost beside them.
+    [[nodiscard]] std::size_t ranges() const { return ranges_.size(); }
+
+    // Whether some change concerns the range, which is as storage::Range. Afterwards names() has
+    // all names in the range, and keeps them.
+    bool touches(base::ByteView from, base::ByteView until);
+    [[nodiscard]] const Names& names() const { return names_; }
+
+    // The rest looks at the first `count` changes only.
+
+    // The newest put or removal of one of names(). Null: it has none, or a range has removed it.
+    [[nodiscard]] const Change* newest(Names::const_iterator name, Count count) const;
+
+    // The end of a removed range that holds the name.
+    [[nodiscard]] std::optional<base::ByteView> removed_until(base::ByteView name,
+                                                              Count count) const;
+
+    // Changes with the same effect: removed ranges, then one change a name, in order.
+    [[nodiscard]] std::vector<Change> sorted() const;
+
+private:
+    static constexpr Count kNone = UINT32_MAX;
+
+    static constexpr Count kInOrder = kNone - 1;  // There were notes, and their rows are in order.
+
+    struct Row {
+        Change change;
+        bool is_in_order = false;
+        Count before = kNone;  // Once it is in order: the row before it with the same name.
+    };
+    struct Note {
+        Count row;
+        Count before;  // The note before it with the same hash, kNone or kInOrder.
+    };
+
+    base::ByteView keep(base::ByteView bytes);
+    Count& last_note(base::ByteView prefix);
+    void note(base::ByteView prefix);
+    void put_in_order(Count row);
+    bool put_noted_in_order(base::ByteView prefix);
+    [[nodiscard]] const Change* range_over(base::ByteView name, Count from, Count until) const;
+
+    std::pmr::monotonic_buffer_resource memory_;
+    std::vector<Row> rows_;
+    std::vector<Count> ranges_;  // The rows that remove a range.
+    std::vector<Note> notes_;
+    std::vector<Count> last_notes_;  // By hash.
+    Names names_{&memory_};
+    Count in_order_until_ = 0;
+    std::vector<Count> scratch_;
+    std::size_t bytes_ = 0;
+};
+
+}  // namespace distkv::write_buffer
