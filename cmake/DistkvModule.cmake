@@ -162,8 +162,8 @@ function(distkv_together target)
   endif()
   # The groups depend on the names that the files declare.
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
-    ${PROJECT_SOURCE_DIR}/tools/together.py ${ARGN})
-  execute_process(COMMAND ${PROJECT_SOURCE_DIR}/tools/together.py 16 ${ARGN}
+    ${PROJECT_SOURCE_DIR}/tools/lint/together.py ${ARGN})
+  execute_process(COMMAND ${PROJECT_SOURCE_DIR}/tools/lint/together.py 16 ${ARGN}
     OUTPUT_VARIABLE groups OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   string(REPLACE "\n" ";" groups "${groups}")
   set(number 0)
@@ -251,7 +251,7 @@ function(distkv_precompiled target kind)
 endfunction()
 
 # Checks that every symbol resolves from the declared modules and LIBS. A static library brings its
-# own dependencies along, so tools/symbols.py checks that only *direct* ones are used.
+# own dependencies along, so tools/lint/symbols.py checks that only *direct* ones are used.
 function(distkv_link_test module)
   if(NOT DISTKV_PRESET STREQUAL "release")
     return()
@@ -263,7 +263,7 @@ function(distkv_link_test module)
     RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/linktest)
   add_test(NAME ${module}_linktest COMMAND ${module}_linktest)
   add_test(NAME ${module}_symbols
-    COMMAND ${PROJECT_SOURCE_DIR}/tools/symbols.py ${module} ${CMAKE_ARCHIVE_OUTPUT_DIRECTORY})
+    COMMAND ${PROJECT_SOURCE_DIR}/tools/lint/symbols.py ${module} ${CMAKE_ARCHIVE_OUTPUT_DIRECTORY})
 endfunction()
 
 function(distkv_programs module)

@@ -32,12 +32,12 @@ STEPS=(
     "torture       | waits | real nodes are killed, clients are judged         | release"
     "defaults      | waits | the defaults survive a region; the README works   | release"
     "lost_writes   | waits | requests that wait through a loss are told        | release"
-    "failover      | waits | docs/failover.md, to the letter                   | release"
-    "regions       | waits | docs/regions.md, to the letter                    | release"
-    "recovery      | waits | docs/recovery.md, to the letter                   | release"
-    "operations    | waits | docs/operations.md, to the letter                 | release"
-    "redis         | waits | docs/redis.md, to the letter                      | release"
-    "consistency   | waits | docs/consistency.md, to the letter                | release"
+    "failover      | waits | docs/operate/failover.md, to the letter                   | release"
+    "regions       | waits | docs/operate/regions.md, to the letter                    | release"
+    "recovery      | waits | docs/operate/recovery.md, to the letter                   | release"
+    "operations    | waits | docs/operate/operations.md, to the letter                 | release"
+    "redis         | waits | docs/guide/redis.md, to the letter                      | release"
+    "consistency   | waits | docs/guide/consistency.md, to the letter                | release"
     "page          | waits | the page in a browser, a region is cut and healed | release"
     "libraries     | waits | seven clients of Redis use real nodes             | release npm"
     "leader        | waits | a leader is killed, idle groups sleep             | release"
@@ -65,7 +65,7 @@ DEEP_STEPS=(
     "lint          | cores | clang-tidy                                        |"
 )
 
-step_rules() { tools/tidy.py; }
+step_rules() { tools/lint/tidy.py; }
 step_layout() { verb_fmt --check; }
 step_fixtures() {
     configure lint
@@ -155,14 +155,14 @@ END
 }
 
 # The time is not judged here: that is for ./dev bench leader, on a machine that does nothing else.
-step_leader() { timeout 180 tools/bench_leader.py --kills 2 --no-target; }
+step_leader() { timeout 180 tools/bench/bench_leader.py --kills 2 --no-target; }
 
 # Only the faults that work on any machine. `./dev torture` has more.
 step_torture() {
-    timeout 240 tools/torture.py --for 25 --seed 1 --faults kill,stop,term,sync
+    timeout 240 tests/system/torture.py --for 25 --seed 1 --faults kill,stop,term,sync
     echo "1 0 1" >"$COUNTS"  # The second is skipped where no disk can lose its power.
     if tools/faults/powercut.sh possible; then
-        timeout 120 tools/torture.py --for 3 --seed 1 --faults power
+        timeout 120 tests/system/torture.py --for 3 --seed 1 --faults power
         echo "2 0 0" >"$COUNTS"
     fi
 }
@@ -171,49 +171,49 @@ step_torture() {
 step_torture_judge() {
     TMPDIR=$(mktemp -d) && export TMPDIR
     PROGRAM=$PWD/build/release/bin/planted/distkv DISTKV_MUTANT=partition_ignores_overlay \
-        timeout 120 tools/torture.py --for 3 --seed 1 --faults stop | tee "$TMPDIR/said" || true
+        timeout 120 tests/system/torture.py --for 3 --seed 1 --faults stop | tee "$TMPDIR/said" || true
     grep -q "came to [0-9]* twice" "$TMPDIR/said" || die "a planted bug was not seen"
     rm -r "$TMPDIR"
 }
 
 # The page ends when a region that was paused has what was written meanwhile.
 step_regions() {
-    timeout 300 tools/try_page.sh docs/regions.md
+    timeout 300 tests/system/try_page.sh docs/operate/regions.md
     echo "1 0 0" >"$COUNTS"
 }
 
 step_failover() {
-    timeout 300 tools/try_page.sh docs/failover.md
+    timeout 300 tests/system/try_page.sh docs/operate/failover.md
     echo "1 0 0" >"$COUNTS"
 }
 
-step_upgrade() { timeout 180 tools/upgrade.py; }
-step_tls() { timeout 240 tools/tls.py; }
+step_upgrade() { timeout 180 tests/system/upgrade.py; }
+step_tls() { timeout 240 tests/system/tls.py; }
 step_wan() {
     unshare --net true 2>/dev/null || {
         echo "0 0 1" >"$COUNTS"  # Skipped: no network namespaces can be made here.
         return 0
     }
-    timeout 240 tools/wan/planet.py --for 45s --seed 1
+    timeout 240 tests/system/wan_planet.py --for 45s --seed 1
     # The home's nodes die in either case. A power cut also loses what they have not synced.
     local death=(--kills 1 --power 0)
     ! tools/faults/powercut.sh possible || death=(--kills 0 --power 1)
-    timeout 240 tools/wan/failover.py "${death[@]}" --cuts 1 --seed 1
+    timeout 240 tests/system/wan_failover.py "${death[@]}" --cuts 1 --seed 1
 }
-step_lost_nodes() { timeout 300 tools/lost_nodes.py; }
-step_lost_writes() { timeout 180 tools/lost_writes.py; }
+step_lost_nodes() { timeout 300 tests/system/lost_nodes.py; }
+step_lost_writes() { timeout 180 tests/system/lost_writes.py; }
 step_defaults() {
-    timeout 180 tools/defaults.py servers
-    timeout 180 tools/defaults.py dev
+    timeout 180 tests/system/defaults.py servers
+    timeout 180 tests/system/defaults.py dev
 }
 
 # bad_disks NODES: with so many nodes in each region.
 bad_disks() {
-    timeout 240 tools/bad_disks.py old "$1"
+    timeout 240 tests/system/bad_disks.py old "$1"
     echo "1 0 2" >"$COUNTS"  # The others are skipped where no file system can be made.
     if tools/faults/powercut.sh possible; then
-        timeout 240 tools/bad_disks.py hang "$1"
-        timeout 240 tools/bad_disks.py full "$1"
+        timeout 240 tests/system/bad_disks.py hang "$1"
+        timeout 240 tests/system/bad_disks.py full "$1"
         echo "3 0 0" >"$COUNTS"
     fi
 }
@@ -225,32 +225,32 @@ step_golden() { tests/golden/golden.py open; }
 step_operations() {
     local greetings
     # The page reads its value after each fault. redis-cli exits with 0 anyway, so count them.
-    greetings=$(timeout 300 tools/try_page.sh docs/operations.md | tee /dev/stderr | grep -c '^hello$')
-    [[ $greetings -eq $(grep -c 'get greeting' docs/operations.md) ]] || die "a value was lost"
+    greetings=$(timeout 300 tests/system/try_page.sh docs/operate/operations.md | tee /dev/stderr | grep -c '^hello$')
+    [[ $greetings -eq $(grep -c 'get greeting' docs/operate/operations.md) ]] || die "a value was lost"
     echo "1 0 0" >"$COUNTS"
 }
 
 step_recovery() {
-    timeout 180 tools/try_page.sh docs/recovery.md
+    timeout 180 tests/system/try_page.sh docs/operate/recovery.md
     echo "1 0 0" >"$COUNTS"
 }
 
-step_page() { timeout 180 tools/page.py; }
+step_page() { timeout 180 tests/system/page.py; }
 
-step_npm() { npm ci --prefix tools/clients --prefer-offline --ignore-scripts --no-audit --no-fund; }
-step_clients() { timeout 240 tools/clients.py; }
-step_libraries() { timeout 300 tools/libraries.py; }
-step_applications() { timeout 600 tools/applications.py; }
-step_same_as_redis() { timeout 600 tools/same_as_redis.py; }
+step_npm() { npm ci --prefix tests/clients --prefer-offline --ignore-scripts --no-audit --no-fund; }
+step_clients() { timeout 240 tests/system/clients.py; }
+step_libraries() { timeout 300 tests/system/libraries.py; }
+step_applications() { timeout 600 tests/system/applications.py; }
+step_same_as_redis() { timeout 600 tests/system/same_as_redis.py; }
 
 step_redis() {
-    timeout 300 tools/try_page.sh docs/redis.md
+    timeout 300 tests/system/try_page.sh docs/guide/redis.md
     echo "1 0 0" >"$COUNTS"
 }
 
 step_consistency() {
     local said
-    said=$(timeout 120 tools/try_page.sh docs/consistency.md | tee /dev/stderr)
+    said=$(timeout 120 tests/system/try_page.sh docs/guide/consistency.md | tee /dev/stderr)
     # What was written in Virginia is read in Tokyo, over RESP and over HTTP.
     grep -qx hello-again <<<"$said" && grep -q '^{"value":"hello",.*"ASIA-PAC"' <<<"$said" ||
         die "a client did not see what it had written"
@@ -265,7 +265,7 @@ step_fuzz() {
 }
 step_lint() {
     build dev distkv_pch_std  # clang-tidy needs this preset's precompiled header.
-    env "$HUGE_PAGES" tools/lint.py --all
+    env "$HUGE_PAGES" tools/lint/lint.py --all
 }
 
 # Two steps may run different tests of one preset at once, so each has its own report.
@@ -323,7 +323,7 @@ test_fast() {
             [[ -z $(git status --porcelain -- "$folder") ]] || modules+=("${folder##*/}")
         done
     fi
-    tools/tidy.py || code=1
+    tools/lint/tidy.py || code=1
     [[ ${#modules[@]} -gt 0 ]] || die "test --fast: nothing under src is touched; name a module"
     configure release
     for module in "${modules[@]}"; do

@@ -10,8 +10,8 @@
 
 #include "cli/read_file.h"
 #include "directory/words.h"
-#include "os/certificates.h"
 #include "os/fd.h"
+#include "os/tls/certificates.h"
 
 namespace distkv::cli {
 

@@ -301,7 +301,7 @@ inline constexpr std::string_view kReplay =
     "delivered. The same lines give the same output, always. Exit code 2 and the number of the "
     "line when one is wrong.";
 inline constexpr std::string_view kReplayExamples =
-    R"(The language (docs/raft-replay.md has an example of each; # begins a comment):
+    R"(The language (docs/internals/raft-replay.md has an example of each; # begins a comment):
 
   begin      cores 3 | voters 1 2 3 4@2^5 learners 5 regions-min 2     @: its region,
              set election 150 300 (before that)                        ^: its priority

@@ -6,7 +6,7 @@
 #include "cli/asker.h"
 #include "cli/json_members.h"
 #include "cli/table.h"
-#include "wire/http_target.h"
+#include "wire/http/http_target.h"
 
 namespace distkv::cli {
 

@@ -1,4 +1,4 @@
-// Runs each example of docs/raft-replay.md, and checks that it prints what the page says.
+// Runs each example of docs/internals/raft-replay.md, and checks that it prints what the page says.
 // DISTKV_REWRITE=1 rewrites the page.
 #include <cstdlib>
 #include <fstream>
@@ -12,7 +12,7 @@
 namespace distkv::cli {
 namespace {
 
-constexpr std::string_view kPage = "docs/raft-replay.md";
+constexpr std::string_view kPage = "docs/internals/raft-replay.md";
 constexpr std::string_view kFence = "```replay";
 
 std::string page() {

@@ -8,7 +8,7 @@
 #include "cli/number_text.h"
 #include "cli/table.h"
 #include "geo/geography.h"
-#include "wire/http_target.h"
+#include "wire/http/http_target.h"
 
 namespace distkv::cli {
 

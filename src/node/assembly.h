@@ -13,7 +13,7 @@
 #include "clock/durable_clock.h"
 #include "control/auditor.h"
 #include "control/enrolment.h"
-#include "control/failovers.h"
+#include "control/failover/failovers.h"
 #include "control/probes.h"
 #include "control/reconciler.h"
 #include "coordinator/coordinator.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "control/directory_copy.h"
-#include "control/standbys.h"
+#include "control/failover/standbys.h"
 
 namespace distkv::node {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "control/succession.h"
+#include "control/failover/succession.h"
 #include "node/safety.h"
 
 namespace distkv::node {
@@ -40,7 +40,7 @@ std::vector<KeyspacePlan> plan_failover(const Safety& safety, directory::RegionI
 std::vector<directory::FailOver> commands_for(const directory::State& state,
                                               const std::vector<KeyspacePlan>& plans);
 
-// docs/failover.md explains the members of both.
+// docs/operate/failover.md explains the members of both.
 wire::Json plan_json(const Safety& safety, directory::RegionId region,
                      const std::vector<KeyspacePlan>& plans, const RegionReports& reports,
                      const raft::Membership& directory_group);

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "wire/http_response.h"
-#include "wire/http_writer.h"
+#include "wire/http/http_response.h"
+#include "wire/http/http_writer.h"
 #include "wire/json.h"
 #include "world/deadline.h"
 

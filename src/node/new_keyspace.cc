@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "control/cluster_view.h"
-#include "control/succession.h"
+#include "control/failover/succession.h"
 #include "directory/spread.h"
 #include "directory/weight.h"
 #include "node/safety.h"

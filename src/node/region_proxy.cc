@@ -9,8 +9,8 @@
 #include "gateway/http_problem.h"
 #include "gateway/http_session.h"
 #include "node/http_call.h"
-#include "wire/http_request.h"
-#include "wire/http_writer.h"
+#include "wire/http/http_request.h"
+#include "wire/http/http_writer.h"
 
 namespace distkv::node {
 

@@ -5,8 +5,8 @@
 
 #include "node/http_call.h"
 #include "sim/one_node.h"
-#include "wire/http_request.h"
-#include "wire/http_writer.h"
+#include "wire/http/http_request.h"
+#include "wire/http/http_writer.h"
 #include "world/scope.h"
 
 namespace distkv::node {

@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "control/failovers.h"
+#include "control/failover/failovers.h"
 #include "control/probes.h"
 #include "node/region_report.h"
 #include "node/safety.h"

@@ -15,7 +15,7 @@ import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent.parent / "tools"))
+sys.path.insert(0, str(HERE.parent / "system"))
 from real_nodes import PROGRAM, Node, Redis, free_ports  # noqa: E402
 
 FOR_EVER = "4102444800000"  # The year 2100, in milliseconds.

@@ -3,10 +3,10 @@
 
 A fixture starts with `// refused: REGEX` or `// accepted`, then one or more `// file: PATH` parts.
 `@repeat N TEXT` stands for N lines of TEXT. The folder says who must refuse:
-  tidy      tools/tidy.py on a small tree that holds the parts
-  symbols   tools/symbols.py on libraries made of the parts
+  tidy      tools/lint/tidy.py on a small tree that holds the parts
+  symbols   tools/lint/symbols.py on libraries made of the parts
   compile   the compiler, with the flags of the release preset
-  lint      tools/lint.py; a part that stands there again comes after the others have passed
+  lint      tools/lint/lint.py; a part that stands there again comes after the others have passed
   layout    clang-format      layers    CMake
 """
 import concurrent.futures
@@ -21,7 +21,7 @@ import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path.insert(0, str(ROOT / "tools/lint"))
 
 import lint  # noqa: E402
 import symbols  # noqa: E402
@@ -81,7 +81,7 @@ def by_symbols(tree, parts):
 def by_compile(tree, parts):
     write(tree, parts)
     commands = json.loads((ROOT / "build/lint/compile_commands.json").read_text())
-    ours = next(c for c in commands if c["file"].endswith("/src/base/check.cc"))
+    ours = next(c for c in commands if c["file"].endswith("/base/check.cc"))
     command = ours["command"].replace("-Xclang -fno-pch-timestamp", "")
     flags = [word for word in shlex.split(command) if re.match("-[WfDIsOg]", word)]
     path = parts[-1][0]

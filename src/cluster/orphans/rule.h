@@ -1,4 +1,4 @@
-// What a rule makes of the orphans of one key. Pure. docs/orphans.md has the table.
+// What a rule makes of the orphans of one key. Pure. docs/operate/orphans.md has the table.
 #pragma once
 
 #include <optional>

@@ -2,7 +2,7 @@
 #include "base/mutant.h"
 #include "commands/scripts.h"
 #include "partition/leader_test.h"
-#include "wire/resp_reply.h"
+#include "wire/resp/resp_reply.h"
 
 namespace distkv::partition {
 namespace {

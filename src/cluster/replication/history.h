@@ -5,8 +5,9 @@
 //                  all that can answer agree            a branch is ahead, or differs
 //     kComparing ─────────────────────────► kAgreed ─────────────────────────────► kOutdated
 //
-// A home serves only in kAgreed. In kOutdated its leader has it deposed (control/move_home.cc), and
-// it then gets a copy like any former home. Nothing is durable here: the next leader asks again.
+// A home serves only in kAgreed. In kOutdated its leader has it deposed
+// (control/failover/move_home.cc), and it then gets a copy like any former home. Nothing is durable
+// here: the next leader asks again.
 #pragma once
 
 #include <map>

@@ -4,7 +4,7 @@
 
 #include "base/fields.h"
 #include "base/limits.h"
-#include "commands/real.h"
+#include "commands/strings/real.h"
 #include "commands/words.h"
 
 namespace distkv::commands {

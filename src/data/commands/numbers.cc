@@ -2,8 +2,8 @@
 #include <cmath>
 
 #include "base/mutant.h"
-#include "commands/real.h"
 #include "commands/step.h"
+#include "commands/strings/real.h"
 #include "crdt/counted.h"
 #include "crdt/string.h"
 

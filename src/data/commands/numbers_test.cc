@@ -2,7 +2,7 @@
 #include <limits>
 
 #include "commands/key_test.h"
-#include "commands/real.h"
+#include "commands/strings/real.h"
 
 namespace distkv::commands {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "model/request.h"
-#include "wire/resp_request.h"
-#include "wire/resp_writer.h"
+#include "wire/resp/resp_request.h"
+#include "wire/resp/resp_writer.h"
 
 namespace distkv::commands {
 

@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 #include "model/op.h"
-#include "wire/resp_writer.h"
+#include "wire/resp/resp_writer.h"
 
 namespace distkv::commands {
 

@@ -3,10 +3,10 @@
 #include <charconv>
 
 #include "base/limits.h"
-#include "commands/collection.h"
-#include "commands/index.h"
+#include "commands/collections/collection.h"
+#include "commands/collections/index.h"
+#include "commands/collections/set_algebra.h"
 #include "commands/replies.h"
-#include "commands/set_algebra.h"
 #include "commands/words.h"
 
 namespace distkv::commands {

@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "wire/resp_line.h"
+#include "wire/resp/resp_line.h"
 
 namespace distkv::commands {
 

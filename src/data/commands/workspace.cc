@@ -1,8 +1,8 @@
 #include "commands/workspace.h"
 
 #include "base/limits.h"
+#include "commands/collections/sweep.h"
 #include "commands/evaluate.h"
-#include "commands/sweep.h"
 #include "commands/words.h"
 #include "storage/trim.h"
 

@@ -14,8 +14,8 @@
 #include "base/bytes.h"
 #include "base/result.h"
 #include "time/instant.h"
-#include "wire/resp_request.h"
-#include "wire/resp_writer.h"
+#include "wire/resp/resp_request.h"
+#include "wire/resp/resp_writer.h"
 
 namespace distkv::lua {
 

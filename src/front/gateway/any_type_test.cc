@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "gateway/conversation_test.h"
-#include "wire/resp_writer.h"
+#include "wire/resp/resp_writer.h"
 
 namespace distkv::gateway {
 namespace {

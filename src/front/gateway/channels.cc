@@ -4,7 +4,7 @@
 
 #include "gateway/database.h"
 #include "gateway/words.h"
-#include "wire/resp_writer.h"
+#include "wire/resp/resp_writer.h"
 
 namespace distkv::gateway {
 

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "commands/collection.h"
+#include "commands/collections/collection.h"
 #include "gateway/conversation_test.h"
 
 namespace distkv::gateway {

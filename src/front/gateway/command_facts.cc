@@ -1,4 +1,4 @@
-// What clients and readers are told about the commands: COMMAND and its parts, docs/commands.md.
+// What clients and readers are told about the commands: COMMAND, and the reference page.
 #include <algorithm>
 
 #include "gateway/command_table.h"

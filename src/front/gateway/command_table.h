@@ -1,4 +1,4 @@
-// All commands, in one table. It drives dispatch, what clients are told, and docs/commands.md.
+// All commands, in one table. It drives dispatch, what clients are told, and the reference page.
 #pragma once
 
 #include <span>
@@ -27,7 +27,7 @@ std::span<const Command> subcommands_of(const Command& container);
 std::vector<base::ByteView> flag_names(const Command& command);
 std::vector<std::string> category_names(const Command& command);  // "@read", ...
 
-// The table of docs/commands.md.
+// The table of docs/reference/commands.md.
 std::string commands_page();
 
 }  // namespace distkv::gateway

@@ -1,4 +1,4 @@
-// Checks that docs/commands.md matches the command table. DISTKV_REWRITE=1 rewrites the page.
+// Checks that docs/reference/commands.md matches the command table. DISTKV_REWRITE=1 rewrites it.
 #include <cstdlib>
 #include <fstream>
 #include <sstream>
@@ -10,7 +10,7 @@
 namespace distkv::gateway {
 namespace {
 
-constexpr std::string_view kPage = "docs/commands.md";
+constexpr std::string_view kPage = "docs/reference/commands.md";
 constexpr std::string_view kBegin = "<!-- the table: -->\n";
 constexpr std::string_view kEnd = "<!-- the end of the table -->\n";
 

@@ -16,7 +16,7 @@
 #include "base/result.h"
 #include "gateway/cluster.h"
 #include "model/context.h"
-#include "wire/resp_request.h"
+#include "wire/resp/resp_request.h"
 
 namespace distkv::gateway {
 

@@ -9,7 +9,7 @@
 
 #include "gateway/memory_cluster_test.h"
 #include "gateway/resp_server.h"
-#include "wire/resp_reply.h"
+#include "wire/resp/resp_reply.h"
 
 namespace distkv::gateway {
 

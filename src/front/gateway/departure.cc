@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "gateway/connection.h"
-#include "wire/resp_writer.h"
+#include "wire/resp/resp_writer.h"
 
 namespace distkv::gateway {
 

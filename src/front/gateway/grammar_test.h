@@ -24,7 +24,7 @@
 #include <vector>
 
 #include "base/rng.h"
-#include "wire/resp_reply.h"
+#include "wire/resp/resp_reply.h"
 
 namespace distkv::gateway {
 

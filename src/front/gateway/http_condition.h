@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "model/op.h"
-#include "wire/entity_tag.h"
+#include "wire/http/entity_tag.h"
 
 namespace distkv::gateway {
 

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "gateway/http_planet.h"
-#include "wire/http_writer.h"
+#include "wire/http/http_writer.h"
 
 namespace distkv::gateway {
 

@@ -8,7 +8,7 @@
 #include "gateway/conversation_test.h"
 #include "gateway/http_server.h"
 #include "gateway/memory_regions_test.h"
-#include "wire/http_response.h"
+#include "wire/http/http_response.h"
 
 namespace distkv::gateway {
 

@@ -1,5 +1,5 @@
-// Runs each example of docs/http.md in a shell, over real sockets, and checks that it prints what
-// the page says. DISTKV_REWRITE=1 rewrites the page.
+// Runs each example of docs/reference/http.md in a shell, over real sockets, and checks that it
+// prints what the page says. DISTKV_REWRITE=1 rewrites the page.
 //
 // Times differ from run to run. So each time on the page is mapped to the one of this run, wherever
 // it appears again, even in later commands.
@@ -26,7 +26,7 @@ namespace {
 using world::Task;
 using namespace std::chrono_literals;
 
-constexpr std::string_view kPage = "docs/http.md";
+constexpr std::string_view kPage = "docs/reference/http.md";
 constexpr std::string_view kAddress = "localhost:8009";
 
 std::string page() {

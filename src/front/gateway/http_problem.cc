@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/check.h"
-#include "wire/problem.h"
+#include "wire/http/problem.h"
 
 namespace distkv::gateway {
 

@@ -3,7 +3,7 @@
 //     {"type":"/v1/problems/unknown-outcome","title":"The outcome is unknown","status":503,
 //      "detail":"..."}
 //
-// One table (http_problem.cc) says what the kinds are, for programs, people and docs/http.md.
+// One table (http_problem.cc) says what the kinds are, for programs, people and the reference.
 #pragma once
 
 #include <cstdint>

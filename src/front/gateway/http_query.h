@@ -9,7 +9,7 @@
 #include "gateway/consistency.h"
 #include "model/op.h"
 #include "model/request.h"
-#include "wire/http_target.h"
+#include "wire/http/http_target.h"
 
 namespace distkv::gateway {
 

@@ -21,8 +21,8 @@
 #include "base/bytes.h"
 #include "gateway/counters.h"
 #include "time/budget.h"
-#include "wire/http_request.h"
-#include "wire/http_target.h"
+#include "wire/http/http_request.h"
+#include "wire/http/http_target.h"
 #include "world/task.h"
 
 namespace distkv::gateway {

@@ -7,7 +7,7 @@
 #include "gateway/http_date.h"
 #include "gateway/http_problem.h"
 #include "time/duration_text.h"
-#include "wire/http_writer.h"
+#include "wire/http/http_writer.h"
 
 namespace distkv::gateway {
 

@@ -14,7 +14,7 @@
 #include "gateway/http_routes.h"
 #include "gateway/service.h"
 #include "gateway/session.h"
-#include "wire/http_request.h"
+#include "wire/http/http_request.h"
 
 namespace distkv::gateway {
 

@@ -11,7 +11,7 @@
 #include "gateway/any_cluster_test.h"
 #include "gateway/http_kv.h"
 #include "gateway/http_node.h"
-#include "wire/http_response.h"
+#include "wire/http/http_response.h"
 
 namespace distkv::gateway {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/version.h"
-#include "wire/http_target.h"
+#include "wire/http/http_target.h"
 #include "wire/json.h"
 
 namespace distkv::gateway {

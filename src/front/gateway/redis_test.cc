@@ -1,5 +1,5 @@
 // Sends thousands of random commands to a gateway and to Redis, and compares the answers. The known
-// differences are in docs/commands.md, and are not tested here.
+// differences are in docs/reference/commands.md, and are not tested here.
 //
 // DISTKV_COMPARE=127.0.0.1:7001 tests a running server instead, and empties it.
 // DISTKV_COMPARE_CLUSTER=1 does so as a client of Redis Cluster, in database 0.

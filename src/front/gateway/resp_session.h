@@ -15,7 +15,7 @@
 #include "gateway/command.h"
 #include "gateway/pipeline.h"
 #include "gateway/session.h"
-#include "wire/resp_request.h"
+#include "wire/resp/resp_request.h"
 #include "world/scope.h"
 #include "world/stream.h"
 

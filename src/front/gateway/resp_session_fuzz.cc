@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "commands/words.h"
 #include "gateway/any_cluster_test.h"
-#include "wire/resp_reply.h"
+#include "wire/resp/resp_reply.h"
 
 namespace distkv::gateway {
 namespace {

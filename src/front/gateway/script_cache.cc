@@ -4,7 +4,7 @@
 
 #include "gateway/words.h"
 #include "wire/digest.h"
-#include "wire/inline_words.h"
+#include "wire/resp/inline_words.h"
 
 namespace distkv::gateway {
 

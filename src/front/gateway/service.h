@@ -15,7 +15,7 @@
 #include "gateway/tracking.h"
 #include "gateway/waiters.h"
 #include "time/budget.h"
-#include "wire/resp_writer.h"
+#include "wire/resp/resp_writer.h"
 #include "world/world.h"
 
 namespace distkv::gateway {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "gateway/counters.h"
-#include "wire/resp_request.h"
+#include "wire/resp/resp_request.h"
 
 namespace distkv::gateway {
 

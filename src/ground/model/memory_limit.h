@@ -1,5 +1,5 @@
 // How large a keyspace may become, and which keys are evicted when it is full: Redis's `maxmemory`
-// and `maxmemory-policy` (docs/caches.md).
+// and `maxmemory-policy` (docs/guide/caches.md).
 #pragma once
 
 #include <cstdint>

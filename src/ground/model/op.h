@@ -1,6 +1,6 @@
 // The operations on one key, and their answers, independent of any protocol.
 //
-// Each does what Redis 7 does; src/data/commands evaluates them. Only the leader turns "in ten seconds"
+// Each does what Redis 7 does; `commands` evaluates them. Only the leader turns "in ten seconds"
 // into a moment (Lifetime::Kind::kFor), since the node that takes it from a client may be slow to
 // pass it on. An action that answers with an error has done nothing.
 #pragma once

@@ -19,10 +19,10 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "os/endpoint.h"
-#include "os/peering.h"
+#include "os/peers/peering.h"
 #include "os/reactor.h"
 #include "os/signals.h"
-#include "os/tls.h"
+#include "os/tls/tls.h"
 #include "os/together.h"
 
 namespace distkv::os {

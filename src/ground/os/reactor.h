@@ -11,7 +11,7 @@
 #include "os/alarm.h"
 #include "os/disk.h"
 #include "os/mailbox.h"
-#include "os/network.h"
+#include "os/peers/network.h"
 #include "os/poller.h"
 #include "os/streams.h"
 #include "world/world.h"

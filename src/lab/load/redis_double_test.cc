@@ -6,7 +6,7 @@
 
 #include "load/resp_conversation.h"
 #include "sim/one_node.h"
-#include "wire/resp_writer.h"
+#include "wire/resp/resp_writer.h"
 
 namespace distkv::load {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "load/run.h"
-#include "wire/resp_request.h"
+#include "wire/resp/resp_request.h"
 #include "world/world.h"
 
 namespace distkv::load {

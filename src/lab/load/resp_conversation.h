@@ -5,7 +5,7 @@
 #include <deque>
 
 #include "load/conversation.h"
-#include "wire/resp_skim.h"
+#include "wire/resp/resp_skim.h"
 
 namespace distkv::load {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "wire/resp_reply.h"
+#include "wire/resp/resp_reply.h"
 
 namespace distkv::load {
 

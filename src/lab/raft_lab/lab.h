@@ -1,6 +1,6 @@
 // A test bench for a group of raft::Core objects, driven by lines of text. Nothing happens unless a
 // line asks for it, so the same lines always give the same run. The lab provides each core's
-// storage, state machine and network. docs/raft-replay.md explains the language.
+// storage, state machine and network. docs/internals/raft-replay.md explains the language.
 //
 // All cores share one clock, which only `tick`, `wait` and `run` advance. Storage answers at once
 // and entries are applied at once, unless a line holds them. Messages wait until a line delivers or

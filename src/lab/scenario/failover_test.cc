@@ -265,7 +265,7 @@ TEST(Failover, ABranchRefusesTheEpochOfADeposedHome) {
 #endif
 }
 
-// ---- docs/availability.md
+// ---- docs/operate/availability.md
 
 // Adds a cell to the row for each level of reads, and one for a write.
 Task<void> probe(node::Running& running, std::string& row) {
@@ -318,7 +318,7 @@ std::string matrix_of(Acknowledge acknowledge) {
 
 TEST(FailoverLong, ThePageAboutAvailabilityIsTrue) {
     std::stringstream page;
-    page << std::ifstream("docs/availability.md").rdbuf();
+    page << std::ifstream("docs/operate/availability.md").rdbuf();
     for (const Acknowledge each :
          {Acknowledge::kAsync, Acknowledge::kSemiSync, Acknowledge::kSync}) {
         const std::string section =

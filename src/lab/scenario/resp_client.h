@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "time/instant.h"
-#include "wire/resp_reply.h"
+#include "wire/resp/resp_reply.h"
 #include "world/world.h"
 
 namespace distkv::scenario {

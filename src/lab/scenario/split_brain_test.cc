@@ -1,4 +1,4 @@
-// The three stories of docs/orphans.md, each in async, semi-sync and sync.
+// The three stories of docs/operate/orphans.md, each in async, semi-sync and sync.
 #include "scenario/split_brain_test.h"
 
 #include <gtest/gtest.h>

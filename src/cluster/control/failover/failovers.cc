@@ -1,0 +1,178 @@
+#include "control/failover/failovers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "directory/branch.h"
+
+namespace distkv::control {
+
+using base::GroupId;
+using base::NodeId;
+using base::Result;
+using directory::Deposed;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kWatchEvery = 100ms;
+constexpr time::Duration kSurvivorPatience = 1s;
+constexpr time::Duration kCommandPatience = 3s;
+
+}  // namespace
+
+Failovers::Failovers(const Parts& parts) : parts_(parts) {
+    parts_.calls.serve(
+        peer::Service::kSurvivors,
+        [this](world::Address, base::Bytes, time::Budget) -> Task<Result<base::Bytes>> {
+            co_return encode(led_here());
+        });
+}
+
+Survivors Failovers::led_here() const {
+    Survivors survivors;
+    for (const GroupId group : parts_.host.groups()) {
+        const directory::State& state = parts_.directory.state();
+        const directory::Branch* const branch = state.find(group);
+        const directory::Keyspace* const keyspace =
+            branch == nullptr ? nullptr : state.find(branch->keyspace);
+        // After a change of its regions, a keyspace may have strong writes that no branch has yet.
+        const bool may_be_empty = keyspace != nullptr && keyspace->protection.strong_only &&
+                                  keyspace->policy_version == 1;
+        if (const auto survivor = parts_.partitions.follower.survivor(group, may_be_empty)) {
+            survivors[group] = *survivor;
+        }
+    }
+    return survivors;
+}
+
+Task<Survivors> Failovers::ask_survivors() {
+    Survivors all;
+    // A former leader may answer beside the present one.
+    const auto add = [&all](const Survivors& more) {
+        for (const auto& [group, one] : more) {
+            partition::Survivor& known = all.try_emplace(group, one).first->second;
+            known = std::pair(one.epoch, one.tip) > std::pair(known.epoch, known.tip) ? one : known;
+        }
+    };
+    const auto ask = [&](NodeId node) -> Task<void> {
+        const auto answer = co_await parts_.calls.ask({node, {0}}, peer::Service::kSurvivors, {},
+                                                      kSurvivorPatience);
+        if (answer) {
+            add(decode_survivors(*answer).value_or(Survivors()));
+        }
+    };
+    world::Scope asking(parts_.world.scheduler());
+    for (const NodeId node : parts_.directory.addresses().others()) {
+        if (parts_.probes.silence_of(node) < kFailoverSilence * 3 / 4) {
+            asking.spawn("ask", ask(node));
+        }
+    }
+    co_await asking.join();
+    add(led_here());
+    co_return all;
+}
+
+time::Duration Failovers::silence_of(const directory::Branch& branch) const {
+    std::vector<time::Duration> voters;
+    time::Duration longest{};
+    for (const auto& [id, replica] : branch.replicas) {
+        const time::Duration silence = parts_.probes.silence_of(replica.node);
+        longest = std::max(longest, silence);
+        if (replica.role != directory::Role::kNone && replica.role != directory::Role::kLearner) {
+            voters.push_back(silence);
+        }
+    }
+    std::ranges::sort(voters);
+    // The voters of a changing group may differ from the reported ones.
+    return voters.empty() || directory::is_changing(branch) ? longest : voters[voters.size() / 2];
+}
+
+// Returns the homes that are silent, cannot write, or are deposed.
+std::vector<GroupId> Failovers::homes_in_doubt() {
+    const directory::State& state = parts_.directory.state();
+    std::vector<GroupId> homes;
+    for (const auto& [group, branch] : state.contents().branches) {
+        if (state.followers_of(group).empty() ||
+            state.find(branch.keyspace)->state != directory::KeyspaceState::kActive) {
+            continue;
+        }
+        if (branch.deposed != Deposed::kNo) {
+            deposed_.try_emplace({group, branch.epoch}, parts_.world.mono_now());
+        }
+        if (branch.deposed != Deposed::kNo || silence_of(branch) >= kFailoverSilence ||
+            !parts_.probes.can_write(branch)) {
+            homes.push_back(group);
+        }
+    }
+    if (homes.empty()) {
+        deposed_.clear();
+    }
+    return homes;
+}
+
+Task<void> Failovers::run() {
+    for (;; co_await parts_.world.sleep_for(kWatchEvery)) {
+        if (parts_.directory.leads_in_term() != 0 && !parts_.clock.asks() &&
+            !homes_in_doubt().empty()) {
+            co_await decide(co_await ask_survivors());
+        }
+    }
+}
+
+Task<void> Failovers::decide(Survivors survivors) {
+    const directory::State& state = parts_.directory.state();
+    directory::FailOver depose{.at = time::Hlc::at(parts_.clock.stamping_wall())};
+    const CanWrite can_write = [&](GroupId group) {
+        return parts_.probes.can_write(*state.find(group));
+    };
+    world::Scope commands(parts_.world.scheduler());
+    std::map<model::KeyspaceId, std::vector<directory::MoveHome>> successors;
+    std::map<model::KeyspaceId, time::Duration> last_deposed;
+    for (const GroupId home : homes_in_doubt()) {
+        const directory::Branch& branch = *state.find(home);
+        if (branch.deposed != Deposed::kNo) {
+            const time::Duration since =
+                parts_.world.mono_now() - deposed_.at({home, branch.epoch});
+            time::Duration& last = last_deposed.try_emplace(branch.keyspace, since).first->second;
+            last = std::min(last, since);
+            if (auto move = successor_of(state, home, survivors, since, depose.at, can_write)) {
+                successors[branch.keyspace].push_back(*std::move(move));
+            }
+        } else if (may_depose(state, home, survivors, can_write)) {
+            depose.cause = can_write(home) ? depose.cause : directory::FailoverCause::kCannotWrite;
+            depose.homes[home] = branch.epoch;
+            depose.silent_ms = static_cast<std::uint64_t>(silence_of(branch) / 1ms);
+        }
+    }
+    for (auto& [keyspace, moves] : successors) {
+        cut_together(state, survivors, last_deposed.at(keyspace), moves);
+        for (directory::MoveHome& move : moves) {
+            parts_.world.log().info("home_succeeded", {{"group", move.group},
+                                                       {"by", move.to},
+                                                       {"lossy", move.lossy},
+                                                       {"cuts", move.cuts},
+                                                       {"kept_until", to_string(move.kept_until)},
+                                                       {"after", to_string(move.after)}});
+            commands.spawn("move_home", submit(std::move(move)));
+        }
+    }
+    if (!depose.homes.empty()) {
+        parts_.world.log().warn("failing_over",
+                                {{"homes", depose.homes.size()}, {"silent_ms", depose.silent_ms}});
+        commands.spawn("fail_over", submit(std::move(depose)));
+    }
+    co_await commands.join();
+}
+
+// Only logs a failure: the next round sees the outcome.
+Task<void> Failovers::submit(directory::Command command) {
+    const auto answer = co_await parts_.directory.submit(
+        std::move(command), time::Budget::starting(parts_.world.mono_now(), kCommandPatience));
+    if (!answer) {
+        parts_.world.log().info("failover_delayed", {{"why", answer.error()}});
+    }
+}
+
+}  // namespace distkv::control

@@ -1,0 +1,54 @@
+// What the leader of the directory does when the home of a partition falls silent or is stuck:
+//
+//     most of its replicas answer no probes, and no branch hears it;
+//     or most of them cannot write, and a branch can                  ──► directory: FailOver
+//     the branches enter the next epoch, which fences the old home off
+//     its permission has run out; the foremost branch is known       ──► directory: MoveHome
+//
+// succession.h has the rules. Both commands name the epoch, so a leader with an old view changes
+// nothing, and the next leader continues from the directory's state.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "control/failover/succession.h"
+#include "control/probes.h"
+
+namespace distkv::control {
+
+class Failovers {
+public:
+    struct Parts {
+        world::World& world;
+        multiraft::Host& host;
+        peer::Calls& calls;
+        clock::DurableClock& clock;
+        partition::Partitions& partitions;
+        DirectoryClient& directory;
+        const Probes& probes;
+    };
+    // Answers Service::kSurvivors from now on; the question is empty.
+    explicit Failovers(const Parts& parts);
+
+    // Runs until it is cancelled.
+    world::Task<void> run();
+
+    // Asks all nodes that are not silent about the branches that they lead.
+    world::Task<Survivors> ask_survivors();
+
+    // How long a majority of the partition's voters has not been heard.
+    [[nodiscard]] time::Duration silence_of(const directory::Branch& branch) const;
+
+private:
+    [[nodiscard]] Survivors led_here() const;
+    [[nodiscard]] std::vector<base::GroupId> homes_in_doubt();
+    world::Task<void> decide(Survivors survivors);
+    world::Task<void> submit(directory::Command command);
+
+    Parts parts_;
+    // When this node first knew of each deposed home, by its group and epoch.
+    std::map<std::pair<base::GroupId, std::uint64_t>, time::MonoTime> deposed_;
+};
+
+}  // namespace distkv::control

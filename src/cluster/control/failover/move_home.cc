@@ -1,0 +1,242 @@
+// What the leader of a home does about the other regions: it chooses its standbys, and it hands the
+// home over when the keyspace wants it elsewhere. A handover loses no writes:
+//
+//     old home   ── sealed: no more writes ──► sends what is left ──► directory: MoveHome
+//     new home   ── takes writes, above all stamps of the old one
+//     the others ── follow the new home; a branch that lacked something gets a copy first
+//
+// A deposed home that returns before it has a successor is sealed, and takes the same way. The
+// directory and the group's log say which step comes next, so the next leader goes on from there.
+#include <algorithm>
+#include <utility>
+
+#include "base/mutant.h"
+#include "control/failover/standbys.h"
+#include "control/reconciler.h"
+
+namespace distkv::control {
+
+using base::GroupId;
+using base::Result;
+using partition::GroupState;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kNearlyAll = 1s;  // A branch that lags more does not become the home.
+constexpr time::Duration kHandOver = 2s;   // The longest that a handover blocks writes.
+constexpr time::Duration kOthers = 500ms;  // The wait for the other branches, to spare them a copy.
+constexpr time::Duration kLook = 5ms;
+constexpr time::Duration kMoveAgainAfter = 10s;
+
+// A branch whose voters have not all moved to its region yet may die together with the home.
+bool cannot_stand_by(const directory::State& state, const directory::Branch& branch) {
+    return state.is_paused(branch) || std::ranges::any_of(branch.replicas, [&](const auto& at) {
+               const directory::Member* const member = state.find(at.second.node);
+               return at.second.role == directory::Role::kVoter && member != nullptr &&
+                      !member->is_removed() && member->region != branch.region;
+           });
+}
+
+}  // namespace
+
+// Returns null unless the group is led here, and it and the directory agree that it is the home.
+const GroupState* Reconciler::home_state(GroupId group, std::uint64_t term) const {
+    const directory::Branch* const branch = client_.state().find(group);
+    const partition::StoreMachine* const machine = store_.find(group);
+    const bool is_home = branch != nullptr && machine != nullptr && led(group, term) != nullptr &&
+                         branch->is_home() && machine->now().state.epoch == branch->epoch;
+    return is_home ? &machine->now().state : nullptr;
+}
+
+// A home decides nothing from a log that its branches may contradict.
+Task<Result<void>> Reconciler::tend_home(GroupId group, std::uint64_t term) {
+    switch (partitions_.standbys.history_of(group)) {
+        case partition::History::kOutdated:
+            co_return co_await resign(group, term);
+        case partition::History::kAgreed:
+            CO_TRY(co_await move_home(group, term));
+            co_return co_await tend_standbys(group, term);
+        case partition::History::kComparing:
+            co_return Result<void>();
+    }
+    std::unreachable();
+}
+
+// Has a home deposed that lacks what its branches have. The directory's leader picks the successor.
+Task<Result<void>> Reconciler::resign(GroupId group, std::uint64_t term) {
+    // The branches of a former leader are ahead of it too, so make sure that this one leads.
+    static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
+    if (home_state(group, term) == nullptr) {
+        co_return Result<void>();
+    }
+    const directory::Branch& home = *client_.state().find(group);
+    if (!std::exchange(leading_[group].has_said_why, true)) {
+        world_.log().error(
+            "home_is_outdated",
+            {{"keyspace", client_.state().find(home.keyspace)->name},
+             {"group", group},
+             {"why",
+              "another region has writes of this home that it lacks, so it was started on an "
+              "older copy of its disk; that region takes over, and this one gets a copy"}});
+    }
+    // A home that was deposed for its silence would wait for a standby that it may not have.
+    const bool waits_in_vain =
+        home.deposed == directory::Deposed::kLossless && home.standbys.confirmed.empty();
+    if (home.deposed == directory::Deposed::kNo || waits_in_vain) {
+        directory::FailOver depose{.cause = directory::FailoverCause::kOldDisk,
+                                   .homes = {{group, home.epoch}},
+                                   .at = time::Hlc::at(clock_.stamping_wall())};
+        static_cast<void>(CO_TRY(co_await submit(std::move(depose))));
+    }
+    co_return Result<void>();
+}
+
+// Returns the branch that should take over from the home; nullopt if the home should stay.
+std::optional<GroupId> Reconciler::next_home(GroupId group) const {
+    const directory::State& state = client_.state();
+    const directory::Branch& home = *state.find(group);
+    std::vector<GroupId> branches;
+    if (home.deposed != directory::Deposed::kNo && !probes_.can_write(home)) {
+        branches.assign(state.followers_of(group).begin(), state.followers_of(group).end());
+        sort_as_standbys(state, group, branches);
+    }
+    if (const auto wanted = state.home_wanted(group)) {
+        branches.insert(branches.begin(), *wanted);
+    }
+    const auto next = std::ranges::find_if(branches, [&](GroupId branch) {
+        return probes_.can_write(*state.find(branch)) && !state.is_paused(*state.find(branch));
+    });
+    return next == branches.end() ? std::nullopt : std::optional(*next);
+}
+
+Task<Result<void>> Reconciler::tend_standbys(GroupId group, std::uint64_t term) {
+    const directory::State& directory = client_.state();
+    const GroupState* const now = home_state(group, term);
+    if (now == nullptr || now->sealed) {
+        co_return Result<void>();
+    }
+    const directory::Branch& home = *directory.find(group);
+    const directory::Acknowledge acknowledge =
+        directory.find(home.keyspace)->protection.acknowledge;
+    if (now->standbys_version != home.standbys.version ||
+        (acknowledge == directory::Acknowledge::kAsync && !now->has_standbys)) {
+        co_return Result<void>();
+    }
+    Leading& leading = leading_[group];
+    const std::pair standbys(now->epoch, now->standbys_version);
+    if (std::exchange(leading.standbys, standbys) != standbys) {
+        leading.standbys_index = store_.find(group)->now().mark.at.index;
+    }
+    std::vector branches(directory.followers_of(group).begin(),
+                         directory.followers_of(group).end());
+    sort_as_standbys(directory, group, branches);
+    // A standby that cannot write could not take over, so the others are preferred.
+    std::vector<GroupId> stuck;
+    const auto is_stuck = [&](GroupId one) { return !probes_.can_write(*directory.find(one)); };
+    std::ranges::copy_if(branches, std::back_inserter(stuck), is_stuck);
+    std::erase_if(branches, is_stuck);
+    branches.insert(branches.end(), stuck.begin(), stuck.end());
+    directory::SetStandbys next{
+        .group = group, .epoch = now->epoch, .version = now->standbys_version};
+    std::vector<Follower> followers;
+    for (const GroupId branch : branches) {
+        Follower& one = followers.emplace_back(
+            Follower{.group = branch,
+                     .progress = place_of_(branch).value_or(partition::Progress{}),
+                     .is_wanted = std::ranges::binary_search(home.standbys.wanted, branch),
+                     .is_confirmed = std::ranges::binary_search(home.standbys.confirmed, branch),
+                     .is_paused = cannot_stand_by(directory, *directory.find(branch))});
+        if (one.is_wanted && !one.is_confirmed &&
+            (one.progress.taken >= leading.standbys_index || MUTANT(control_confirms_too_early))) {
+            one.is_confirmed = true;
+            next.confirms.push_back(branch);
+        }
+    }
+    next.wanted = choose_standbys(acknowledge, followers);
+    if (next.wanted == home.standbys.wanted && next.confirms.empty()) {
+        co_return Result<void>();
+    }
+    if (MUTANT(control_narrows_at_home_first)) {
+        GroupState narrowed = *now;
+        narrowed.standbys = next.wanted;
+        CO_TRY(co_await partitions_.writes.configure(group, narrowed));
+    }
+    static_cast<void>(CO_TRY(co_await submit(next)));
+    world_.log().debug(
+        "standbys_changed",
+        {{"group", group}, {"wanted", next.wanted.size()}, {"confirms", next.confirms.size()}});
+    co_return Result<void>();
+}
+
+Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
+    if (home_state(group, term) == nullptr) {
+        co_return Result<void>();
+    }
+    const GroupState now = *home_state(group, term);
+    const auto to = next_home(group);
+    if (!now.sealed) {
+        const auto place = to ? place_of_(*to) : std::nullopt;
+        if (!place || !place->caught_up || place->lag > kNearlyAll ||
+            world_.mono_now() < leading_[group].move_again) {
+            co_return Result<void>();
+        }
+        // Only the directory can lift a seal, so check that it is reachable and still wants this.
+        CO_TRY(co_await client_.catch_up());
+        if (client_.state().find(group) == nullptr || client_.state().home_wanted(group) != to) {
+            co_return Result<void>();
+        }
+        GroupState sealed = now;
+        sealed.sealed = true;
+        CO_TRY(co_await partitions_.writes.configure(group, sealed));
+    }
+    const Result<void> moved = co_await hand_home_over(group, to.value_or(group), term);
+    if (!moved) {
+        leading_[group].move_again = world_.mono_now() + kMoveAgainAfter;
+    }
+    co_return moved;
+}
+
+// If the target does not catch up in time, the group hands over to itself, and stays the home.
+Task<Result<void>> Reconciler::hand_home_over(GroupId group, GroupId to, std::uint64_t term) {
+    const time::MonoTime began = world_.mono_now();
+    const auto has_all = [this](GroupId branch) {
+        const auto place = place_of_(branch);
+        return place && place->taken >= place->committed;
+    };
+    for (;; co_await world_.sleep_for(kLook)) {
+        if (home_state(group, term) == nullptr) {
+            co_return Result<void>();
+        }
+        const time::Duration waited = world_.mono_now() - began;
+        if (waited > kHandOver || client_.state().find(to) == nullptr) {
+            to = group;
+        }
+        const std::set<GroupId> others = client_.state().followers_of(group);
+        if (to == group ||
+            (has_all(to) && (waited > kOthers || std::ranges::all_of(others, has_all))) ||
+            MUTANT(control_moves_a_home_too_early)) {
+            break;
+        }
+    }
+    const std::uint64_t epoch = home_state(group, term)->epoch;
+    const bool stays = to == group;
+    directory::MoveHome moves{.group = group,
+                              .to = to,
+                              .epoch = epoch,
+                              .after = CO_TRY(partitions_.writes.promised(group)),
+                              .at = time::Hlc::at(clock_.stamping_wall())};
+    if (!stays) {
+        moves.level = {group};
+        std::ranges::copy_if(client_.state().followers_of(group), std::back_inserter(moves.level),
+                             [&](GroupId branch) { return branch != to && has_all(branch); });
+        sort_as_standbys(client_.state(), to, moves.level);
+    }
+    static_cast<void>(CO_TRY(co_await submit(moves)));
+    world_.log().info(stays ? "home_stays" : "home_moved",
+                      {{"group", group}, {"to", to}, {"epoch", epoch}});
+    co_return stays ? base::fail(base::Errc::kRetry, "the home could not move") : Result<void>();
+}
+
+}  // namespace distkv::control

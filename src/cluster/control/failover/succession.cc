@@ -1,0 +1,202 @@
+#include "control/failover/succession.h"
+
+#include <algorithm>
+
+#include "base/fields.h"
+#include "base/mutant.h"
+#include "control/directory_copy.h"
+#include "control/failover/standbys.h"
+#include "directory/branch.h"
+#include "time/skew_guard.h"
+
+namespace distkv::control {
+
+using base::GroupId;
+using partition::Survivor;
+using namespace std::chrono_literals;
+
+namespace {
+
+// Far more than two steady clocks drift apart during a permission.
+constexpr time::Duration kDriftMargin = 20ms;
+
+// Survivors get this long to pass each other what they lack. One that is not level then is copied.
+constexpr time::Duration kLevelFor = 1500ms;
+
+// Successors that lose writes wait this long for those of the keyspace's other partitions.
+constexpr time::Duration kGatherFor = 4s;
+
+bool is_confirmed(const directory::Branch& home, GroupId branch) {
+    return std::ranges::binary_search(home.standbys.confirmed, branch) ||
+           MUTANT(control_promotes_any_branch);
+}
+
+// Returns the followers of a home that have answered, the best successor first.
+std::vector<GroupId> answered(const directory::State& state, GroupId home,
+                              const Survivors& survivors) {
+    std::vector<GroupId> branches;
+    std::ranges::copy_if(state.followers_of(home), std::back_inserter(branches),
+                         [&](GroupId branch) { return survivors.contains(branch); });
+    sort_as_standbys(state, home, branches);
+    return branches;
+}
+
+// Whether this many of a home's branches have all that the keyspace must keep, without a standby.
+bool are_enough(const directory::State& state, GroupId home, std::size_t branches) {
+    return state.find(state.find(home)->keyspace)->protection.strong_only &&
+           branches == state.followers_of(home).size();
+}
+
+// Returns the latest closed time that the home has told any branch, and that holds for the
+// successor; 0 if none remembers one.
+time::Hlc closed_of(const directory::State& state, const directory::MoveHome& move,
+                    const Survivors& survivors) {
+    time::Hlc closed;
+    const partition::Tip tip = survivors.at(move.to).tip;
+    for (const GroupId branch : answered(state, move.group, survivors)) {
+        const Survivor& one = survivors.at(branch);
+        if (one.was_told && one.tip.reign == tip.reign && one.tip <= tip) {
+            closed = std::max({closed, one.closed, tip.newest});
+        }
+    }
+    return closed;
+}
+
+constexpr auto kSurvivorFields = [](auto& f, auto& survivors) {
+    f.version(1);
+    f.table(survivors, base::kUnbounded, "survivor", [](auto& f, auto& one) {
+        f(one.epoch, one.tip.reign, one.tip.newest.word, one.closed.word, one.firm.word);
+        f.number(one.silence);
+        f.number(one.permitted);
+        f.number(one.unheard);
+        f.bits(one.was_told, one.is_verified);
+    });
+};
+
+}  // namespace
+
+base::Bytes encode(const Survivors& survivors) {
+    return base::to_bytes(survivors, kSurvivorFields);
+}
+
+base::Result<Survivors> decode_survivors(base::ByteView bytes) {
+    return base::from_bytes<Survivors>(bytes, {}, kSurvivorFields);
+}
+
+bool may_depose(const directory::State& state, GroupId home, const Survivors& survivors,
+                const CanWrite& can_write) {
+    const directory::Branch& home_branch = *state.find(home);
+    const directory::FailoverRule rule = state.find(home_branch.keyspace)->protection.failover;
+    const bool is_stuck = !can_write(home);
+    // A changing group seems silent if any replica is. An answer from its leader disproves that.
+    if (!is_stuck && directory::is_changing(home_branch) && survivors.contains(home)) {
+        return false;
+    }
+    std::vector<GroupId> branches = answered(state, home, survivors);
+    std::erase_if(branches, [&](GroupId branch) { return is_stuck && !can_write(branch); });
+    bool has_successor = are_enough(state, home, branches.size());
+    for (const GroupId branch : branches) {
+        if (!is_stuck && survivors.at(branch).silence < kFailoverSilence) {
+            return false;
+        }
+        has_successor = has_successor || rule == directory::FailoverRule::kAlways ||
+                        is_confirmed(home_branch, branch);
+    }
+    return has_successor && rule != directory::FailoverRule::kManual;
+}
+
+std::optional<directory::MoveHome> successor_of(const directory::State& state, GroupId home,
+                                                const Survivors& survivors, time::Duration since,
+                                                time::Hlc now, const CanWrite& can_write) {
+    const directory::Branch& home_branch = *state.find(home);
+    std::vector<GroupId> fenced = answered(state, home, survivors);
+    const std::size_t unfenced = std::erase_if(
+        fenced, [&](GroupId branch) { return survivors.at(branch).epoch != home_branch.epoch; });
+    // The old home has promised time a little ahead of its clock, which may be ahead of ours.
+    directory::MoveHome move{.group = home,
+                             .epoch = home_branch.epoch,
+                             .after = now.ahead_by(time::SkewLimits{}.lease),
+                             .at = now,
+                             .lossy = true,
+                             .is_takeover = true};
+    bool has_run_out =
+        since >= kDirectoryPermission + kDriftMargin || MUTANT(control_promotes_too_early);
+    bool is_verified = false;
+    time::Hlc closed;
+    time::Duration unheard = kDirectoryPermission;
+    time::Duration permitted = partition::kStandbyPermission;
+    for (const GroupId branch : fenced) {
+        const Survivor& one = survivors.at(branch);
+        closed = std::max(closed, one.closed);
+        unheard = std::min({unheard, one.permitted, one.unheard});
+        permitted = std::min(permitted, one.permitted);
+        if (is_confirmed(home_branch, branch)) {
+            move.lossy = false;
+            is_verified = is_verified || one.is_verified;
+            has_run_out =
+                has_run_out || one.permitted >= partition::kStandbyPermission + kDriftMargin;
+        }
+    }
+    if (fenced.empty() || !has_run_out ||
+        (move.lossy && !state.may_lose(home_branch) && !are_enough(state, home, fenced.size()))) {
+        return std::nullopt;
+    }
+    move.is_unverified = !move.lossy && !is_verified;
+    // If stamps run ahead of all clocks, the old home kept stamping from there while permitted.
+    move.after = std::max(move.after, closed.ahead_by(move.lossy ? unheard : permitted));
+    const auto tip_of = [&](GroupId branch) { return survivors.at(branch).tip; };
+    move.to = *std::ranges::max_element(
+        fenced, {}, [&](GroupId branch) { return std::pair(tip_of(branch), can_write(branch)); });
+    move.kept_until = survivors.at(move.to).closed;
+    std::ranges::copy_if(fenced, std::back_inserter(move.level), [&](GroupId branch) {
+        return branch != move.to && tip_of(branch) == tip_of(move.to);
+    });
+    if (since < kLevelFor && (unfenced > 0 || move.level.size() + 1 < fenced.size())) {
+        return std::nullopt;
+    }
+    std::erase_if(move.level, [&](GroupId branch) { return state.is_paused(*state.find(branch)); });
+    sort_as_standbys(state, move.to, move.level);
+    return move;
+}
+
+// A cut of only some partitions would lose more writes, and still leave gaps. So it is all or none.
+void cut_together(const directory::State& state, const Survivors& survivors, time::Duration since,
+                  std::vector<directory::MoveHome>& moves) {
+    const directory::Branch& any = *state.find(moves.front().group);
+    const directory::Keyspace& keyspace = *state.find(any.keyspace);
+    const auto failover =
+        std::ranges::find_if(keyspace.failovers, [&](const directory::Failover& one) {
+            return one.from == any.region && one.cause != directory::FailoverCause::kPlanned &&
+                   !one.is_finished();
+        });
+    if (failover == keyspace.failovers.end() || failover->partitions != keyspace.partitions ||
+        (failover->settled > 0 && !failover->is_cut) ||
+        !std::ranges::all_of(moves, &directory::MoveHome::lossy)) {
+        return;
+    }
+    if (failover->settled + moves.size() < keyspace.partitions) {
+        if (since < kDirectoryPermission + kGatherFor) {
+            moves.clear();
+        }
+        return;
+    }
+    time::Hlc stable = time::kHlcMax;
+    time::Hlc firm;
+    for (const directory::MoveHome& move : moves) {
+        stable = std::min(stable, closed_of(state, move, survivors));
+        firm = std::max(firm, survivors.at(move.to).firm);
+    }
+    const time::Hlc cut = failover->is_cut ? failover->kept_until : stable;
+    if (cut == time::Hlc{} || cut < firm || cut > stable) {
+        return;
+    }
+    for (directory::MoveHome& move : moves) {
+        move.cuts = true;
+        move.kept_until = cut;
+        if (survivors.at(move.to).tip.newest > cut) {
+            move.level.clear();
+        }
+    }
+}
+
+}  // namespace distkv::control

@@ -1,0 +1,316 @@
+#include "commands/collections/collection.h"
+
+#include <bit>
+#include <cmath>
+#include <cstring>
+
+#include "base/limits.h"
+#include "commands/collections/field_order.h"
+#include "commands/collections/index.h"
+#include "commands/collections/sweep.h"
+#include "commands/step.h"
+#include "commands/words.h"
+#include "crdt/counted.h"
+#include "crdt/sorted_set.h"
+#include "model/scan.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+using crdt::Effects;
+using crdt::KeyState;
+using crdt::Type;
+using model::MaybeBytes;
+
+namespace {
+
+constexpr std::uint64_t kSignBit = std::uint64_t{1} << 63;
+
+template <class Word>
+Bytes big_endian(Word word) {
+    const auto bytes = std::bit_cast<std::array<char, sizeof word>>(std::byteswap(word));
+    return {bytes.data(), bytes.size()};
+}
+
+double score_of_prefix(ByteView sort_key) {
+    std::uint64_t word = 0;
+    std::memcpy(&word, sort_key.data(), std::min(sizeof word, sort_key.size()));
+    word = std::byteswap(word);
+    return std::bit_cast<double>((word & kSignBit) != 0 ? word ^ kSignBit : ~word);
+}
+
+bool is_hashed(Type type) {
+    return type == Type::kMap || type == Type::kAddWinsSet;
+}
+
+Result<void> check_length(ByteView what, ByteView bytes, std::size_t most) {
+    if (bytes.size() > most) {
+        return refuse("ERR " + Bytes(what) + " of " + std::to_string(bytes.size()) +
+                      " bytes; at most " + std::to_string(most) + " are allowed");
+    }
+    return {};
+}
+
+std::uint64_t bytes_of(const Part& part, ByteView element) {
+    std::uint64_t bytes = element.size();
+    for (const crdt::Effect& each : part.cells.all()) {
+        bytes += each.cell.value.size();
+    }
+    return bytes;
+}
+
+Result<bool> unless_missing(Result<bool> changed) {
+    return !changed && changed.error().code == base::Errc::kRetry ? false : std::move(changed);
+}
+
+}  // namespace
+
+Bytes hash_prefix(std::uint32_t hash) {
+    return big_endian(hash);
+}
+
+std::uint32_t hash_of_element(ByteView element) {
+    return static_cast<std::uint32_t>(model::scan_hash(element));
+}
+
+Bytes score_prefix(double score) {
+    const auto word = std::bit_cast<std::uint64_t>(score + 0.0);
+    return big_endian((word & kSignBit) != 0 ? ~word : word | kSignBit);
+}
+
+ByteView element_of(Type type, ByteView sort_key) {
+    const std::size_t prefix = type == Type::kSortedSet ? 8 : is_hashed(type) ? 4 : 0;
+    return sort_key.substr(std::min(prefix, sort_key.size()));
+}
+
+Collection::Collection(Workspace& keys, OpenKey& key, Type type)
+    : keys_(&keys), key_(&key), type_(type), tag_(crdt::tag_of(type)), existed_(!empty()) {}
+
+Result<Collection> Collection::open(Workspace& keys, ByteView name, Type type) {
+    OpenKey& key = *TRY(keys.open(name));
+    const Type found = crdt::type_at(key.core, key.header, keys.now());
+    if (found != type && found != Type::kNone) {
+        return refuse(kWrongType);
+    }
+    return Collection(keys, key, type);
+}
+
+// ---- Reading
+
+std::uint64_t Collection::size() const {
+    return key_->header.expired(keys_->now()) ? 0 : key_->core.summary.of(type_);
+}
+
+bool Collection::is_small() const {
+    return size() <= kSmallElementsMax && key_->core.summary.bytes <= kSmallBytesMax;
+}
+
+MaybeBytes Collection::value_in(const Part& part, ByteView element) const {
+    if (type_ == Type::kMap) {
+        return crdt::counted_text(part.cells, tag_, element, key_->header);
+    }
+    const crdt::Effect* const set = crdt::winner(part.cells.all(), key_->header);
+    return set == nullptr ? MaybeBytes() : set->cell.value;
+}
+
+// Returns nullopt if the element does not show.
+MaybeBytes Collection::sort_key_in(const Part& part, ByteView element) const {
+    if (!crdt::shows(part.cells, tag_, element, key_->header)) {
+        return std::nullopt;
+    }
+    Bytes sort_key = type_ == Type::kSortedSet
+                         ? score_prefix(*crdt::score_in(part.cells, element, key_->header))
+                     : is_hashed(type_) ? hash_prefix(hash_of_element(element))
+                                        : Bytes();
+    sort_key += element;
+    return sort_key;
+}
+
+void Collection::want(ByteView element) {
+    if (!empty()) {
+        static_cast<void>(keys_->part(*key_, tag_, element));
+    }
+}
+
+Result<MaybeBytes> Collection::get(ByteView element) {
+    if (empty()) {
+        return std::nullopt;
+    }
+    MaybeBytes value = value_in(*TRY(keys_->part(*key_, tag_, element)), element);
+    TRY(keys_->count_read(value ? value->size() : 0));
+    return value;
+}
+
+Result<std::optional<double>> Collection::score(ByteView member) {
+    if (empty()) {
+        return std::nullopt;
+    }
+    return crdt::score_in(TRY(keys_->part(*key_, tag_, member))->cells, member, key_->header);
+}
+
+Result<std::uint64_t> Collection::rank(ByteView sort_key) {
+    TRY(keys_->count_walked(1));
+    return empty() ? 0 : Index(*keys_, *key_).rank(sort_key);
+}
+
+Result<std::vector<Item>> Collection::elements(std::uint64_t from, std::uint64_t count) {
+    count = std::min(count, size() - std::min(from, size()));
+    TRY(keys_->count_walked(count));
+    std::vector<Item> found;
+    if (count == 0) {
+        return found;
+    }
+    const std::vector<ByteView> sort_keys = TRY(Index(*keys_, *key_).range(from, count));
+    found.reserve(count);
+    for (const ByteView sort_key : sort_keys) {
+        found.push_back({.element = Bytes(element_of(type_, sort_key)),
+                         .score = type_ == Type::kSortedSet ? score_of_prefix(sort_key) : 0});
+    }
+    return found;
+}
+
+Result<std::vector<Item>> Collection::items(std::uint64_t from, std::uint64_t count) {
+    std::vector<Item> found = TRY(elements(from, count));
+    if (type_ == Type::kSortedSet || type_ == Type::kAddWinsSet) {
+        return found;
+    }
+    for (Item& item : found) {
+        if (MaybeBytes lone = key_->changed
+                                  ? MaybeBytes()
+                                  : keys_->source().lone_value(key_->name, tag_, item.element)) {
+            TRY(keys_->count_read(lone->size()));
+            item.value = *std::move(lone);
+            continue;
+        }
+        Result<MaybeBytes> value = get(item.element);  // An error spoils the workspace.
+        if (!value && value.error().code != base::Errc::kRetry) {
+            break;
+        }
+        if (value && !*value) {
+            return keys_->spoil({base::Errc::kCorrupt, "an element of an index is missing"});
+        }
+        if (value) {
+            item.value = **std::move(value);
+        }
+    }
+    TRY(keys_->check_unspoiled());
+    return found;
+}
+
+// ---- Writing
+
+// Writes the cells of one element, then makes the index and the summary agree with them.
+template <class MakeEffects>
+Result<bool> Collection::change(ByteView element, const MakeEffects& make) {
+    TRY(check_length("a field or member", element, base::limits::kElementBytesMax));
+    if (!existed_ && empty() && key_->header.any_setting_lives) {  // First clear an expired key.
+        TRY(keys_->merge(*key_, crdt::clear_key(key_->core, keys_->next_writer())));
+    }
+    Part& part = *TRY(keys_->part(*key_, tag_, element));
+    const MaybeBytes before = sort_key_in(part, element);
+    if (!before) {
+        TRY(sweep_element(*keys_, *key_, part));
+    }
+    const crdt::Writer writer = keys_->writer();
+    Effects effects;
+    TRY(make(part.cells, writer, effects));
+    if (effects.empty()) {
+        return false;
+    }
+    const std::uint64_t bytes_before = before ? bytes_of(part, element) : 0;
+    for (crdt::Effect& effect : effects) {
+        TRY(keys_->write(*key_, part, std::move(effect)));
+    }
+    const MaybeBytes after = sort_key_in(part, element);
+    const FieldOrder::Size size_before{.fields = size(), .is_small = is_small()};
+    crdt::Summary& summary = key_->core.summary;
+    summary.live[static_cast<std::size_t>(type_)] += (after ? 1 : 0) - (before ? 1 : 0);
+    summary.bytes -=
+        summary.nothing_lives() ? summary.bytes : std::min(summary.bytes, bytes_before);
+    summary.bytes += after ? bytes_of(part, element) : 0;
+    summary.written.raise(writer.dot);
+    key_->written = writer.dot.hlc;
+    Index index(*keys_, *key_, !is_hashed(type_));
+    if (type_ == Type::kMap) {
+        TRY(FieldOrder(index).change(element, size_before, {size(), is_small()}));
+        return before.has_value() != after.has_value();
+    }
+    if (after && after != before) {
+        static_cast<void>(TRY(index.insert(*after)));
+    }
+    if (before && after != before) {
+        TRY(index.erase(*before));
+    }
+    return before.has_value() != after.has_value();
+}
+
+Result<bool> Collection::put(ByteView element, ByteView value) {
+    TRY(check_length("a value", value,
+                     base::limits::kValueBytesMax - base::limits::kElementBytesMax));
+    return unless_missing(
+        change(element, [&](const KeyState& cells, const crdt::Writer& writer, Effects& effects) {
+            effects.push_back(crdt::set_value(cells, tag_, element, writer, Bytes(value)));
+            if (const auto amounts = crdt::amount_tag(tag_)) {
+                crdt::absorb_amounts(cells, *amounts, element, writer, effects);
+            }
+            return Result<void>();
+        }));
+}
+
+Result<void> Collection::put_fresh(ByteView position, ByteView value) {
+    static_cast<void>(TRY(keys_->part(*key_, tag_, position, true)));
+    static_cast<void>(TRY(put(position, value)));
+    return {};
+}
+
+Result<bool> Collection::put_score(ByteView member, double score) {
+    return put(member, crdt::encode_score(score));
+}
+
+Result<bool> Collection::remove(ByteView element) {
+    if (empty()) {
+        return false;
+    }
+    return unless_missing(
+        change(element, [&](const KeyState& cells, const crdt::Writer& writer, Effects& effects) {
+            if (crdt::amount_tag(tag_)) {
+                crdt::remove_counted(cells, tag_, element, writer, effects);
+            } else if (crdt::shows(cells.all(), {})) {
+                effects.push_back(crdt::remove_value(cells, tag_, element, writer));
+            }
+            return Result<void>();
+        }));
+}
+
+Result<void> Collection::add(ByteView field, std::int64_t by) {
+    const auto make = [&](const KeyState& cells, const crdt::Writer& writer,
+                          Effects& effects) -> Result<void> {
+        effects = TRY(crdt::add_to_counted(cells, tag_, field, by, writer)).effects;
+        return {};
+    };
+    static_cast<void>(TRY(change(field, make)));
+    return {};
+}
+
+// Amounts are summed in another order than Redis adds them. Where that rounds differently, or is
+// not finite, the score is set instead.
+Result<void> Collection::add_score(ByteView member, double by) {
+    const auto make = [&](KeyState cells, const crdt::Writer& writer,
+                          Effects& effects) -> Result<void> {
+        const double sum = crdt::score_in(cells, member, {}).value_or(0) + by;
+        crdt::set_counted(cells, tag_, member, writer, crdt::encode_score(sum), effects);
+        const crdt::Effect added =
+            TRY(crdt::add_amount(cells, crdt::Tag::kScoreAmount, member, writer, {.real = by}));
+        cells.put(added);
+        if (std::isfinite(added.cell.amount.real) && crdt::score_in(cells, member, {}) == sum) {
+            effects = {added};
+        }
+        return {};
+    };
+    static_cast<void>(TRY(change(member, make)));
+    return {};
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,77 @@
+#include "commands/collections/field_order.h"
+
+#include "commands/collections/collection.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+constexpr std::uint32_t kFieldNumberMax = UINT32_MAX - 2;
+
+ByteView field_in(ByteView sort_key) {
+    return element_of(crdt::Type::kMap, sort_key);
+}
+
+Bytes hashed_sort_key(ByteView field) {
+    return hash_prefix(hash_of_element(field)).append(field);
+}
+
+}  // namespace
+
+Result<void> FieldOrder::change(ByteView field, Size before, Size after) {
+    if (after.fields == before.fields && (after.is_small || !before.is_small)) {
+        return {};
+    }
+    std::optional<std::uint32_t> number = TRY(last_number(before));
+    if (after.fields > before.fields) {
+        if (number && ++*number == hash_of_element(field)) {
+            ++*number;
+        }
+        static_cast<void>(
+            TRY(index_.insert(hash_prefix(number.value_or(hash_of_element(field))).append(field))));
+    } else if (after.fields < before.fields) {
+        TRY(number ? erase_numbered(field, before) : index_.erase(hashed_sort_key(field)));
+    }
+    return number && (!after.is_small || *number > kFieldNumberMax) ? sort_by_hash(after)
+                                                                    : Result<void>();
+}
+
+// Returns nullopt if the fields are sorted by their hashes.
+Result<std::optional<std::uint32_t>> FieldOrder::last_number(Size size) {
+    if (size.fields == 0) {
+        return 0;
+    }
+    if (!size.is_small) {
+        return std::nullopt;
+    }
+    const ByteView last = TRY(index_.range(size.fields - 1, 1)).front();
+    std::uint32_t number = 0;
+    for (const char byte : last.substr(0, sizeof number)) {
+        number = number << 8U | static_cast<std::uint8_t>(byte);
+    }
+    return number == hash_of_element(field_in(last)) ? std::nullopt : std::optional(number);
+}
+
+Result<void> FieldOrder::erase_numbered(ByteView field, Size size) {
+    for (const ByteView sort_key : TRY(index_.range(0, size.fields))) {
+        if (field_in(sort_key) == field) {
+            return index_.erase(Bytes(sort_key));  // The view ends with the first write.
+        }
+    }
+    return base::fail(base::Errc::kCorrupt, "a field of a hash is not in its index");
+}
+
+Result<void> FieldOrder::sort_by_hash(Size size) {
+    const std::vector<ByteView> views = TRY(index_.range(0, size.fields));
+    for (const Bytes& sort_key : std::vector<Bytes>(views.begin(), views.end())) {
+        static_cast<void>(TRY(index_.insert(hashed_sort_key(field_in(sort_key)))));
+        TRY(index_.erase(sort_key));
+    }
+    return {};
+}
+
+}  // namespace distkv::commands

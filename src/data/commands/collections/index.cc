@@ -1,0 +1,277 @@
+#include "commands/collections/index.h"
+
+#include <algorithm>
+
+#include "base/fields.h"
+#include "base/limits.h"
+#include "commands/collections/sweep.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+using crdt::Tag;
+
+namespace {
+
+// Each change writes a node of every level, so nodes are small.
+constexpr std::size_t kNodeBytes = 512;
+constexpr std::size_t kSplitFrom = 6;  // Entries.
+// A range reads many leaves, so a leaf of long sort keys may grow larger. One that is filled from
+// its end seldom changes again, and may have twice as many.
+constexpr std::size_t kFewSortKeys = 8;
+constexpr std::size_t kLeafOfFewBytes = 2048;
+
+Bytes node_name(std::uint64_t number) {
+    base::Encoder out;
+    out.varint(number);
+    return std::move(out).take();
+}
+
+bool is_large(const Index::Node& node, std::size_t few) {
+    std::size_t bytes = 0;
+    for (const Index::Entry& entry : node.entries) {
+        bytes += entry.sort_key.size() + (node.height == 0 ? 1 : 5);
+    }
+    const bool has_few = node.height == 0 && node.entries.size() <= few;
+    return bytes > (has_few ? kLeafOfFewBytes : kNodeBytes) && node.entries.size() >= kSplitFrom;
+}
+
+std::uint64_t count_of(std::span<const Index::Entry> entries) {
+    std::uint64_t count = 0;
+    for (const Index::Entry& entry : entries) {
+        count += entry.count;
+    }
+    return count;
+}
+
+// Returns the shortest text that is above `left` and not above `right`.
+ByteView separator(ByteView left, ByteView right) {
+    return {right.begin(), std::ranges::mismatch(left, right).in2 + 1};
+}
+
+// Returns what the parent will have for a node that begins with this entry.
+ByteView separator_at(const Index::Node& node, std::size_t at) {
+    const ByteView first = node.entries[at].sort_key;
+    return node.height > 0 ? first : separator(node.entries[at - 1].sort_key, first);
+}
+
+// Returns a place near the middle with a short separator. Short ones keep the tree low.
+std::size_t place_to_split(const Index::Node& node) {
+    const std::size_t middle = node.entries.size() / 2;
+    std::size_t best = middle;
+    for (std::size_t at = middle - (middle / 3); at <= middle + (middle / 3); ++at) {
+        if (2 * separator_at(node, at).size() < separator_at(node, best).size()) {
+            best = at;
+        }
+    }
+    return best;
+}
+
+std::unexpected<base::Error> broken_index() {
+    return base::fail(base::Errc::kCorrupt, "the index of a collection does not fit its elements");
+}
+
+}  // namespace
+
+void fields(auto& f, base::Like<Index::Node> auto& node) {
+    f.version(1);
+    f(node.height, node.last_number);
+    if constexpr (!std::is_const_v<std::remove_reference_t<decltype(node)>>) {
+        node.entries.reserve(kNodeBytes / 8);
+    }
+    f.until_end(node.entries, [&node](auto& f, auto& entry) {
+        f.bytes(entry.sort_key, base::limits::kValueBytesMax);
+        if (node.height > 0) {
+            f(entry.child, entry.count);
+        }
+    });
+}
+
+// The header hides no node: a sweep reads those of deleted collections.
+Result<Index::Node> Index::read(std::uint64_t number) {
+    const Part& part = *TRY(keys_.part(key_, Tag::kIndex, node_name(number)));
+    const crdt::Effect* const cell = crdt::winner(part.cells.all(), {});
+    return cell == nullptr ? Node() : base::from_bytes<Node>(cell->cell.value);
+}
+
+// A node is either new or has been read, so nothing is loaded.
+Result<void> Index::write(std::uint64_t number, const Node& node) {
+    const Bytes name = node_name(number);
+    Part& part = *TRY(keys_.part(key_, Tag::kIndex, name, true));
+    if (node.entries.empty()) {
+        return keys_.write(key_, part,
+                           crdt::remove_value(part.cells, Tag::kIndex, name, keys_.writer()));
+    }
+    base::Encoder out(kNodeBytes + kNodeBytes / 4);
+    base::write_fields(out, node);
+    return keys_.write(
+        key_, part,
+        crdt::set_value(part.cells, Tag::kIndex, name, keys_.writer(), std::move(out).take()));
+}
+
+Result<Index::Node> Index::read_child(const Node& parent, std::size_t at) {
+    Node child = TRY(read(parent.entries[at].child));
+    if (child.entries.empty() || child.height + 1 != parent.height) {
+        return broken_index();
+    }
+    return child;
+}
+
+// Returns the way from the root to the place in a leaf where the sort key is, or would be.
+Result<std::vector<Index::Level>> Index::descend(ByteView sort_key) {
+    std::vector<Level> way;
+    way.reserve(6);
+    way.push_back({.node = TRY(read(kRoot))});
+    for (;;) {
+        auto& [number, node, at] = way.back();
+        const std::span<const Entry> entries = node.entries;
+        if (node.height == 0 || entries.empty()) {
+            at =
+                std::ranges::lower_bound(entries, sort_key, {}, &Entry::sort_key) - entries.begin();
+            return way;
+        }
+        const auto later = entries.subspan(1);
+        at = std::ranges::upper_bound(later, sort_key, {}, &Entry::sort_key) - later.begin();
+        way.push_back({.number = entries[at].child, .node = TRY(read_child(node, at))});
+    }
+}
+
+Result<Index::Entry> Index::add_node(const Node& node, Node& root) {
+    if (root.last_number == 0) {
+        root.last_number = TRY(last_number_of_debris(key_));
+    }
+    const std::uint64_t number = ++root.last_number;
+    TRY(write(number, node));
+    return Entry{.child = number, .count = count_of(node.entries)};
+}
+
+Result<bool> Index::insert(ByteView sort_key) {
+    std::vector<Level> way = TRY(descend(sort_key));
+    const Level& leaf = way.back();
+    if (leaf.at < leaf.node.entries.size() && leaf.node.entries[leaf.at].sort_key == sort_key) {
+        return false;
+    }
+    // What is added at the end, as to a stream, leaves full nodes behind.
+    const bool is_last = std::ranges::all_of(way, [](const Level& level) {
+        return level.at + (level.node.height > 0 ? 1 : 0) == level.node.entries.size();
+    });
+    const std::size_t few = has_ranges_ ? kFewSortKeys * (is_last ? 2 : 1) : 0;
+    Node& root = way.front().node;
+    std::optional<Entry> added = Entry{.sort_key = sort_key};
+    for (auto level = way.rbegin(); level != way.rend(); ++level) {
+        auto& [number, node, at] = *level;
+        std::vector<Entry>& entries = node.entries;
+        if (node.height > 0) {
+            entries[at++].count += 1 - (added ? added->count : 0);
+        }
+        if (!added) {
+            continue;
+        }
+        entries.insert(entries.begin() + static_cast<std::ptrdiff_t>(at),
+                       *std::exchange(added, {}));
+        if (!is_large(node, few)) {
+            continue;
+        }
+        const std::size_t place = is_last ? entries.size() - 1 : place_to_split(node);
+        const auto middle = entries.begin() + static_cast<std::ptrdiff_t>(place);
+        added = TRY(add_node({.height = node.height, .entries = {middle, entries.end()}}, root));
+        added->sort_key = separator_at(node, place);
+        entries.erase(middle, entries.end());
+    }
+    if (added) {
+        const Entry left = TRY(add_node({.height = root.height, .entries = root.entries}, root));
+        root.entries = {left, *added};
+        ++root.height;
+    }
+    // Write from the top down: a new separator points into the node below.
+    for (const Level& level : way) {
+        TRY(write(level.number, level.node));
+    }
+    return true;
+}
+
+Result<void> Index::erase(ByteView sort_key) {
+    std::vector<Level> way = TRY(descend(sort_key));
+    const Level& leaf = way.back();
+    if (leaf.at == leaf.node.entries.size() || leaf.node.entries[leaf.at].sort_key != sort_key) {
+        return broken_index();
+    }
+    for (auto& [number, node, at] : way) {
+        if (--node.entries[at].count == 0) {
+            node.entries.erase(node.entries.begin() + static_cast<std::ptrdiff_t>(at));
+        }
+        TRY(write(number, node));
+    }
+    // An only child takes the place of the root.
+    for (Node root = std::move(way.front().node); root.height > 0 && root.entries.size() == 1;) {
+        Node child = TRY(read_child(root, 0));
+        child.last_number = root.last_number;
+        TRY(write(kRoot, child));
+        TRY(write(root.entries.front().child, {}));
+        root = std::move(child);
+    }
+    return {};
+}
+
+Result<std::uint64_t> Index::rank(ByteView sort_key) {
+    const std::vector<Level> way = TRY(descend(sort_key));
+    std::uint64_t lower = 0;
+    for (const Level& level : way) {
+        lower += count_of(std::span(level.node.entries).first(level.at));
+    }
+    return lower;
+}
+
+Result<Index::Leaf> Index::leaf_at(std::uint64_t rank) {
+    Leaf leaf;
+    Node node = TRY(read(kRoot));
+    for (std::size_t at = 0; node.height > 0;) {
+        if (at == node.entries.size()) {
+            return broken_index();
+        }
+        if (leaf.end + node.entries[at].count <= rank) {
+            leaf.end += node.entries[at++].count;
+            continue;
+        }
+        leaf.number = node.entries[at].child;
+        node = TRY(read_child(node, std::exchange(at, 0)));
+    }
+    leaf.end += node.entries.size();
+    return leaf;
+}
+
+// Continues past a node that is not in memory, so that all of them are brought in together.
+Result<void> Index::collect(const Node& node, std::uint64_t from, std::uint64_t count,
+                            std::vector<ByteView>& found) {
+    for (std::size_t at = 0; at < node.entries.size() && count > 0; ++at) {
+        const Entry& entry = node.entries[at];
+        if (from >= entry.count) {
+            from -= entry.count;
+            continue;
+        }
+        const std::uint64_t its = std::min(count, entry.count - from);
+        if (node.height == 0) {
+            found.push_back(entry.sort_key);
+        } else if (const Result<Node> child = read_child(node, at)) {
+            TRY(collect(*child, from, its, found));
+        }
+        from = 0;
+        count -= its;
+    }
+    return {};
+}
+
+Result<std::vector<ByteView>> Index::range(std::uint64_t from, std::uint64_t count) {
+    std::vector<ByteView> found;
+    found.reserve(count);
+    TRY(collect(TRY(read(kRoot)), from, count, found));
+    TRY(keys_.check_unspoiled());
+    if (found.size() != count) {
+        return broken_index();
+    }
+    return found;
+}
+
+}  // namespace distkv::commands

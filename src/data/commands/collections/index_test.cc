@@ -1,0 +1,116 @@
+#include "commands/collections/index.h"
+
+#include <set>
+
+#include <gtest/gtest.h>
+
+#include "base/limits.h"
+
+namespace distkv::commands {
+namespace {
+
+using base::Bytes;
+using base::Rng;
+
+struct Shape {
+    const char* name;
+    std::size_t size;  // The index grows to this size.
+    Bytes (*draw)(Rng& rng);
+};
+
+Bytes short_key(Rng& rng) {
+    constexpr char kBytes[] = {'\0', 'a', 'b', '\xff'};
+    Bytes key(rng.below(12), '\0');
+    std::ranges::generate(key, [&] { return kBytes[rng.below(4)]; });
+    return key;
+}
+
+// These keys differ only at their ends, so separators cannot be short.
+Bytes long_key(Rng& rng) {
+    return Bytes(700, 'x') + short_key(rng);
+}
+
+Bytes any_key(Rng& rng) {
+    const std::size_t length = rng.below(20) == 0 ? base::limits::kElementBytesMax : 0;
+    return short_key(rng) + Bytes(length, 'x') + short_key(rng);
+}
+
+class IndexBesideSet : public testing::TestWithParam<Shape> {
+protected:
+    void SetUp() override { keys_.begin({1}, {{1}, {model::RegionId{1}, 1}}); }
+
+    void insert() {
+        const Bytes key = GetParam().draw(rng_);
+        ASSERT_EQ(index_.insert(key).value(), model_.insert(key).second);
+    }
+
+    // Often erases the first key, which empties whole nodes.
+    void erase() {
+        const auto near = model_.lower_bound(GetParam().draw(rng_));
+        const auto gone = near == model_.end() || rng_.below(3) == 0 ? model_.begin() : near;
+        ASSERT_TRUE(index_.erase(*gone).has_value());
+        model_.erase(gone);
+    }
+
+    void compare() {
+        const Bytes key = GetParam().draw(rng_);
+        const auto first = model_.lower_bound(key);
+        const auto rank = static_cast<std::size_t>(std::distance(model_.begin(), first));
+        ASSERT_EQ(index_.rank(key).value(), rank);
+        const std::size_t count = rng_.below(model_.size() - rank + 1);
+        ASSERT_TRUE(std::ranges::equal(index_.range(rank, count).value(),
+                                       std::ranges::subrange(first, std::next(first, count))));
+    }
+
+    void change_until(std::size_t size) {
+        while (model_.size() != size && !HasFailure()) {
+            const bool grows = (model_.size() < size) == (rng_.below(4) != 0);
+            grows || model_.empty() ? insert() : erase();
+            if (rng_.below(8) == 0) {
+                compare();
+            }
+        }
+    }
+
+    Rng rng_{1};
+    const crdt::KeyState nothing_;
+    WholeKeys source_{[this](base::ByteView) { return &nothing_; }};
+    Workspace keys_{source_};
+    OpenKey& key_ = *keys_.open("key").value();
+    Index index_{keys_, key_};
+    std::set<Bytes> model_;
+};
+
+TEST_P(IndexBesideSet, AgreesWhileItGrowsAndShrinks) {
+    for (int round = 0; round < 2; ++round) {
+        change_until(GetParam().size);
+        EXPECT_GE(index_.read(Index::kRoot).value().height, 2);
+        change_until(1);
+        EXPECT_EQ(index_.read(Index::kRoot).value().height, 0);
+        change_until(0);
+        for (const auto& [name, node] : key_.parts) {
+            ASSERT_FALSE(crdt::shows(node.cells.all(), {})) << "a node is left behind";
+        }
+    }
+}
+
+TEST_P(IndexBesideSet, AgreesWhenItIsFilledFromItsEnd) {
+    while (model_.size() < GetParam().size) {
+        model_.insert(GetParam().draw(rng_));
+    }
+    for (const Bytes& key : model_) {
+        ASSERT_TRUE(index_.insert(key).value());
+    }
+    change_until(GetParam().size + 100);
+    change_until(0);
+}
+
+INSTANTIATE_TEST_SUITE_P(Index, IndexBesideSet,
+                         testing::Values(Shape{"Short", 4000, short_key},
+                                         Shape{"Long", 1000, long_key},
+
+                                         Shape{"Mixed", 1000, any_key}),
+                         [](const auto& each) { return each.param.name; });
+
+}  // namespace
+}  // namespace distkv::commands

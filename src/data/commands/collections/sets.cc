@@ -1,0 +1,229 @@
+// The commands on sets. A set is an add-wins set: a removal takes only the additions that it saw.
+#include "commands/collections/collection.h"
+#include "commands/collections/picks.h"
+#include "commands/collections/set_algebra.h"
+#include "commands/families.h"
+#include "commands/keys/whole_value.h"
+#include "commands/replies.h"
+#include "commands/scan.h"
+#include "commands/words.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+using namespace flag;
+
+namespace {
+
+constexpr crdt::Type kSet = crdt::Type::kAddWinsSet;
+
+Result<Collection> open_set(Invocation& call) {
+    return Collection::open(call.keys, call.words[1], kSet);
+}
+
+// ---- Writing
+
+// Writes a member that is there already too: the addition must outlive a concurrent removal.
+Result<std::int64_t> add_members(Workspace& keys, ByteView key, wire::RespArguments members) {
+    Collection set = TRY(Collection::open(keys, key, kSet));
+    std::int64_t added = 0;
+    for (const ByteView member : members) {
+        added += TRY(set.put(member)) ? 1 : 0;
+    }
+    if (added > 0) {
+        keys.notify('s', "sadd", key);
+    }
+    return added;
+}
+
+// Removes from the command's first key.
+Result<std::int64_t> remove_members(Invocation& call, ByteView event, const auto& members) {
+    Collection set = TRY(open_set(call));
+    std::int64_t removed = 0;
+    for (const ByteView member : members) {
+        removed += TRY(set.remove(member)) ? 1 : 0;
+    }
+    if (removed > 0) {
+        call.keys.notify('s', event, call.words[1]);
+    }
+    if (removed > 0 && set.empty()) {
+        call.keys.notify('g', "del", call.words[1]);
+    }
+    return removed;
+}
+
+Result<void> sadd(Invocation& call) {
+    call.out.integer(TRY(add_members(call.keys, call.words[1], call.words.subspan(2))));
+    return {};
+}
+
+Result<void> srem(Invocation& call) {
+    call.out.integer(TRY(remove_members(call, "srem", call.words.subspan(2))));
+    return {};
+}
+
+Result<void> smove(Invocation& call) {
+    Collection from = TRY(open_set(call));
+    if (!from.empty()) {
+        static_cast<void>(TRY(Collection::open(call.keys, call.words[2], kSet)));
+    }
+    const bool is_member = TRY(from.get(call.words[3])).has_value();
+    if (is_member && call.words[1] != call.words[2]) {
+        static_cast<void>(TRY(remove_members(call, "srem", call.words.subspan(3))));
+        static_cast<void>(TRY(add_members(call.keys, call.words[2], call.words.subspan(3))));
+    }
+    call.out.integer(is_member ? 1 : 0);
+    return {};
+}
+
+Result<void> spop(Invocation& call) {
+    if (call.words.size() > 3) {
+        return refuse(kSyntaxError);
+    }
+    const bool has_count = call.words.size() == 3;
+    const std::int64_t count = has_count ? integer_in(call.words[2]).value_or(-1) : 1;
+    if (count < 0) {
+        return refuse("ERR value is out of range, must be positive");
+    }
+    const std::vector<Bytes> members = TRY(pick(call, kSet, count));
+    if (has_count) {
+        call.out.set(members.size());
+    } else if (members.empty()) {
+        call.out.null();
+    }
+    TRY(say_bulks(call.out, members));
+    static_cast<void>(TRY(remove_members(call, "spop", members)));
+    return {};
+}
+
+// ---- Reading
+
+Result<void> scard(Invocation& call) {
+    call.out.integer(static_cast<std::int64_t>(TRY(open_set(call)).size()));
+    return {};
+}
+
+Result<void> sismember(Invocation& call) {
+    Collection set = TRY(open_set(call));
+    const wire::RespArguments members = call.words.subspan(2);
+    for (const ByteView member : members) {
+        set.want(member);
+    }
+    for (const ByteView member : members) {
+        call.out.integer(TRY(set.get(member)) ? 1 : 0);
+    }
+    return {};
+}
+
+Result<void> smismember(Invocation& call) {
+    call.out.array(call.words.size() - 2);
+    return sismember(call);
+}
+
+Result<void> srandmember(Invocation& call) {
+    if (call.words.size() > 3) {
+        return refuse(kSyntaxError);
+    }
+    if (call.words.size() == 2) {
+        return say_one_pick(call, kSet);
+    }
+    const std::vector<Bytes> members = TRY(pick(call, kSet, TRY(pick_count_in(call.words[2]))));
+    call.out.array(members.size());
+    return say_bulks(call.out, members);
+}
+
+Result<void> sscan(Invocation& call) {
+    return scan_collection(call, kSet);
+}
+
+// ---- Algebra
+
+template <auto kCombine>
+Result<void> say_combined(Invocation& call) {
+    Members members = TRY(kCombine(call.keys, call.words.subspan(1)));
+    sort_if_integers(members);
+    call.out.set(members.size());
+    return say_bulks(call.out, members);
+}
+
+template <auto kCombine>
+Result<void> store_combined(Invocation& call) {
+    WholeValue result{.type = kSet};
+    for (Bytes& member : TRY(kCombine(call.keys, call.words.subspan(2)))) {
+        result.items.push_back({.element = std::move(member)});
+    }
+    return store_result(call, call.words[1], result, 's', lower_case(call.words[0]));
+}
+
+Result<void> sintercard(Invocation& call) {
+    if (integer_in(call.words[1]).value_or(0) < 1) {
+        return refuse("ERR numkeys should be greater than 0");
+    }
+    const wire::RespArguments names = keys_counted_by_first(call.words);
+    if (names.empty()) {
+        return refuse("ERR Number of keys can't be greater than number of args");
+    }
+    std::int64_t limit = 0;
+    for (std::size_t i = 2 + names.size(); i < call.words.size(); i += 2) {
+        if (!says(call.words[i], "LIMIT") || i + 1 == call.words.size()) {
+            return refuse(kSyntaxError);
+        }
+        limit = integer_in(call.words[i + 1]).value_or(-1);
+        if (limit < 0) {
+            return refuse("ERR LIMIT can't be negative");
+        }
+    }
+    const auto most = static_cast<std::uint64_t>(limit == 0 ? INT64_MAX : limit);
+    call.out.integer(std::ssize(TRY(part_of_intersection(call.keys, names, most))));
+    return {};
+}
+
+// clang-format off: a table is read by its columns.
+constexpr Command kSetCommands[] = {
+    {"sadd", -3, kWrite | kDenyOom | kFast, kOneKey, "set", "1.0.0",
+     "Adds members to a set; answers how many are new.", sadd},
+    {"scard", 2, kReadonly | kFast, kOneKey, "set", "1.0.0",
+     "Counts the members of a set.", scard},
+    {"sdiff", -2, kReadonly, kManyKeys, "set", "1.0.0",
+     "Answers the members of the first set that are in none of the others.",
+     say_combined<difference_of>},
+    {"sdiffstore", -3, kWrite | kDenyOom, kManyKeys, "set", "1.0.0",
+     "Stores what SDIFF answers.", store_combined<difference_of>},
+    {"sinter", -2, kReadonly, kManyKeys, "set", "1.0.0",
+     "Answers the members that are in all of the sets.", say_combined<intersection_of>},
+    {"sintercard", -3, kReadonly, {.find = keys_counted_by_first}, "set", "7.0.0",
+     "Counts what SINTER answers, up to a limit.", sintercard},
+    {"sinterstore", -3, kWrite | kDenyOom, kManyKeys, "set", "1.0.0",
+     "Stores what SINTER answers.", store_combined<intersection_of>},
+    {"sismember", 3, kReadonly | kFast, kOneKey, "set", "1.0.0",
+     "Answers whether a set has a member.", sismember},
+    {"smembers", 2, kReadonly, kOneKey, "set", "1.0.0",
+     "Answers all members of a set.", say_combined<intersection_of>},
+    {"smismember", -3, kReadonly | kFast, kOneKey, "set", "6.2.0",
+     "Answers which of several members a set has.", smismember},
+    {"smove", 4, kWrite | kFast, kTwoKeys, "set", "1.0.0",
+     "Moves a member from one set to another.", smove},
+    {"spop", -2, kWrite | kFast, kOneKey, "set", "1.0.0",
+     "Removes random members of a set and answers them.", spop},
+    {"srandmember", -2, kReadonly, kOneKey, "set", "1.0.0",
+     "Answers random members of a set.", srandmember},
+    {"srem", -3, kWrite | kFast, kOneKey, "set", "1.0.0",
+     "Removes members of a set; answers how many there were.", srem},
+    {"sscan", -3, kReadonly, kOneKey, "set", "2.8.0",
+     "Walks through the members of a set.", sscan},
+    {"sunion", -2, kReadonly, kManyKeys, "set", "1.0.0",
+     "Answers the members that are in any of the sets.", say_combined<union_of>},
+    {"sunionstore", -3, kWrite | kDenyOom, kManyKeys, "set", "1.0.0",
+     "Stores what SUNION answers.", store_combined<union_of>},
+};
+// clang-format on
+
+}  // namespace
+
+std::span<const Command> set_commands() {
+    return kSetCommands;
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,111 @@
+#include "commands/collections/sweep.h"
+
+#include "base/fields.h"
+#include "base/mutant.h"
+#include "commands/collections/collection.h"
+#include "commands/collections/index.h"
+
+namespace distkv::commands {
+
+using base::Result;
+using crdt::Tag;
+
+namespace {
+
+// Some 250 short elements in one request.
+constexpr std::size_t kSweptBytesMax = std::size_t{32} << 10;
+constexpr std::size_t kSweptBytesOfElement = 100;
+
+struct Debris {
+    std::uint64_t last_number = 0;
+    std::vector<std::pair<crdt::Type, std::uint64_t>> nodes;
+};
+
+constexpr auto kDebrisFields = [](auto& f, auto& debris) {
+    f.version(1);
+    f(debris.last_number);
+    f.until_end(debris.nodes, [](auto& f, auto& node) {
+        f.choice(node.first, static_cast<crdt::Type>(crdt::kTypes - 1), "type of debris");
+        f(node.second);
+    });
+};
+
+Result<Debris> debris_of(const OpenKey& key) {
+    const crdt::Effect* const cell = crdt::winner(key.core.group(Tag::kDebris), {});
+    return cell == nullptr ? Debris()
+                           : base::from_bytes<Debris>(cell->cell.value, {}, kDebrisFields);
+}
+
+Result<void> write_debris(Workspace& keys, OpenKey& key, const Debris& debris) {
+    if (debris.nodes.empty() && !crdt::has_debris(key.core)) {
+        return {};
+    }
+    Part& part = *TRY(keys.part(key, Tag::kDebris, {}));
+    return keys.write(key, part,
+                      debris.nodes.empty()
+                          ? crdt::remove_value(part.cells, Tag::kDebris, {}, keys.writer())
+                          : crdt::set_value(part.cells, Tag::kDebris, {}, keys.writer(),
+                                            base::to_bytes(debris, kDebrisFields)));
+}
+
+Result<void> sweep_last_node(Workspace& keys, OpenKey& key, Debris& debris, std::size_t& bytes) {
+    const auto [type, number] = debris.nodes.back();
+    debris.nodes.pop_back();
+    Index index(keys, key);
+    const Index::Node node = TRY(index.read(number));
+    debris.last_number = std::max(debris.last_number, node.last_number);
+    for (const Index::Entry& entry : node.entries) {
+        if (node.height > 0) {
+            debris.nodes.emplace_back(type, entry.child);
+            continue;
+        }
+        bytes += kSweptBytesOfElement + key.name.key.size() + entry.sort_key.size();
+        // A missing one spoils the workspace. Continue, so that the others are brought in with it.
+        if (const auto part =
+                keys.part(key, crdt::tag_of(type), element_of(type, entry.sort_key))) {
+            TRY(sweep_element(keys, key, **part));
+        }
+    }
+    return index.write(number, {});
+}
+
+}  // namespace
+
+Result<std::uint64_t> last_number_of_debris(const OpenKey& key) {
+    return TRY(debris_of(key)).last_number;
+}
+
+Result<void> sweep_element(Workspace& keys, OpenKey& key, Part& part) {
+    crdt::Effects effects;
+    for (const auto& [field, cell] : part.cells.all()) {
+        if (!key.header.cleared.covers(cell.dot) && !MUTANT(commands_sweep_takes_the_living)) {
+            continue;
+        }
+        if (cell.kind == crdt::Kind::kValue) {
+            effects.push_back(
+                crdt::remove_value(part.cells, field.tag, field.element, keys.writer()));
+        } else if (cell.kind == crdt::Kind::kAmount) {
+            crdt::absorb_amounts(part.cells, field.tag, field.element, keys.writer(), effects);
+        }
+    }
+    for (crdt::Effect& effect : effects) {
+        TRY(keys.write(key, part, std::move(effect)));
+    }
+    return {};
+}
+
+Result<void> sweep(Workspace& keys, OpenKey& key, crdt::Type deleted, std::size_t& bytes) {
+    Debris debris = TRY(debris_of(key));
+    if (deleted != crdt::Type::kNone) {  // The next collection needs the root's place.
+        debris.nodes.emplace_back(deleted, Index::kRoot);
+        TRY(sweep_last_node(keys, key, debris, bytes));
+    } else if (bytes >= kSweptBytesMax) {
+        return {};
+    }
+    while (!debris.nodes.empty() && bytes < kSweptBytesMax) {
+        TRY(sweep_last_node(keys, key, debris, bytes));
+    }
+    return write_debris(keys, key, debris);
+}
+
+}  // namespace distkv::commands

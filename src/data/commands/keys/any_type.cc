@@ -1,0 +1,222 @@
+// The commands that move whole keys of any type.
+#include "commands/keys/any_type.h"
+
+#include "commands/families.h"
+#include "commands/keys/dump.h"
+#include "commands/step.h"
+#include "commands/words.h"
+
+namespace distkv::commands {
+
+using base::ByteView;
+using base::Result;
+using namespace flag;
+
+namespace {
+
+Result<bool> exists(Invocation& call, std::size_t word) {
+    return TRY(call.keys.type_of(call.words[word])) != crdt::Type::kNone;
+}
+
+Result<void> expire_at(Workspace& keys, ByteView key, std::optional<std::uint64_t> moment_ms) {
+    if (moment_ms) {
+        const model::Lifetime until{.kind = model::Lifetime::Kind::kUntil,
+                                    .ms = static_cast<std::int64_t>(*moment_ms)};
+        static_cast<void>(TRY(keys.act(key, model::Expire{.lifetime = until})));
+    }
+    return {};
+}
+
+// ---- RENAME, COPY
+
+Result<void> copy_first_to_second(Invocation& call) {
+    Workspace& keys = call.keys;
+    TRY(replace_value(keys, call.words[2], TRY(whole_value_of(keys, call.words[1]))));
+    return expire_at(keys, call.words[2], TRY(keys.open(call.words[1]))->header.expires_ms);
+}
+
+// Returns whether the key has moved.
+Result<bool> move_key(Invocation& call, bool replaces) {
+    if (!TRY(exists(call, 1))) {
+        return refuse("ERR no such key");
+    }
+    if (call.words[1] == call.words[2] || (TRY(exists(call, 2)) && !replaces)) {
+        return false;
+    }
+    TRY(copy_first_to_second(call));
+    TRY(replace_value(call.keys, call.words[1], {}));
+    call.keys.notify('g', "rename_from", call.words[1]);
+    call.keys.notify('g', "rename_to", call.words[2]);
+    return true;
+}
+
+Result<void> rename(Invocation& call) {
+    static_cast<void>(TRY(move_key(call, true)));
+    call.out.simple("OK");
+    return {};
+}
+
+Result<void> renamenx(Invocation& call) {
+    call.out.integer(TRY(move_key(call, false)) ? 1 : 0);
+    return {};
+}
+
+Result<void> copy(Invocation& call) {
+    for (std::size_t i = 3; i < call.words.size(); ++i) {
+        if (says(call.words[i], "DB") && i + 1 < call.words.size()) {
+            return refuse("ERR COPY stays in its database; use DUMP and RESTORE to reach another");
+        }
+        if (!says(call.words[i], "REPLACE")) {
+            return refuse(kSyntaxError);
+        }
+    }
+    if (call.words[1] == call.words[2]) {
+        return refuse("ERR source and destination objects are the same");
+    }
+    const bool replaces = call.words.size() > 3;
+    const bool copies = TRY(exists(call, 1)) && (!TRY(exists(call, 2)) || replaces);
+    if (copies) {
+        TRY(copy_first_to_second(call));
+        call.keys.notify('g', "copy_to", call.words[2]);
+    }
+    call.out.integer(copies ? 1 : 0);
+    return {};
+}
+
+// ---- DUMP, RESTORE
+
+Result<void> dump(Invocation& call) {
+    if (TRY(exists(call, 1))) {
+        call.out.bulk(encode_dump(TRY(whole_value_of(call.keys, call.words[1]))));
+    } else {
+        call.out.null();
+    }
+    return {};
+}
+
+struct RestoreOptions {
+    bool replaces = false;
+    model::Lifetime::Kind lifetime = model::Lifetime::Kind::kFor;
+};
+
+// IDLETIME and FREQ exclude each other. Their numbers are checked and not used.
+Result<RestoreOptions> restore_options_in(wire::RespArguments words) {
+    RestoreOptions options;
+    bool has_idletime = false;
+    bool has_freq = false;
+    for (std::size_t i = 0; i < words.size(); ++i) {
+        const bool has_more = i + 1 < words.size();
+        if (says(words[i], "REPLACE")) {
+            options.replaces = true;
+        } else if (says(words[i], "ABSTTL")) {
+            options.lifetime = model::Lifetime::Kind::kUntil;
+        } else if (says(words[i], "IDLETIME") && has_more && !has_freq) {
+            has_idletime = true;
+            if (TRY(integer_in(words[++i])) < 0) {
+                return refuse("ERR Invalid IDLETIME value, must be >= 0");
+            }
+        } else if (says(words[i], "FREQ") && has_more && !has_idletime) {
+            has_freq = true;
+            if (!std::in_range<std::uint8_t>(TRY(integer_in(words[++i])))) {
+                return refuse("ERR Invalid FREQ value, must be >= 0 and <= 255");
+            }
+        } else {
+            return refuse(kSyntaxError);
+        }
+    }
+    return options;
+}
+
+Result<void> restore(Invocation& call) {
+    const ByteView key = call.words[1];
+    const RestoreOptions options = TRY(restore_options_in(call.words.subspan(4)));
+    const bool existed = TRY(exists(call, 1));
+    if (existed && !options.replaces) {
+        return refuse("BUSYKEY Target key name already exists.");
+    }
+    const std::int64_t ttl_ms = TRY(integer_in(call.words[2]));
+    if (ttl_ms < 0) {
+        return refuse("ERR Invalid TTL value, must be >= 0");
+    }
+    const WholeValue value = TRY(decode_dump(call.words[3]));
+    const auto moment_ms = moment_of({options.lifetime, ttl_ms}, call.keys.now_ms());
+    if (!moment_ms) {
+        return refuse("ERR invalid expire time in 'restore' command");
+    }
+    if (ttl_ms == 0 || *moment_ms > call.keys.now_ms()) {
+        TRY(replace_value(call.keys, key, value));
+        TRY(expire_at(call.keys, key, ttl_ms == 0 ? std::nullopt : moment_ms));
+        call.keys.notify('g', "restore", key);
+    } else if (existed) {
+        TRY(replace_value(call.keys, key, {}));
+        call.keys.notify('g', "del", key);
+    }
+    call.out.simple("OK");
+    return {};
+}
+
+// ---- MSETNX
+
+Result<void> msetnx(Invocation& call) {
+    if (call.words.size() % 2 == 0) {
+        return wrong_arity(call.words[0]);
+    }
+    for (std::size_t i = 1; i < call.words.size(); i += 2) {
+        if (TRY(exists(call, i))) {
+            call.out.integer(0);
+            return {};
+        }
+    }
+    for (std::size_t i = 1; i < call.words.size(); i += 2) {
+        const model::Set set{.value = base::Bytes(call.words[i + 1])};
+        static_cast<void>(TRY(call.keys.act(call.words[i], set)));
+        call.keys.notify('$', "set", call.words[i]);
+    }
+    call.out.integer(1);
+    return {};
+}
+
+constexpr KeyWords kKeysOfSort{.first = 1, .last = 1, .step = 1, .find = key_stored_by_sort};
+
+// clang-format off: a table is read by its columns.
+constexpr Command kKeyCommands[] = {
+    {"copy", -3, kWrite | kDenyOom, kTwoKeys, "generic", "6.2.0",
+     "Copies a key, with its expiry.", copy},
+    {"dump", 2, kReadonly, kOneKey, "generic", "2.6.0",
+     "Answers the value of a key as RESTORE takes it.", dump},
+    {"memory", -2, 0, kNoKeys, "server", "4.0.0",
+     "Talks about the room that data takes.", Container{}},
+    {"memory|usage", -3, kReadonly, kKeyOfSubcommand, "server", "4.0.0",
+     "Estimates the bytes that a key takes in the store.", memory_usage},
+    {"msetnx", -3, kWrite | kDenyOom, kPairs, "string", "1.0.1",
+     "Sets several strings of one partition if none of the keys exists.", msetnx},
+    {"object", -2, 0, kNoKeys, "generic", "2.2.3",
+     "Talks about how a key is stored.", Container{}},
+    {"object|encoding", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
+     "Answers Redis's name for the form of a value.", object_encoding},
+    {"object|freq", 3, kReadonly, kKeyOfSubcommand, "generic", "4.0.0",
+     "Refused, as by a Redis that does not count accesses.", object_freq},
+    {"object|idletime", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
+     "Answers the seconds since a key was written.", object_idletime},
+    {"object|refcount", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
+     "Answers 1: keys share no values.", object_refcount},
+    {"rename", 3, kWrite, kTwoKeys, "generic", "1.0.0",
+     "Gives a key another name.", rename},
+    {"renamenx", 3, kWrite | kFast, kTwoKeys, "generic", "1.0.0",
+     "Gives a key another name if no key has that name.", renamenx},
+    {"restore", -4, kWrite | kDenyOom, kOneKey, "generic", "2.6.0",
+     "Makes a key of what DUMP has answered.", restore},
+    {"sort", -2, kWrite | kDenyOom | kAnyKeys, kKeysOfSort, "generic", "1.0.0",
+     "Sorts a list, set or sorted set; can store the result as a list.", sort},
+    {"sort_ro", -2, kReadonly | kAnyKeys, kOneKey, "generic", "7.0.0",
+     "The same as SORT, without STORE.", sort},
+};
+// clang-format on
+
+}  // namespace
+
+std::span<const Command> key_commands() {
+    return kKeyCommands;
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,119 @@
+// OBJECT and MEMORY USAGE: how a key is stored, as far as Redis's words can say it.
+#include "base/limits.h"
+#include "commands/evaluate.h"
+#include "commands/keys/any_type.h"
+#include "commands/keys/whole_value.h"
+#include "commands/words.h"
+
+namespace distkv::commands {
+
+using base::ByteView;
+using base::Result;
+using crdt::Type;
+
+namespace {
+
+// Returns the type of the key. If the key is missing, this also writes the reply.
+Result<Type> type_or_say_null(Invocation& call) {
+    const Type type = TRY(call.keys.type_of(call.words[2]));
+    if (type == Type::kNone) {
+        call.out.null();
+    }
+    return type;
+}
+
+Result<ByteView> encoding_of(Invocation& call, Type type) {
+    constexpr std::size_t kEmbeddedBytesMax = 44;  // As Redis.
+    switch (type) {
+        case Type::kString: {
+            const base::Bytes text = *TRY(string_of(call.keys, call.words[2]));
+            return integer_in(text) ? "int" : text.size() <= kEmbeddedBytesMax ? "embstr" : "raw";
+        }
+        case Type::kMap:
+        case Type::kAddWinsSet:
+            return "hashtable";
+        case Type::kSortedSet:
+            return "skiplist";
+        case Type::kList:
+            return "quicklist";
+        case Type::kStream:
+            return "stream";
+        default:
+            return "raw";
+    }
+}
+
+// SAMPLES 0 asks for all elements.
+Result<std::uint64_t> samples_in(wire::RespArguments options) {
+    constexpr std::uint64_t kMost = base::limits::kCommandElementsMax;
+    std::int64_t samples = 5;  // As Redis.
+    for (std::size_t i = 0; i < options.size(); i += 2) {
+        if (!says(options[i], "SAMPLES") || i + 1 == options.size()) {
+            return refuse(kSyntaxError);
+        }
+        samples = TRY(integer_in(options[i + 1]));
+        if (samples < 0) {
+            return refuse(kSyntaxError);
+        }
+    }
+    return samples == 0 ? kMost : std::min(static_cast<std::uint64_t>(samples), kMost);
+}
+
+Result<std::uint64_t> bytes_of(Workspace& keys, ByteView key, Type type, std::uint64_t samples) {
+    const std::uint64_t of_cell = 48 + key.size();  // Each has its key, a stamp and an origin.
+    if (!is_collection(type)) {
+        return of_cell + TRY(whole_value_of(keys, key)).bytes.size();
+    }
+    Collection collection = TRY(Collection::open(keys, key, type));
+    samples = std::min(samples, collection.size());
+    std::uint64_t sampled = 0;
+    // Samples the end: a stream's first elements are no entries. Each element is in the index too.
+    for (const Item& item : TRY(collection.items(collection.size() - samples, samples))) {
+        sampled += of_cell + (2 * item.element.size()) + item.value.size();
+    }
+    return of_cell + (sampled / samples * collection.size());
+}
+
+}  // namespace
+
+Result<void> object_encoding(Invocation& call) {
+    if (const Type type = TRY(type_or_say_null(call)); type != Type::kNone) {
+        call.out.bulk(TRY(encoding_of(call, type)));
+    }
+    return {};
+}
+
+Result<void> object_freq(Invocation& call) {
+    if (TRY(type_or_say_null(call)) != Type::kNone) {
+        return refuse("ERR 'object|freq' is not built yet: uses are counted only for eviction");
+    }
+    return {};
+}
+
+Result<void> object_idletime(Invocation& call) {
+    if (TRY(type_or_say_null(call)) != Type::kNone) {
+        const time::Hlc now = call.keys.now();
+        const time::Hlc written = version_of(TRY(call.keys.open(call.words[2]))->core, now).hlc;
+        const std::uint64_t idle_us = now.micros() - std::min(now, written).micros();
+        call.out.integer(static_cast<std::int64_t>(idle_us / 1'000'000));
+    }
+    return {};
+}
+
+Result<void> object_refcount(Invocation& call) {
+    if (TRY(type_or_say_null(call)) != Type::kNone) {
+        call.out.integer(1);
+    }
+    return {};
+}
+
+Result<void> memory_usage(Invocation& call) {
+    const std::uint64_t samples = TRY(samples_in(call.words.subspan(3)));
+    if (const Type type = TRY(type_or_say_null(call)); type != Type::kNone) {
+        const std::uint64_t bytes = TRY(bytes_of(call.keys, call.words[2], type, samples));
+        call.out.integer(static_cast<std::int64_t>(bytes));
+    }
+    return {};
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,33 @@
+// All that a key holds, of any type, for the commands that copy or replace it. It is written
+// element by element, as by a client that deletes the key and fills it anew.
+#pragma once
+
+#include <vector>
+
+#include "commands/collections/collection.h"
+
+namespace distkv::commands {
+
+struct WholeValue {
+    crdt::Type type = crdt::Type::kNone;
+    base::Bytes bytes;  // The text of a string, or the encoded crdt::Sketch of a HyperLogLog.
+    // The items of a collection. A list's `element`s do not matter: it gets new positions.
+    std::vector<Item> items;
+};
+
+bool is_collection(crdt::Type type);
+
+// The type is kNone if the key is missing.
+base::Result<WholeValue> whole_value_of(Workspace& keys, base::ByteView key);
+// Returns nullopt if the key is missing, and kInvalid (WRONGTYPE) if it is no string.
+base::Result<model::MaybeBytes> string_of(Workspace& keys, base::ByteView key);
+
+// The key has no expiry afterwards.
+base::Result<void> replace_value(Workspace& keys, base::ByteView key, const WholeValue& value);
+
+// Ends a command like SINTERSTORE: replaces the key, notifies, and answers the size of the result.
+// An empty result deletes the key.
+base::Result<void> store_result(Invocation& call, base::ByteView key, const WholeValue& result,
+                                char kind, base::ByteView event);
+
+}  // namespace distkv::commands

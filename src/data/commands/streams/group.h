@@ -1,0 +1,96 @@
+// The consumer groups of a stream. They are further elements of its collection (xstream.h):
+//
+//     element                              value, after a version byte (1)
+//     'c' bytes group, consumer            varint when it was seen last, in ms
+//     'g' group                            id delivered last; varint entries read + 1, 0: unknown
+//     'o' bytes group, bytes consumer, id  nothing: the consumer owns that pending entry
+//     'p' bytes group, id                  bytes consumer; varint delivered at; varint deliveries
+//
+// Each 'p' has its 'o', so that the pending entries of one consumer are a range too.
+#pragma once
+
+#include "commands/streams/stream.h"
+
+namespace distkv::commands {
+
+struct GroupFacts {
+    EntryId last_id;
+    std::optional<std::uint64_t> entries_read;
+};
+
+struct Consumer {
+    base::Bytes name;
+    std::uint64_t seen_ms = 0;
+};
+
+// An entry that was delivered, and is not acknowledged yet.
+struct PendingEntry {
+    EntryId id;
+    base::Bytes consumer;
+    std::uint64_t delivered_ms = 0;
+    std::uint64_t deliveries = 1;
+};
+
+// Returns 0 if that moment is still to come.
+std::int64_t idle_ms(const Workspace& keys, std::uint64_t since_ms);
+// Checks the name of a group or a consumer that may be created.
+base::Result<void> check_name(base::ByteView name);
+
+// The facts that tell how far a group has read. Deletions among the entries can make that unknown.
+struct StreamHistory {
+    StreamFacts facts;
+    std::uint64_t length = 0;
+    EntryId first_id;
+
+    static base::Result<StreamHistory> of(XStream& stream);
+
+    [[nodiscard]] std::uint64_t added() const { return facts.removed + length; }
+    // Records that the group was given this entry, which is its next one.
+    void advance(GroupFacts& group, EntryId id) const;
+    [[nodiscard]] std::optional<std::uint64_t> lag_of(const GroupFacts& group) const;
+
+private:
+    [[nodiscard]] bool has_gap_from(EntryId id) const;
+    [[nodiscard]] std::optional<std::uint64_t> added_up_to(EntryId id) const;
+};
+
+// A group that may exist. It holds no state.
+class StreamGroup {
+public:
+    StreamGroup(XStream stream, base::ByteView name);
+    static base::Result<Ranks> all_in(XStream& stream);
+    static base::Result<std::vector<StreamGroup>> read_all(XStream& stream);
+
+    [[nodiscard]] const base::Bytes& name() const { return name_; }
+    base::Result<std::optional<GroupFacts>> facts();
+    base::Result<void> put(const GroupFacts& facts);
+    // Also removes its consumers and pending entries. Returns whether the group existed.
+    base::Result<bool> remove();
+
+    base::Result<Ranks> consumers();
+    base::Result<std::vector<Consumer>> read_consumers();
+    base::Result<bool> has_consumer(base::ByteView consumer);
+    // Notes that the consumer is seen now. If it is new, that is an event of the key.
+    base::Result<void> see(Workspace& keys, base::ByteView key, base::ByteView consumer);
+    // Returns how many pending entries went with it.
+    base::Result<std::uint64_t> remove_consumer(base::ByteView consumer);
+
+    // Return where the pending entries are, of all consumers and of one.
+    base::Result<Ranks> pending(IdRange range = {});
+    base::Result<Ranks> pending_of(base::ByteView consumer, IdRange range = {});
+    base::Result<std::vector<PendingEntry>> read(Ranks pending);
+    base::Result<std::optional<PendingEntry>> read(EntryId id);
+    void want(EntryId id);
+    // Takes the entry away from the consumer that had it.
+    base::Result<void> put(const PendingEntry& entry);
+    base::Result<void> remove(const PendingEntry& entry);
+
+private:
+    [[nodiscard]] base::Bytes prefix(char kind) const;
+    [[nodiscard]] base::Bytes prefix_of_owner(base::ByteView consumer) const;
+
+    XStream stream_;
+    base::Bytes name_;
+};
+
+}  // namespace distkv::commands

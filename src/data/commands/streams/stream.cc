@@ -1,0 +1,148 @@
+#include "commands/streams/stream.h"
+
+#include "base/limits.h"
+#include "commands/streams/fields.h"
+#include "commands/words.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+constexpr std::size_t kIdBytes = 16;
+constexpr const char* kFacts = "m";
+constexpr const char* kEntry = "x";
+
+constexpr auto kFieldsAndValues = [](auto& f, auto& words) {
+    f.until_end(words, [&words](auto& f, auto& word) {
+        f.bytes(word, base::limits::kValueBytesMax);
+        f.check(words.size() <= base::limits::kRespArgumentsMax, "too many fields");
+    });
+    f.check(words.size() % 2 == 0, "a field has no value");
+};
+
+}  // namespace
+
+// ---- Bytes
+
+void fields(auto& f, base::Like<StreamFacts> auto& facts) {
+    f(facts.last_id, facts.deleted_id_max, facts.removed);
+}
+
+std::string EntryId::text() const {
+    return std::to_string(ms) + "-" + std::to_string(sequence);
+}
+
+Bytes EntryId::bytes() const {
+    return base::to_bytes(*this);
+}
+
+std::unexpected<base::Error> damaged_stream() {
+    return refuse("ERR the stream is damaged, or was written by a later version");
+}
+
+Result<EntryId> id_at_end_of(ByteView element) {
+    const auto id = base::from_bytes<EntryId>(
+        element.substr(element.size() - std::min(element.size(), kIdBytes)));
+    return id ? id : damaged_stream();
+}
+
+Result<std::vector<ByteView>> fields_and_values_in(ByteView stored) {
+    return from_stream_value<std::vector<ByteView>>(stored, kFieldsAndValues);
+}
+
+// ---- The stream
+
+Result<XStream> XStream::open(Workspace& keys, ByteView key) {
+    return XStream(TRY(Collection::open(keys, key, crdt::Type::kStream)));
+}
+
+// A prefix begins with a letter, so one of its bytes can be raised.
+Result<Ranks> XStream::ranks_of(ByteView prefix) {
+    Bytes after(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
+    after.back() = static_cast<char>(after.back() + 1);
+    const std::uint64_t from = TRY(all_.rank(prefix));
+    return Ranks{from, TRY(all_.rank(after)) - from};
+}
+
+Result<Ranks> XStream::ranks_of(const Bytes& prefix, IdRange range) {
+    if (range.first > range.last) {
+        return Ranks{};
+    }
+    const std::uint64_t from = TRY(all_.rank(prefix + range.first.bytes()));
+    return Ranks{from, TRY(all_.rank(prefix + range.last.bytes() + '\0')) - from};
+}
+
+Result<StreamFacts> XStream::facts() {
+    StreamFacts facts;
+    if (!exists()) {
+        return facts;
+    }
+    if (const model::MaybeBytes stored = TRY(all_.get(kFacts))) {
+        facts = TRY(from_stream_value<StreamFacts>(*stored));
+    }
+    for (const Item& last : TRY(all_.elements(all_.size() - 1, 1))) {
+        if (last.element >= kEntry) {
+            facts.last_id = std::max(facts.last_id, TRY(id_at_end_of(last.element)));
+        }
+    }
+    return facts;
+}
+
+Result<void> XStream::put(const StreamFacts& facts) {
+    static_cast<void>(TRY(all_.put(kFacts, to_stream_value(facts))));
+    return {};
+}
+
+Result<Ranks> XStream::entries() {
+    const std::uint64_t from = TRY(all_.rank(kEntry));
+    return Ranks{from, all_.size() - from};
+}
+
+Result<Ranks> XStream::entries(IdRange range) {
+    return ranks_of(kEntry, range);
+}
+
+Result<Ranks> XStream::entries_after(EntryId id) {
+    const std::uint64_t from = TRY(all_.rank(kEntry + id.bytes() + '\0'));
+    return Ranks{from, all_.size() - from};
+}
+
+Result<std::vector<EntryId>> XStream::ids(Ranks ranks) {
+    std::vector<EntryId> found;
+    for (const Item& item : TRY(all_.elements(ranks.from, ranks.count))) {
+        found.push_back(TRY(id_at_end_of(item.element)));
+    }
+    return found;
+}
+
+Result<std::vector<StreamEntry>> XStream::read(Ranks ranks) {
+    std::vector<StreamEntry> found;
+    for (Item& item : TRY(all_.items(ranks.from, ranks.count))) {
+        found.push_back({TRY(id_at_end_of(item.element)), std::move(item.value)});
+    }
+    return found;
+}
+
+Result<StreamEntry> XStream::read(EntryId id) {
+    return StreamEntry{id, TRY(all_.get(kEntry + id.bytes()))};
+}
+
+void XStream::want(EntryId id) {
+    all_.want(kEntry + id.bytes());
+}
+
+Result<void> XStream::add(EntryId id, wire::RespArguments fields_and_values) {
+    static_cast<void>(
+        TRY(all_.put(kEntry + id.bytes(), to_stream_value(fields_and_values, kFieldsAndValues))));
+    return {};
+}
+
+Result<bool> XStream::remove(EntryId id) {
+    return all_.remove(kEntry + id.bytes());
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,258 @@
+// The commands on the bits of strings. A write sets the whole string, as SETRANGE does.
+#include "commands/strings/bits.h"
+
+#include <bit>
+
+#include "base/limits.h"
+#include "commands/families.h"
+#include "commands/keys/whole_value.h"
+#include "commands/step.h"
+#include "commands/words.h"
+
+namespace distkv::commands {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+using namespace flag;
+
+Result<Bits> Bits::open(Invocation& call) {
+    Bits bits;
+    bits.bytes_ = TRY(string_of(call.keys, call.words[1])).value_or("");
+    return bits;
+}
+
+bool Bits::get(std::uint64_t offset) const {
+    return offset / 8 < bytes_.size() && (bytes_[offset / 8] & (0x80 >> (offset % 8))) != 0;
+}
+
+Result<void> Bits::reach(std::uint64_t offset) {
+    if (offset / 8 >= base::limits::kValueBytesMax) {
+        return refuse(kTooLong);
+    }
+    if (offset / 8 >= bytes_.size()) {
+        bytes_.resize((offset / 8) + 1);
+        changed_ = true;
+    }
+    return {};
+}
+
+void Bits::set(std::uint64_t offset, bool bit) {
+    if (get(offset) != bit) {
+        bytes_[offset / 8] = static_cast<char>(bytes_[offset / 8] ^ (0x80 >> (offset % 8)));
+        changed_ = true;
+    }
+}
+
+Result<void> Bits::store(Invocation& call) && {
+    if (changed_) {
+        const model::Action set = model::Set{.value = std::move(bytes_),
+                                             .lifetime = {.kind = model::Lifetime::Kind::kKeeps}};
+        static_cast<void>(TRY(call.keys.act(call.words[1], set)));
+        call.keys.notify('$', "setbit", call.words[1]);
+    }
+    return {};
+}
+
+namespace {
+
+// ---- Single bits
+
+Result<std::uint64_t> offset_in(ByteView word) {
+    const std::int64_t offset = integer_in(word).value_or(-1);
+    if (offset < 0 || offset > kBitOffsetMax) {
+        return refuse(kBadBitOffset);
+    }
+    return static_cast<std::uint64_t>(offset);
+}
+
+Result<void> getbit(Invocation& call) {
+    const std::uint64_t offset = TRY(offset_in(call.words[2]));
+    call.out.integer(TRY(Bits::open(call)).get(offset) ? 1 : 0);
+    return {};
+}
+
+Result<void> setbit(Invocation& call) {
+    const std::uint64_t offset = TRY(offset_in(call.words[2]));
+    if (call.words[3] != "0" && call.words[3] != "1") {
+        return refuse("ERR bit is not an integer or out of range");
+    }
+    Bits bits = TRY(Bits::open(call));
+    TRY(bits.reach(offset));
+    call.out.integer(bits.get(offset) ? 1 : 0);
+    bits.set(offset, call.words[3] == "1");
+    return std::move(bits).store(call);
+}
+
+// ---- Ranges
+
+// A range as a client writes it: both ends are included, and negative ones count from the end.
+struct Range {
+    std::int64_t first = 0;
+    std::int64_t last = -1;
+    std::int64_t unit_bits = 8;
+};
+
+Result<std::int64_t> unit_bits_in(ByteView word) {
+    if (!says(word, "BIT") && !says(word, "BYTE")) {
+        return refuse(kSyntaxError);
+    }
+    return says(word, "BIT") ? 1 : 8;
+}
+
+// The bits in [from, until). They lie in the string, or there are none.
+struct Span {
+    std::uint64_t from = 0;
+    std::uint64_t until = 0;
+
+    // Returns the bits of that byte which lie in the span.
+    [[nodiscard]] std::uint8_t within(std::uint64_t at, int byte) const {
+        const int front = at == from / 8 ? 0xff >> (from % 8) : 0xff;
+        const int back = at == until / 8 ? 0xff00 >> (until % 8) : 0xff;
+        return static_cast<std::uint8_t>(byte & front & back);
+    }
+};
+
+Span span_of(const Range& range, ByteView text) {
+    const std::int64_t units = std::ssize(text) * 8 / range.unit_bits;
+    const auto counted = [&](std::int64_t at) {
+        return at < 0 ? std::max<std::int64_t>(units + at, 0) : at;
+    };
+    const std::int64_t first = counted(range.first);
+    const std::int64_t last = std::min(counted(range.last), units - 1);
+    if (first > last) {
+        return {};
+    }
+    return {static_cast<std::uint64_t>(first * range.unit_bits),
+            static_cast<std::uint64_t>((last + 1) * range.unit_bits)};
+}
+
+Result<Span> span_to_count(wire::RespArguments words, ByteView text) {
+    if (words.size() == 1 || words.size() > 3) {
+        return refuse(kSyntaxError);
+    }
+    Range range;
+    if (!words.empty()) {
+        range = {.first = TRY(integer_in(words[0])), .last = TRY(integer_in(words[1]))};
+    }
+    if (range.first < 0 && range.first > range.last) {
+        return Span{};
+    }
+    if (words.size() == 3) {
+        range.unit_bits = TRY(unit_bits_in(words[2]));
+    }
+    return span_of(range, text);
+}
+
+Result<void> bitcount(Invocation& call) {
+    const model::MaybeBytes text = TRY(string_of(call.keys, call.words[1]));
+    const Span span = text ? TRY(span_to_count(call.words.subspan(2), *text)) : Span{};
+    std::int64_t count = 0;
+    for (std::uint64_t at = span.from / 8; at * 8 < span.until; ++at) {
+        count += std::popcount(span.within(at, (*text)[at]));
+    }
+    call.out.integer(count);
+    return {};
+}
+
+Result<std::int64_t> position_of(bool bit, wire::RespArguments words, ByteView text) {
+    if (words.size() > 3) {
+        return refuse(kSyntaxError);
+    }
+    Range range;
+    range.first = words.empty() ? 0 : TRY(integer_in(words[0]));
+    range.unit_bits = words.size() < 3 ? 8 : TRY(unit_bits_in(words[2]));
+    range.last = words.size() < 2 ? -1 : TRY(integer_in(words[1]));
+    const Span span = span_of(range, text);
+    for (std::uint64_t at = span.from / 8; at * 8 < span.until; ++at) {
+        if (const std::uint8_t found = span.within(at, bit ? text[at] : ~text[at]); found != 0) {
+            return static_cast<std::int64_t>(at * 8) + std::countl_zero(found);
+        }
+    }
+    // A range without an end continues into the zeros after the string.
+    const bool goes_on = !bit && words.size() < 2 && span.until > 0;
+    return goes_on ? static_cast<std::int64_t>(span.until) : -1;
+}
+
+Result<void> bitpos(Invocation& call) {
+    const std::int64_t bit = TRY(integer_in(call.words[2]));
+    if (bit != 0 && bit != 1) {
+        return refuse("ERR The bit argument must be 1 or 0.");
+    }
+    const model::MaybeBytes text = TRY(string_of(call.keys, call.words[1]));
+    call.out.integer(text ? TRY(position_of(bit == 1, call.words.subspan(3), *text)) : -bit);
+    return {};
+}
+
+// ---- BITOP
+
+// Shorter strings are padded with zeros.
+template <class Operation>
+Result<Bytes> combined(Invocation& call, Operation operation) {
+    Bytes result = TRY(string_of(call.keys, call.words[3])).value_or("");
+    for (const ByteView key : call.words.subspan(4)) {
+        Bytes next = TRY(string_of(call.keys, key)).value_or("");
+        const std::size_t size = std::max(result.size(), next.size());
+        TRY(call.keys.count_read(size - next.size()));
+        result.resize(size);
+        next.resize(size);
+        std::ranges::transform(result, next, result.begin(), operation);
+    }
+    return result;
+}
+
+Result<Bytes> result_of_bitop(Invocation& call) {
+    const ByteView name = call.words[1];
+    if (says(name, "AND")) {
+        return combined(call, std::bit_and<char>());
+    }
+    if (says(name, "OR")) {
+        return combined(call, std::bit_or<char>());
+    }
+    if (says(name, "XOR")) {
+        return combined(call, std::bit_xor<char>());
+    }
+    if (!says(name, "NOT")) {
+        return refuse(kSyntaxError);
+    }
+    if (call.words.size() > 4) {
+        return refuse("ERR BITOP NOT must be called with a single source key.");
+    }
+    Bytes text = TRY(string_of(call.keys, call.words[3])).value_or("");
+    std::ranges::transform(text, text.begin(), std::bit_not<char>());
+    return text;
+}
+
+Result<void> bitop(Invocation& call) {
+    const WholeValue result{.type = crdt::Type::kString, .bytes = TRY(result_of_bitop(call))};
+    return store_result(call, call.words[2], result, '$', "set");
+}
+
+// clang-format off: a table is read by its columns.
+constexpr Command kBitCommands[] = {
+    {"bitcount", -2, kReadonly, kOneKey, "bitmap", "2.6.0",
+     "Counts the bits of a string that are set.", bitcount},
+    {"bitfield", -2, kWrite | kDenyOom, kOneKey, "bitmap", "3.2.0",
+     "Reads, sets and adds to integers of any width in a string.", bitfield},
+    {"bitfield_ro", -2, kReadonly | kFast, kOneKey, "bitmap", "6.0.0",
+     "The same as BITFIELD, with GET only.", bitfield},
+    {"bitop", -4, kWrite | kDenyOom, {.first = 2, .last = -1, .step = 1}, "bitmap", "2.6.0",
+     "Stores the AND, OR, XOR or NOT of strings.", bitop},
+    {"bitpos", -3, kReadonly, kOneKey, "bitmap", "2.8.7",
+     "Finds the first bit of a string that is set, or that is not.", bitpos},
+    {"getbit", 3, kReadonly | kFast, kOneKey, "bitmap", "2.2.0",
+     "Answers one bit of a string.", getbit},
+    {"lcs", -3, kReadonly, kTwoKeys, "string", "7.0.0",
+     "Finds the longest common subsequence of two strings.", lcs},
+    {"setbit", 4, kWrite | kDenyOom, kOneKey, "bitmap", "2.2.0",
+     "Sets one bit of a string; answers the one before.", setbit},
+};
+// clang-format on
+
+}  // namespace
+
+std::span<const Command> bit_commands() {
+    return kBitCommands;
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,76 @@
+#include "commands/strings/real.h"
+
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <limits>
+#include <string>
+#include <system_error>
+
+#include "base/check.h"
+
+namespace distkv::commands {
+
+namespace {
+
+// Redis reads and writes through a buffer of that size.
+constexpr std::size_t kBufferBytes = std::size_t{5} * 1024;
+constexpr int kDigits = 17;
+static_assert(std::numeric_limits<long double>::max_exponent10 + kDigits + 3 < kBufferBytes,
+              "the largest number can be printed");
+
+bool starts_as_hex(base::ByteView digits) {
+    return digits.starts_with("0x") || digits.starts_with("0X");
+}
+
+// Parses a text that has no sign, with from_chars.
+std::optional<long double> parse_magnitude(base::ByteView digits) {
+    auto format = std::chars_format::general;
+    if (starts_as_hex(digits)) {
+        digits.remove_prefix(2);
+        format = std::chars_format::hex;
+        if (digits.find_first_of("0123456789abcdefABCDEF.") != 0) {
+            return std::nullopt;
+        }
+    }
+    if (digits.starts_with('-')) {  // A second sign.
+        return std::nullopt;
+    }
+    long double number = 0;
+    const char* const end = digits.data() + digits.size();
+    const auto [stop, problem] = std::from_chars(digits.data(), end, number, format);
+    if (problem != std::errc{} || stop != end || std::isnan(number)) {
+        return std::nullopt;
+    }
+    return number;
+}
+
+}  // namespace
+
+std::optional<long double> parse_real(base::ByteView text) {
+    if (text.size() >= kBufferBytes) {
+        return std::nullopt;
+    }
+    const bool negative = text.starts_with('-');
+    if (negative || text.starts_with('+')) {
+        text.remove_prefix(1);
+    }
+    const auto magnitude = parse_magnitude(text);
+    return magnitude && negative ? -*magnitude : magnitude;
+}
+
+base::Bytes print_real(long double number) {
+    CHECK(std::isfinite(number));
+    std::array<char, kBufferBytes> buffer;
+    const auto [end, problem] = std::to_chars(buffer.data(), buffer.data() + buffer.size(), number,
+                                              std::chars_format::fixed, kDigits);
+    CHECK(problem == std::errc{});
+    base::Bytes text(buffer.data(), end);
+    text.erase(text.find_last_not_of('0') + 1);
+    if (text.ends_with('.')) {
+        text.pop_back();
+    }
+    return text == "-0" ? "0" : text;
+}
+
+}  // namespace distkv::commands

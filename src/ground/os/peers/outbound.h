@@ -1,0 +1,102 @@
+// A connection on which this reactor sends to one reactor of another node. Large frames get a
+// second one, so that they do not hold up the others. It connects when there is something to send,
+// and reconnects with a growing backoff while there still is.
+//
+//            send()              resolved             connected         hello answered
+//     idle ─────────► resolving ─────────► connecting ─────────► hello ─────────► open
+//      ▲                  │                    │                    │               │
+//      │ nothing to send  └────────────┬───────┴────────────────────┴───────────────┘ fail()
+//      └───────────────────────── backing off ──────► resolving, when there is
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <vector>
+
+#include "os/peers/outbox.h"
+#include "os/peers/peering.h"
+#include "wire/frame.h"
+#include "world/signal.h"
+
+namespace distkv::os {
+
+class Outbound final : public PollHandler {
+public:
+    Outbound(Peering& peering, const world::Address& peer, Endpoint endpoint, bool is_aside);
+    ~Outbound();
+    Outbound(const Outbound&) = delete;
+    Outbound& operator=(const Outbound&) = delete;
+
+    [[nodiscard]] const world::Address& peer() const { return peer_; }
+    [[nodiscard]] const Endpoint& endpoint() const { return endpoint_; }
+
+    // Call when the peer has moved. An open connection stays until it breaks. The backoff is reset,
+    // since failures at the old endpoint say nothing about the new one.
+    void set_endpoint(Endpoint endpoint);
+
+    // Returns false, and queues nothing, if the outbox is full.
+    [[nodiscard]] bool send(base::Bytes&& payload, time::MonoTime now) {
+        flush_wanted_ = true;
+        return peering_.options.extra_delay == nullptr ? outbox_.push(std::move(payload), now)
+                                                       : send_far(std::move(payload), now);
+    }
+
+    // Writes what has been queued; connects when there is no connection.
+    void flush(time::MonoTime now);
+
+    [[nodiscard]] world::Signal& room_signal() { return room_signal_; }
+    [[nodiscard]] bool at_most_half_full() const {
+        return far_bytes_ + outbox_.bytes() <= base::limits::kPeerOutboxBytesMax / 2;
+    }
+    [[nodiscard]] bool flush_wanted() const { return flush_wanted_; }
+
+    void on_ready(Ready ready) override;
+
+private:
+    enum class State : std::uint8_t { kIdle, kResolving, kConnecting, kHello, kOpen, kBackingOff };
+
+    struct FarFrame {
+        time::MonoTime due;  // When it may go into the outbox.
+        base::Bytes payload;
+    };
+    bool send_far(base::Bytes&& payload, time::MonoTime now);
+    void pass_on_far();
+
+    void begin();
+    void connect(Peering::Addresses found);
+    void advance();
+    base::Result<void> exchange_hello();
+    base::Result<void> read_hello();
+    base::Result<void> write_frames();
+    base::Result<void> expect_silence();
+    void fail(const base::Error& why);
+    void back_off();
+    void drop_stale(time::MonoTime now);
+    void wake_if_room();
+
+    Peering& peering_;
+    const world::Address peer_;
+    const bool is_aside_;
+    Endpoint endpoint_;
+    State state_ = State::kIdle;
+    Outbox outbox_;
+    std::deque<FarFrame> far_;  // In order, see NetworkOptions::extra_delay.
+    std::size_t far_bytes_ = 0;
+    Alarm far_alarm_;
+    std::unique_ptr<Transport> transport_;
+    base::Bytes hello_left_;
+    wire::FrameDecoder decoder_{wire::kHelloBytes};
+    std::vector<SocketAddress> addresses_;
+    std::size_t attempts_ = 0;
+    time::Duration backoff_;
+    Alarm alarm_;
+    world::Signal room_signal_;
+    std::shared_ptr<const bool> alive_ = std::make_shared<const bool>(true);
+    bool writable_ = false;
+    bool flush_wanted_ = false;
+    bool absence_logged_ = false;
+    bool refusal_logged_ = false;
+};
+
+}  // namespace distkv::os

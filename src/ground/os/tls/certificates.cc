@@ -1,0 +1,127 @@
+#include "os/tls/certificates.h"
+
+#include <utility>
+
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+
+#include "base/check.h"
+#include "os/tls/openssl.h"
+
+namespace distkv::os {
+namespace {
+
+using Key = std::unique_ptr<EVP_PKEY, Free<EVP_PKEY_free>>;
+using Memory = std::unique_ptr<BIO, Free<BIO_free>>;
+using Extension = std::unique_ptr<X509_EXTENSION, Free<X509_EXTENSION_free>>;
+
+constexpr long kHour = 3600;
+
+std::string text_of(const Memory& memory) {
+    char* begin = nullptr;
+    const long size = BIO_get_mem_data(memory.get(), &begin);
+    return {begin, static_cast<std::size_t>(size)};
+}
+
+std::string pem_of(X509* certificate) {
+    const Memory memory(::BIO_new(::BIO_s_mem()));
+    CHECK(::PEM_write_bio_X509(memory.get(), certificate) == 1);
+    return text_of(memory);
+}
+
+std::string pem_of(EVP_PKEY* key) {
+    const Memory memory(::BIO_new(::BIO_s_mem()));
+    CHECK(::PEM_write_bio_PrivateKey(memory.get(), key, nullptr, nullptr, 0, nullptr, nullptr) ==
+          1);
+    return text_of(memory);
+}
+
+// Keeps OpenSSL from prompting for a password.
+int no_password(char* /*into*/, int /*size*/, int /*writing*/, void* /*data*/) {
+    return -1;
+}
+
+struct Signer {
+    X509* certificate;  // For a self-signed certificate, that certificate itself.
+    EVP_PKEY* key;
+};
+
+void add_extension(X509* certificate, X509* issuer, int kind, const std::string& value) {
+    X509V3_CTX context{};
+    X509V3_set_ctx_nodb(&context);
+    ::X509V3_set_ctx(&context, issuer, certificate, nullptr, nullptr, 0);
+    const Extension extension(::X509V3_EXT_conf_nid(nullptr, &context, kind, value.c_str()));
+    CHECK(extension != nullptr, complaint(value));
+    CHECK(::X509_add_ext(certificate, extension.get(), -1) == 1);
+}
+
+// Without extensions and signature.
+Certificate begin_certificate(const CertificateWish& wish, EVP_PKEY* key) {
+    Certificate certificate(::X509_new());
+    CHECK(certificate != nullptr, "out of memory");
+    CHECK(::X509_set_version(certificate.get(), X509_VERSION_3) == 1);
+    const std::unique_ptr<BIGNUM, Free<BN_free>> serial(::BN_new());
+    CHECK(::BN_rand(serial.get(), 127, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1);
+    CHECK(::BN_to_ASN1_INTEGER(serial.get(), ::X509_get_serialNumber(certificate.get())) !=
+          nullptr);
+    ::X509_gmtime_adj(X509_getm_notBefore(certificate.get()), -kHour);
+    ::X509_time_adj_ex(X509_getm_notAfter(certificate.get()), static_cast<int>(wish.days), 0,
+                       nullptr);
+    CHECK(::X509_set_pubkey(certificate.get(), key) == 1);
+    CHECK(::X509_NAME_add_entry_by_NID(::X509_get_subject_name(certificate.get()), NID_commonName,
+                                       MBSTRING_ASC,
+                                       reinterpret_cast<const unsigned char*>(wish.name.data()),
+                                       static_cast<int>(wish.name.size()), -1, 0) == 1,
+          "at most 64 visible characters of ASCII");
+    return certificate;
+}
+
+void sign(X509* certificate, const Signer& signer) {
+    CHECK(::X509_set_issuer_name(certificate, ::X509_get_subject_name(signer.certificate)) == 1);
+    add_extension(certificate, signer.certificate, NID_authority_key_identifier, "keyid:always");
+    CHECK(::X509_sign(certificate, signer.key, ::EVP_sha256()) > 0, complaint("signing"));
+}
+
+}  // namespace
+
+Credentials make_authority(const CertificateWish& wish) {
+    const Key key(EVP_EC_gen("P-256"));
+    CHECK(key != nullptr, complaint("a new key"));
+    const Certificate own = begin_certificate(wish, key.get());
+    add_extension(own.get(), own.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
+    add_extension(own.get(), own.get(), NID_key_usage, "critical,keyCertSign,cRLSign");
+    add_extension(own.get(), own.get(), NID_subject_key_identifier, "hash");
+    sign(own.get(), {.certificate = own.get(), .key = key.get()});
+    return {.certificate = pem_of(own.get()), .key = pem_of(key.get())};
+}
+
+base::Result<Credentials> make_certificate(const Credentials& authority,
+                                           const CertificateWish& wish) {
+    ::ERR_clear_error();
+    const auto size = [](const std::string& text) { return static_cast<int>(text.size()); };
+    const Memory certificate_text(
+        ::BIO_new_mem_buf(authority.certificate.data(), size(authority.certificate)));
+    const Memory key_text(::BIO_new_mem_buf(authority.key.data(), size(authority.key)));
+    const Certificate issuer(
+        ::PEM_read_bio_X509(certificate_text.get(), nullptr, no_password, nullptr));
+    const Key issuer_key(::PEM_read_bio_PrivateKey(key_text.get(), nullptr, no_password, nullptr));
+    if (!issuer || !issuer_key) {
+        return base::fail(base::Errc::kInvalid, complaint(issuer ? "no key" : "no certificate"));
+    }
+    if (::X509_check_ca(issuer.get()) == 0 ||
+        ::X509_check_private_key(issuer.get(), issuer_key.get()) != 1) {
+        return base::fail(base::Errc::kInvalid,
+                          "the certificate is no authority's, or the key is not its own");
+    }
+    const Key key(EVP_EC_gen("P-256"));
+    CHECK(key != nullptr, complaint("a new key"));
+    const Certificate made = begin_certificate(wish, key.get());
+    add_extension(made.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE");
+    add_extension(made.get(), issuer.get(), NID_key_usage, "critical,digitalSignature");
+    add_extension(made.get(), issuer.get(), NID_ext_key_usage, "serverAuth,clientAuth");
+    add_extension(made.get(), issuer.get(), NID_subject_alt_name, "DNS:" + wish.name);
+    sign(made.get(), {.certificate = issuer.get(), .key = issuer_key.get()});
+    return Credentials{.certificate = pem_of(made.get()), .key = pem_of(key.get())};
+}
+
+}  // namespace distkv::os

@@ -1,0 +1,207 @@
+#include "os/tls/tls.h"
+
+#include <fstream>
+
+#include <gtest/gtest.h>
+
+#include "os/testbed_test.h"
+#include "os/tls/certificates.h"
+
+namespace distkv::os::test {
+namespace {
+
+using base::Bytes;
+using world::Task;
+using world::World;
+
+class Tls : public testing::Test {
+protected:
+    void SetUp() override {
+        write("ca", authority_);
+        write("other-ca", other_authority_);
+        sign("node-1", authority_);
+        sign("node-2", authority_);
+        sign("node-9", authority_);
+        sign("any", authority_);
+        write("foreign", make_certificate(other_authority_, {"node-1", 1}).value());
+    }
+
+    void write(const std::string& file, const Credentials& made) const {
+        std::ofstream(directory_.path(file + ".pem")) << made.certificate;
+        std::ofstream(directory_.path(file + ".key")) << made.key;
+    }
+    void sign(const std::string& name, const Credentials& authority) const {
+        write(name, make_certificate(authority, {name, 1}).value());
+    }
+
+    [[nodiscard]] TlsOptions files(const std::string& name,
+                                   const std::string& authority = "ca") const {
+        return {.ca_file = directory_.path(authority + ".pem"),
+                .certificate_file = directory_.path(name + ".pem"),
+                .key_file = directory_.path(name + ".key")};
+    }
+
+    [[nodiscard]] NodeOptions options(std::uint64_t node, const std::string& certificate,
+                                      Lines* lines = nullptr) const {
+        NodeOptions made = quiet_options(node, lines);
+        made.tls = files(certificate);
+        return made;
+    }
+
+    const Credentials authority_ = make_authority({"ca", 1});
+    const Credentials other_authority_ = make_authority({"ca", 1});
+
+private:
+    TemporaryDirectory directory_;
+};
+
+Task<void> echo_until_stopped(World& world) {
+    world::Scope scope(world.scheduler());
+    scope.spawn("echo", [](World& inner) -> Task<void> {
+        for (;;) {
+            world::Frame frame = co_await inner.network().receive();
+            EXPECT_TRUE(inner.network().send(frame.from, std::move(frame.payload)));
+        }
+    }(world));
+    while (!world.stopping()) {
+        co_await world.stop_signal().wait();
+    }
+}
+
+// Expects that a frame from node 1 to node 2 is refused.
+void expect_refused(const NodeOptions& one, const NodeOptions& two) {
+    const auto a = make_node(one);
+    const auto b = make_node(two);
+    introduce(*a, 1, *b, 2);
+    b->start(echo_until_stopped);
+    a->start([](World& world) -> Task<void> {
+        EXPECT_TRUE(world.network().send(address(2), "secret"));
+        EXPECT_TRUE(co_await eventually(
+            world, [&] { return network_of(world).counters().connect_failures > 2; }));
+        EXPECT_EQ(network_of(world).counters().connects, 0U);
+    });
+    a->join();
+}
+
+TEST_F(Tls, CarriesSmallAndLargeFrames) {
+    const auto a = make_node(options(1, "node-1"));
+    const auto b = make_node(options(2, "node-2"));
+    introduce(*a, 1, *b, 2);
+    b->start(echo_until_stopped);
+    a->start([](World& world) -> Task<void> {
+        const Bytes large(base::limits::kFrameBytesMax, 'x');
+        for (int round = 0; round < 2; ++round) {
+            for (int i = 0; i < 100; ++i) {
+                EXPECT_TRUE(world.network().send(address(2), std::to_string(i)));
+            }
+            EXPECT_TRUE(world.network().send(address(2), large));
+            for (int i = 0; i < 100; ++i) {
+                EXPECT_EQ((co_await world.network().receive()).payload, std::to_string(i));
+            }
+            EXPECT_TRUE((co_await world.network().receive()).payload == large);
+        }
+        EXPECT_EQ(network_of(world).counters().connects, 1U);
+    });
+    a->join();
+}
+
+TEST_F(Tls, AnotherAuthorityIsRefusedByBothSides) {
+    Lines lines;
+    NodeOptions foreign = quiet_options(1, &lines);
+    foreign.tls = files("foreign", "other-ca");
+    expect_refused(foreign, options(2, "node-2"));
+    EXPECT_TRUE(lines.contains("warn peer_refused"));
+    EXPECT_TRUE(lines.contains("the peer's certificate is refused: "));
+    write("both",
+          {.certificate = authority_.certificate + other_authority_.certificate, .key = ""});
+    foreign.tls = files("foreign", "both");  // It trusts us, and we do not trust it.
+    Lines ours;
+    expect_refused(foreign, options(2, "node-2", &ours));
+    EXPECT_TRUE(ours.contains("the peer's certificate is refused: "));
+}
+
+TEST_F(Tls, ACertificateOfAnotherNodeIsRefused) {
+    Lines lines;
+    expect_refused(options(1, "node-9"), options(2, "node-2", &lines));
+    EXPECT_TRUE(lines.contains("is that of node-9, and not of node-1"));
+    expect_refused(options(1, "node-1", &lines), options(2, "node-9"));
+    EXPECT_TRUE(lines.contains("is that of node-9, and not of node-2"));
+}
+
+TEST_F(Tls, ACertificateThatNamesNoNodeIsForAny) {
+    const auto a = make_node(options(1, "any"));
+    const auto b = make_node(options(2, "any"));
+    introduce(*a, 1, *b, 2);
+    b->start(echo_until_stopped);
+    a->start([](World& world) -> Task<void> {
+        EXPECT_TRUE(world.network().send(address(2), "x"));
+        EXPECT_EQ((co_await world.network().receive()).payload, "x");
+    });
+    a->join();
+    const auto named = TlsContext::load(files("node-1")).value();
+    EXPECT_TRUE(named->check_speaks_for({1}));
+    EXPECT_FALSE(named->check_speaks_for({11}));
+    EXPECT_TRUE(TlsContext::load(files("any")).value()->check_speaks_for({11}));
+}
+
+TEST_F(Tls, NewFilesCountForConnectionsToCome) {
+    const auto a = make_node(options(1, "node-1"));
+    const auto b = make_node(options(2, "node-2"));
+    introduce(*a, 1, *b, 2);
+    b->start(echo_until_stopped);
+    a->start([&](World& world) -> Task<void> {
+        EXPECT_TRUE(world.network().send(address(2), "x"));
+        EXPECT_EQ((co_await world.network().receive()).payload, "x");
+        write("ca", other_authority_);
+        EXPECT_FALSE(b->reload_certificates());  // The old authority signed its certificate.
+        sign("node-2", other_authority_);
+        sign("node-1", authority_);
+        EXPECT_TRUE(b->reload_certificates());
+        EXPECT_TRUE(world.network().send(address(2), "y"));
+        EXPECT_EQ((co_await world.network().receive()).payload, "y");
+        EXPECT_EQ(network_of(world).counters().connects, 1U);
+    });
+    a->join();
+    write("former-ca", authority_);
+    NodeOptions former = quiet_options(1);
+    former.tls = files("node-1", "former-ca");
+    expect_refused(former, options(2, "node-2"));
+}
+
+TEST_F(Tls, PlainAndTlsDoNotMix) {
+    Lines lines;
+    expect_refused(quiet_options(1), options(2, "node-2", &lines));
+    EXPECT_TRUE(lines.contains("the peer speaks no TLS"));
+    expect_refused(options(1, "node-1"), quiet_options(2, &lines));
+    EXPECT_TRUE(lines.contains("the peer speaks TLS, and this node does not"));
+    const auto node = make_node(options(2, "node-2", &lines));
+    node->start(echo_until_stopped);
+    Stranger plain(node->port({0}));
+    plain.say_hello(kCluster, 1, 2);
+    EXPECT_TRUE(plain.is_thrown_out());
+    EXPECT_TRUE(wait_until([&] { return lines.contains("warn stranger_refused"); }));
+}
+
+TEST_F(Tls, WrongFilesAreErrorsAtTheStart) {
+    const auto error_of = [](const TlsOptions& files) {
+        const auto loaded = TlsContext::load(files);
+        EXPECT_FALSE(loaded);
+        return loaded ? std::string() : to_string(loaded.error());
+    };
+    TlsOptions missing = files("node-1");
+    missing.ca_file = "/nowhere/ca.pem";
+    EXPECT_TRUE(error_of(missing).starts_with("invalid: TLS authority /nowhere/ca.pem: "))
+        << error_of(missing);
+    TlsOptions swapped = files("node-1");
+    swapped.key_file = files("node-2").key_file;
+    EXPECT_TRUE(error_of(swapped).contains("key values mismatch")) << error_of(swapped);
+    const TlsOptions unsigned_by_it = files("node-1", "other-ca");
+    EXPECT_TRUE(error_of(unsigned_by_it).contains(" is not valid under "))
+        << error_of(unsigned_by_it);
+    TlsOptions not_pem = files("node-1");
+    not_pem.certificate_file = "/proc/self/exe";
+    EXPECT_FALSE(error_of(not_pem).empty());
+}
+
+}  // namespace
+}  // namespace distkv::os::test

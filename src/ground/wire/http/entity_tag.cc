@@ -1,0 +1,98 @@
+#include "wire/http/entity_tag.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/check.h"
+#include "base/limits.h"
+
+namespace distkv::wire {
+namespace {
+
+bool is_tag_byte(char byte) {
+    const auto value = static_cast<unsigned char>(byte);
+    return value > ' ' && value != 0x7f && byte != '"';
+}
+
+std::unexpected<base::Error> no_list() {
+    return base::fail(base::Errc::kInvalid,
+                      "expected \"*\" or entity tags in double quotes, with commas between");
+}
+
+// Takes the first tag off `rest`. A tag may contain commas, so a list cannot be split at them.
+base::Result<EntityTag> take_tag(base::ByteView& rest) {
+    EntityTag tag{.weak = rest.starts_with("W/")};
+    rest.remove_prefix(tag.weak ? 2 : 0);
+    const std::size_t end = rest.starts_with('"') ? rest.find('"', 1) : base::ByteView::npos;
+    if (end == base::ByteView::npos) {
+        return no_list();
+    }
+    tag.opaque = rest.substr(1, end - 1);
+    if (!std::ranges::all_of(tag.opaque, is_tag_byte)) {
+        return no_list();
+    }
+    rest.remove_prefix(end + 1);
+    return tag;
+}
+
+}  // namespace
+
+base::Bytes to_text(const EntityTag& tag) {
+    CHECK(std::ranges::all_of(tag.opaque, is_tag_byte));
+    return (tag.weak ? "W/\"" : "\"") + base::Bytes(tag.opaque) + '"';
+}
+
+bool EntityTags::match_strongly(const EntityTag& current) const {
+    return any || (!current.weak && std::ranges::find(tags, current) != tags.end());
+}
+
+bool EntityTags::match_weakly(const EntityTag& current) const {
+    return any || std::ranges::find(tags, current.opaque, &EntityTag::opaque) != tags.end();
+}
+
+base::Result<EntityTags> parse_entity_tags(base::ByteView list) {
+    EntityTags parsed{.any = trimmed(list) == "*"};
+    bool separated = true;
+    base::ByteView rest = parsed.any ? base::ByteView() : trimmed(list);
+    while (!rest.empty()) {
+        if (rest.starts_with(',')) {
+            separated = true;
+            rest = trimmed(rest.substr(1));
+            continue;
+        }
+        if (!std::exchange(separated, false)) {
+            return no_list();
+        }
+        if (parsed.tags.size() == base::limits::kHttpEntityTagsMax) {
+            return base::fail(base::Errc::kInvalid,
+                              "at most " + std::to_string(base::limits::kHttpEntityTagsMax) +
+                                  " entity tags are looked at");
+        }
+        parsed.tags.push_back(TRY(take_tag(rest)));
+        rest = trimmed(rest);
+    }
+    return !parsed.any && parsed.tags.empty() ? base::Result<EntityTags>(no_list())
+                                              : base::Result<EntityTags>(std::move(parsed));
+}
+
+base::Result<std::optional<EntityTags>> find_entity_tags(HttpFields fields, base::ByteView name) {
+    std::optional<EntityTags> all;
+    for (const HttpField& field : fields) {
+        if (!same_name(field.name, name)) {
+            continue;
+        }
+        EntityTags tags = TRY(parse_entity_tags(field.value));
+        if (!all) {
+            all = std::move(tags);
+            continue;
+        }
+        if (all->any || tags.any) {
+            return no_list();  // "*" stands alone.
+        }
+        all->tags.insert(all->tags.end(), tags.tags.begin(), tags.tags.end());
+    }
+    return all;
+}
+
+}  // namespace distkv::wire

@@ -1,0 +1,353 @@
+#include "wire/http/http_message.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstring>
+#include <utility>
+
+#include "base/mutant.h"
+
+namespace distkv::wire {
+namespace {
+
+bool is_field_byte(char byte) {
+    const auto value = static_cast<unsigned char>(byte);
+    return byte == '\t' || (value >= ' ' && value != 0x7f);
+}
+
+std::optional<std::uint64_t> parse_unsigned(base::ByteView text, int base) {
+    std::uint64_t value = 0;
+    const char* end = text.data() + text.size();
+    const auto [stopped, error] = std::from_chars(text.data(), end, value, base);
+    return error == std::errc() && stopped == end ? std::optional(value) : std::nullopt;
+}
+
+}  // namespace
+
+void HttpMessageReader::fail(int status, std::string what) {
+    error_ = {status, std::move(what)};
+}
+
+bool HttpMessageReader::refuse(int status, std::string what) {
+    fail(status, std::move(what));
+    return false;
+}
+
+HttpMessageReader::Step HttpMessageReader::read() {
+    while (!error_) {
+        if (phase_ == Phase::kWhole) {
+            return Step::kWhole;
+        }
+        const Phase before = phase_;
+        const bool moved = read_phase();
+        if (error_) {
+            break;
+        }
+        if (!moved) {
+            if (closed_ && midway()) {
+                fail(400, "The connection ended in the middle of a message.");
+                break;
+            }
+            compact();
+            return Step::kNothingYet;
+        }
+        if (before != phase_ && phase_ == Phase::kFields) {
+            return Step::kStartLine;
+        }
+        if (phase_ == Phase::kHeadRead) {
+            return Step::kHead;
+        }
+    }
+    return Step::kError;
+}
+
+bool HttpMessageReader::read_phase() {
+    switch (phase_) {
+        case Phase::kStartLine:
+            return read_start_line();
+        case Phase::kFields:
+        case Phase::kTrailers:
+            return read_field();
+        case Phase::kLength:
+            return read_length();
+        case Phase::kChunkLine:
+            return read_chunk_line();
+        case Phase::kChunk:
+            return read_chunk();
+        case Phase::kChunkEnd:
+            return read_chunk_end();
+        case Phase::kUntilClose:
+            return read_until_close();
+        case Phase::kHeadRead:
+        case Phase::kWhole:
+            break;
+    }
+    CHECK(false, "a head was read, and nobody said what follows");
+    return false;
+}
+
+// Takes the line at at_, without its line ending.
+bool HttpMessageReader::take_line(const LineBound& bound, Place& line) {
+    const base::ByteView rest = buffer_.view().substr(at_);
+    const std::size_t end = std::min(rest.size(), bound.bytes_left);
+    const void* found =
+        searched_ < end ? std::memchr(rest.data() + searched_, '\n', end - searched_) : nullptr;
+    if (found == nullptr) {
+        searched_ = end;
+        if (rest.size() >= bound.bytes_left) {
+            return refuse(bound.status, std::string(bound.what) + " longer than " +
+                                            std::to_string(bound.bytes_max) + " bytes.");
+        }
+        return false;
+    }
+    const std::size_t length = static_cast<const char*>(found) - rest.data();
+    searched_ = 0;
+    const bool ends_well = length > 0 && rest[length - 1] == '\r';
+    if (!ends_well && !MUTANT(http_lets_a_line_end_early)) {
+        return refuse(400, "A line ends with LF alone; lines end with CR LF.");
+    }
+    line = {at_, ends_well ? length - 1 : length};
+    if (view(line).contains('\r')) {
+        return refuse(400, "A CR stands inside a line.");
+    }
+    at_ += length + 1;
+    return true;
+}
+
+bool HttpMessageReader::read_start_line() {
+    const std::size_t bytes_max = limits_.start_line_bytes_max;
+    if (!take_line({bytes_max, bytes_max, 414, "The first line is"}, start_line_)) {
+        return false;
+    }
+    if (start_line_.length == 0) {  // RFC 9112 2.2: an empty line before a message is ignored.
+        buffer_.take(std::exchange(at_, 0));
+        return true;
+    }
+    phase_ = Phase::kFields;
+    return true;
+}
+
+bool HttpMessageReader::read_field() {
+    const std::size_t bytes_max = limits_.field_bytes_max;
+    const std::size_t begin = at_;
+    Place line;
+    if (!take_line({bytes_max - field_bytes_, bytes_max, 431, "The header fields are"}, line)) {
+        return false;
+    }
+    field_bytes_ += at_ - begin;
+    const bool trails = phase_ == Phase::kTrailers;
+    if (line.length == 0) {
+        phase_ = trails ? Phase::kWhole : Phase::kHeadRead;
+        body_.begin = trails ? body_.begin : at_;
+        return true;
+    }
+    FieldPlace field;
+    if (!parse_field(line, field)) {
+        return false;
+    }
+    if (places_.size() + trailers_ == limits_.fields_max) {
+        return refuse(
+            431, "There are more than " + std::to_string(limits_.fields_max) + " header fields.");
+    }
+    if (trails) {
+        ++trailers_;  // Trailers are validated, and dropped.
+    } else {
+        places_.push_back(field);
+    }
+    return true;
+}
+
+bool HttpMessageReader::parse_field(Place line, FieldPlace& field) {
+    const base::ByteView text = view(line);
+    if (text.starts_with(' ') || text.starts_with('\t')) {
+        return refuse(400, "A header field is folded over two lines.");
+    }
+    const std::size_t colon = text.find(':');
+    if (colon == base::ByteView::npos || !is_token(text.substr(0, colon))) {
+        return refuse(400, "A header field does not begin with a name and a colon.");
+    }
+    const base::ByteView value = trimmed(text.substr(colon + 1));
+    if (!std::ranges::all_of(value, is_field_byte)) {
+        return refuse(400, "A header field holds a control character.");
+    }
+    field.name = {line.begin, colon};
+    field.value = value.empty() ? Place{}
+                                : Place{static_cast<std::size_t>(value.data() - buffer_.data()),
+                                        value.size()};
+    return true;
+}
+
+std::optional<HttpFraming> HttpMessageReader::framing(bool is_1_0) {
+    HttpFraming framing;
+    int lengths = 0;
+    int encodings = 0;
+    for (const HttpField& field : fields()) {
+        if (same_name(field.name, "Content-Length")) {
+            ++lengths;
+            framing.length = parse_unsigned(field.value, 10);
+            if (!framing.length) {
+                fail(400, "Content-Length is no number.");
+                return std::nullopt;
+            }
+        } else if (same_name(field.name, "Transfer-Encoding")) {
+            ++encodings;
+            framing.chunked = true;
+            if (!same_name(field.value, "chunked")) {
+                fail(501, "The only Transfer-Encoding known here is chunked.");
+                return std::nullopt;
+            }
+        }
+    }
+    // RFC 9112 6.3 allows two equal lengths. But no client sends two, and an intermediary may read
+    // the other one.
+    if (lengths > 1 || encodings > 1) {
+        fail(400, "Content-Length or Transfer-Encoding stands there twice.");
+        return std::nullopt;
+    }
+    if (framing.chunked && framing.length && !MUTANT(http_takes_both_lengths)) {
+        fail(400, "Both Content-Length and Transfer-Encoding say how long the body is.");
+        return std::nullopt;
+    }
+    if (framing.chunked && is_1_0) {
+        fail(400, "HTTP/1.0 knows no Transfer-Encoding.");
+        return std::nullopt;
+    }
+    return framing;
+}
+
+bool HttpMessageReader::fits_body(std::uint64_t more) {
+    if (body_.length <= limits_.body_bytes_max && more <= limits_.body_bytes_max - body_.length) {
+        return true;
+    }
+    return refuse(413,
+                  "The body is longer than " + std::to_string(limits_.body_bytes_max) + " bytes.");
+}
+
+void HttpMessageReader::expect_length(std::uint64_t bytes) {
+    CHECK(phase_ == Phase::kHeadRead);
+    if (fits_body(bytes)) {
+        missing_ = bytes;
+        phase_ = Phase::kLength;
+    }
+}
+
+void HttpMessageReader::expect_chunks() {
+    CHECK(phase_ == Phase::kHeadRead);
+    phase_ = Phase::kChunkLine;
+}
+
+void HttpMessageReader::expect_until_close() {
+    CHECK(phase_ == Phase::kHeadRead);
+    phase_ = Phase::kUntilClose;
+}
+
+bool HttpMessageReader::read_length() {
+    if (buffer_.size() - at_ < missing_) {
+        return false;
+    }
+    body_.length = static_cast<std::size_t>(missing_);
+    at_ += body_.length;
+    phase_ = Phase::kWhole;
+    return true;
+}
+
+bool HttpMessageReader::read_chunk_line() {
+    Place place;
+    constexpr std::size_t kBytesMax = base::limits::kHttpChunkLineBytesMax;
+    if (!take_line({kBytesMax, kBytesMax, 400, "The line before a chunk is"}, place)) {
+        return false;
+    }
+    // We ignore extensions, but still check their bytes.
+    const base::ByteView line = view(place);
+    const auto bytes = parse_unsigned(line.substr(0, line.find(';')), 16);
+    if (!bytes || !std::ranges::all_of(line, is_field_byte)) {
+        return refuse(400, "A chunk does not begin with its size in hexadecimal digits.");
+    }
+    if (*bytes == 0) {
+        phase_ = Phase::kTrailers;
+        return true;
+    }
+    missing_ = *bytes;
+    phase_ = Phase::kChunk;
+    return fits_body(*bytes);
+}
+
+bool HttpMessageReader::read_chunk() {
+    const std::size_t there = std::min<std::uint64_t>(buffer_.size() - at_, missing_);
+    if (there == 0) {
+        return false;
+    }
+    std::memmove(buffer_.data() + body_.begin + body_.length, buffer_.data() + at_, there);
+    body_.length += there;
+    at_ += there;
+    missing_ -= there;
+    phase_ = missing_ == 0 ? Phase::kChunkEnd : Phase::kChunk;
+    return true;
+}
+
+bool HttpMessageReader::read_chunk_end() {
+    const base::ByteView rest = buffer_.view().substr(at_);
+    if (rest.size() < 2) {
+        return false;
+    }
+    if (!rest.starts_with("\r\n")) {
+        return refuse(400, "A chunk does not end with CR LF where its size says.");
+    }
+    at_ += 2;
+    phase_ = Phase::kChunkLine;
+    return true;
+}
+
+bool HttpMessageReader::read_until_close() {
+    const std::size_t there = buffer_.size() - at_;
+    if (!fits_body(there)) {
+        return false;
+    }
+    body_.length += there;
+    at_ += there;
+    if (!closed_) {
+        return false;
+    }
+    phase_ = Phase::kWhole;
+    return true;
+}
+
+// Drops the framing between chunks before more is received, so that a body in chunks of one byte
+// takes no more memory than any other.
+void HttpMessageReader::compact() {
+    if (phase_ >= Phase::kChunkLine && phase_ <= Phase::kTrailers) {
+        const std::size_t end = body_.begin + body_.length;
+        buffer_.erase(end, at_);
+        at_ = end;
+    }
+}
+
+bool HttpMessageReader::midway() const {
+    return phase_ != Phase::kWhole && (phase_ != Phase::kStartLine || buffer_.size() > 0);
+}
+
+void HttpMessageReader::drop() {
+    CHECK(phase_ == Phase::kWhole);
+    buffer_.take(std::exchange(at_, 0));
+    phase_ = Phase::kStartLine;
+    start_line_ = {};
+    places_.clear();
+    field_bytes_ = 0;
+    trailers_ = 0;
+    body_ = {};
+    missing_ = 0;
+}
+
+HttpFields HttpMessageReader::fields() {
+    fields_.clear();
+    for (const FieldPlace& place : places_) {
+        fields_.push_back({view(place.name), view(place.value)});
+    }
+    return fields_;
+}
+
+base::ByteView HttpMessageReader::body() const {
+    return view(body_);
+}
+
+}  // namespace distkv::wire

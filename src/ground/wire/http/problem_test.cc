@@ -1,0 +1,76 @@
+#include "wire/http/problem.h"
+
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "wire/json_string.h"
+
+namespace distkv::wire {
+namespace {
+
+using base::Bytes;
+using base::ByteView;
+
+Bytes quoted(ByteView text) {
+    Bytes out;
+    append_json_string(out, text);
+    return out;
+}
+
+TEST(JsonString, Escapes) {
+    EXPECT_EQ(quoted(""), "\"\"");
+    EXPECT_EQ(quoted("a\"b\\c/d"), R"("a\"b\\c/d")");
+    EXPECT_EQ(quoted("\b\f\n\r\t"), R"("\b\f\n\r\t")");
+    EXPECT_EQ(quoted(ByteView("\0\x1f\x7f", 3)), R"("\u0000\u001f\u007f")");
+    EXPECT_EQ(quoted("ключ €\xf0\x9f\x98\x80"), "\"ключ €\xf0\x9f\x98\x80\"");
+}
+
+TEST(JsonString, WhatIsNoTextIsReplaced) {
+    const Bytes r = "\xef\xbf\xbd";
+    struct Row {
+        ByteView text;
+        Bytes shown;
+    };
+    const Row rows[] = {
+        {"a\xff"
+         "b",
+         "a" + r + "b"},
+        {"\x80\xbf", r + r},
+        {"\xc3", r},                               // cut off
+        {"\xe2\x82", r},                           // cut off, one piece
+        {"\xe2\x82x", r + "x"},                    // cut off by another
+        {"\xf0\x9f\x98x", r + "x"},                //
+        {"\xc0\xaf", r + r},                       // overlong
+        {"\xe0\x80\xaf", r + r + r},               // overlong
+        {"\xf0\x80\x80\xaf", r + r + r + r},       // overlong
+        {"\xed\xa0\x80", r + r + r},               // surrogate
+        {"\xf4\x90\x80\x80", r + r + r + r},       // above U+10FFFF
+        {"\xf5\x80", r + r},                       //
+        {"\xf4\x8f\xbf\xbf", "\xf4\x8f\xbf\xbf"},  // U+10FFFF
+        {"\xed\x9f\xbf\xee\x80\x80", "\xed\x9f\xbf\xee\x80\x80"},
+    };
+    for (const Row& row : rows) {
+        EXPECT_EQ(quoted(row.text), "\"" + row.shown + "\"");
+    }
+}
+
+TEST(Problem, GoldenBytes) {
+    EXPECT_EQ(ProblemBody({.status = 404}).take(),
+              R"({"type":"about:blank","title":"Not Found","status":404})");
+    ProblemBody body({.type = "https://distkv.dev/problems/moved",
+                      .title = "Another node has this key",
+                      .status = 503,
+                      .detail = "n7 \"has\" it",
+                      .instance = "/v1/keys/a"});
+    body.text("node", "n7");
+    body.number("retry_ms", -1);
+    body.boolean("certain", true);
+    EXPECT_EQ(std::move(body).take(), R"({"type":"https://distkv.dev/problems/moved",)"
+                                      R"("title":"Another node has this key","status":503,)"
+                                      R"("detail":"n7 \"has\" it","instance":"/v1/keys/a",)"
+                                      R"("node":"n7","retry_ms":-1,"certain":true})");
+}
+
+}  // namespace
+}  // namespace distkv::wire

@@ -1,0 +1,37 @@
+#!/usr/bin/env python3
+"""Tests BullMQ, Redlock, rate-limit-redis and connect-redis on three real nodes, and kills a node.
+
+    npm ci --prefix tests/clients && tests/system/applications.py
+"""
+import contextlib
+import itertools
+import subprocess
+
+from real_nodes import ROOT, expect, leader_of, settle, start_nodes
+
+
+def kill_one(nodes, victim_leads, victim_is_asked):
+    """The applications use database 1, and a hash tag of database 0 with the same leader."""
+    settle(nodes)
+    leader = leader_of(nodes, 1, "")
+    tag = next(tag for tag in map(str, itertools.count()) if leader_of(nodes, 0, tag) is leader)
+    victim = leader if victim_leads else next(node for node in nodes if node is not leader)
+    in_order = sorted(nodes, key=lambda node: (node is victim) != victim_is_asked)
+    with subprocess.Popen(["node", ROOT / "tests/clients/applications/main.js", tag,
+                           *(str(node.resp) for node in in_order)],
+                          stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+        expect("the applications are at work", process.stdout.readline() == "at work\n")
+        victim.kill()
+        print("dead", file=process.stdin, flush=True)
+        print(process.stdout.read(), end="")
+    expect(f"a node was killed: {victim_leads=}, {victim_is_asked=}", process.returncode == 0)
+    victim.start()
+    victim.wait_until_ready()
+
+
+if __name__ == "__main__":
+    with contextlib.ExitStack() as running:
+        three = start_nodes(running, 3)
+        kill_one(three, victim_leads=True, victim_is_asked=False)
+        kill_one(three, victim_leads=False, victim_is_asked=True)
+        kill_one(three, victim_leads=True, victim_is_asked=True)

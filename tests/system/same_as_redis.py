@@ -1,0 +1,155 @@
+#!/usr/bin/env python3
+"""Compares real nodes with a real Redis: the same commands must get the same answers.
+
+    ./dev build release distkv gateway_test && tests/system/same_as_redis.py [LINES [SEED]]
+
+The grammars of src/front/gateway/testdata/redis run against one node, against three, and against three
+as a cluster client. Stories that need several connections are in tests/clients/stories.txt. They
+are played on one node, on the first of three, and spread over three.
+"""
+import contextlib
+import difflib
+import os
+import re
+import shlex
+import subprocess
+import sys
+import uuid
+
+from real_nodes import (PATIENCE, ROOT, Redis, expect, free_ports, is_free, settle, start_nodes,
+                        wait)
+
+
+def compare_grammars(what, port, **more):
+    given = dict(zip(("DISTKV_COMPARE_LINES", "DISTKV_COMPARE_SEED"), sys.argv[1:] or ["600"]))
+    done = subprocess.run(
+        [ROOT / "build/release/bin/gateway_test", "--gtest_filter=*Redis*Same*", "--gtest_brief=1"],
+        env={**os.environ, "DISTKV_COMPARE": f"127.0.0.1:{port}", **given, **more},
+        stdout=subprocess.PIPE, text=True, errors="replace", check=False)
+    print(done.stdout, end="")
+    expect(f"the grammars, {what}", done.returncode == 0 and "] 0 tests" not in done.stdout)
+
+
+def notify(ports, classes):
+    """Other nodes learn of a setting a moment later."""
+    setting = "notify-keyspace-events"
+    Redis(ports[0]).ask(["CONFIG", "SET", setting, classes])
+    wait("all nodes have the setting", lambda: 1 == len(
+        {Redis(port).ask(["CONFIG", "GET", setting])[2] for port in ports}))
+
+
+def connect(port):
+    client = Redis(port, patience=PATIENCE)
+    client.ask(["SELECT", "1"])
+    return client
+
+
+def catch_up(ports):
+    """Returns when each node has heard of all changes. They come in order, so a mark is enough."""
+    mark = uuid.uuid4().hex
+    for port in ports:
+        listener, writer = connect(port), connect(port)
+        listener.ask(["HELLO", "3"])
+        listener.ask(["CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", mark])
+        writer.ask(["INCR", mark])
+        while mark not in str(listener.read()):  # The push of a FLUSHALL may cover the mark.
+            writer.ask(["INCR", mark])
+
+
+def play(ports, lines, is_spread=False):
+    """Returns all that the connections hear. stories.txt explains the lines."""
+    clients, ids, heard = {}, {}, []
+    together = "".join(line.split()[1] for line in lines if line.startswith("together "))
+
+    def port_of(name):
+        place = ord(together[-1] if name in together else name) - ord("a")
+        return ports[place % len(ports) if is_spread else 0]
+
+    def hear(name, line, until=""):
+        while True:
+            try:
+                said = str(clients[name].read())
+            except TimeoutError:
+                sys.exit("\n".join([*heard, f"{line}  ->  {name} hears nothing"]))
+            heard.append(f"{line}  ->  {name}: {said}")
+            if until in said or not said:
+                return
+
+    watchers = {port: connect(port) for port in ports}
+    watchers[ports[0]].ask(["FLUSHALL"])
+    notify(ports, "")
+    for line in lines:
+        if line.startswith("together "):
+            continue
+        if line.startswith("notify "):
+            notify(ports, line.split()[1])
+            continue
+        if line == "catch up":
+            catch_up(ports)
+            continue
+        name, verb, text = re.fullmatch(r"(\w)(| waits| hears): (.*)", line).groups()
+        if name not in clients:
+            clients[name] = connect(port_of(name))
+            ids[name] = clients[name].ask(["CLIENT", "ID"])[1:]
+        if verb == " hears":
+            hear(name, line, text)
+            continue
+        clients[name].send([ids[word[1]] if word.startswith("@") else word
+                            for word in shlex.split(text)])
+        if verb == " waits":
+            watcher = watchers[port_of(name)]
+            wait(line, lambda: "flags=b" in watcher.ask(["CLIENT", "LIST", "ID", ids[name]]))
+        elif text.startswith("HELLO"):
+            clients[name].read()
+        else:
+            hear(name, line)
+    for name, client in clients.items():  # Nothing must be left over.
+        client.send(["QUIT"])
+        hear(name, "QUIT", "+OK")
+    return heard
+
+
+def stories_in_redis(stack):
+    """Returns the title and the lines of each story, and what is heard when Redis plays it."""
+    [reference] = free_ports(1)
+    redis = stack.enter_context(subprocess.Popen(
+        ["redis-server", "--port", str(reference), "--bind", "127.0.0.1", "--save", ""],
+        stdout=subprocess.DEVNULL))
+    stack.callback(redis.kill)
+    wait("Redis listens", lambda: not is_free(reference))
+    stories = []
+    for story in (ROOT / "tests/clients/stories.txt").read_text().split("\n\n")[1:]:
+        title, *lines = story.splitlines()
+        stories.append((title.lstrip("# "), lines, play([reference], lines)))
+    return stories
+
+
+def without_counts(heard):
+    """A node counts only its own subscribers."""
+    return [re.sub(r"^(\w: S?PUBLISH .*: ):\d+$", r"\1a count", line) for line in heard]
+
+
+def compare_stories(what, stories, nodes, is_spread=False):
+    for title, lines, expected in stories:
+        heard = play([node.resp for node in nodes], lines, is_spread)
+        if is_spread:
+            expected, heard = without_counts(expected), without_counts(heard)
+        differences = list(difflib.unified_diff(expected, heard, "Redis", "here", lineterm=""))
+        sys.stdout.writelines(f"{line}\n" for line in differences)
+        expect(f"{title}, {what}", not differences)
+
+
+if __name__ == "__main__":
+    with contextlib.ExitStack() as running:
+        told = stories_in_redis(running)
+    with contextlib.ExitStack() as running:
+        nodes = start_nodes(running, 1)
+        compare_grammars("one node", nodes[0].resp)
+        compare_stories("one node", told, nodes)
+    with contextlib.ExitStack() as running:
+        nodes = start_nodes(running, 3)
+        settle(nodes)
+        compare_grammars("three nodes", nodes[1].resp)
+        compare_grammars("a cluster client", nodes[1].cluster, DISTKV_COMPARE_CLUSTER="1")
+        compare_stories("the first of three nodes", told, nodes)
+        compare_stories("spread over three nodes", told, nodes, is_spread=True)

@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# try_page.sh PAGE: runs the ```sh blocks of a page in order, in one shell, as a reader would. It
+# stops at the first command that fails. It runs in its own folder, with build/distkv in the PATH.
+set -euo pipefail
+cd "$(dirname "$(readlink -f "$0")")/../.."
+page=$PWD/$1
+export PATH=$PWD/build:$PATH
+folder=$(mktemp -d)
+cd "$folder"
+# Stops any process that the page has left running.
+end() {
+    local code=$?
+    set +x
+    [[ $code -eq 0 ]] || find "$folder" -maxdepth 2 -name '*.log' -exec tail -n 5 {} +
+    jobs -p | xargs -r kill -9 2>/dev/null || true
+    rm -rf "$folder"
+    exit "$code"
+}
+trap end EXIT
+trap 'exit 124' TERM
+awk '/^```/ {inside = $0 == "```sh"; next} inside' "$page" >commands
+[[ -s commands ]] || { echo "$1 has no commands" >&2 && exit 1; }
+set -x
+source ./commands

@@ -1,0 +1,95 @@
+#!/usr/bin/env python3
+"""How many instructions and allocations a SET takes: one node, durable, under callgrind.
+
+Usage: tools/bench/instructions.py FOLDER    FOLDER is made; PROGRAM is another distkv than build/distkv.
+16 clients set some of 30,000 keys at random, 16 at a time, to 100 bytes. Removing what they replaced
+counts; what the node does when nobody asks is taken off. FOLDER gets callgrind.set, for
+`callgrind_annotate`. Needs valgrind (Debian's package), and two minutes of an idle machine.
+"""
+import pathlib
+import random
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import time
+
+import real_nodes
+
+KEYS, CLIENTS, PIPELINE, SETS = 30_000, 16, 16, 38_400
+REPLACED_GOES = 5  # Seconds until all replaced versions are removed.
+
+
+def a_set(key, value):
+    return b"*3\r\n$3\r\nSET\r\n$16\r\n%016d\r\n$100\r\n%s\r\n" % (key, value)
+
+
+def run(clients, keys, value):
+    """Each client sends its share, then all wait for the answers."""
+    for at in range(0, len(keys), CLIENTS * PIPELINE):
+        shares = [keys[at + i * PIPELINE:at + (i + 1) * PIPELINE] for i in range(CLIENTS)]
+        for client, share in zip(clients, shares):
+            client.write(b"".join(a_set(key, value) for key in share))
+            client.flush()
+        for client, share in zip(clients, shares):
+            for _ in share:
+                answer = client.readline()
+                if answer != b"+OK\r\n":
+                    sys.exit(f"a SET failed: {answer}")
+
+
+def counted(node, folder, name, work):
+    """Returns the process's instructions and allocations during `work`, and the seconds taken."""
+    control = ["callgrind_control", str(node.process.pid)]
+    subprocess.run([*control, "-i", "on"], check=True, capture_output=True)
+    began = time.monotonic()
+    work()
+    took = time.monotonic() - began
+    subprocess.run([*control, "-i", "off"], check=True, capture_output=True)
+    before = set(folder.glob("callgrind.out*"))
+    subprocess.run([*control, f"--dump={name}"], check=True, capture_output=True)
+    dumped, = set(folder.glob("callgrind.out*")) - before
+    dumped = dumped.rename(folder / f"callgrind.{name}")
+    text = dumped.read_text()
+    allocations = re.findall(r"^cfn=operator new\(.*\ncalls=(\d+)", text, re.MULTILINE)
+    return int(re.findall(r"^totals: (\d+)", text, re.MULTILINE)[-1]), sum(map(int, allocations)), took
+
+
+def main():
+    if len(sys.argv) != 2 or sys.argv[1].startswith("-"):
+        sys.exit(__doc__)
+    if not shutil.which("valgrind"):
+        sys.exit("valgrind is not installed: apt-get install valgrind")
+    folder = pathlib.Path(sys.argv[1]).resolve()
+    if folder.exists():
+        sys.exit(f"{folder} is there already: name a folder that is not")
+    folder.mkdir(parents=True)
+    # Valgrind 3.19 cannot read our compiler's debug information. Function names are kept.
+    program = folder / "distkv"
+    subprocess.run(["strip", "-g", "-o", program, real_nodes.PROGRAM], check=True)
+    real_nodes.PROGRAM = program
+    callgrind = ["valgrind", "--tool=callgrind", "--instr-atstart=no", "--compress-strings=no",
+                 f"--callgrind-out-file={folder}/callgrind.out"]
+    node = real_nodes.Node(1, folder, folder / "data", real_nodes.free_ports(3), [], enter=callgrind)
+    node.start()
+    try:
+        node.wait_until_ready()
+        clients = [socket.create_connection(("127.0.0.1", node.resp)).makefile("rwb")
+                   for _ in range(CLIENTS)]
+        run(clients, range(KEYS), b"a" * 100)
+        time.sleep(REPLACED_GOES)
+        *idle, idle_took = counted(node, folder, "idle", lambda: time.sleep(10))
+        keys = random.Random(1).choices(range(KEYS), k=SETS)
+        *sets, took = counted(node, folder, "set", lambda: (run(clients, keys, b"b" * 100),
+                                                            time.sleep(REPLACED_GOES)))
+        instructions, allocations = ((busy - anyway / idle_took * took) / SETS
+                                     for busy, anyway in zip(sets, idle))
+        print(f"{instructions:,.0f} instructions and {allocations:.1f} allocations a SET; "
+              f"{SETS:,} SETs, {took:.0f} s")
+    finally:
+        node.kill()
+
+
+if __name__ == "__main__":
+    main()
