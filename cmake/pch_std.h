@@ -1,5 +1,5 @@
 // Precompiled once per preset: what most files include anyway. Measured: 44 s of processor time
-// become 24 s for the libraries base, time, world and sim. Only std: our own headers change.
+// become 24 s for the libraries base, time, world and sim. Not our headers: they change.
 // `./dev tidy` reads touched files without it, so that a forgotten #include shows.
 #include <algorithm>
 #include <array>
@@ -17,3 +17,5 @@
 #include <utility>
 #include <variant>
 #include <vector>
+
+#include <fmt/core.h>

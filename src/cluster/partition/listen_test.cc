@@ -39,7 +39,7 @@ TEST(Listen, TellsThatEventsAreMissing) {
 
 #if DISTKV_MUTANTS
 TEST(ListenMutants, MissingEventsAreHidden) {
-    const base::PlantedBug bug("partition_hides_missing_events");
+    const base::PlantedBug bug("listener_is_not_told_of_gaps");
     EXPECT_EQ(heard_at_a_new_leader(), ",c");
 }
 #endif

@@ -45,7 +45,7 @@ time::Hlc RecentEvents::next(time::Hlc after) const {
 
 model::EventPage RecentEvents::page(time::Hlc after, time::Hlc until) const {
     model::EventPage page{.until = std::max({after, until, time::Hlc{1}})};
-    if (after == time::Hlc{} || (has_gap(after) && !MUTANT(partition_hides_missing_events))) {
+    if (after == time::Hlc{} || (has_gap(after) && !MUTANT(listener_is_not_told_of_gaps))) {
         page.has_gap = true;
         page.until = std::max(page.until, complete_after_);
         return page;

@@ -108,7 +108,7 @@ Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
         if (!page) {
             const time::Duration patience = is_changes ? kChangesUnheardMax : kMessagesUnheardMax;
             if (world_.mono_now() - answered_at > patience &&
-                !MUTANT(partition_hides_missing_events)) {
+                !MUTANT(listener_is_not_told_of_gaps)) {
                 answered_at = world_.mono_now();
                 listener_.miss(keyspace, feed.slots);
             }

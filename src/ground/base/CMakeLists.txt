@@ -1,1 +1,1 @@
-distkv_module(base)
+distkv_module(base LIBS fmt::fmt)

@@ -125,7 +125,7 @@
     X(commands_sweep_takes_the_living, "a sweep removes an element that was written again")        \
     X(partition_ignores_pending_elements, "elements are read from the store, past the overlay")    \
     X(partition_ignores_missing_elements, "an element that is not in memory passes for absent")    \
-    X(partition_hides_missing_events, "a listener is not told that events are missing")            \
+    X(listener_is_not_told_of_gaps, "a listener is not told that events are missing")              \
     X(gateway_tracks_stale_reads, "a tracked read may be older than the changes that were heard")  \
     X(gateway_keeps_the_turn, "a blocked client that leaves does not wake the next one")           \
     X(gateway_exec_ignores_watch, "EXEC takes effect though a watched key has changed")            \

@@ -111,7 +111,7 @@ TEST(PlantedBugs, ASubscriberThatMissesMessagesIsNoticed) {
             planet.stage().events.schedule_in(60s + 21s * node, [&victim] { victim.resume(); });
         }
     };
-    const base::PlantedBug bug("partition_hides_missing_events");
+    const base::PlantedBug bug("listener_is_not_told_of_gaps");
     EXPECT_TRUE(is_found("is missing or late", plan));
 }
 
