@@ -41,9 +41,8 @@ STEPS=(
     "page          | waits | the page in a browser, a region is cut and healed | release"
     "libraries     | waits | seven clients of Redis use real nodes             | release npm"
     "leader        | waits | a leader is killed, idle groups sleep             | release"
-    "upgrade       | waits | real nodes of a former program get this one       | release"
+    "upgrade       | waits | real nodes are upgraded one by one                | release"
     "tls           | waits | real nodes speak TLS, strangers are refused       | release"
-    "golden        | waits | data directories of all formats open              | release"
 )
 
 # What `./dev test --deep` adds. It also sets DEEP, with which the unit tests leave nothing out.
@@ -219,8 +218,6 @@ bad_disks() {
 }
 step_bad_disks() { bad_disks 1; }
 step_bad_disks_3() { bad_disks 3; }
-
-step_golden() { tests/golden/golden.py open; }
 
 step_operations() {
     local greetings

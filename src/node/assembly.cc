@@ -50,7 +50,7 @@ struct Ground {
            const AssemblyOptions& options)
         : world(its_world),
           level_known(options.enrolment.info.feature_level),
-          store(its_world, std::move(engine), options.tier_bytes, level_known),
+          store(its_world, std::move(engine), options.tier_bytes),
           copy(its_world),
           addresses(its_world, copy),
           switchboard(its_world),
@@ -113,7 +113,6 @@ struct Ground {
 
     partition::PartitionOptions partition_options() {
         return {.latest_from = [this](NodeId node) { return latest_from(node); },
-                .feature_level = [this] { return std::min(level_known, copy.feature_level()); },
                 .notified =
                     [this] {
                         return copy.state().contents().settings.text_of(model::kNotifiedSetting);

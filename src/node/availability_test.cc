@@ -59,7 +59,7 @@ TEST_F(Availability, CountsOnlyThoseThatReallyVote) {
     apply(directory::Join{
         .incarnation = {.bytes = {4}}, .region = "mars", .info = test::info_of(4), .said = {1}});
     apply(directory::Activate{{4}});
-    apply(directory::SetDirectoryVoter{{4}, true});
+    apply(directory::SetDirectoryVoters{{{1}, {2}, {3}, {4}}});
     constexpr base::GroupId kOnMars{6};
     apply(directory::ReportMembers{kOnMars, 0, 1, {{{8}, directory::Role::kVoter}}});
     apply(directory::Place{.group = kOnMars, .expected_change = 1, .add = {4}, .remove = {8}});

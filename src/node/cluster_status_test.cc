@@ -104,7 +104,7 @@ TEST(ClusterStatus, WhoIsSilentIsNamedWithWhatToDo) {
 
 TEST(ClusterStatus, WithoutTheDirectorysMajorityNoRemovalIsAdvised) {
     State state = cluster_of(3, 3, 3);
-    ASSERT_TRUE(state.apply(directory::SetDirectoryVoter{{2}, true}));
+    ASSERT_TRUE(state.apply(directory::SetDirectoryVoters{{NodeId{1}, NodeId{2}}}));
     ClusterStatus status = status_of(state);
     silence(status, {2});
     EXPECT_TRUE(judge(status).text.ends_with("--dead.")) << "it does not vote yet";
@@ -114,8 +114,7 @@ TEST(ClusterStatus, WithoutTheDirectorysMajorityNoRemovalIsAdvised) {
 
 TEST(ClusterStatus, ASilentHomeIsFailedOverAndNotRemoved) {
     State state = test::planet();
-    test::apply(state, directory::SetDirectoryVoter{{2}, true});
-    test::apply(state, directory::SetDirectoryVoter{{3}, true});
+    test::apply(state, directory::SetDirectoryVoters{{{1}, {2}, {3}}});
     const auto expect = [&state](std::string_view words) {
         ClusterStatus status = status_of(state);
         status.here = {3};
@@ -167,7 +166,7 @@ TEST(ClusterStatus, ANodeThatCameBackWithAnEmptyDiskIsRecognised) {
 TEST(ClusterStatus, ALostCopyWaitsForANodeAndALostHomeForAFailoverToo) {
     for (const std::uint64_t node : {1, 2}) {
         State state = test::planet();
-        test::apply(state, directory::SetDirectoryVoter{{3}, true});
+        test::apply(state, directory::SetDirectoryVoters{{NodeId{1}, NodeId{3}}});
         test::apply(state, directory::Remove{.node = {node}, .forced = true});
         const std::string text = judge(status_of(state)).text;
         EXPECT_TRUE(text.contains("a node is up there")) << text;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/crc32c.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "directory/words.h"
 #include "geo/geography.h"
@@ -22,7 +23,7 @@ namespace {
 
 constexpr const char* kFile = "identity";
 constexpr std::string_view kTitle = "DistKV data directory, format ";
-constexpr std::uint64_t kFormat = 2;
+constexpr std::uint64_t kFormat = 3;
 constexpr std::size_t kChecksumLineBytes = sizeof "checksum 00000000";  // With its newline.
 
 // A line has at most three numbers and an endpoint, and each possible node has one line.
@@ -152,8 +153,7 @@ Task<Result<Identity>> prepare(world::World& world, const std::string& data) {
 }  // namespace
 
 std::string encode(const Identity& identity) {
-    const bool has_level = identity.member && identity.member->feature_level > 1;
-    std::string text = std::string(kTitle) + (has_level ? "2" : "1") + "\nincarnation ";
+    std::string text = std::string(kTitle) + std::to_string(kFormat) + "\nincarnation ";
     for (const std::uint8_t byte : identity.incarnation.bytes) {
         std::array<char, 3> digits{};
         std::snprintf(digits.data(), digits.size(), "%02x", byte);
@@ -165,7 +165,7 @@ std::string encode(const Identity& identity) {
         text += "cluster " + to_string(member.cluster) + " " + member.cluster_name + "\n";
         text += "node " + to_string(member.node) + "\n";
         text += "region " + member.region + "\n";
-        text += has_level ? "feature_level " + std::to_string(member.feature_level) + "\n" : "";
+        text += "feature_level " + std::to_string(member.feature_level) + "\n";
         for (const control::Seat& seat : member.seats) {
             text += "seat " + to_string(seat.node) + " " + to_string(seat.replica) + " " +
                     seat.endpoint + "\n";
@@ -182,10 +182,11 @@ Result<Identity> decode_identity(base::ByteView text) {
                     "its checksum does not match: it is damaged, or was changed by hand");
     }
     const std::uint64_t format = number_of(take_until(lines, '\n').substr(kTitle.size()));
-    if (format > kFormat) {
-        return fail(Errc::kInvalid, "it has format " + std::to_string(format) +
-                                        ", written by a later version, which format " +
-                                        std::to_string(kFormat) + " software cannot read");
+    if (format != kFormat) {
+        return fail(Errc::kInvalid,
+                    fmt::format("the directory has format {}, and this program reads only format "
+                                "{}. Use the program that wrote it, or an empty directory",
+                                format, kFormat));
     }
     Identity identity;
     while (!lines.empty()) {

@@ -8,22 +8,22 @@
 // written after the identity. So files without an identity belong to another program, or to a node
 // that lost its identity, and are not touched.
 //
-//     DistKV data directory, format 2
+//     DistKV data directory, format 3
 //     incarnation 000102030405060708090a0b0c0d0e0f
 //     cluster 81985529216486895 shop
 //     node 3
 //     region eu-west
-//     feature_level 2
+//     feature_level 1
 //     seat 1 1 10.0.0.1:7400
 //     seat 2 4 10.0.0.2:7400
 //     checksum 9c3f0b1a
 //
 // A prepared identity has no lines from `cluster` to `seat`. A seat is a node, its replica in the
 // directory's group, and its endpoint for peers. The feature level is the cluster's highest that
-// the node has heard of: a program that knows less cannot read the data, and must not start. At
-// level 1 the line is left out and the format is 1, which older programs read; else the format is
-// 2. The checksum is the CRC-32C of all lines before it. All future formats keep the first and the
-// last line as they are.
+// the node has heard of: a program that knows less cannot read the data, and must not start. The
+// format names the encodings of all files in the directory; raise it with each change that has no
+// feature level. The checksum is the CRC-32C of all lines before it. All future formats keep the
+// first and the last line as they are.
 #pragma once
 
 #include <optional>

@@ -54,14 +54,15 @@ Task<void> write(World& world, std::string name, std::string text) {
 // ---- The text
 
 constexpr std::string_view kGolden =
-    "DistKV data directory, format 1\n"
+    "DistKV data directory, format 3\n"
     "incarnation 000102030405060708090a0b0c0d0e0f\n"
     "cluster 81985529216486895 shop\n"
     "node 3\n"
     "region eu-west\n"
+    "feature_level 1\n"
     "seat 1 1 10.0.0.1:7400\n"
     "seat 2 4 [fe80::1]:7400\n"
-    "checksum e8e3c1dd\n";
+    "checksum 966d49bd\n";
 
 TEST(IdentityText, GoldenAndDamaged) {
     const std::string text = encode(golden());
@@ -84,26 +85,28 @@ std::string with_checksum(const std::string& lines) {
     return lines + "checksum " + sum + "\n";
 }
 
-TEST(IdentityText, OfALaterVersionIsNotGuessedAt) {
-    const auto found = decode_identity(with_checksum("DistKV data directory, format 3\nnew 1\n"));
-    ASSERT_FALSE(found);
-    EXPECT_EQ(found.error().code, Errc::kInvalid);
-    EXPECT_EQ(found.error().detail,
-              "it has format 3, written by a later version, which format 2 "
-              "software cannot read");
+TEST(IdentityText, OfAnotherFormatIsRefusedByName) {
+    for (const std::string format : {"2", "4"}) {
+        const auto found =
+            decode_identity(with_checksum("DistKV data directory, format " + format + "\nnew 1\n"));
+        ASSERT_FALSE(found);
+        EXPECT_EQ(found.error().code, Errc::kInvalid);
+        EXPECT_TRUE(found.error().detail.starts_with("the directory has format " + format +
+                                                     ", and this program reads only format 3."));
+    }
 }
 
 TEST(IdentityText, WithARightChecksumMustStillMakeSense) {
-    const std::string title = "DistKV data directory, format 1\n";
+    const std::string title = "DistKV data directory, format 3\n";
     const std::string drawn = title + "incarnation 000102030405060708090a0b0c0d0e0f\n";
     EXPECT_TRUE(decode_identity(with_checksum(drawn)));
     for (const std::string& lines :
          {std::string(), title, drawn + "\n", drawn + "node 3\n", drawn + drawn,
           title + "incarnation 00000000000000000000000000000000\n",
-          drawn + "cluster 1 shop\nnode 0\nregion here\n",
-          drawn + "cluster 1 My Shop\nnode 1\nregion here\n",
-          drawn + "cluster 1 shop\nnode 1\nregion here\nseat 1 1 nowhere\n",
-          drawn + "cluster 1 shop\nnode 01\nregion here\n"}) {
+          drawn + "cluster 1 shop\nnode 0\nregion here\nfeature_level 1\n",
+          drawn + "cluster 1 My Shop\nnode 1\nregion here\nfeature_level 1\n",
+          drawn + "cluster 1 shop\nnode 1\nregion here\nfeature_level 1\nseat 1 1 nowhere\n",
+          drawn + "cluster 1 shop\nnode 01\nregion here\nfeature_level 1\n"}) {
         EXPECT_FALSE(decode_identity(with_checksum(lines))) << lines;
     }
 }
@@ -155,7 +158,7 @@ TEST(Identity, FilesOfSomebodyElseAreNotTouched) {
 
 TEST(Identity, ThatCannotBeReadNamesTheFile) {
     on_a_disk([](World& world) -> Task<void> {
-        co_await write(world, "identity", "DistKV data directory, format 1\n");
+        co_await write(world, "identity", "DistKV data directory, format 3\n");
         const auto damaged = co_await open_identity(world, settings_of());
         EXPECT_EQ(damaged.error().code, Errc::kCorrupt);
         EXPECT_EQ(damaged.error().detail,
@@ -169,18 +172,18 @@ TEST(Identity, ThatCannotBeReadNamesTheFile) {
 TEST(Identity, OfAHigherFeatureLevelIsRefusedByWhoKnowsLess) {
     on_a_disk([](World& world) -> Task<void> {
         Identity identity = golden();
-        identity.member->feature_level = 2;
+        identity.member->feature_level = model::kFeatureLevelMadeUp;
         EXPECT_TRUE(co_await save_identity(world, identity));
-        EXPECT_EQ((co_await open_identity(world, settings_of())).value(), identity);
+        Settings upgraded = settings_of();
+        upgraded.feature_level_max = model::kFeatureLevelMadeUp;
+        EXPECT_EQ((co_await open_identity(world, upgraded)).value(), identity);
         Settings held_back = settings_of();
         held_back.feature_level_max = 1;
         const auto refused = co_await open_identity(world, held_back);
         EXPECT_EQ(refused.error().code, Errc::kInvalid);
         EXPECT_EQ(refused.error().detail,
-                  "/data has been at feature level 2, and this node knows only 1 "
-                  "(cluster.feature_level_max); 2 would be right");
-        identity.member->feature_level = 99;
-        EXPECT_TRUE(co_await save_identity(world, identity));
+                  "/data has been at feature level 200, and this node knows only 1 "
+                  "(cluster.feature_level_max); 200 would be right");
         EXPECT_TRUE((co_await open_identity(world, settings_of()))
                         .error()
                         .detail.contains("its program is too old; a later one would be right"));

@@ -17,11 +17,11 @@ constexpr base::GroupId kWestBranch{3};
 
 // Node 1 in the east is the only voter and the home. Nodes 2 and 3 in the west are its standby.
 SurvivorState left_on(std::uint64_t node, LogEnd end = {2, 20}) {
-    const directory::MemberInfo info{.endpoints = {.peer = "n:1"}, .feature_level = 2};
+    const directory::MemberInfo info{.endpoints = {.peer = "n:1"}, .feature_level = 1};
     const directory::Command commands[] = {
         directory::Bootstrap{.cluster = kBurnt,
                              .name = "two",
-                             .feature_level = 2,
+                             .feature_level = 1,
                              .region = "east",
                              .incarnation = {.bytes = {1}},
                              .info = info,

@@ -14,22 +14,18 @@ void optional_number(auto& f, auto& optional) {
 
 void fields(auto& f, base::Like<RegionReport> auto& report) {
     using directory::kPartitionsMax;
-    const auto names_homes = [&] { return !report.exposed.empty() || !report.closed.empty(); };
-    const std::uint8_t version = f.version(names_homes() ? 2 : 1, 2);
+    f.version(1);
     f.table(report.round_trips_us, kPartitionsMax, "round trip");
     f.table(report.branches, kPartitionsMax, "branch", [](auto& f, auto& branch) {
         f(branch.is_whole);
         optional_number(f, branch.age_us);
     });
     f.table(report.behind, kPartitionsMax, "lag");
-    if (version == 2) {
-        f.table(report.exposed, kPartitionsMax, "home", [](auto& f, auto& home) {
-            f(home.lag_us);
-            optional_number(f, home.writes);
-        });
-        f.table(report.closed, kPartitionsMax, "closed time");
-        f.check(names_homes(), "a report of version 2 names no home");
-    }
+    f.table(report.exposed, kPartitionsMax, "home", [](auto& f, auto& home) {
+        f(home.lag_us);
+        optional_number(f, home.writes);
+    });
+    f.table(report.closed, kPartitionsMax, "closed time");
 }
 
 base::Bytes encode(const RegionReport& report) {

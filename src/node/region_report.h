@@ -1,7 +1,7 @@
 // What only this node knows about regions, served over peer::Calls (Service::kRegions). The
 // question is byte 1, or byte 2 to include exposed homes. The answer:
 //
-//     byte    version: 2 if it names homes, else 1
+//     byte    version, 1
 //     varint  count, then of each node that it hears, ascending: varint node, varint microseconds
 //             to there and back
 //     varint  count, then of each branch that it leads and that follows another region's,
@@ -9,9 +9,9 @@
 //             microseconds old it is at most, or 0: that is not known
 //     varint  count, then of each branch that it sends to, ascending: varint group, varint entries
 //             that it lacks
-//     varint  in version 2: count, then of each exposed home, ascending: varint group, varint lag
+//     varint  count, then of each exposed home, ascending: varint group, varint lag
 //             in microseconds, varint 1 + writes, or 0: they were not counted
-//     varint  in version 2: count, then of each home, ascending: varint group, closed stamp
+//     varint  count, then of each home, ascending: varint group, closed stamp
 #pragma once
 
 #include <cstdint>

@@ -16,12 +16,12 @@ const RegionReport kReport{
 TEST(RegionReport, GoldenBytes) {
     EXPECT_EQ(encode(kReport), Bytes("\x01\x02\x02\xac\x02\x07\x05"
                                      "\x02\x04\x01\x01\x05\0\0"
-                                     "\x01\x09\x06",
-                                     17));
+                                     "\x01\x09\x06\0\0",
+                                     19));
     EXPECT_EQ(decode_region_report(encode(kReport)).value(), kReport);
     const RegionReport exposed{.exposed = {{{4}, {7, 2}}, {{5}, {8, std::nullopt}}},
                                .closed = {{{4}, 9}}};
-    EXPECT_EQ(encode(exposed), Bytes("\x02\0\0\0\x02\x04\x07\x03\x05\x08\0\x01\x04\x09", 14));
+    EXPECT_EQ(encode(exposed), Bytes("\x01\0\0\0\x02\x04\x07\x03\x05\x08\0\x01\x04\x09", 14));
     EXPECT_EQ(decode_region_report(encode(exposed)).value(), exposed);
 }
 

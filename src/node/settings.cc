@@ -306,7 +306,11 @@ base::Result<Settings> settle(const std::vector<Said>& said, const std::string& 
 }
 
 std::uint64_t feature_level_known(const Settings& settings) {
-    return settings.feature_level_max == 0 ? model::kFeatureLevelKnown : settings.feature_level_max;
+    const std::uint64_t max = settings.feature_level_max;
+    if (max == model::kFeatureLevelMadeUp) {
+        return max;
+    }
+    return max == 0 ? model::kFeatureLevelKnown : std::min(max, model::kFeatureLevelKnown);
 }
 
 directory::Endpoints advertised(const Settings& settings, const Ports& ports) {

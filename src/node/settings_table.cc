@@ -86,7 +86,7 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"cluster.replication", When::kNever,
      Whole{&S::replication, 1, directory::kReplicationFactorMax}},
     {"cluster.feature_level_max", When::kAfterRestart,
-     Whole{&S::feature_level_max, 0, model::kFeatureLevelKnown}},
+     Whole{&S::feature_level_max, 0, model::kFeatureLevelMadeUp}},
 
     {"listen.peer", When::kAfterRestart, Text{&S::listen_peer, is_listener, kListen}},
     {"listen.resp", When::kAfterRestart, Text{&S::listen_resp, is_listener, kListen}},

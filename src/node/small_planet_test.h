@@ -12,7 +12,7 @@ inline constexpr directory::KeyspaceId kDefault{1};
 inline directory::MemberInfo info_of(std::uint64_t node) {
     return {.endpoints = {.peer = "n" + std::to_string(node) + ":1", .resp = {}, .http = {}},
             .software = "1",
-            .feature_level = 2};
+            .feature_level = 1};
 }
 
 inline void apply(directory::State& state, const directory::Command& command) {
@@ -26,7 +26,7 @@ inline directory::State planet() {
     apply(state, directory::Bootstrap{.cluster = {7},
                                       .name = "small",
                                       .created = {1},
-                                      .feature_level = 2,
+                                      .feature_level = 1,
                                       .region = "us-east",
                                       .incarnation = {.bytes = {1}},
                                       .info = info_of(1),

@@ -2,7 +2,7 @@
 """Upgrades three real nodes one by one, while clients write and read. No acknowledged write may be
 lost, and clients may notice no more than at any restart. Exit code 1 on failure.
 
-The old program is this one with cluster.feature_level_max = 1, which limits it to that level.
+The new program is this one, told to know the made-up feature level (model/feature_level.h).
 """
 import json
 import pathlib
@@ -14,8 +14,8 @@ import time
 
 from real_nodes import PROGRAM, Node, Redis, free_ports, must
 
-FORMER = ["env", "DISTKV_CLUSTER_FEATURE_LEVEL_MAX=1"]
-LEVEL = 2  # What this program knows.
+OLD_LEVEL, LEVEL = 1, 200
+NEW = ["env", f"DISTKV_CLUSTER_FEATURE_LEVEL_MAX={LEVEL}"]
 PATIENCE = 30  # Seconds.
 SEEN_AT_RESTARTS = ("-TRYAGAIN", "-UNKNOWN", "-CLUSTERDOWN")
 
@@ -66,13 +66,9 @@ def wait_until(holds, otherwise):
         time.sleep(0.1)
 
 
-def ask(node, *words, refused=""):
-    """Returns the program's output. With `refused`, it must fail and print that text."""
-    done = subprocess.run([PROGRAM, *words, "--at", f"127.0.0.1:{node.http}"], check=False, text=True,
-                          stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-    must((done.returncode != 0) == bool(refused) and refused in done.stderr,
-         f"{' '.join(words)} said: {done.stdout}{done.stderr}")
-    return done.stdout
+def ask(node, *words):
+    return subprocess.run([PROGRAM, *words, "--at", f"127.0.0.1:{node.http}"], check=True, text=True,
+                          stdout=subprocess.PIPE).stdout
 
 
 def cluster_of(node):
@@ -87,27 +83,24 @@ def restart(node, program):
 
 
 def upgrade(nodes):
-    set_history = ["keyspace", "set", "default", "history=1h"]
     for node in nodes:
-        must(cluster_of(nodes[0])["feature_level"] == LEVEL - 1, "the level was raised too early")
-        ask(node, *set_history, refused=f"needs feature level {LEVEL}")
-        restart(node, [])
+        must(cluster_of(nodes[0])["feature_level"] == OLD_LEVEL, "the level was raised too early")
+        restart(node, NEW)
         node.wait_until_ready()
-        print(f"  node {node.number} has this program", flush=True)
+        print(f"  node {node.number} has the new program", flush=True)
     wait_until(lambda: cluster_of(nodes[0])["feature_level"] == LEVEL, "the level was not raised")
-    ask(nodes[0], *set_history)
 
 
 def go_back(node):
     """Checks that a late downgrade is refused with a reason, and leaves the node intact."""
     identity = node.log.parent / f"data{node.number}" / "identity"
     wait_until(lambda: f"feature_level {LEVEL}" in identity.read_text(), "a node forgets its level")
-    restart(node, FORMER)
+    restart(node, [])
     must(node.process.wait(PATIENCE) != 0, "a former program began to serve")
     last = node.log.read_text().splitlines()[-1]
-    must(f"feature level {LEVEL}" in last and f"knows only {LEVEL - 1}" in last,
+    must(f"feature level {LEVEL}" in last and f"knows only {OLD_LEVEL}" in last,
          f"a former program did not say why it ends: {last}")
-    node.enter = []
+    node.enter = NEW
     node.start()
     node.wait_until_ready()
 
@@ -140,7 +133,7 @@ def main():
     for number in (1, 2, 3):
         joins = [f"127.0.0.1:{nodes[0].http}"] if nodes else []
         nodes.append(Node(number, folder, folder / f"data{number}", ports[3 * number - 3:3 * number],
-                          joins, enter=FORMER))
+                          joins))
     try:
         run(nodes)
     except BaseException:

@@ -22,7 +22,7 @@ namespace {
 
 // The version of questions and of the way sums are made. Sums of different versions differ although
 // the data is the same, so they are never compared.
-constexpr std::uint8_t kVersion = 2;
+constexpr std::uint8_t kVersion = 1;
 constexpr time::Duration kPatienceOfOne = 2s;
 constexpr time::Duration kAskAgainAfter = 1s;
 constexpr time::Duration kBusyAtLeast = 1s;  // The least pause between two partitions.
@@ -58,9 +58,7 @@ Auditor::Auditor(world::World& world, multiraft::Host& host, peer::Calls& calls,
 
 Task<Result<base::Bytes>> Auditor::serve(base::Bytes question) const {
     base::Decoder in(question);
-    if (CO_TRY(in.version(kVersion)) != kVersion) {
-        co_return base::fail(Errc::kInvalid, "sums of an older program cannot be compared");
-    }
+    static_cast<void>(CO_TRY(in.version(kVersion)));
     const GroupId group{CO_TRY(in.varint())};
     const std::uint64_t index = CO_TRY(in.varint());
     CO_TRY(in.finish());

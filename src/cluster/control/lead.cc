@@ -142,7 +142,7 @@ Task<Result<void>> Reconciler::configure(GroupId group) {
         CO_TRY(partitions_.follower.check_cut(group, branch->cut));
     }
     partition::GroupState next = now;  // The location of its rows never changes.
-    if (!now.is_decided() && client_.copy().feature_level() >= 2) {
+    if (!now.is_decided()) {
         next.own_space = model::space_of(group);
     }
     next.keyspace = branch->keyspace;

@@ -27,27 +27,23 @@ Told told_of(const std::optional<ClockFacts>& clocks) {
 
 }  // namespace
 
-void fields(auto& f, Like<Submit> auto& submit, std::uint8_t /*version*/) {
+void fields(auto& f, Like<Submit> auto& submit) {
     f.tail(submit.command, [](base::ByteView bytes) { return directory::decode_command(bytes); });
 }
 
-void fields(auto& f, Like<Probe> auto& probe, std::uint8_t version) {
+void fields(auto& f, Like<Probe> auto& probe) {
     f(probe.revision);
     f.list(probe.leads, base::limits::kGroupsMax, "group",
            [](auto& f, auto& led) { f(led.group, led.requests_per_s); });
     f.check(std::ranges::adjacent_find(probe.leads, std::greater_equal(), &Led::group) ==
                 probe.leads.end(),
             "groups are out of order");
-    if (version == 2) {
-        f.number(probe.excuses);
-        f.check(probe.excuses.any(), "a probe of version 2 has no excuse");
-    }
+    f.number(probe.excuses);
 }
 
 void fields(auto& f, Like<Question> auto& question) {
-    const auto* const probe = std::get_if<Probe>(&question);
-    const std::uint8_t version = f.version(probe != nullptr && probe->excuses.any() ? 2 : 1, 2);
-    f.variant(question, 1, "kind of question", base::fields_with(version));
+    f.version(1);
+    f.variant(question, 1, "kind of question");
 }
 
 // Does not check that the readings are plausible: time/offset.h judges that.

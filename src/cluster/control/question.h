@@ -1,14 +1,14 @@
 // What nodes ask each other about the directory, over peer::Calls (Service::kDirectory).
 //
 // A question:
-//     byte    version, 1 or 2
+//     byte    version, 1
 //     byte    1: a command for the leader
 //       the command (directory/command.h): the rest
-//     byte    2: a periodic probe to all nodes (version 2 when the sender has excuses)
+//     byte    2: a periodic probe to all nodes
 //       varint revision of the copy that the sender has
 //       varint count, then of each group that it leads, ascending:
 //              varint group, varint requests a second
-//       varint excuses (excuse.h), in version 2 alone
+//       varint excuses (excuse.h)
 // A reply:
 //     byte    version, 1
 //     varint  node to be asked instead; 0: this is the answer

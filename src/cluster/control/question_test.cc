@@ -22,8 +22,8 @@ const Reply kReply{.ask_instead = {2},
 
 TEST(ControlQuestion, GoldenBytes) {
     EXPECT_EQ(encode(kSubmit), Bytes("\x01\x01\x01\x05\x03", 5));
-    EXPECT_EQ(encode(kProbe), Bytes("\x01\x02\xac\x02\x02\x01\xac\x02\x07\0", 10));
-    EXPECT_EQ(encode(kExcused), Bytes("\x02\x02\x01\x00\x01", 5));
+    EXPECT_EQ(encode(kProbe), Bytes("\x01\x02\xac\x02\x02\x01\xac\x02\x07\0\0", 11));
+    EXPECT_EQ(encode(kExcused), Bytes("\x01\x02\x01\x00\x01", 5));
     EXPECT_EQ(encode(kReply), Bytes("\x01\x02\x01\x03\0\x09\x05\x01\x02\x04\x03", 11) + "a:1" +
                                   Bytes("\x01\x01\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0"
                                         "\x03\0\0\0\0\0\0\0\x04\0\0\0\0\0\0\0",

@@ -154,11 +154,6 @@ private:
                                                     time::Budget budget);
 
     // execute.cc
-    // Whether all nodes know feature level 2, which brought reads of the past. kInvalid if not.
-    [[nodiscard]] bool has_feature_level_2() const {
-        return parts_.directory().cluster().feature_level >= 2;
-    }
-    [[nodiscard]] base::Result<void> check_feature_level_2() const;
     [[nodiscard]] base::Result<void> check_feasible(model::SlotId slot,
                                                     const model::Request& request) const;
     [[nodiscard]] model::ProposalId id_of(time::Hlc stamp) const;

@@ -87,28 +87,11 @@ Result<void> Coordinator::check_feasible(model::SlotId slot, const Request& requ
         const GroupId home = TRY(route(request.context.keyspace, slot)).group;
         TRY(check_deadline(parts_, home, request, left));
     }
-    if (request.context.as_of) {
-        TRY(check_feature_level_2());
-    }
-    if (!has_feature_level_2() && request.has_call()) {
-        return base::fail(Errc::kRetry,
-                          "this command works once all nodes run a program of feature level 2; "
-                          "distkv cluster status says which do not");
-    }
     return {};
-}
-
-Result<void> Coordinator::check_feature_level_2() const {
-    return has_feature_level_2()
-               ? Result<void>()
-               : base::fail(Errc::kInvalid,
-                            "the past can be read once all nodes run a program of feature level 2; "
-                            "distkv cluster status says which do not");
 }
 
 Task<Result<model::PastPage>> Coordinator::versions(const model::Context& context, base::Bytes key,
                                                     time::Hlc until, std::uint64_t versions_max) {
-    CO_TRY(check_feature_level_2());
     const model::SlotId slot = model::slot_of(key);
     model::PastQuery query{.keyspace = context.keyspace,
                            .policy_version = 0,

@@ -77,8 +77,8 @@ struct Coordinator::Batch {
 
     [[nodiscard]] bool writes_here(const Part& part) const {
         const multiraft::GroupView* const group = owner.parts_.host.find(part.route().group);
-        return group != nullptr && group->leads && owner.has_feature_level_2() &&
-               context.explanation == nullptr && context.certificate == nullptr &&
+        return group != nullptr && group->leads && context.explanation == nullptr &&
+               context.certificate == nullptr &&
                std::ranges::any_of(part.places, [this](const Place& one) {
                    return model::writes(ops[one.op].action);
                });

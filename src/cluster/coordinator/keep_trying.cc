@@ -244,7 +244,6 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
 
 // The first node of a branch may answer only that another one leads it.
 Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
-    CO_TRY(check_feature_level_2());
     const model::Context context{.keyspace = query.keyspace};
     Result<Answered> answer;
     for (const bool nearby : {true, true, false}) {
@@ -302,9 +301,8 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
         }
         co_return answer;
     }
-    const std::uint8_t version = has_feature_level_2() ? model::kRequestVersion : 1;
     const auto bytes = co_await parts_.calls.ask({node, {0}}, peer::Service::kPartitions,
-                                                 encode(Question{group, asked}, version), patience);
+                                                 encode(Question{group, asked}), patience);
     if (!bytes) {
         if (bytes.error().code != Errc::kRetry) {
             forget_guess(group, node);

@@ -43,10 +43,6 @@ Result<std::vector<model::SlotRange>> Coordinator::partitions_of(model::Keyspace
 }
 
 Task<Result<ScanPage>> Coordinator::scan_partition(model::Scan scan) {
-    if (!has_feature_level_2()) {  // An older program knows only strong scans of full pages.
-        scan.context.level = model::Level::kStrong;
-        scan.bytes_max = model::kScanBytesMax;
-    }
     const SlotId slot = scan.from.slot();
     const time::Budget budget = scan.context.budget;
     co_return std::get<ScanPage>(CO_TRY(co_await keep_trying(slot, std::move(scan), budget)));

@@ -20,16 +20,13 @@ void call_part(auto& f, T& part) {
     f.tail(part, std::get<Result<std::remove_const_t<T>> (*)(base::ByteView)>(kDecoders));
 }
 
-void fields(auto& f, Like<Question> auto& question, std::uint8_t request_version,
-            model::Explanation* explanation) {
+void fields(auto& f, Like<Question> auto& question, model::Explanation* explanation) {
     f.version(1);
     f(question.group);
     f.variant(question.asked, 1, "kind of question", [&]<class T>(auto& f, T& asked) {
         if constexpr (Like<T, model::Request>) {
-            f.tail(
-                asked,
-                [&](base::ByteView bytes) { return model::decode_request(bytes, explanation); },
-                [&](const model::Request& one) { return model::encode(one, request_version); });
+            f.tail(asked,
+                   [&](base::ByteView bytes) { return model::decode_request(bytes, explanation); });
         } else {
             call_part(f, asked);
         }
@@ -52,13 +49,12 @@ void fields(auto& f, Like<Answer> auto& answer) {
     });
 }
 
-base::Bytes encode(const Question& question, std::uint8_t request_version) {
-    return base::to_bytes(question, base::fields_with(request_version, nullptr));
+base::Bytes encode(const Question& question) {
+    return base::to_bytes(question, base::fields_with(nullptr));
 }
 
 Result<Question> decode_question(base::ByteView bytes, model::Explanation* explanation) {
-    return base::from_bytes<Question>(bytes, {},
-                                      base::fields_with(model::kRequestVersion, explanation));
+    return base::from_bytes<Question>(bytes, {}, base::fields_with(explanation));
 }
 
 base::Bytes encode(const Answer& answer) {

@@ -51,7 +51,7 @@ using Answer = std::variant<model::Reply, Elsewhere, model::ScanPage, model::Pas
                             model::EventPage>;
 
 // Encodes for a node that knows requests up to `request_version`.
-base::Bytes encode(const Question& question, std::uint8_t request_version = model::kRequestVersion);
+base::Bytes encode(const Question& question);
 // `explanation` is as in model::decode_request().
 base::Result<Question> decode_question(base::ByteView bytes,
                                        model::Explanation* explanation = nullptr);

@@ -32,14 +32,14 @@ directory::State directory_of_two(model::KeyspaceId& keyspace) {
         run(directory::Bootstrap{.cluster = {1},
                                  .name = "two",
                                  .created = {1},
-                                 .feature_level = 2,
+                                 .feature_level = 1,
                                  .region = "here",
                                  .incarnation = incarnation(1),
-                                 .info = {.endpoints = {.peer = "node-1:1"}, .feature_level = 2}}));
+                                 .info = {.endpoints = {.peer = "node-1:1"}, .feature_level = 1}}));
     const NodeId other =
         run(directory::Join{.incarnation = incarnation(2),
                             .region = "here",
-                            .info = {.endpoints = {.peer = "node-2:1"}, .feature_level = 2},
+                            .info = {.endpoints = {.peer = "node-2:1"}, .feature_level = 1},
                             .said = {1}})
             .node;
     static_cast<void>(run(directory::Activate{other}));

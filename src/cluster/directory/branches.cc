@@ -57,12 +57,6 @@ bool State::is_paused(const Branch& branch) const {
 
 base::Result<RegionId> State::add_region(const std::string& name) {
     std::map<RegionId, Region>& regions = contents_.cluster.regions;
-    if (cluster().feature_level <
-        2) {  // Programs that know only the first formats have one region.
-        return fail(Errc::kRetry, "there is no region '" + name +
-                                      "', and another one needs feature level 2: wait until all "
-                                      "nodes know that");
-    }
     if (!is_name(name) || regions.size() >= kRegionsMax) {
         return fail(Errc::kInvalid, "there is no region '" + name +
                                         "', and there cannot be another; '" +

@@ -17,7 +17,6 @@ constexpr RegionId kAway{2};
 State two_regions() {
     State state;
     EXPECT_TRUE(state.apply(bootstrap_of(2, 1)).has_value());
-    EXPECT_TRUE(state.apply(SetFeatureLevel{2}).has_value());
     for (const std::uint64_t number : {2, 3}) {
         const Join join{.incarnation = incarnation_of(number),
                         .region = "away",

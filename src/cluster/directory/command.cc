@@ -50,8 +50,8 @@ void fields(auto& f, Like<Remove> auto& command) {
     f(command.node, command.forced);
 }
 
-void fields(auto& f, Like<SetDirectoryVoter> auto& command) {
-    f(command.node, command.voter);
+void fields(auto& f, Like<Rehearse> auto& command) {
+    f.since(model::kFeatureLevelMadeUp, command.is_new, false);
 }
 
 void fields(auto& f, Like<SetDirectoryVoters> auto& command) {
@@ -68,13 +68,12 @@ void fields(auto& f, Like<CreateKeyspace> auto& command) {
     f.bytes(command.name, kNameBytesMax);
     f(command.replication_factor, command.created);
     placement_fields(f, command.placement);
-    f.since(2, command.history_ms, 0);
-    f.since(2, command.regions, {}, kRegions);
-    f.since(2, command.level, model::Level::kStrong, kLevel);
-    f.since(2, command.protection, {});
-    f.since(2, command.limit, {}, kLimit);
-    f.since(2, command.spreads, false);
-    f.since(2, command.level_is_named, false);
+    f(command.history_ms);
+    kRegions(f, command.regions);
+    kLevel(f, command.level);
+    f(command.protection);
+    kLimit(f, command.limit);
+    f(command.spreads, command.level_is_named);
 }
 
 void fields(auto& f, Like<DropKeyspace> auto& command) {
@@ -181,7 +180,7 @@ std::string_view name_of(const Command& command) {
         "drain",
         "undrain",
         "remove",
-        "set directory voter",
+        "rehearse",
         "create keyspace",
         "drop keyspace",
         "set policy",
@@ -211,8 +210,7 @@ std::uint64_t feature_level_of(const Command& command) {
     base::Encoder unused;
     base::ToBytes f(unused);
     fields(f, command, model::kFeatureLevelKnown);
-    const bool is_new = command.index() >= Command(SetHistory{}).index();
-    return std::max<std::uint64_t>(f.version_needed(), is_new ? 2 : 1);
+    return f.version_needed();
 }
 
 base::Bytes encode(const Command& command) {

@@ -78,11 +78,11 @@ struct Remove {
     bool forced = false;
     bool operator==(const Remove&) const = default;
 };
-// Changes the wish for one node. A cluster of feature level 1 has only this command.
-struct SetDirectoryVoter {
-    NodeId node;
-    bool voter = false;
-    bool operator==(const SetDirectoryVoter&) const = default;
+// Changes nothing. With `is_new` it needs the made-up feature level, as the commands of a later
+// release will need theirs.
+struct Rehearse {
+    bool is_new = false;
+    bool operator==(const Rehearse&) const = default;
 };
 // Names all nodes that shall vote. A draining node is allowed: it may still vote in the group.
 struct SetDirectoryVoters {
@@ -292,7 +292,7 @@ struct ReplicaLost {
 // A command's position here is its number on the wire: add new ones at the end.
 using Command =
     std::variant<Bootstrap, SetFeatureLevel, Join, UpdateMember, Activate, Drain, Undrain, Remove,
-                 SetDirectoryVoter, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
+                 Rehearse, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
                  ReportMembers, ReplicaGone, ReplicaLost, SetHistory, SetRegions, OpenBranches,
                  SetLevel, AddRegion, PauseRegion, MoveHome, SetStandbys, SetProtection, FailOver,
                  GiveUpCut, ChangeSettings, SetLimit, SetDirectoryVoters>;
@@ -311,7 +311,7 @@ base::Bytes encode(const Command& command);
 
 // kInvalid: the command's level is above `level_known`.
 base::Result<Command> decode_command(base::ByteView bytes,
-                                     std::uint64_t level_known = model::kFeatureLevelKnown);
+                                     std::uint64_t level_known = model::kFeatureLevelMadeUp);
 
 struct Answer {
     bool changed = false;  // The command changed the directory.

@@ -16,8 +16,8 @@ std::uint64_t format_of(const Cluster& cluster) {
 
 void fields(auto& f, Like<Region> auto& region) {
     f.bytes(region.name, kNameBytesMax);
-    f.since(2, region.incarnation, 1);
-    f.since(2, region.at, {}, base::BytesUpTo{kNameBytesMax});
+    f(region.incarnation);
+    f.bytes(region.at, kNameBytesMax);
 }
 
 void fields(auto& f, Like<Cluster> auto& cluster) {
@@ -49,16 +49,14 @@ void fields(auto& f, Like<Keyspace> auto& keyspace) {
     f.bytes(keyspace.name, kNameBytesMax);
     f(keyspace.partitions, keyspace.replication_factor, keyspace.policy_version, keyspace.created);
     f.choice(keyspace.state, KeyspaceState::kActive, KeyspaceState::kDropping);
-    f.since(2, keyspace.history_ms, 0);
-    f.since(2, keyspace.regions, {}, kRegions);
-    f.since(2, keyspace.level, model::Level::kStrong, kLevel);
-    f.since(2, keyspace.paused, {}, kRegions);
-    f.since(2, keyspace.protection, {});
-    f.since(2, keyspace.failovers, {},
-            [](auto& f, auto& failovers) { f.list(failovers, kFailoversMax, "failover"); });
-    f.since(2, keyspace.limit, {}, kLimit);
-    f.since(2, keyspace.spreads, true);
-    f.since(2, keyspace.level_is_named, false);
+    f(keyspace.history_ms);
+    kRegions(f, keyspace.regions);
+    kLevel(f, keyspace.level);
+    kRegions(f, keyspace.paused);
+    f(keyspace.protection);
+    f.list(keyspace.failovers, kFailoversMax, "failover");
+    kLimit(f, keyspace.limit);
+    f(keyspace.spreads, keyspace.level_is_named);
 }
 
 void fields(auto& f, Like<Replica> auto& replica) {
@@ -81,13 +79,9 @@ void fields(auto& f, Like<Branch> auto& partition) {
     f.table(partition.replicas, kReplicasMax, "replica");
     f.list(partition.initial, kReplicationFactorMax, "replica");
     f(partition.preferred_leader);
-    f.since(2, partition.region, {});
-    f.since(2, partition.follows, {});
-    f.since(2, partition.after.word, 0);
-    f.since(2, partition.cut.word, 0);
-    f.since(2, partition.standbys, {});
-    f.since(2, partition.deposed, Deposed::kNo,
-            [](auto& f, auto& deposed) { f.choice(deposed, Deposed::kNo, Deposed::kAtAnyCost); });
+    f(partition.region, partition.follows, partition.after.word, partition.cut.word);
+    f(partition.standbys);
+    f.choice(partition.deposed, Deposed::kNo, Deposed::kAtAnyCost);
 }
 
 void fields(auto& f, Like<Contents> auto& contents, std::uint64_t level) {
@@ -96,12 +90,10 @@ void fields(auto& f, Like<Contents> auto& contents, std::uint64_t level) {
     f.table(contents.members, kNodesMax + kTombstonesMax, "member");
     f.table(contents.keyspaces, kPartitionsMax, "keyspace");
     f.table(contents.branches, kPartitionsMax, "partition");
-    f.since(2, contents.settings, {}, [](auto& f, auto& settings) {
-        f.table(settings.texts, model::kSharedSettingsMax, "setting", kSharedText, kSharedText);
-        f(settings.version);
-    });
-    f.since(2, contents.settings_changed_by, {},
-            [](auto& f, auto& ids) { f.list(ids, kSettingsCommandsMax, "command"); });
+    f.table(contents.settings.texts, model::kSharedSettingsMax, "setting", kSharedText,
+            kSharedText);
+    f(contents.settings.version);
+    f.list(contents.settings_changed_by, kSettingsCommandsMax, "command");
 }
 
 base::Bytes Contents::encode() const {

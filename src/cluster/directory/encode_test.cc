@@ -49,18 +49,20 @@ Contents full_contents() {
     apply(PreferLeader{GroupId{2}, ReplicaId{5}});
     apply(CreateKeyspace{"x", 1, at(9), {{NodeId{2}}, {NodeId{1}}}, 0, {}});
     apply(DropKeyspace{KeyspaceId{2}});
+    apply(SetHistory{KeyspaceId{1}, 1, 300});
     return state.contents();
 }
 
 constexpr std::string_view kFullContents =
-    "014d05656172746801001000000000000001020300000000000000000000000000000000000000000000"
-    "00000000000000010104686f6d65040508030b0301aa0000000000000000000000000000010103613a31"
-    "0003623a32000172c801017603010010000000000000010102aa00000000000000000000000000000201"
-    "03613a310003623a32000172c801017603010020000000000000030003aa000000000000000000000000"
-    "0000030103613a310003623a32000172c801017603030030000000000000000002010764656661756c74"
-    "01020100100000000000000002017802010100900000000000000103020100808001010202ac02020201"
-    "010102000005020102010000010205030200804001020000010602020202000001060004028040808001"
-    "010200000107010202020000010700";
+    "014d0565617274680100100000000000000102030000000000000000000000000000000000000000000000000000"
+    "000000010104686f6d650100040508030c0301aa0000000000000000000000000000010103613a310003623a3200"
+    "0172c801017603010010000000000000010102aa0000000000000000000000000000020103613a310003623a3200"
+    "0172c801017603010020000000000000030003aa0000000000000000000000000000030103613a310003623a3200"
+    "0172c801017603030030000000000000000002010764656661756c74010202001000000000000000ac0200000001"
+    "00000000000000070100020178020101009000000000000001000000000100000000000000070100030201008080"
+    "01010202ac0202020101010200000502010201000001020500000000000000000302008040010200000106020202"
+    "02000001060000000000000000000402804080800101020000010701020202000001070000000000000000000000"
+    "00";
 
 TEST(DirectoryBytes, OfTheWholeState) {
     const Contents contents = full_contents();
@@ -68,7 +70,7 @@ TEST(DirectoryBytes, OfTheWholeState) {
     EXPECT_EQ(Contents::decode(contents.encode()).value(), contents);
     EXPECT_EQ(hex(Contents{}.encode()),
               "010000000000000000000000000000000000000000000000000000000000000000000000000000000000"
-              "0000000102010100000000");
+              "0000000102010100000000000000");
 }
 
 TEST(DirectoryBytes, OfEachCommand) {
@@ -90,9 +92,10 @@ TEST(DirectoryBytes, OfEachCommand) {
         {Drain{NodeId{2}}, "010602"},
         {Undrain{NodeId{2}}, "010702"},
         {Remove{NodeId{2}, true}, "01080201"},
-        {SetDirectoryVoter{NodeId{2}, true}, "01090201"},
+        {Rehearse{true}, "c80901"},
         {CreateKeyspace{"x", 3, at(2), {{NodeId{1}, NodeId{2}}, {NodeId{3}}}, 0, {}},
-         "010a0178030020000000000000020201020103"},
+         "010a0178030020000000000000020201020103"
+         "00000001000000000000070000"},
         {DropKeyspace{KeyspaceId{2}}, "010b02"},
         {SetPolicy{KeyspaceId{2}, 4, 5}, "010c020405"},
         {Place{GroupId{2}, 3, NodeId{4}, ReplicaId{5}}, "010d02030405"},
@@ -102,29 +105,29 @@ TEST(DirectoryBytes, OfEachCommand) {
          "010f02ac02040205020601"},
         {ReplicaGone{GroupId{2}, ReplicaId{5}, NodeId{4}}, "0110020504"},
         {ReplicaLost{GroupId{2}, ReplicaId{5}, NodeId{4}}, "0111020504"},
-        {SetHistory{KeyspaceId{2}, 4, 5}, "0212020405"},
-        {SetRegions{KeyspaceId{2}, 4, {RegionId{1}, RegionId{3}}}, "0213020402010300"},
+        {SetHistory{KeyspaceId{2}, 4, 5}, "0112020405"},
+        {SetRegions{KeyspaceId{2}, 4, {RegionId{1}, RegionId{3}}}, "0113020402010300"},
         {OpenBranches{KeyspaceId{2}, RegionId{3}, {{NodeId{1}, NodeId{2}}, {NodeId{3}}}},
-         "02140203020201020103"},
-        {SetLevel{KeyspaceId{2}, 4, model::Level::kSession}, "0215020403"},
-        {AddRegion{"m", "1,2"}, "0216016d03312c32"},
-        {PauseRegion{KeyspaceId{2}, RegionId{3}, true}, "0217020301"},
+         "01140203020201020103"},
+        {SetLevel{KeyspaceId{2}, 4, model::Level::kSession}, "0115020403"},
+        {AddRegion{"m", "1,2"}, "0116016d03312c32"},
+        {PauseRegion{KeyspaceId{2}, RegionId{3}, true}, "0117020301"},
         {MoveHome{GroupId{2}, GroupId{3}, 4, {5}, {6}, {GroupId{7}}, true, {8}},
-         "021802030405000000000000000600000000000000010701"
+         "011802030405000000000000000600000000000000010701"
          "080000000000000000"},
-        {SetStandbys{GroupId{2}, 3, 4, {GroupId{5}}, {GroupId{6}}}, "021902030401050106"},
+        {SetStandbys{GroupId{2}, 3, 4, {GroupId{5}}, {GroupId{6}}}, "011902030401050106"},
         {SetProtection{
              KeyspaceId{2},
              3,
              {Acknowledge::kSync, RegionId{4}, FailoverRule::kAlways, true, OrphanRule::kSum}},
-         "021a0203020401010300"},
+         "011a0203020401010300"},
         {FailOver{FailoverCause::kPlanned, {{GroupId{3}, 4}}, RegionId{5}, {6}, 7},
-         "021b0201030405060000000000000007"},
-        {GiveUpCut{KeyspaceId{2}, {3}}, "021c020300000000000000"},
+         "011b0201030405060000000000000007"},
+        {GiveUpCut{KeyspaceId{2}, {3}}, "011c020300000000000000"},
         {ChangeSettings{7, {{"a", "x"}, {"b", {}, model::SettingChange::Only::kIfPresent}}},
-         "021d070201610101780001620002"},
-        {SetLimit{KeyspaceId{2}, 3, {300, model::Eviction::kAllkeysLru}}, "021e0203ac0204"},
-        {SetDirectoryVoters{{NodeId{2}, NodeId{5}}}, "021f020205"},
+         "011d070201610101780001620002"},
+        {SetLimit{KeyspaceId{2}, 3, {300, model::Eviction::kAllkeysLru}}, "011e0203ac0204"},
+        {SetDirectoryVoters{{NodeId{2}, NodeId{5}}}, "011f020205"},
     };
     static_assert(std::size(cases) == std::variant_size_v<Command>);
     for (const auto& [command, bytes] : cases) {
@@ -133,45 +136,22 @@ TEST(DirectoryBytes, OfEachCommand) {
     }
 }
 
-// These bytes include the fields of level 2. Older programs say why they cannot read them.
-constexpr std::string_view kFullContentsOfLevel2 =
-    "024d0565617274680200100000000000000102030000000000000000000000000000000000000000000000000000"
-    "000000010104686f6d650100040508030d0301aa0000000000000000000000000000010103613a310003623a3200"
-    "0172c801017603010010000000000000010102aa0000000000000000000000000000020103613a310003623a3200"
-    "0172c801017603010020000000000000030003aa0000000000000000000000000000030103613a310003623a3200"
-    "0172c801017603030030000000000000000002010764656661756c74010202001000000000000000ac0200000001"
-    "00000000000000070100020178020101009000000000000001000000000100000000000000070100030201008080"
-    "01010202ac0202020101010200000502010201000001020500000000000000000302008040010200000106020202"
-    "02000001060000000000000000000402804080800101020000010701020202000001070000000000000000000000"
-    "00";
+TEST(DirectoryBytes, WhatCameWithAFeatureLevelIsWrittenOnlyWhenUsed) {
+    EXPECT_EQ(hex(encode(Rehearse{false})), "0109");
+    EXPECT_TRUE(decode_command(encode(Rehearse{false}), 1).has_value());
+    const auto refused = decode_command(encode(Rehearse{true}), 1);
+    EXPECT_TRUE(refused.error().detail.contains("level 200, and this program knows 1"));
+    EXPECT_FALSE(State::decode("\2" + full_contents().encode().substr(1)).has_value());
+}
 
-TEST(DirectoryBytes, WhatCameWithAFeatureLevelIsWrittenFromThenOn) {
-    State state = State::decode(full_contents().encode()).value();
-    EXPECT_TRUE(State::decode(state.encode(), 1).has_value());
-    ASSERT_TRUE(state.apply(SetFeatureLevel{2}).has_value());
-    ASSERT_TRUE(state.apply(SetHistory{KeyspaceId{1}, 1, 300}).has_value());
-    EXPECT_EQ(hex(state.encode()), kFullContentsOfLevel2);
-    EXPECT_EQ(State::decode(state.encode()).value().contents(), state.contents());
-    const auto refused = State::decode(state.encode(), 1);
-    ASSERT_FALSE(refused.has_value());
-    EXPECT_TRUE(refused.error().detail.contains("needs feature level 2, and this program knows 1"));
-
-    Contents nobody_writes = state.contents();
-    nobody_writes.cluster.regions[RegionId{1}].incarnation = 0;
-    EXPECT_FALSE(Contents::decode(nobody_writes.encode()).has_value());
-
-    const CreateKeyspace plain{"x", 3, at(2), {{NodeId{1}}}, 0, {}};
-    CreateKeyspace with_history = plain;
-    with_history.history_ms = 5;
-    EXPECT_EQ(hex(encode(with_history)),
-              "02" + hex(encode(plain)).substr(2) + "05000001000000000000070000");
-    EXPECT_EQ(decode_command(encode(with_history)).value(), Command(with_history));
-    EXPECT_FALSE(decode_command(encode(with_history), 1).has_value());
+TEST(DirectoryBytes, ARegionHasAnIncarnation) {
+    Contents contents = full_contents();
+    contents.cluster.regions[RegionId{1}].incarnation = 0;
+    EXPECT_FALSE(Contents::decode(contents.encode()).has_value());
 }
 
 TEST(DirectoryBytes, OfFailoversAndBranches) {
     Contents contents;
-    contents.cluster.feature_level = 2;
     contents.keyspaces[KeyspaceId{1}].failovers = {{3,
                                                     FailoverCause::kPlanned,
                                                     {4},

@@ -36,7 +36,7 @@ base::Result<void> check_feature_level(const State& state, const Command& comman
     }
     std::string who;
     for (const NodeId node : holding_back(state)) {
-        who += (who.empty() ? "; these nodes know no more: " : ", ") + to_string(node);
+        who += (who.empty() ? "; upgrade these nodes first: " : ", ") + to_string(node);
     }
     return base::fail(base::Errc::kInvalid, "'" + std::string(name_of(command)) +
                                                 "' needs feature level " + std::to_string(needed) +

@@ -26,7 +26,6 @@ ThreeBranches three_branches() {
     ThreeBranches all;
     State& state = all.state;
     EXPECT_TRUE(state.apply(bootstrap_of(1, 1)).has_value());
-    EXPECT_TRUE(state.apply(SetFeatureLevel{2}).has_value());
     for (const std::uint64_t number : {2, 3}) {
         const Join join{.incarnation = incarnation_of(number),
                         .region = number == 2 ? "away" : "far",
@@ -65,7 +64,7 @@ TEST(DirectoryWeights, ANodeOfWeightZeroIsGivenNothing) {
     join.info.weight = 0;
     const NodeId node = state.apply(join).value().node;
     ASSERT_TRUE(state.apply(Activate{node}));
-    EXPECT_TRUE(state.apply(SetDirectoryVoter{node, true}));
+    EXPECT_TRUE(state.apply(SetDirectoryVoters{{NodeId{1}, node}}));
     EXPECT_TRUE(refusal(state, SetRegions{kDefault, 2, {kHome, state.find(node)->region}})
                     .starts_with("vote holds no data"));
     CreateKeyspace anywhere{.name = "any", .replication_factor = 2, .placement = {{node}}};
@@ -75,8 +74,6 @@ TEST(DirectoryWeights, ANodeOfWeightZeroIsGivenNothing) {
     EXPECT_TRUE(refusal(state, Place{group, 1, node, {}}).contains("weight 0"));
     EXPECT_TRUE(refusal(state, UpdateMember{NodeId{2}, incarnation_of(2), join.info, at(9)})
                     .contains("drain it first"));
-    State old = cluster_of(1);
-    EXPECT_TRUE(refusal(old, join).starts_with("weight 0 needs feature level 2"));
 }
 
 TEST(DirectoryHomes, MoveToTheFirstOfTheRegions) {

@@ -107,9 +107,9 @@ base::Result<Answer> State::run(const CreateKeyspace& command) {
         if (keyspace.state == KeyspaceState::kActive) {
             return fail(Errc::kInvalid, "keyspace '" + command.name + "' is there already");
         }
-        // A dead node may keep its replicas for ever, so the name is free at once. But programs of
-        // level 1 refuse that, and a late retry must not bring the keyspace back.
-        if (cluster().feature_level < 2 || keyspace.created == command.created) {
+        // A dead node may keep its replicas for ever, so the name is free at once. But a late retry
+        // must not bring the keyspace back.
+        if (keyspace.created == command.created) {
             return fail(Errc::kRetry, "keyspace '" + command.name +
                                           "' is being dropped: its name is free when all its "
                                           "replicas are destroyed");

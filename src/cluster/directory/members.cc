@@ -42,14 +42,6 @@ base::Result<void> check_bootstrap(const Bootstrap& command) {
     return {};
 }
 
-// Programs of level 1 refuse weight 0, and all copies of the directory must decide alike.
-base::Result<void> check_weight(const MemberInfo& info, const Cluster& cluster) {
-    if (info.weight == 0 && cluster.feature_level < 2) {
-        return fail(Errc::kInvalid, "weight 0 needs feature level 2: upgrade all nodes first");
-    }
-    return {};
-}
-
 }  // namespace
 
 base::Result<Answer> State::run(const Bootstrap& command) {
@@ -117,7 +109,6 @@ base::Result<void> State::check_joiner(const Join& command) const {
                         ", the node's software knows only " +
                         std::to_string(command.info.feature_level) + ": upgrade it");
     }
-    TRY(check_weight(command.info, cluster()));
     const auto nodes = std::ranges::count_if(
         contents_.members, [](const auto& at) { return !at.second.is_removed(); });
     if (static_cast<std::size_t>(nodes) >= kNodesMax) {
@@ -186,7 +177,6 @@ base::Result<Answer> State::run(const UpdateMember& command) {
                                         std::to_string(cluster().feature_level) + ": start node " +
                                         to_string(command.node) + " with software that knows it");
     }
-    TRY(check_weight(command.info, cluster()));
     if (command.info.weight == 0 && !branches_on(command.node).empty()) {
         return fail(Errc::kInvalid, "node " + to_string(command.node) +
                                         " holds data, so its weight cannot be 0: start it with its "
@@ -225,30 +215,6 @@ base::Result<Answer> State::run(const Undrain& command) {
     }
     const MemberState before = std::exchange(member.state, MemberState::kActive);
     return Answer{.changed = before != member.state};
-}
-
-base::Result<Answer> State::run(const SetDirectoryVoter& command) {
-    Member& member = *TRY(member_at(command.node));
-    if (member.directory_voter == command.voter) {
-        return Answer{};
-    }
-    if (command.voter && member.state != MemberState::kActive) {
-        return fail(Errc::kInvalid,
-                    "node " + to_string(command.node) + " is not active: it cannot begin to vote");
-    }
-    const auto voters = static_cast<std::size_t>(std::ranges::count_if(
-        contents_.members, [](const auto& at) { return at.second.directory_voter; }));
-    if (command.voter && voters >= kDirectoryVotersMax) {
-        return fail(Errc::kInvalid, "the directory has " + std::to_string(voters) +
-                                        " voters, which is the most: take one out first");
-    }
-    if (!command.voter && voters == 1) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " is the directory's last voter: let another one vote "
-                                        "first");
-    }
-    member.directory_voter = command.voter;
-    return Answer{.changed = true};
 }
 
 base::Result<Answer> State::run(const SetDirectoryVoters& command) {

@@ -280,11 +280,9 @@ TEST(NextChange, TheDirectoryFollowsItself) {
         EXPECT_TRUE(state.apply(command).has_value()) << name_of(command);
     };
     expect({1}, 6);
-    apply(SetDirectoryVoter{NodeId{2}, true});
-    apply(SetDirectoryVoter{NodeId{3}, true});
+    apply(SetDirectoryVoters{{NodeId{1}, NodeId{2}, NodeId{3}}});
     expect({1, 2, 3}, 6);
-    apply(SetDirectoryVoter{NodeId{4}, true});
-    apply(SetDirectoryVoter{NodeId{1}, false});
+    apply(SetDirectoryVoters{{NodeId{2}, NodeId{3}, NodeId{4}}});
     expect({2, 3, 4}, 6);
     EXPECT_TRUE(now.is_learner(state.find(NodeId{1})->directory_replica));
     apply(Remove{NodeId{2}});

@@ -10,6 +10,17 @@ constexpr std::uint32_t kSometimes = 100'000;
 constexpr std::size_t kEnoughNodes = 9;
 constexpr std::size_t kKeyspaces = 4;
 
+// Adds one voter of the directory, or takes one out.
+SetDirectoryVoters set_voter(const State& copy, NodeId which, bool votes) {
+    SetDirectoryVoters command;
+    for (const auto& [node, member] : copy.contents().members) {
+        if (node == which ? votes : member.directory_voter) {
+            command.nodes.push_back(node);
+        }
+    }
+    return command;
+}
+
 // ---- Random ids, most of which exist ------------------------------------------------------------
 
 NodeId Planet::some_node(const State& copy) {
@@ -95,7 +106,7 @@ void Planet::plan_member(const State& copy) {
             return propose(Remove{node, forced});
         }
         case 9:
-            return propose(SetDirectoryVoter{node, rng_.chance(700'000)});
+            return propose(set_voter(copy, node, rng_.chance(700'000)));
         case 10:
             return propose(SetFeatureLevel{any(5)});
         default: {
@@ -193,7 +204,7 @@ void Planet::repair() {
     }
     if (active > 0 && history_.now().contents().members.size() > 1) {
         const auto nodes = some_active_nodes(now, 1);
-        propose(SetDirectoryVoter{nodes.front(), true});
+        propose(set_voter(now, nodes.front(), true));
     }
     if (active < kEnoughNodes) {
         join_one();

@@ -12,7 +12,6 @@ namespace {
 State regions() {
     State state;
     EXPECT_TRUE(state.apply(bootstrap_of(1, 1)).has_value());
-    EXPECT_TRUE(state.apply(SetFeatureLevel{2}).has_value());
     EXPECT_TRUE(state.apply(AddRegion{"eu-west", ""})->changed);
     EXPECT_TRUE(state.apply(AddRegion{"us-east-1", ""})->changed);
     return state;

@@ -14,7 +14,7 @@ protected:
         return {.endpoints = {.peer = "n:1", .resp = {}, .http = {}},
                 .weight = weight,
                 .software = "1",
-                .feature_level = 2};
+                .feature_level = 1};
     }
     void apply(const Command& command) {
         const auto done = state.apply(command);
@@ -24,7 +24,7 @@ protected:
         apply(Bootstrap{.cluster = {7},
                         .name = "small",
                         .created = {1},
-                        .feature_level = 2,
+                        .feature_level = 1,
                         .region = "first",
                         .incarnation = {.bytes = {1}},
                         .info = info(100),

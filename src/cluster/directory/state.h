@@ -81,7 +81,7 @@ private:
     base::Result<Answer> run(const Activate& command);
     base::Result<Answer> run(const Drain& command);
     base::Result<Answer> run(const Undrain& command);
-    base::Result<Answer> run(const SetDirectoryVoter& command);
+    static base::Result<Answer> run(const Rehearse& /*command*/) { return Answer{}; }
     base::Result<Answer> run(const SetDirectoryVoters& command);
     base::Result<Member*> member_at(NodeId node);
     [[nodiscard]] base::Result<void> check_joiner(const Join& command) const;

@@ -59,7 +59,6 @@ TEST(DirectoryState, SharedSettingsChangeTogetherAndOnce) {
     using enum model::SettingChange::Only;
     State state;
     done(state, bootstrap_of(1, 1));
-    done(state, SetFeatureLevel{2});
     const ChangeSettings first{1, {{"a", "x", kIfAbsent}, {"b", "y"}}};
     done(state, first);
     refused(state, ChangeSettings{2, {{"b", {}}, {"a", "z", kIfAbsent}}}, Errc::kNotFound,
@@ -128,7 +127,7 @@ TEST(DirectoryState, TheFeatureLevelIsWhatAllKnow) {
     unchanged(state, SetFeatureLevel{3});
     refused(state, SetFeatureLevel{2}, Errc::kInvalid, "never goes back");
     Join old = join_of(9);
-    old.info.feature_level = 2;
+    old.info.feature_level = 1;
     refused(state, old, Errc::kInvalid, "upgrade it");
     refused(state, UpdateMember{NodeId{2}, incarnation_of(2), info_of(2, 2), at(50)},
             Errc::kInvalid, "start node 2 with software that knows it");
@@ -136,19 +135,25 @@ TEST(DirectoryState, TheFeatureLevelIsWhatAllKnow) {
 
 TEST(DirectoryState, WhatNeedsAHigherFeatureLevelWaitsForIt) {
     State state = cluster_of(2);
+    constexpr std::uint64_t kNext = model::kFeatureLevelMadeUp;
+    done(state, UpdateMember{NodeId{1}, incarnation_of(1), info_of(1, kNext + 1), at(50)});
     done(state, UpdateMember{NodeId{2}, incarnation_of(2), info_of(2, 1), at(50)});
     EXPECT_EQ(feature_level_possible(state), 1);
     EXPECT_EQ(holding_back(state), std::vector{NodeId{2}});
-    refused(state, SetHistory{KeyspaceId{1}, 1, 5000}, Errc::kInvalid,
-            "needs feature level 2, and the cluster is at 1; these nodes know no more: 2");
-    refused(state, CreateKeyspace{.name = "x", .placement = {{NodeId{1}}}, .history_ms = 1},
-            Errc::kInvalid, "needs feature level 2");
-    done(state, UpdateMember{NodeId{2}, incarnation_of(2), info_of(2, 2), at(51)});
-    EXPECT_EQ(feature_level_possible(state), 2);
-    EXPECT_EQ(holding_back(state), std::vector<NodeId>{}) << "only nobody has raised it yet";
-    done(state, SetFeatureLevel{2});
-    EXPECT_EQ(holding_back(state), std::vector{NodeId{2}}) << "node 1 knows 3";
+    refused(state, Rehearse{true}, Errc::kInvalid,
+            "needs feature level 200, and the cluster is at 1; upgrade these nodes first: 2");
+    done(state, UpdateMember{NodeId{2}, incarnation_of(2), info_of(2, kNext), at(51)});
+    EXPECT_EQ(feature_level_possible(state), kNext);
+    EXPECT_EQ(holding_back(state), std::vector<NodeId>{}) << "it is only not raised yet";
+    done(state, SetFeatureLevel{kNext});
+    unchanged(state, Rehearse{true});
+    EXPECT_EQ(holding_back(state), std::vector{NodeId{2}}) << "node 1 knows more";
+    done(state, Remove{NodeId{2}});
+    EXPECT_EQ(feature_level_possible(state), kNext + 1) << "a removed node holds nothing back";
+}
 
+TEST(DirectoryState, EachChangeOfAKeyspaceHasAVersion) {
+    State state = cluster_of(2);
     EXPECT_EQ(done(state, SetHistory{KeyspaceId{1}, 1, 5000}).number, 2);
     unchanged(state, SetHistory{KeyspaceId{1}, 1, 5000});
     EXPECT_EQ(done(state, SetPolicy{KeyspaceId{1}, 2, 5}).number, 3);
@@ -160,9 +165,6 @@ TEST(DirectoryState, WhatNeedsAHigherFeatureLevelWaitsForIt) {
     EXPECT_EQ(state.find(KeyspaceId{1})->level, model::Level::kSession);
     refused(state, SetLevel{KeyspaceId{1}, 4, model::Level::kBounded}, Errc::kInvalid,
             "which only a request can");
-
-    done(state, Remove{NodeId{2}});
-    EXPECT_EQ(feature_level_possible(state), 3) << "who is removed holds nothing back";
 }
 
 // ---- Members ------------------------------------------------------------------------------------
@@ -171,9 +173,6 @@ TEST(DirectoryState, WhoeverComesFirstFromARegionOpensIt) {
     State state = cluster_of(1);
     Join elsewhere = join_of(2);
     elsewhere.region = "mars";
-    refused(state, elsewhere, Errc::kRetry,
-            "no region 'mars', and another one needs feature level 2");
-    done(state, SetFeatureLevel{2});
     done(state, elsewhere);
     Join neighbour = join_of(3);
     neighbour.region = "mars";
@@ -275,35 +274,19 @@ TEST(DirectoryState, StatesOfAMember) {
     refused(state, Activate{NodeId{7}}, Errc::kNotFound, "no node 7");
 }
 
-TEST(DirectoryState, VotersOfTheDirectory) {
-    State state = cluster_of(9);
-    refused(state, SetDirectoryVoter{NodeId{1}, false}, Errc::kInvalid, "last voter");
-    refused(state, Remove{NodeId{1}, true}, Errc::kInvalid, "last voter");
-    EXPECT_TRUE(done(state, SetDirectoryVoter{NodeId{2}, true}).changed);
-    unchanged(state, SetDirectoryVoter{NodeId{2}, true});
-    EXPECT_TRUE(done(state, SetDirectoryVoter{NodeId{1}, false}).changed);
-    unchanged(state, SetDirectoryVoter{NodeId{1}, false});
-    done(state, Drain{NodeId{3}});
-    refused(state, SetDirectoryVoter{NodeId{3}, true}, Errc::kInvalid, "not active");
-    for (std::uint64_t number = 4; number <= 9; ++number) {
-        done(state, SetDirectoryVoter{NodeId{number}, true});
-    }
-    refused(state, SetDirectoryVoter{NodeId{1}, true}, Errc::kInvalid, "take one out first");
-    done(state, Remove{NodeId{9}});
-    EXPECT_FALSE(state.find(NodeId{9})->directory_voter);
-}
-
 TEST(DirectoryState, AllVotersOfTheDirectoryAtOnce) {
     State state = cluster_of(4);
-    done(state, SetFeatureLevel{2});
     done(state, Drain{NodeId{3}});
     done(state, Remove{NodeId{4}});
+    refused(state, Remove{NodeId{1}, true}, Errc::kInvalid, "last voter");
     refused(state, SetDirectoryVoters{}, Errc::kInvalid, "1 to 7 voters");
     refused(state, SetDirectoryVoters{{NodeId{2}, NodeId{4}}}, Errc::kInvalid, "removed");
     EXPECT_TRUE(done(state, SetDirectoryVoters{{NodeId{2}, NodeId{3}}}).changed);
     unchanged(state, SetDirectoryVoters{{NodeId{2}, NodeId{3}}});
     EXPECT_FALSE(state.find(NodeId{1})->directory_voter);
     EXPECT_TRUE(state.find(NodeId{3})->directory_voter);
+    done(state, Remove{NodeId{3}});
+    EXPECT_FALSE(state.find(NodeId{3})->directory_voter);
 }
 
 // ---- Keyspaces ----------------------------------------------------------------------------------

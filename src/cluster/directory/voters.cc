@@ -1,7 +1,6 @@
 #include "directory/voters.h"
 
 #include <algorithm>
-#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -73,25 +72,6 @@ std::vector<NodeId> choose(const State& state, const Seen& seen) {
     return chosen;
 }
 
-// Feature level 1 changes the wish one node at a time. Such a cluster has only one region.
-std::optional<Command> step_towards(const std::vector<NodeId>& chosen,
-                                    const std::vector<NodeId>& wanted, const Seen& seen) {
-    std::vector<NodeId> come;
-    std::vector<NodeId> leave;
-    std::ranges::set_difference(chosen, wanted, std::back_inserter(come));
-    std::ranges::set_difference(wanted, chosen, std::back_inserter(leave));
-    if (const auto late = std::ranges::find_if_not(leave, seen.votes); late != leave.end()) {
-        return SetDirectoryVoter{.node = *late, .voter = false};
-    }
-    if (!std::ranges::all_of(wanted, seen.votes)) {
-        return std::nullopt;  // The group has not taken the last step yet.
-    }
-    if (wanted.size() <= chosen.size()) {
-        return SetDirectoryVoter{.node = come.front(), .voter = true};
-    }
-    return SetDirectoryVoter{.node = std::ranges::min(leave, {}, seen.works), .voter = false};
-}
-
 }  // namespace
 
 std::vector<NodeId> choose_directory_voters(const State& state,
@@ -120,9 +100,6 @@ std::optional<Command> next_voter_change(const State& state, const raft::Members
     std::vector<NodeId> chosen = choose(state, seen);
     if (chosen.empty() || chosen == wanted) {
         return std::nullopt;
-    }
-    if (state.cluster().feature_level < 2) {
-        return step_towards(chosen, wanted, seen);
     }
     return SetDirectoryVoters{std::move(chosen)};
 }

@@ -14,12 +14,10 @@ namespace {
 // Three regions of three nodes. A dead node seems to keep up, and then to be up, for some steps.
 class NineNodes {
 public:
-    // Level 1 has only one region.
-    explicit NineNodes(std::uint64_t feature_level = 2) {
+    NineNodes() {
         Contents contents = cluster_of(9).contents();
-        contents.cluster.feature_level = feature_level;
         for (auto& [node, member] : contents.members) {
-            member.region = RegionId{feature_level < 2 ? 1 : region_of(node)};
+            member.region = RegionId{region_of(node)};
             contents.cluster.regions[member.region].name = "r" + to_string(member.region);
         }
         state_ = State::decode(contents.encode()).value();
@@ -216,21 +214,6 @@ TEST(DirectoryVoters, SurviveAnyRegionWhileTheyShrinkAndGrow) {
         }
         ASSERT_NO_FATAL_FAILURE(expect_safe_steps(cluster, 30));
         ASSERT_EQ(cluster.voters(), "+++++");
-    }
-}
-
-TEST(DirectoryVoters, AreReplacedAtFeatureLevel1) {
-    const NineNodes whole(1);
-    ASSERT_EQ(whole.voters(), "+++++");
-    for (int gap = 0; gap < 14; ++gap) {
-        NineNodes cluster = whole;
-        cluster.kill(NodeId{2});
-        for (int step = 0; step < gap; ++step) {
-            cluster.step();
-        }
-        cluster.kill(NodeId{6});  // The successor.
-        cluster.settle();
-        EXPECT_EQ(cluster.voters(), "+++++") << "gap " << gap;
     }
 }
 

@@ -13,7 +13,7 @@ base::Bytes write_at(std::uint64_t stamp) {
     outcome.set.keys.push_back(
         {.name = {.key = "k"},
          .effects = {{.cell = {.dot = {{stamp}, kOrigin}, .kind = crdt::Kind::kValue}}}});
-    partition::Entry entry{.header = {.feature_level = 2, .hlc = {stamp}, .origin = kOrigin},
+    partition::Entry entry{.header = {.hlc = {stamp}, .origin = kOrigin},
                            .what = partition::Changes{{outcome}}};
     entry.header.dependencies.raise({{stamp - 10}, kOrigin});
     return encode(entry);
@@ -32,8 +32,8 @@ std::vector<Orphan> found_in(const std::vector<base::Bytes>& log, time::Hlc cuto
 
 TEST(Search, BranchesWithDifferentCutoffsNameAWriteAlike) {
     const std::vector<base::Bytes> log{write_at(30), write_at(40), write_at(50)};
-    const base::Bytes followed = encode(partition::Entry{
-        .header = {.feature_level = 2}, .what = partition::Followed{{1}, 1, 4, log}});
+    const base::Bytes followed =
+        encode(partition::Entry{.what = partition::Followed{{1}, 1, 4, log}});
     const auto at_home = found_in(log, {40});
     const auto elsewhere = found_in({followed, followed}, {20});
     ASSERT_EQ(at_home.size(), 1U);

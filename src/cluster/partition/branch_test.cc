@@ -41,7 +41,7 @@ struct Two {
     }
 
     void take(decltype(Entry::what) what) {
-        log.add({.header = {.feature_level = model::kFeatureLevelKnown}, .what = std::move(what)});
+        log.add({.what = std::move(what)});
         log.play(branch);
     }
     void follow(const Log& from, std::uint64_t after, std::uint64_t until) {
@@ -183,8 +183,8 @@ TEST(Branch, GoesOnWhereANewHomeBegins) {
         two.take(began_with(newest));
         EXPECT_EQ(two.branch.now().followed, (Record::Cursor{{9}, 4}));
         EXPECT_EQ(decode_record(encode(two.branch.now())).value(), two.branch.now());
-        log.add({.header = {.feature_level = 2}, .what = Configure{goes_elsewhere(sealed)}});
-        log.add({.header = {.feature_level = 2}, .what = began_with(newest)});
+        log.add({.what = Configure{goes_elsewhere(sealed)}});
+        log.add({.what = began_with(newest)});
         log.play(two.home);
         EXPECT_EQ(two.home.now().followed, (Record::Cursor{{9}, 4}));
 

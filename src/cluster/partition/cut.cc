@@ -54,7 +54,6 @@ bool Cuts::took_back(std::uint64_t epoch, time::Hlc at) const {
 void fields(auto& f, base::Like<Cuts> auto& cuts) {
     f(cuts.firm.word, cuts.last_closed.word);
     f.table(cuts.made, base::kUnbounded, "cut", [](auto& f, auto& at) { f(at.word); });
-    f.check(cuts != Cuts{}, "the cuts of a branch are empty");
 }
 
 void Cuts::encode(base::Encoder& out) const {

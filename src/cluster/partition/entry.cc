@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "base/check.h"
 #include "base/fields.h"
 #include "base/limits.h"
 
@@ -20,7 +19,6 @@ using base::limits::kFrameBytesMax;
 namespace {
 
 enum class Kind : std::uint8_t {
-    kOneRequest = 1,
     kConfigure = 2,
     kClear = 3,
     kAudit = 4,
@@ -41,22 +39,6 @@ constexpr auto kFailureFields = [](auto& f, auto& error) {
     f.choice(error.code, Errc::kFull, "code of a failure");
     f.clipped(error.detail, kTextBytesMax);
 };
-
-// Each feature level has its own version of change sets.
-auto set_reader(std::uint8_t version, model::SpaceId space) {
-    return [=](base::ByteView bytes) -> Result<storage::ChangeSet> {
-        if (!bytes.starts_with(static_cast<char>(version))) {
-            return base::fail(Errc::kCorrupt, "a change set of another feature level");
-        }
-        return storage::decode_change_set(bytes, space);
-    };
-}
-
-auto set_writer(std::uint8_t version) {
-    return [=](const storage::ChangeSet& set, base::Encoder& out) {
-        storage::encode_change_set(set, out, version);
-    };
-}
 
 bool has_hints(const Changes& changes) {
     return std::ranges::any_of(changes.outcomes, [](const Outcome& outcome) {
@@ -85,8 +67,12 @@ void fields(auto& f, Like<Outcome> auto& outcome, model::SpaceId space) {
     f(outcome.client.region);
     f.bytes(outcome.answer, kFrameBytesMax);
     f(outcome.adds.keys, outcome.adds.expiring, outcome.adds.bytes, outcome.adds.evicted);
-    f.nested(outcome.set, kFrameBytesMax, set_reader(storage::kChangeSetVersion, space),
-             set_writer(storage::kChangeSetVersion));
+    f.nested(
+        outcome.set, kFrameBytesMax,
+        [space](base::ByteView bytes) { return storage::decode_change_set(bytes, space); },
+        [](const storage::ChangeSet& set, base::Encoder& out) {
+            storage::encode_change_set(set, out);
+        });
 }
 
 void hint_fields(auto& f, Like<Outcome> auto& outcome) {
@@ -112,16 +98,6 @@ void fields(auto& f, Like<Changes> auto& changes, model::SpaceId space) {
         }
         f.check(has_hints(changes), "an entry ends with empty hints");
     }
-}
-
-// At feature level 1, the id of the request is in the header.
-void one_request_fields(auto& f, Like<Changes> auto& changes, model::SpaceId space) {
-    f.items(changes.outcomes, 1, "request", [space](auto& f, auto& outcome) {
-        f(outcome.needs_from);
-        f.bytes(outcome.answer, kFrameBytesMax);
-        f(outcome.adds.keys, outcome.adds.expiring);
-        f.tail(outcome.set, set_reader(1, space), set_writer(1));
-    });
 }
 
 void fields(auto& f, Like<Configure> auto& configure) {
@@ -167,23 +143,20 @@ void fields(auto& f, Like<TakenBack> auto& back) {
 // All that follows the header.
 void fields(auto& f, Like<Entry> auto& entry, model::SpaceId space) {
     using enum Kind;
-    const std::uint64_t level = entry.header.feature_level;
-    const Kind changes = level < 2 ? kOneRequest : kChanges;
     // In the order of the variant.
-    const std::array kinds = {changes, kConfigure, kClear,  kAudit,    kFollowed,
-                              kCopied, kJoined,    kClosed, kTakenBack};
+    const std::array kinds = {kChanges, kConfigure, kClear,  kAudit,    kFollowed,
+                              kCopied,  kJoined,    kClosed, kTakenBack};
     static_assert(kinds.size() == std::variant_size_v<decltype(Entry::what)>);
     Kind kind = kinds[entry.what.index()];
     f.fixed(kind);
     f.check(kind != kBundle, "a bundle stands where a single entry should");
     const std::size_t index = std::ranges::find(kinds, kind) - kinds.begin();
     if (index == kinds.size()) {
-        f.refuse("no entry of feature level " + std::to_string(level) + " is of kind " +
-                 std::to_string(static_cast<int>(kind)));
+        f.refuse("no entry is of kind " + std::to_string(static_cast<int>(kind)));
     }
     f.alternative(entry.what, index, [&]<class T>(auto& f, T& what) {
         if constexpr (Like<T, Changes>) {
-            kind == kChanges ? fields(f, what, space) : one_request_fields(f, what, space);
+            fields(f, what, space);
         } else {
             f(what);
         }
@@ -200,21 +173,13 @@ Result<Joined> Joined::decode(base::Decoder& in) {
 
 bool Entry::is_firm() const {
     const auto* const changes = std::get_if<Changes>(&what);
-    return changes == nullptr || !keeps_the_past() ||
-           std::ranges::any_of(changes->outcomes,
-                               [](const Outcome& one) { return one.hints.is_strong; });
+    return changes == nullptr || std::ranges::any_of(changes->outcomes, [](const Outcome& one) {
+               return one.hints.is_strong;
+           });
 }
 
 void encode(const Entry& entry, base::Encoder& out) {
-    const auto* const changes = std::get_if<Changes>(&entry.what);
-    if (changes != nullptr && entry.header.feature_level < 2) {
-        CHECK(changes->outcomes.size() == 1, "feature level 1 has one request an entry");
-        model::EntryHeader header = entry.header;
-        header.proposal = changes->outcomes.front().request;
-        header.encode(out);
-    } else {
-        entry.header.encode(out);
-    }
+    entry.header.encode(out);
     base::write_fields(out, entry, base::fields_with(model::SpaceId{}));
 }
 
@@ -253,9 +218,6 @@ Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
     f.end();
     if (!f.ok()) {
         return std::move(f).error();
-    }
-    if (auto* const changes = std::get_if<Changes>(&entry.what); changes != nullptr && level < 2) {
-        changes->outcomes.front().request = std::exchange(entry.header.proposal, {});
     }
     return entry;
 }

@@ -27,12 +27,6 @@
 //         strong + 4 has messages; varint number of increments, of each: varint place, signed
 //         varint amount, sum; varint number of summaries, bytes of each; the messages
 //         (model/event.h)
-//
-// Entries of feature level 1 have, instead of kind 5:
-//
-//     kind 1, changes:   of the one request whose id the header has: varint number below which the
-//                        coordinator needs no answers, bytes answer, what it adds to the counts,
-//                        the change set: all the rest. What it supersedes goes at once.
 #pragma once
 
 #include <cstdint>
@@ -189,8 +183,6 @@ struct Entry {
     std::variant<Changes, Configure, Clear, Audit, Followed, Copied, Joined, Closed, TakenBack>
         what;
 
-    // Whether the versions that it supersedes are kept for reads of the past.
-    [[nodiscard]] bool keeps_the_past() const { return header.feature_level >= 2; }
     // Whether it cannot be taken back, or must not be.
     [[nodiscard]] bool is_firm() const;
 
@@ -201,7 +193,7 @@ void encode(const Entry& entry, base::Encoder& out);
 base::Bytes encode(const Entry& entry);
 
 // A bundle is this head, then Encoder::bytes() of each entry.
-inline constexpr base::ByteView kBundleHead{"\1\2\0\13", 4};
+inline constexpr base::ByteView kBundleHead{"\1\1\0\13", 4};
 // Returns the entries of a bundle, none for empty bytes, and any other entry as it is.
 base::Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes);
 

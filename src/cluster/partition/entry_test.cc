@@ -29,17 +29,14 @@ Outcome outcome() {
             .set = one_register()};
 }
 
-Entry changes(std::uint64_t feature_level) {
-    return {.header = {.feature_level = feature_level,
-                       .hlc = time::Hlc{0x1000},
-                       .origin = {{1}, 3},
-                       .policy_version = 5},
+Entry changes() {
+    return {.header = {.hlc = time::Hlc{0x1000}, .origin = {{1}, 3}, .policy_version = 5},
             .what = Changes{{outcome()}}};
 }
 
 // Two requests in one entry, one of a client that is known.
 Entry changes_of_two() {
-    Entry entry = changes(2);
+    Entry entry = changes();
     Outcome second = outcome();
     second.request.sequence = 301;
     second.adds += {.bytes = -3, .evicted = 1};
@@ -55,28 +52,24 @@ Bytes set_with_length() {
 }
 
 Entry configure() {
-    return {.header = {.feature_level = 1},
-            .what = Configure{{.keyspace = {1}, .slots = {{0}, {1}}}}};
+    return {.what = Configure{{.keyspace = {1}, .slots = {{0}, {1}}}}};
 }
 
 // A branch goes on in the log of another home.
 Entry joined() {
-    return {.header = {.feature_level = 2},
-            .what = Joined{.source = {4}, .since = 5, .has_standbys = true}};
+    return {.what = Joined{.source = {4}, .since = 5, .has_standbys = true}};
 }
 
 Entry clear() {
-    return {.header = {.feature_level = 1}, .what = Clear{.needs_from = 9, .answer = "a"}};
+    return {.what = Clear{.needs_from = 9, .answer = "a"}};
 }
 
 Entry followed() {
-    return {.header = {.feature_level = 2},
-            .what = Followed{.source = {7}, .after = 20, .until = 22, .entries = {"ab", ""}}};
+    return {.what = Followed{.source = {7}, .after = 20, .until = 22, .entries = {"ab", ""}}};
 }
 
 Entry copied() {
-    return {.header = {.feature_level = 2},
-            .what = Copied{.source = {7},
+    return {.what = Copied{.source = {7},
                            .index = 20,
                            .attempt = 9,
                            .number = 3,
@@ -85,10 +78,9 @@ Entry copied() {
                            .past_from = time::Hlc{5}}};
 }
 
-// What is in logs must stay readable: never change these expectations.
 TEST(Entry, BundlesKeepTheirBytes) {
     using Views = std::vector<base::ByteView>;
-    const base::Bytes bundle = base::Bytes("\1\2\0\13\1x\2yz", 9);
+    const base::Bytes bundle = base::Bytes("\1\1\0\13\1x\2yz", 9);
     EXPECT_EQ(unbundle(bundle).value(), (Views{"x", "yz"}));
     EXPECT_FALSE(unbundle(bundle + "\5cut").has_value());
     EXPECT_EQ(decode_entry(bundle, {1}).error().detail,
@@ -102,23 +94,19 @@ TEST(PartitionEntry, GoldenBytes) {
         Entry entry;
         Bytes bytes;
     } cases[] = {
-        {changes(1), Bytes("\x01\x01\x17\x07\x02\xac\x02\0\x10\0\0\0\0\0\0\x01\x03\x05"
-                           "\x01\xab\x02\x03yes\x02\x01",
-                           18 + 9) +
-                         storage::encode_change_set(one_register(), 1)},
         {changes_of_two(),
-         Bytes("\x01\x02\x16\0\x10\0\0\0\0\0\0\x01\x03\x05\x05\x02", 16) +
+         Bytes("\x01\x01\x16\0\x10\0\0\0\0\0\0\x01\x03\x05\x05\x02", 16) +
              Bytes("\x07\x02\xac\x02\xab\x02\0\0\x03yes\x02\x01\0\0", 16) + set_with_length() +
              Bytes("\x07\x02\xad\x02\xab\x02\x04shop\x02\x03yes\x02\x01\x05\x02", 20) +
              set_with_length()},
-        {configure(), Bytes("\x01\x01\0\x02\x01\x01\0\0\0\0\x01\0", 12)},
-        {joined(), Bytes("\x01\x02\0\x08\x04\x05\x01\0\0\0\x01", 11)},
+        {configure(), Bytes("\1\1\0\2\1\1\0\0\0\0\1\0\0\1\1\0\0\0\0\0\0\0\0\7", 24)},
+        {joined(), Bytes("\x01\x01\0\x08\x04\x05\x01\0\0\0\x01", 11)},
         {clear(), Bytes("\x01\x01\0\x03\x09\x01\x61", 7)},
-        {{.header = {.feature_level = 1}, .what = Audit{}}, Bytes("\x01\x01\0\x04", 4)},
-        {followed(), Bytes("\x01\x02\0\x06\x07\x14\x16\x02\x02"
+        {{.what = Audit{}}, Bytes("\x01\x01\0\x04", 4)},
+        {followed(), Bytes("\x01\x01\0\x06\x07\x14\x16\x02\x02"
                            "ab\0",
                            12)},
-        {copied(), Bytes("\x01\x02\0\x07\x07\x14\x03\x02\0\x01k\x01v\x01\0\x01w\x01r\x05\x09", 21)},
+        {copied(), Bytes("\x01\x01\0\x07\x07\x14\x03\x02\0\x01k\x01v\x01\0\x01w\x01r\x05\x09", 21)},
     };
     for (const auto& [entry, bytes] : cases) {
         EXPECT_EQ(encode(entry), bytes);
@@ -127,7 +115,7 @@ TEST(PartitionEntry, GoldenBytes) {
 }
 
 TEST(PartitionEntry, ANewerFeatureLevelIsRefusedWhateverFollows) {
-    Entry entry = changes(2);
+    Entry entry = changes();
     entry.header.feature_level = 3;
     Bytes bytes = encode(entry);
     bytes.resize(bytes.size() / 2);  // The format of a newer level is unknown.
@@ -135,12 +123,12 @@ TEST(PartitionEntry, ANewerFeatureLevelIsRefusedWhateverFollows) {
     ASSERT_FALSE(refused.has_value());
     EXPECT_EQ(refused.error().code, Errc::kInvalid);
     EXPECT_EQ(refused.error().detail,
-              "an entry needs feature level 3, and this program knows 2: it is too old for this "
+              "an entry needs feature level 3, and this program knows 1: it is too old for this "
               "cluster");
 }
 
 TEST(PartitionEntry, TruncationsAndTailsAreRefused) {
-    for (const Entry& entry : {changes(1), changes_of_two(), configure(), followed(), copied()}) {
+    for (const Entry& entry : {changes(), changes_of_two(), configure(), followed(), copied()}) {
         const Bytes whole = encode(entry);
         for (std::size_t size = 0; size < whole.size(); ++size) {
             EXPECT_FALSE(decode_entry(base::ByteView(whole).substr(0, size), {1}).has_value())
@@ -151,12 +139,11 @@ TEST(PartitionEntry, TruncationsAndTailsAreRefused) {
 }
 
 TEST(PartitionEntry, AnUnknownKindIsCorrupt) {
-    for (const char kind : {'\0', '\x05'}) {
+    for (const char kind : {'\0', '\x01'}) {
         const auto refused = decode_entry(Bytes("\x01\x01\0", 3) + kind, {1});
         ASSERT_FALSE(refused.has_value());
         EXPECT_EQ(refused.error().code, Errc::kCorrupt);
-        EXPECT_EQ(refused.error().detail,
-                  "no entry of feature level 1 is of kind " + std::to_string(kind));
+        EXPECT_EQ(refused.error().detail, "no entry is of kind " + std::to_string(kind));
     }
 }
 

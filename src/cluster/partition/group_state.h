@@ -1,7 +1,7 @@
 // What a partition's group knows about itself, as its own log has decided it. The directory only
 // proposes; every request is checked against this.
 //
-//     byte    version, 4
+//     byte    version, 1
 //     varint  keyspace, policy version, lineage, epoch
 //     varint  first slot, slot behind the last
 //     byte    1 sealed, else 0
@@ -10,9 +10,6 @@
 //             branches + 2 has standbys + 4 needs one; varint version of the standbys, their
 //             number, each group
 //     varint  memory limit in bytes; byte its policy
-//
-// Each earlier version lacks one more item at the end. The encoder writes the lowest version that
-// holds the state, so programs that know only version 1 can read it until newer features are used.
 #pragma once
 
 #include <cstdint>
@@ -67,12 +64,6 @@ struct GroupState {
 
     // Checks that `next` may replace this state: same keyspace, same lineage, nothing goes back.
     [[nodiscard]] base::Result<void> check_next(const GroupState& next) const;
-
-    // Whether the state has anything that version 2 cannot encode.
-    [[nodiscard]] bool knows_other_homes() const;
-
-    // Whether the state has anything that version 1 cannot encode.
-    [[nodiscard]] bool says_more() const;
 
     void encode(base::Encoder& out) const;
     static base::Result<GroupState> decode(base::Decoder& in);

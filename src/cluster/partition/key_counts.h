@@ -3,10 +3,8 @@
 // these changes up.
 //
 // An expired key counts until it has been reaped, as in Redis.
-// Entries of feature level 1 count no bytes, so `bytes` is too low by what they wrote.
 //
-//     the counts: signed varint keys, signed varint expiring
-//     the size:   signed varint bytes, signed varint evicted; from feature level 2 on
+//     signed varint  keys, expiring, bytes, evicted
 #pragma once
 
 #include <cstdint>
@@ -42,7 +40,6 @@ struct KeyCounts {
         return bytes < 0 ? 0 : static_cast<std::uint64_t>(bytes);
     }
     [[nodiscard]] bool is_possible() const { return expiring >= 0 && keys >= 0; }
-    [[nodiscard]] bool has_size() const { return bytes != 0 || evicted != 0; }
 };
 
 // Returns what one key contributes: a count of one or zero.

@@ -18,9 +18,7 @@ using world::Task;
 
 LocalReplicas::LocalReplicas(world::World& world, multiraft::Host& host, Store& store,
                              clock::DurableClock& clock, PartitionOptions options)
-    : world_(world), host_(host), store_(store), clock_(clock), options_(std::move(options)) {
-    store_.feature_level = options_.feature_level;
-}
+    : world_(world), host_(host), store_(store), clock_(clock), options_(std::move(options)) {}
 
 Result<LocalReplica> LocalReplicas::here(GroupId id) const {
     const multiraft::GroupView* group = host_.find(id);
@@ -123,9 +121,7 @@ Task<Result<StoreMachine::Copy>> LocalReplicas::copy(GroupId id,
 }
 
 Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry::what) what) {
-    const Entry entry{.header = {.feature_level = options_.feature_level()},
-                      .what = std::move(what)};
-    return host_.append(id, raft::Body(encode(entry)));
+    return host_.append(id, raft::Body(encode(Entry{.what = std::move(what)})));
 }
 
 // ---- Time

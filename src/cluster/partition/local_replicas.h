@@ -9,7 +9,6 @@
 
 #include "base/id_map.h"
 #include "clock/durable_clock.h"
-#include "model/feature_level.h"
 #include "multiraft/host.h"
 #include "partition/attempt.h"
 #include "partition/entry.h"
@@ -35,11 +34,6 @@ struct PartitionOptions {
 
     // Requests from that node with a later stamp in their id are refused: its clock must be wrong.
     std::function<time::Hlc(base::NodeId)> latest_from = [](base::NodeId) { return time::kHlcMax; };
-
-    // The level of formats that may be written now (model/feature_level.h): every replica can read
-    // it. The next leader, or this one after a restart, may know only a lower level for a while.
-    // Whatever a group began to write at a higher level must tolerate that.
-    std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
 
     // The letters of notify-keyspace-events. The view is valid until the caller waits.
     std::function<base::ByteView()> notified = [] { return base::ByteView(); };

@@ -60,7 +60,7 @@ TEST(Loss, RetriesAndHintsKeepTheirBytes) {
 
     const Outcome outcome{
         .hints = {.increments = {{0, -1, 2}}, .skips_standbys = true, .summaries = {{}}}};
-    const Entry entry{.header = {.feature_level = 2}, .what = Changes{{outcome}}};
+    const Entry entry{.what = Changes{{outcome}}};
     EXPECT_TRUE(encode(entry).ends_with("\1\1\0\1\4\1"s +
                                         static_cast<char>(crdt::encode_summary({}).size()) +
                                         crdt::encode_summary({})));
@@ -68,7 +68,7 @@ TEST(Loss, RetriesAndHintsKeepTheirBytes) {
 
     const Outcome published{.hints = {.is_strong = true},
                             .messages = {{model::Event::Kind::kPublished, "n", "t"}}};
-    const Entry strong{.header = {.feature_level = 2}, .what = Changes{{published}}};
+    const Entry strong{.what = Changes{{published}}};
     EXPECT_TRUE(encode(strong).ends_with("\6\0\0\1\2\1n\1t"s));
     EXPECT_EQ(decode_entry(encode(strong), {1}).value(), strong);
 }
@@ -76,16 +76,14 @@ TEST(Loss, RetriesAndHintsKeepTheirBytes) {
 TEST(Loss, CutsKeepTheirBytes) {
     const Record record{.followed = {{7}, 1},
                         .cuts = {.firm = {4}, .last_closed = {9}, .made = {{3, {5}}}}};
-    EXPECT_TRUE(encode(record).ends_with("\4\11\1\3\5"));
-    EXPECT_EQ(decode_record(encode(record)).value(), record);
     EXPECT_TRUE(record.cuts.took_back(2, {6}));
     EXPECT_FALSE(record.cuts.took_back(3, {5}));
     EXPECT_FALSE(record.cuts.took_back(4, {6}));
 
-    const Entry closed{.header = {.feature_level = 2}, .what = Closed{{5}, true}};
+    const Entry closed{.what = Closed{{5}, true}};
     EXPECT_TRUE(encode(closed).ends_with("\11\5\1"));
     EXPECT_EQ(decode_entry(encode(closed), {1}).value(), closed);
-    const Entry back{.header = {.feature_level = 2}, .what = TakenBack{{"x", "yz"}}};
+    const Entry back{.what = TakenBack{{"x", "yz"}}};
     EXPECT_TRUE(encode(back).ends_with("\12\1x\2yz"));
     EXPECT_EQ(decode_entry(encode(back), {1}).value(), back);
 }

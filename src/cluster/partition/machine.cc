@@ -59,15 +59,7 @@ Task<Result<Mark>> StoreMachine::open() {
 }
 
 Result<Entry> StoreMachine::read(base::ByteView bytes, const Staged& staged) const {
-    Entry entry = TRY(decode_entry(bytes, (staged.state ? *staged.state : now_.state).space()));
-    if (entry.header.feature_level > store_.feature_level_known()) {
-        return base::fail(Errc::kInvalid, "an entry needs feature level " +
-                                              std::to_string(entry.header.feature_level) +
-                                              ", and this node knows " +
-                                              std::to_string(store_.feature_level_known()) +
-                                              ": it is too old for this cluster");
-    }
-    return entry;
+    return decode_entry(bytes, (staged.state ? *staged.state : now_.state).space());
 }
 
 Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const {
@@ -135,19 +127,15 @@ Result<void> StoreMachine::stage_effects(Entry entry, Staged& staged) const {
 }
 
 Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& staged) const {
-    // Once there is a past it is kept, also by entries of a leader that did not know of it yet.
-    const bool has_past = staged.past_from.value_or(past_kept_from_) != time::Hlc{};
-    const bool keeps = has_past || entry.keeps_the_past();
-    if (keeps && !has_past) {
-        begin_past_at(entry.header.hlc, staged);  // Earlier writes kept no past.
+    if (staged.past_from.value_or(past_kept_from_) == time::Hlc{}) {
+        begin_past_at(entry.header.hlc, staged);
     }
     const bool is_home = (staged.state ? *staged.state : now_.state).is_home();
     for (Outcome& outcome : changes.outcomes) {
         for (const storage::KeyChange& change : outcome.set.keys) {
-            keeps ? storage::add_to(staged.batch, change)
-                  : storage::add_present_to(staged.batch, change);
+            storage::add_to(staged.batch, change);
         }
-        staged.sets.push_back({entry.header.hlc, keeps, std::move(outcome.set),
+        staged.sets.push_back({entry.header.hlc, std::move(outcome.set),
                                is_home ? std::nullopt : std::optional(entry.header.epoch),
                                std::move(outcome.client.name)});
         for (model::Event& message : outcome.messages) {
@@ -171,10 +159,7 @@ void StoreMachine::stage(Clear clear, const Entry& entry, Staged& staged) const 
     staged.sets.clear();
     staged.clears = true;
     staged.counts = {.evicted = staged.counts.evicted};
-    staged.past_from = time::Hlc{};
-    if (entry.keeps_the_past()) {
-        begin_past_at(entry.header.hlc, staged);
-    }
+    begin_past_at(entry.header.hlc, staged);
     staged.done.push_back({.id = entry.header.proposal,
                            .needs_from = clear.needs_from,
                            .at = entry.header.hlc,
@@ -249,9 +234,7 @@ Record StoreMachine::add_next_record(Staged& staged, const Mark& after) {
 
 void StoreMachine::note_past(const Staged& staged, Past& past) {
     for (const Staged::Set& set : staged.sets) {
-        if (set.keeps_the_past) {
-            past.note(set.at, set.changes, set.epoch);
-        }
+        past.note(set.at, set.changes, set.epoch);
     }
 }
 

@@ -179,8 +179,7 @@ TEST(StoreMachine, WhatTheEngineRefusesHasNotHappened) {
             .index = 2,
             .term = 1,
             .kind = raft::EntryKind::kNormal,
-            .body = raft::Body(encode(Entry{.header = {.feature_level = model::kFeatureLevelKnown},
-                                            .what = Configure{state_of(0, 100)}}))};
+            .body = raft::Body(encode(Entry{.what = Configure{state_of(0, 100)}}))};
         const Record before = machine.now();
         const auto refused = machine.apply({&entry, 1}, {.at = {2, 1}, .membership = {}});
         EXPECT_FALSE(refused.has_value());

@@ -29,9 +29,7 @@ inline GroupState state_of(std::uint64_t from, std::uint64_t until) {
 // The log of one group. It can be played any number of times.
 class Log {
 public:
-    void configure(const GroupState& state) {
-        add({.header = {.feature_level = model::kFeatureLevelKnown}, .what = Configure{state}});
-    }
+    void configure(const GroupState& state) { add({.what = Configure{state}}); }
 
     void set(std::uint64_t slot, const base::Bytes& key, const base::Bytes& value) {
         write({{1}, {slot}, key}, value, [&value](const auto& state, const crdt::Writer& writer) {
@@ -54,7 +52,7 @@ public:
                             .kind = raft::EntryKind::kNormal,
                             .body = raft::Body(encode(entry))});
     }
-    void audit() { add({.header = {.feature_level = model::kFeatureLevelKnown}, .what = Audit{}}); }
+    void audit() { add({.what = Audit{}}); }
 
     // Applies the entries after the machine's mark, up to `until`, in term 1.
     void play(StoreMachine& machine, std::uint64_t until) const {
@@ -94,10 +92,7 @@ private:
                         .answer = answer,
                         .adds = adds,
                         .set = std::move(set)};
-        add({.header = {.feature_level = model::kFeatureLevelKnown,
-                        .hlc = dot.hlc,
-                        .origin = kOrigin},
-             .what = Changes{{std::move(outcome)}}});
+        add({.header = {.hlc = dot.hlc, .origin = kOrigin}, .what = Changes{{std::move(outcome)}}});
     }
 
     std::vector<raft::Entry> entries_;

@@ -39,8 +39,7 @@ GroupState state() {
 }
 
 void apply(StoreMachine& machine, std::uint64_t index, decltype(Entry::what) what) {
-    const Entry entry{.header = {.feature_level = model::kFeatureLevelKnown},
-                      .what = std::move(what)};
+    const Entry entry{.what = std::move(what)};
     const raft::Entry item{index, 1, raft::EntryKind::kNormal, raft::Body(encode(entry))};
     const auto applied = machine.apply({&item, 1}, {.at = {index, 1}, .membership = {}});
     ASSERT_TRUE(applied.has_value()) << applied.error().detail;
@@ -129,14 +128,13 @@ TEST(StoreMachine, IsDestroyedWholeThoughNobodyHasOpenedIt) {
     });
 }
 
-// A node that is limited to a lower feature level must stop at an entry of a higher one.
 TEST(StoreMachine, RefusesWhatNeedsAHigherFeatureLevel) {
     test::on_one_node([](World& world) -> Task<void> {
         auto engine = co_await MemoryEngine::open(world, {});
-        Store store(world, *std::move(engine), kTierBytes, model::kFeatureLevelKnown - 1);
+        Store store(world, *std::move(engine), kTierBytes);
         StoreMachine machine(store, kGroup);
         EXPECT_TRUE((co_await machine.open()).has_value());
-        const Entry entry{.header = {.feature_level = model::kFeatureLevelKnown},
+        const Entry entry{.header = {.feature_level = model::kFeatureLevelKnown + 1},
                           .what = Configure{state()}};
         const raft::Entry item{1, 1, raft::EntryKind::kNormal, raft::Body(encode(entry))};
         const auto refused = machine.apply({&item, 1}, {.at = {1, 1}, .membership = {}});

@@ -69,9 +69,6 @@ TEST(StoreMachine, AMixedStateThatDoesNotGetOnIsSavedAsSuch) {
         EXPECT_FALSE((co_await leader.save(pieces)).has_value());
         EXPECT_FALSE((co_await leader.save(pieces)).has_value()) << "a second member asks at once";
         co_await world.sleep_for(std::chrono::seconds(3));
-        there->feature_level = [] { return 1; };
-        EXPECT_FALSE((co_await leader.save(pieces)).has_value()) << "the member could not read it";
-        there->feature_level = [] { return 2; };
         EXPECT_EQ((co_await leader.save(pieces)).value(), mark);
         {
             const auto store = co_await open_store(world);

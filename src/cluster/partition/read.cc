@@ -218,8 +218,7 @@ Result<void> Reads::check_branch(GroupId id, const LocalReplica& here,
 std::optional<std::uint64_t> Reads::age_us_of(GroupId id, const LocalReplica& here,
                                               const model::Context& context, bool strong) {
     if (shows_the_home(here.machine.now().state, context, strong)) {
-        const bool is_current = context.level != model::Level::kStrong &&
-                                options_.feature_level() >= 2 && host_.is_current(id) &&
+        const bool is_current = context.level != model::Level::kStrong && host_.is_current(id) &&
                                 (strong || standbys_.check_permission(id, here));
         return is_current ? std::optional<std::uint64_t>(0) : std::nullopt;
     }

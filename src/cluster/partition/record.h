@@ -1,19 +1,15 @@
 // All the replicated state of a partition except the rows of its keys. It is one row of the engine,
 // and the beginning of a saved state.
 //
-//     byte    7, then varint index, varint term of rows_until: only if the index is not 0
-//     byte    6, then the size of the keys (key_counts.h): only if they have one
-//     byte    version: 5 with retries, 4 once the home has moved, 3 while a branch is copied,
-//             2 of one that has followed another, else 1
+//     byte    version, 1
 //     bytes   mark (multiraft/machine.h)
 //     ...     what was applied: version vector
 //     ...     state of the group (group_state.h), counts of keys (key_counts.h), remembered
 //             proposals (remembered.h)
-//     varint  group that is followed, position in its log: from version 2 on
-//     varint  of the copy: group, position, attempt, next piece: from version 3 on
-//     ...     reigns (reigns.h): from version 4 on
-//     ...     retries (retries.h): from version 5 on
-//     ...     cuts (cut.h), unless they are empty
+//     varint  group that is followed, position in its log
+//     varint  of the copy: group, position, attempt, next piece
+//     ...     reigns (reigns.h), retries (retries.h), cuts (cut.h)
+//     varint  index, term of rows_until
 #pragma once
 
 #include "model/version_vector.h"

@@ -150,7 +150,6 @@ TEST(Remembered, WhoComesBackAfterItWasForgottenRepeatsNothing) {
     EXPECT_EQ(decoded(encoded(all)).value(), all);
 }
 
-// What is on disk must stay readable: never change these expectations.
 TEST(Remembered, GoldenBytes) {
     EXPECT_EQ(encoded({}), Bytes("\x01\0\0", 3));
     Remembered all({.answers_max = 2, .coordinators_max = 2});

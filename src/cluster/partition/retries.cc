@@ -46,7 +46,6 @@ void retry_fields(auto& f, auto& dropped, auto& reigns) {
     f(dropped);
     f.table(reigns, base::kUnbounded, "reign",
             [](auto& f, auto& names) { f.set(names, base::kUnbounded, "retried request"); });
-    f.check(!reigns.empty(), "retried requests are missing");
 }
 
 void Retries::encode(base::Encoder& out) const {

@@ -57,12 +57,10 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, bool strong
     TRY(check_slot(record.state, scan.from.slot()));
     TRY(check_branch(id, replica, scan.context, strong));
     walk.page.keys_there = static_cast<std::uint64_t>(record.counts.keys);
-    if (options_.feature_level() >= 2) {  // An older version could not read the field.
-        walk.page.at = record.seen.newest();
-        walk.page.usage = {.expiring = static_cast<std::uint64_t>(record.counts.expiring),
-                           .bytes = record.counts.size(),
-                           .evicted = static_cast<std::uint64_t>(record.counts.evicted)};
-    }
+    walk.page.at = record.seen.newest();
+    walk.page.usage = {.expiring = static_cast<std::uint64_t>(record.counts.expiring),
+                       .bytes = record.counts.size(),
+                       .evicted = static_cast<std::uint64_t>(record.counts.evicted)};
     if (scan.keys_min == 0) {
         return Attempt{Scanned{}};
     }

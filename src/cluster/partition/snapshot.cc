@@ -68,7 +68,7 @@ bool StoreMachine::is_stuck() {
 }
 
 Task<Result<Mark>> StoreMachine::save(multiraft::Sink& sink) {
-    const Whole whole = CO_TRY(co_await begin_save(is_stuck() && store_.feature_level() >= 2));
+    const Whole whole = CO_TRY(co_await begin_save(is_stuck()));
     PieceWriter out(sink);
     CO_TRY(co_await out.add(encode(whole.record)));
     const TakeNamed take = [&out](base::ByteView name, base::Bytes value) -> Task<Result<void>> {

@@ -13,7 +13,6 @@ struct StoreMachine::Staged {
     storage::Batch batch;
     struct Set {
         time::Hlc at;
-        bool keeps_the_past = false;
         storage::ChangeSet changes;
         std::optional<std::uint64_t> epoch;  // Set at a branch, which may take it back.
         base::Bytes writer = {};

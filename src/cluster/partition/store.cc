@@ -22,13 +22,11 @@ constexpr std::size_t kKeyLoadBytes = std::size_t{64} << 10;
 
 }  // namespace
 
-Store::Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::size_t tier_bytes,
-             std::uint64_t feature_level_known)
+Store::Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::size_t tier_bytes)
     : world_(world),
       engine_(std::move(engine)),
       tier_(tier_bytes),
       interpreter_([&world] { return world.mono_now(); }),
-      feature_level_known_(feature_level_known),
       flushed_(world.scheduler()),
       applied_(world.scheduler()) {}
 

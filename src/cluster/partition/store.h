@@ -19,7 +19,6 @@
 #include "base/id_map.h"
 #include "base/result.h"
 #include "lua/interpreter.h"
-#include "model/feature_level.h"
 #include "partition/recent_events.h"
 #include "storage/key_load.h"
 #include "storage/memory_tier.h"
@@ -33,8 +32,7 @@ class StoreMachine;
 
 class Store {
 public:
-    Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::size_t tier_bytes,
-          std::uint64_t feature_level_known = model::kFeatureLevelKnown);
+    Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::size_t tier_bytes);
     ~Store();
     Store(const Store&) = delete;
     Store& operator=(const Store&) = delete;
@@ -43,12 +41,6 @@ public:
     [[nodiscard]] storage::Engine& engine() { return *engine_; }
     [[nodiscard]] storage::MemoryTier& tier() { return tier_; }
     [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }
-
-    // Entries of a higher feature level are refused.
-    [[nodiscard]] std::uint64_t feature_level_known() const { return feature_level_known_; }
-
-    // The level of formats that may be written now.
-    std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
 
     // Returns a key's newest state from the tier or the engine, or what must be brought in first.
     base::Result<storage::Load> load(const model::KeyName& name, const storage::Want& want = {});
@@ -90,7 +82,6 @@ private:
     std::unique_ptr<storage::Engine> engine_;
     storage::MemoryTier tier_;
     lua::Interpreter interpreter_;
-    std::uint64_t feature_level_known_;
     base::IdMap<storage::GroupId, StoreMachine*> machines_;
     std::set<storage::GroupId> being_removed_;
     std::map<storage::GroupId, GroupEvents> events_;

@@ -182,9 +182,6 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
         return Attempt{AwaitApplied{{leading->state_index, leading->term}}};
     }
     TRY(standbys_.check_permission(id, replica));
-    if (options_.feature_level() < 2 && request.has_call()) {
-        return base::fail(Errc::kRetry, "the leader has not yet heard of feature level 2");
-    }
     if (state.needs_standby && !state.has_standbys) {
         return base::fail(Errc::kRetry, "the keyspace is sync, and no second region has it yet");
     }
@@ -242,8 +239,7 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
 // Each write names the one before it, so a branch can tell whether its log has all its orphans.
 model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& state,
                                      time::Hlc at) const {
-    return {.feature_level = options_.feature_level(),
-            .proposal = {},
+    return {.proposal = {},
             .hlc = at,
             .origin = state.origin,
             .epoch = state.epoch,
@@ -261,26 +257,20 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
           "stamps ascend along the log");
     CHECK(entry.header.epoch == leading.epoch);
     encoded_.clear();
-    const bool is_bundled = entry.header.feature_level >= 2;
-    if (is_bundled) {
-        encoded_.raw(kBundleHead);
-        encoded_.nested([&] { encode(entry, encoded_); });
-    } else {
-        encode(entry, encoded_);
-    }
+    encoded_.raw(kBundleHead);
+    encoded_.nested([&] { encode(entry, encoded_); });
     const base::ByteView body = encoded_.view();
     if (body.size() > kRequestEntryBytesMax) {
         return base::fail(Errc::kInvalid,
                           "the request changes more at once than an entry of the log holds");
     }
     Leading::Bundle& bundle = leading.bundle;
-    if (is_bundled && bundle.bytes + body.size() <= kBundleBytesMax &&
+    if (bundle.bytes + body.size() <= kBundleBytesMax &&
         host_.extend(id, bundle.at, body.substr(kBundleHead.size()))) {
         world_.mark(world::Mark::kEntryShared);
         bundle.bytes += body.size();
     } else {
-        bundle = {TRY(host_.append(id, raft::Body(base::Bytes(body)))),
-                  is_bundled ? body.size() : kBundleBytesMax};
+        bundle = {TRY(host_.append(id, raft::Body(base::Bytes(body)))), body.size()};
     }
     const raft::Position at = bundle.at;
     CHECK(at.term == leading.term);

@@ -1,7 +1,7 @@
 // The binary encoding of everything on disk and between peers. Integers are little-endian and of
 // fixed width, or varints (7 bits a byte, low bits first, shortest form only, so that equal values
 // have equal bytes); byte strings carry a varint length. Every encoded struct starts with a version
-// byte and has a golden-bytes test: what was once written must stay readable.
+// byte and has a golden-bytes test. From release 1.0 on, what was written must stay readable.
 #pragma once
 
 #include <bit>

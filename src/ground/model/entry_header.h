@@ -45,7 +45,7 @@ using TraceId = WideId<struct TraceTag>;
 using TransactionId = WideId<struct TransactionTag>;
 
 struct EntryHeader {
-    std::uint64_t feature_level = 0;
+    std::uint64_t feature_level = 1;
     ProposalId proposal;
     time::Hlc hlc;
     Origin origin;

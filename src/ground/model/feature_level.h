@@ -5,16 +5,9 @@
 // cluster's level (directory::Cluster::feature_level), for ever. Every node can read what the level
 // allows; data written at a lower level is read with defaults.
 //
-//     level   what it brought
-//     1       the first formats
-//     2       partitions: bundles; entries that keep the past, rows in the space of
-//             their group, the origin in the group's state; requests that say who asks, reads of
-//             the past; directory: history, regions and level of keyspaces; incarnations of
-//             regions; branches, streams, standbys, failovers, cuts and orphans; collections;
-//             shared settings; sizes of partitions, memory limits; saved states with later rows
-//
-// Add a new format to the highest level if no deployed program knows that level yet. Otherwise add
-// a level.
+// Until release 1.0 there is only level 1, and formats change without a level: a data directory of
+// another format is refused (node/identity.h). After it, add a new format to the highest level if
+// no released program knows that level yet. Otherwise add a level.
 #pragma once
 
 #include <cstdint>
@@ -22,6 +15,10 @@
 namespace distkv::model {
 
 // The highest level that this program can read.
-inline constexpr std::uint64_t kFeatureLevelKnown = 2;
+inline constexpr std::uint64_t kFeatureLevelKnown = 1;
+
+// A level far above the real ones, with which tests rehearse an upgrade. A node knows it only if it
+// is told to. All that it brings is directory::Rehearse.
+inline constexpr std::uint8_t kFeatureLevelMadeUp = 200;
 
 }  // namespace distkv::model

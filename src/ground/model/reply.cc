@@ -56,14 +56,17 @@ void fields(auto& f, Like<OpReply> auto& reply) {
 }
 
 void fields(auto& f, Like<Reply> auto& reply) {
-    const std::uint8_t version = f.version(reply.age_us ? 2 : reply.replicated_to != 0 ? 3 : 1, 3);
-    if (version == 2) {
+    f.version(1);
+    bool has_age = reply.age_us.has_value();
+    bool has_regions = reply.replicated_to != 0;
+    f.bits(reply.watched_changed, has_age, has_regions);
+    if (has_age) {
         f.field(f.present(reply.age_us), "age");
-    } else if (version == 3) {
-        f.field(reply.replicated_to, "replicated to");
-        f.check(reply.replicated_to != 0, "version 3 names no region");
     }
-    f.flag(reply.watched_changed, "watched changed");
+    if (has_regions) {
+        f.field(reply.replicated_to, "replicated to");
+        f.check(reply.replicated_to != 0, "regions are announced, and there is none");
+    }
     f(reply.at);
     f.list(reply.answers, limits::kCommandElementsMax, "answer");
     f.check(!reply.watched_changed || reply.answers.empty(),

@@ -50,9 +50,9 @@ TEST(Reply, GoldenBytes) {
     const Reply changed{.watched_changed = true, .answers = {}, .at = {3}};
     EXPECT_EQ(encode(changed), text("\x01\x01\x03\x00\x00\x00\x00\x00\x00\x00\x00", 11));
     EXPECT_EQ(decode_reply(encode(changed)).value(), changed);
-    for (const auto& [reply, front] :
-         {std::pair(Reply{.age_us = 5}, "\2\5"), std::pair(Reply{.replicated_to = 6}, "\3\6")}) {
-        EXPECT_EQ(encode(reply), front + Bytes(10, '\0'));
+    for (const auto& [reply, front] : {std::pair(Reply{.age_us = 5}, "\1\2\5"),
+                                       std::pair(Reply{.replicated_to = 6}, "\1\4\6")}) {
+        EXPECT_EQ(encode(reply), front + Bytes(9, '\0'));
         EXPECT_EQ(decode_reply(encode(reply)).value(), reply);
     }
 }
@@ -68,7 +68,7 @@ TEST(Reply, AnErrorNamesWhatIsWrong) {
     const Bytes at(8, '\0');
     const std::vector<std::pair<Bytes, std::string_view>> table{
         {text("\x00", 1), "a reply: version 0 of an encoding"},
-        {text("\x01\x02", 2), "a reply: watched changed: 2 is above 1"},
+        {text("\x01\x08", 2), "a reply: flags: 8 is above 7"},
         {text("\x01\x00", 2) + at + "\x81\x80\x01", "a reply: answer count: 16385 is above 16384"},
         {text("\x01\x01", 2) + at + text("\x01\x00", 2) + dot_bytes() + text("\x00", 1),
          "a reply: answers although a watched key changed"},

@@ -211,7 +211,7 @@ void fields(auto& f, Like<Watched> auto& watched) {
 }
 
 // The reader gives `explanation` to a request that asks for one.
-void fields_since_version_2(auto& f, Like<Request> auto& request, Explanation* explanation) {
+void context_fields(auto& f, Like<Request> auto& request, Explanation* explanation) {
     auto& context = request.context;
     f.maybe(context.as_of, "as of");
     f.bytes(context.client.name, kClientNameBytesMax, "client");
@@ -232,9 +232,9 @@ void fields_since_version_2(auto& f, Like<Request> auto& request, Explanation* e
     }
 }
 
-void fields(auto& f, Like<Request> auto& request, std::uint8_t written, Explanation* explanation) {
+void fields(auto& f, Like<Request> auto& request, Explanation* explanation) {
     auto& context = request.context;
-    const std::uint8_t version = f.version(written, kRequestVersion);
+    f.version(1);
     f.field(context.keyspace, "keyspace");
     if (context.keyspace.value == 0 || context.keyspace.value > kKeyspaceIdMax) {
         f.refuse("keyspace " + to_string(context.keyspace) + " cannot be");
@@ -247,9 +247,7 @@ void fields(auto& f, Like<Request> auto& request, std::uint8_t written, Explanat
     if (context.level == Level::kSession) {
         f.field(context.seen, "seen");
     }
-    if (version >= 2) {
-        fields_since_version_2(f, request, explanation);
-    }
+    context_fields(f, request, explanation);
     f.field(request.id.coordinator, "coordinator");
     f.field(request.id.incarnation, "incarnation");
     f.field(request.id.sequence, "sequence");
@@ -264,9 +262,9 @@ void fields(auto& f, Like<Request> auto& request, std::uint8_t written, Explanat
     }
 }
 
-Bytes encode(const Request& request, std::uint8_t version) {
+Bytes encode(const Request& request) {
     base::Encoder out(kRequestHeadBytesMax + (request.ops.empty() ? 0 : bytes_of(request.ops[0])));
-    base::write_fields(out, request, base::fields_with(version, nullptr));
+    base::write_fields(out, request, base::fields_with(nullptr));
     return std::move(out).take();
 }
 
@@ -276,8 +274,7 @@ Result<Request> decode_request(base::ByteView bytes, Explanation* explanation) {
                                         " bytes; at most " +
                                         std::to_string(limits::kRequestBytesMax) + " are allowed");
     }
-    return base::from_bytes<Request>(bytes, "a request",
-                                     base::fields_with(kRequestVersion, explanation));
+    return base::from_bytes<Request>(bytes, "a request", base::fields_with(explanation));
 }
 
 }  // namespace distkv::model

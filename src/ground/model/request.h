@@ -82,15 +82,14 @@ std::size_t bytes_max_of(const OpReply& answer);
 
 // Integers, varints and bytes are those of base/codec.h; "flag" is a byte that is 0 or 1.
 //
-//     byte    version, 2
+//     byte    version, 1
 //     varint  keyspace, 1 to 2147483647
 //     varint  policy version
 //     byte    level, of kBounded: varint greatest age in milliseconds; of kSession: 8 bytes stamp
-//     flag    as of, of 1: 8 bytes stamp          \  not in version 1, which nodes get that know
-//     bytes   name of the client, varint region    | nothing else
-//     byte    1 wants explanation + 2 write level |
-//             + 8 is repeated + 16 has an epoch   |
-//     varint  the epoch, if it has one            /
+//     flag    as of, of 1: 8 bytes stamp
+//     bytes   name of the client, varint region
+//     byte    1 wants explanation + 2 write level + 8 is repeated + 16 has an epoch
+//     varint  the epoch, if it has one
 //     varint  coordinator, varint incarnation, varint sequence: the proposal id
 //     varint  needs from
 //     varint  watched, at most kCommandElementsMax, then of each: bytes key, dot (8 bytes stamp,
@@ -120,14 +119,14 @@ std::size_t bytes_max_of(const OpReply& answer);
 //
 // A key has at most kKeyBytesMax bytes and may be empty; value, equals, tail, part and the by of
 // increment_real have at most kValueBytesMax; the whole has at most kRequestBytesMax.
-inline constexpr std::uint8_t kRequestVersion = 2;
-base::Bytes encode(const Request& request, std::uint8_t version = kRequestVersion);
+base::Bytes encode(const Request& request);
 // If the request wants an explanation, its context points to `explanation`, which may be null.
 base::Result<Request> decode_request(base::ByteView bytes, Explanation* explanation = nullptr);
 
-//     byte    version: 2 if it says its age, 3 if it names regions, else 1
-//     varint  in version 2: age in microseconds; in version 3: replicated to
-//     flag    a watched key changed
+//     byte    version, 1
+//     byte    1 a watched key changed + 2 has an age + 4 names regions
+//     varint  age in microseconds, if it has one
+//     varint  replicated to, if it names regions
 //     8 bytes at
 //     varint  answers, at most kCommandElementsMax, none if a watched key changed; then of each:
 //         byte kind, then

@@ -25,7 +25,7 @@ Request request_of(std::vector<Op> ops) {
             .ops = std::move(ops)};
 }
 Bytes head() {
-    return {"\x02\x07\xac\x02\x01\x00\x04shop\x02\x00\x01\x02\x03\x04", 17};
+    return {"\x01\x07\xac\x02\x01\x00\x04shop\x02\x00\x01\x02\x03\x04", 17};
 }
 
 Bytes text(const char* bytes, std::size_t size) {
@@ -71,12 +71,8 @@ std::vector<Golden> golden_actions() {
 }
 
 TEST(Request, GoldenBytesOfItsHead) {
-    // Version 1 is for older nodes, and carries less of the context.
-    const Bytes former("\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00", 11);
-    EXPECT_EQ(encode(Request{.context = {.keyspace = {1}}}, 1), former);
-    EXPECT_EQ(decode_request(former).value(), Request{.context = {.keyspace = {1}}});
     Request past{.context = {.keyspace = {1}, .as_of = time::Hlc{16}}};
-    const Bytes then("\x02\x01\x00\x00\x01\x10\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", 23);
+    const Bytes then("\x01\x01\x00\x00\x01\x10\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", 23);
     EXPECT_EQ(encode(past), then);
     EXPECT_EQ(decode_request(then).value(), past);
     past.is_repeated = true;
@@ -98,8 +94,8 @@ TEST(Request, GoldenBytesOfLevels) {
     const Context session{
         .keyspace = {1}, .level = Level::kSession, .seen = {5}, .explanation = &explanation};
     for (const auto& [context, front] :
-         {std::pair(bounded, text("\2\1\0\2\x09\0\0\0\4", 9)),
-          std::pair(session, text("\2\1\0\3\5\0\0\0\0\0\0\0\0\0\0\1", 16))}) {
+         {std::pair(bounded, text("\1\1\0\2\x09\0\0\0\4", 9)),
+          std::pair(session, text("\1\1\0\3\5\0\0\0\0\0\0\0\0\0\0\1", 16))}) {
         const Request request{.context = context};
         EXPECT_EQ(encode(request), front + Bytes(7, '\0'));
         EXPECT_EQ(decode_request(encode(request), &explanation).value(), request);

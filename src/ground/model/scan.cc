@@ -26,41 +26,31 @@ std::uint64_t scan_hash(base::ByteView key) {
 }
 
 void fields(auto& f, Like<Scan> auto& scan) {
-    const auto is_plain = [&scan] {
-        return scan.context.level == Level::kStrong && scan.bytes_max == kScanBytesMax &&
-               scan.epoch == 0;
-    };
-    const std::uint8_t version = f.version(is_plain() ? 1 : 2, 2);
+    f.version(1);
     f.field(scan.context.keyspace, "keyspace");
     f.field(scan.policy_version, "policy version");
     f.field(scan.from.word, "place");
     f.field(scan.keys_min, "keys");
-    if (version >= 2) {
-        f.choice(scan.context.level, Level::kSession, "level");
-        f.field(scan.context.age_max_ms, "greatest age");
-        f.field(scan.context.seen, "seen");
-        f.number(scan.bytes_max, kScanBytesMax, "bytes");
-        f.field(scan.epoch, "epoch");
-        f.check(scan.bytes_max > 0, "bytes: a page has room for a key");
-        f.check(!is_plain(), "a strong scan of a full page has version 1");
-    }
+    f.choice(scan.context.level, Level::kSession, "level");
+    f.field(scan.context.age_max_ms, "greatest age");
+    f.field(scan.context.seen, "seen");
+    f.number(scan.bytes_max, kScanBytesMax, "bytes");
+    f.field(scan.epoch, "epoch");
+    f.check(scan.bytes_max > 0, "bytes: a page has room for a key");
 }
 
 void fields(auto& f, Like<ScanPage> auto& page) {
-    const std::uint8_t version = f.version(page.at != time::Hlc{} ? 2 : 1, 2);
+    f.version(1);
     f.field(page.keys_there, "keys there");
     f.maybe(page.next, "goes on", [](auto& f, auto& next) { f.field(next.word, "place"); });
     f.list(page.keys, kKeysInPageMax, "key", [](auto& f, auto& each) {
         f.bytes(each.key, base::limits::kKeyBytesMax);
         f.field(each.type, "type");
     });
-    if (version >= 2) {
-        f.field(page.at, "at");
-        f.check(page.at != time::Hlc{}, "at: a page that does not say it has version 1");
-        f.field(page.usage.expiring, "expiring");
-        f.field(page.usage.bytes, "bytes");
-        f.field(page.usage.evicted, "evicted");
-    }
+    f.field(page.at, "at");
+    f.field(page.usage.expiring, "expiring");
+    f.field(page.usage.bytes, "bytes");
+    f.field(page.usage.evicted, "evicted");
 }
 
 base::Bytes encode(const Scan& scan) {

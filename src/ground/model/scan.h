@@ -5,12 +5,11 @@
 // two slots where they can. A slot with very many keys is split after a key, which the cursor names
 // by a hash, because a key does not fit. If that key is gone by then, the slot begins anew.
 //
-//     question: byte version: 1 if what version 2 adds has its defaults; varint keyspace, policy
-//               version, place, keys wanted at least; only in version 2: byte level; varint
-//               greatest age; 8 bytes seen; varint bytes at most, epoch
-//     answer:   byte version: 2 if it says as of when it is, else 1; varint keys in the partition;
-//               flag, of 1: varint place; varint count, then of each: bytes key, byte type;
-//               only in version 2: 8 bytes stamp; varint expiring, bytes, evicted
+//     question: byte version, 1; varint keyspace, policy version, place, keys wanted at least; byte
+//               level; varint greatest age; 8 bytes seen; varint bytes at most, epoch
+//     answer:   byte version, 1; varint keys in the partition; flag, of 1: varint place; varint
+//               count, then of each: bytes key, byte type; 8 bytes stamp; varint expiring, bytes,
+//               evicted
 #pragma once
 
 #include <cstdint>
@@ -63,7 +62,7 @@ struct ScannedKey {
     std::uint8_t type = 0;  // crdt::Type
     bool operator==(const ScannedKey&) const = default;
 };
-// What partitions count beside their keys, from feature level 2 on.
+// What partitions count beside their keys.
 struct Usage {
     std::uint64_t expiring = 0;  // Keys with an expiry, and deleted ones that are being swept.
     std::uint64_t bytes = 0;     // Of keys and values.

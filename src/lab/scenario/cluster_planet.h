@@ -159,8 +159,9 @@ private:
     std::map<base::NodeId, node::Running*> up_;
     std::set<base::NodeId> enrolled_;
     std::set<base::NodeId> upgraded_;  // Nodes that run the new program, in a run with upgrades.
-    std::set<base::NodeId> asking_;    // Nodes that have not compared their clocks yet.
-    bool misled_ = false;              // A node has compared its clock only with wrong ones.
+    bool has_rehearsed_ = false;
+    std::set<base::NodeId> asking_;  // Nodes that have not compared their clocks yet.
+    bool misled_ = false;            // A node has compared its clock only with wrong ones.
     std::map<base::NodeId, time::Hlc> highest_stamps_;  // Of each node, across restarts.
     std::set<base::NodeId> dead_;
     std::set<std::pair<base::GroupId, raft::ReplicaId>> gone_;  // Destroyed; must never return.

@@ -1,4 +1,4 @@
-// Upgrades the nodes from an old program, which knows a lower feature level, to the new one.
+// Upgrades the nodes to a new program, which knows the made-up feature level.
 //
 //   node 1       old ── new ── old ─────────────────── new
 //   node 2, ...  old ──────────────── new, one by one
@@ -18,14 +18,11 @@ constexpr time::Duration kUpgradePoll = 200ms;
 constexpr time::Duration kAskAgain = 1s;
 constexpr time::Duration kReplacing = 1s;  // Downtime while a program is replaced.
 constexpr time::Duration kUpgradePatience = 5s;
-constexpr std::uint64_t kHistoryMs = 7000;
-constexpr model::KeyspaceId kKeyspace{1};
 
 }  // namespace
 
 std::uint64_t ClusterPlanet::feature_level_known(NodeId node) const {
-    return run_.upgrades && !upgraded_.contains(node) ? model::kFeatureLevelKnown - 1
-                                                      : model::kFeatureLevelKnown;
+    return upgraded_.contains(node) ? model::kFeatureLevelMadeUp : model::kFeatureLevelKnown;
 }
 
 void ClusterPlanet::plan_upgrades() {
@@ -51,7 +48,7 @@ void ClusterPlanet::upgrade(NodeId node) {
     const bool misunderstood =
         !upgraded_.contains(NodeId{1}) && std::ranges::any_of(up_, [](const auto& at) {
             const directory::Member* first = at.second->directory.state().find(NodeId{1});
-            return first != nullptr && first->info.feature_level == model::kFeatureLevelKnown;
+            return first != nullptr && first->info.feature_level == model::kFeatureLevelMadeUp;
         });
     if (misunderstood) {
         planet_->stage().events.schedule_in(kAskAgain, [this, node] { upgrade(node); });
@@ -76,27 +73,23 @@ void ClusterPlanet::change_program(NodeId node, bool to_this) {
     });
 }
 
-// Keeps asking, from the start, for a setting that the old program cannot read.
+// Keeps submitting, from the start, a command that the old program cannot read.
 Task<void> ClusterPlanet::keep_history(node::Running& running) {
-    for (;;) {
+    while (!has_rehearsed_) {
         co_await running.world.sleep_for(kUpgradePoll);
-        const directory::Keyspace* keyspace = running.directory.state().find(kKeyspace);
-        if (keyspace != nullptr && keyspace->history_ms != kHistoryMs) {
-            static_cast<void>(co_await running.directory.submit(
-                directory::SetHistory{.keyspace = kKeyspace,
-                                      .expected_version = keyspace->policy_version,
-                                      .history_ms = kHistoryMs},
-                time::Budget::starting(running.world.mono_now(), kUpgradePatience)));
-        }
+        const auto done = co_await running.directory.submit(
+            directory::Rehearse{.is_new = true},
+            time::Budget::starting(running.world.mono_now(), kUpgradePatience));
+        has_rehearsed_ = has_rehearsed_ || done.has_value();
     }
 }
 
 void ClusterPlanet::judge_upgrade(const directory::State& state) {
-    if (state.cluster().feature_level != model::kFeatureLevelKnown) {
+    if (run_.upgrades && state.cluster().feature_level != model::kFeatureLevelMadeUp) {
         miss("the feature level is still " + std::to_string(state.cluster().feature_level));
     }
-    if (run_.upgrades && state.find(kKeyspace)->history_ms != kHistoryMs) {
-        miss("the keyspace has no history yet");
+    if (run_.upgrades && !has_rehearsed_) {
+        miss("no command of the new feature level was accepted");
     }
 }
 

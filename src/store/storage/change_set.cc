@@ -69,14 +69,10 @@ void fields(auto& f, Like<RowName> auto& row) {
 }
 
 // The reader gives `space` to the keys.
-void fields(auto& f, Like<ChangeSet> auto& changes, std::uint8_t written, model::SpaceId space) {
-    const std::uint8_t version = f.version(written, kChangeSetVersion);
+void fields(auto& f, Like<ChangeSet> auto& changes, model::SpaceId space) {
+    f.version(1);
     f.list(changes.keys, kUnbounded, "key", [&](auto& f, auto& change) {
         f.derive(change.name.space, space);
-        if (version == 1) {
-            f(change.name.space);
-            f.check(change.name.space == space, "it is not in this partition");
-        }
         slot_and_key_fields(f, change.name);
         summary_fields(f, change.summary);
         f.list(change.effects, kUnbounded, "cell",
@@ -85,19 +81,18 @@ void fields(auto& f, Like<ChangeSet> auto& changes, std::uint8_t written, model:
     });
 }
 
-void encode_change_set(const ChangeSet& changes, base::Encoder& out, std::uint8_t version) {
-    base::write_fields(out, changes, base::fields_with(version, model::SpaceId{}));
+void encode_change_set(const ChangeSet& changes, base::Encoder& out) {
+    base::write_fields(out, changes, base::fields_with(model::SpaceId{}));
 }
 
-Bytes encode_change_set(const ChangeSet& changes, std::uint8_t version) {
+Bytes encode_change_set(const ChangeSet& changes) {
     base::Encoder out;
-    encode_change_set(changes, out, version);
+    encode_change_set(changes, out);
     return std::move(out).take();
 }
 
 Result<ChangeSet> decode_change_set(base::ByteView bytes, model::SpaceId space) {
-    return base::from_bytes<ChangeSet>(bytes, "a change set",
-                                       base::fields_with(kChangeSetVersion, space));
+    return base::from_bytes<ChangeSet>(bytes, "a change set", base::fields_with(space));
 }
 
 KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Effects effects,
@@ -159,30 +154,6 @@ void add_summary_to(Batch& batch, const KeyChange& change) {
 void add_to(Batch& batch, const KeyChange& change) {
     for (const crdt::Effect& effect : change.effects) {
         put_version(batch, change.name, effect);
-    }
-    add_summary_to(batch, change);
-}
-
-void add_present_to(Batch& batch, const KeyChange& change) {
-    std::size_t unborn = 0;  // Counts cells that this change both writes and supersedes.
-    for (const crdt::Effect& effect : change.effects) {
-        const bool stays = std::ranges::none_of(change.superseded, [&](const RowName& row) {
-            return row.dot == effect.cell.dot && row.field == effect.field;
-        });
-        if (stays) {
-            put_version(batch, change.name, effect);
-        } else {
-            ++unborn;
-        }
-    }
-    for (const RowName& row : change.superseded) {
-        const bool stored =
-            unborn == 0 || std::ranges::none_of(change.effects, [&](const crdt::Effect& effect) {
-                return effect.cell.dot == row.dot && effect.field == row.field;
-            });
-        if (stored) {
-            remove_version(batch, change.name, row);
-        }
     }
     add_summary_to(batch, change);
 }

@@ -1,7 +1,7 @@
 // What one log entry does to the store: cells of keys, and what its evaluator counted about them.
 // It is made where a command is evaluated or a stream merged; all replicas apply it blindly.
 //
-//     byte    version, 2
+//     byte    version, 1
 //     varint  number of keys, then of each:
 //       varint slot, bytes key
 //       byte   1: a summary follows, 2: the summary goes, 0: neither
@@ -10,8 +10,6 @@
 //         byte tag, bytes element, dot, bytes cell (crdt/cell.h)
 //       varint number of superseded versions, then of each:
 //         byte tag, bytes element, dot
-//
-// In version 1 the number of the keyspace stood before each slot.
 #pragma once
 
 #include <optional>
@@ -49,10 +47,8 @@ struct ChangeSet {
 };
 
 // The encoding omits the space of the keys: each replica keeps them in its own.
-inline constexpr std::uint8_t kChangeSetVersion = 2;
-void encode_change_set(const ChangeSet& changes, base::Encoder& out,
-                       std::uint8_t version = kChangeSetVersion);
-base::Bytes encode_change_set(const ChangeSet& changes, std::uint8_t version = kChangeSetVersion);
+void encode_change_set(const ChangeSet& changes, base::Encoder& out);
+base::Bytes encode_change_set(const ChangeSet& changes);
 base::Result<ChangeSet> decode_change_set(base::ByteView bytes,
                                           model::SpaceId space);  // Checks every cell.
 
@@ -64,9 +60,6 @@ KeyChange merge_into(crdt::KeyState& state, const model::KeyName& name, crdt::Ef
 // These two keep the past: superseded versions stay until they are removed later.
 void add_to(Batch& batch, const KeyChange& change);
 Batch to_batch(const ChangeSet& changes);
-
-// This keeps no past: superseded versions are removed at once, or never stored.
-void add_present_to(Batch& batch, const KeyChange& change);
 
 // Encodes the names of all superseded versions (no bytes if there are none), and removes them by
 // those names. Each key is written once, so the names take no more space than in the entry.

@@ -33,28 +33,19 @@ ChangeSet example() {
 TEST(ChangeSet, GoldenBytes) {
     const Bytes golden(
         "\x01\x02"
-        "\x01\x02\x01k\x00\x01"
+        "\x02\x01k\x00\x01"
         "\x40\x00\x10\x00\x00\x00\x00\x00\x00\x00\x01\x00\x03\x01\x01v"
         "\x01\x40\x00\x08\x00\x00\x00\x00\x00\x00\x00\x01\x00"
-        "\x01\x02\x01s\x01\x10\x01\x00\x01\x07\x01\x01\x01\x00\x10\x00\x00\x00\x00\x00\x00\x00"
+        "\x02\x01s\x01\x10\x01\x00\x01\x07\x01\x01\x01\x00\x10\x00\x00\x00\x00\x00\x00\x00"
         "\x01\x48\x01m\x10\x00\x00\x00\x00\x00\x00\x00\x01\x00\x02\x01\x01\x00",
-        2 + 6 + 16 + 13 + 22 + 18);
-    EXPECT_EQ(encode_change_set(example(), 1), golden);
-    const auto decoded = decode_change_set(golden, {1});
-    ASSERT_TRUE(decoded.has_value()) << decoded.error().detail;
-    EXPECT_EQ(*decoded, example());
-    EXPECT_FALSE(decode_change_set(golden, {2}).has_value()) << "keys of another space";
-    // Version 2 omits the space of the keys.
-    Bytes shorter = golden;
-    shorter[0] = 2;
-    shorter.erase(2 + 6 + 16 + 13, 1);
-    shorter.erase(2, 1);
-    EXPECT_EQ(encode_change_set(example()), shorter);
+        2 + 5 + 16 + 13 + 21 + 18);
+    EXPECT_EQ(encode_change_set(example()), golden);
+    EXPECT_EQ(decode_change_set(golden, {1}), example());
     ChangeSet elsewhere = example();
     for (KeyChange& change : elsewhere.keys) {
         change.name.space = {7};
     }
-    EXPECT_EQ(decode_change_set(shorter, {7}), elsewhere);
+    EXPECT_EQ(decode_change_set(golden, {7}), elsewhere);
 }
 
 TEST(ChangeSet, EveryTruncationIsRefusedAndEveryFlipSurvived) {
@@ -74,9 +65,6 @@ TEST(ChangeSet, EveryTruncationIsRefusedAndEveryFlipSurvived) {
 // A plain SET over a plain register writes one row. Anything more also writes the summary.
 TEST(ChangeSet, APlainStringIsOneRow) {
     EXPECT_EQ(to_batch({{example().keys[0]}}).changes().size(), 1U);
-    Batch present;
-    add_present_to(present, example().keys[0]);
-    EXPECT_EQ(present.changes().size(), 2U);  // It also removes the previous version.
     EXPECT_EQ(to_batch({{example().keys[1]}}).changes().size(), 2U);
 }
 

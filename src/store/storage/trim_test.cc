@@ -33,13 +33,12 @@ public:
         merge_into(whole_, kName, effects, dropped);
         const KeyChange change = merge_and_trim(trimmed_, kName, effects, seen_, dropped);
         EXPECT_TRUE(dropped.empty());
-        Batch present;
-        add_present_to(present, change);
-        apply(present, rows_);
         Batch kept;
         add_to(kept, change);
         apply(kept, with_past_);
+        apply(kept, rows_);
         for (const RowName& row : change.superseded) {
+            rows_.erase(version_key(kName, row.field, row.dot));
             superseded_.push_back({last_, version_key(kName, row.field, row.dot)});
         }
     }
