@@ -4,8 +4,8 @@
 #include <array>
 #include <charconv>
 
-#include "cli/number_text.h"
-#include "cli/table.h"
+#include "cli/text/number_text.h"
+#include "cli/text/table.h"
 #include "os/endpoint.h"
 #include "time/duration_text.h"
 #include "time/saturate.h"

@@ -1,6 +1,6 @@
 #include "cli/json_members.h"
 
-#include "cli/number_text.h"
+#include "cli/text/number_text.h"
 
 namespace distkv::cli {
 

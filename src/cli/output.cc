@@ -2,7 +2,7 @@
 
 #include <ostream>
 
-#include "cli/table.h"
+#include "cli/text/table.h"
 #include "wire/json.h"
 
 namespace distkv::cli {

@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "node/cluster_change.h"
-#include "node/region_watch.h"
+#include "admin/routes/parts.h"
+#include "admin/status/region_watch.h"
 
 namespace distkv::node {
 

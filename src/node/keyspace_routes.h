@@ -6,8 +6,8 @@
 #include "control/probes.h"
 #include "coordinator/coordinator.h"
 #include "gateway/http_route.h"
-#include "node/cluster_change.h"
-#include "node/region_watch.h"
+#include "admin/routes/parts.h"
+#include "admin/status/region_watch.h"
 
 namespace distkv::node {
 

@@ -3,7 +3,7 @@
 
 #include "metrics/metrics_text.h"
 #include "node/assembly.h"
-#include "node/region_watch.h"
+#include "admin/status/region_watch.h"
 
 namespace distkv::node {
 

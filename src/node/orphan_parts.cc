@@ -1,6 +1,6 @@
 #include "node/orphan_parts.h"
 
-#include "node/new_keyspace.h"
+#include "admin/keyspaces/new_keyspace.h"
 
 namespace distkv::node {
 

@@ -8,7 +8,7 @@
 
 #include "memory_engine/memory_engine.h"
 #include "node/assembly.h"
-#include "node/joining.h"
+#include "node/joining/joining.h"
 #include "sim/one_node.h"
 
 namespace distkv::node::test {

@@ -76,8 +76,8 @@ PUBLIC_HEADERS = {
 # (file, what it may use): the reason for the exemption. Keep this list short.
 EXEMPT = {
     ("base/mutant.cc", "static"): "a planted bug must reach pure functions, in its own build only",
-    ("cli/parallel.cc", "std::thread"): "whole simulations side by side, sharing nothing",
-    ("cli/stopwatch.cc", "steady_clock::now"): "tells people how long a run took, outside of it",
+    ("cli/sim/parallel.cc", "std::thread"): "whole simulations side by side, sharing nothing",
+    ("cli/text/stopwatch.cc", "steady_clock::now"): "tells people how long a run took, outside of it",
 }
 # A planted bug may do what is banned. Only the tests' libraries contain it.
 PLANTED = re.compile(r"^#if DISTKV_MUTANTS\b.*?^#(?:else|endif)\b", re.MULTILINE | re.DOTALL)

@@ -6,7 +6,7 @@
 // allows; data written at a lower level is read with defaults.
 //
 // Until release 1.0 there is only level 1, and formats change without a level: a data directory of
-// another format is refused (node/identity.h). After it, add a new format to the highest level if
+// another format is refused (node/joining/identity.h). After it, add a new format to the highest level if
 // no released program knows that level yet. Otherwise add a level.
 #pragma once
 

@@ -5,8 +5,8 @@
 //  - A node whose disk hangs for good says so.
 //
 // cluster_disasters.cc checks that an old disk loses nothing, and that no other disk is called old.
-#include "node/cluster_status.h"
-#include "node/health_checks.h"
+#include "admin/status/cluster_status.h"
+#include "admin/routes/health_checks.h"
 #include "scenario/cluster_planet.h"
 
 namespace distkv::scenario {

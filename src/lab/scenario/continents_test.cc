@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "control/directory_client.h"
-#include "node/cluster_status.h"
+#include "admin/status/cluster_status.h"
 #include "scenario/three_nodes_test.h"
 
 namespace distkv::scenario::test {

@@ -1,8 +1,8 @@
 // Tests what becomes of keyspaces that are told nothing, on a cluster with several regions.
 #include <gtest/gtest.h>
 
-#include "node/http_call.h"
-#include "node/new_keyspace.h"
+#include "admin/http_call.h"
+#include "admin/keyspaces/new_keyspace.h"
 #include "scenario/three_nodes_test.h"
 
 namespace distkv::scenario::test {

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
-#include "node/cluster_status.h"
-#include "node/http_call.h"
+#include "admin/status/cluster_status.h"
+#include "admin/http_call.h"
 #include "orphans/search.h"
 #include "scenario/ledger.h"
 #include "scenario/three_nodes_test.h"

@@ -2,8 +2,8 @@
 // us-east is the home, node 2 in eu-west its standby, and node 3 is in asia-pac.
 #include <gtest/gtest.h>
 
-#include "node/cluster_status.h"
-#include "node/http_call.h"
+#include "admin/status/cluster_status.h"
+#include "admin/http_call.h"
 #include "scenario/three_nodes_test.h"
 
 namespace distkv::scenario::test {

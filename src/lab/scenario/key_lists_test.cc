@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "node/http_call.h"
-#include "node/new_keyspace.h"
+#include "admin/http_call.h"
+#include "admin/keyspaces/new_keyspace.h"
 #include "scenario/three_nodes_test.h"
 
 namespace distkv::scenario::test {

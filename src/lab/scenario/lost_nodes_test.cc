@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "node/http_call.h"
+#include "admin/http_call.h"
 #include "scenario/cluster_run.h"
 #include "scenario/swarm_test.h"
 #include "scenario/three_nodes_test.h"

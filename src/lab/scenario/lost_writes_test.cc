@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "model/slot.h"
-#include "node/http_call.h"
+#include "admin/http_call.h"
 #include "scenario/split_brain_test.h"
 
 namespace distkv::scenario::test {

@@ -1,7 +1,7 @@
 // A client finds in any region what it was shown in another, even if that region lags.
 #include <gtest/gtest.h>
 
-#include "node/http_call.h"
+#include "admin/http_call.h"
 #include "scenario/three_nodes_test.h"
 
 namespace distkv::scenario::test {

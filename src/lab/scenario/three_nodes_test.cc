@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "memory_engine/memory_engine.h"
-#include "node/http_call.h"
+#include "admin/http_call.h"
 
 namespace distkv::scenario::test {
 

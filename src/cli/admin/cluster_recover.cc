@@ -1,0 +1,268 @@
+// `distkv cluster recover`: asks all nodes, shows the plan, and hands it to the survivors.
+#include <algorithm>
+#include <map>
+#include <ostream>
+#include <utility>
+
+#include "base/crc32c.h"
+#include "cli/admin/asker.h"
+#include "cli/admin/cluster.h"
+#include "cli/json_members.h"
+#include "cli/text/stopwatch.h"
+#include "cli/text/table.h"
+#include "directory/branch.h"
+#include "admin/http_call.h"
+#include "node/recovery/recovery.h"
+#include "world/scope.h"
+
+namespace distkv::cli {
+
+using base::Errc;
+using base::Result;
+using wire::Json;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kSurvivorAnswersWithin = 10s;
+constexpr time::Duration kRecoveredWithin = 90s;
+
+using SurvivorStates =
+    std::map<std::string, node::SurvivorState>;  // By the endpoint that answered.
+
+// POST if there is a body, else GET.
+Task<Result<base::Bytes>> ask_survivor(world::World& world, std::string at, base::Bytes body) {
+    const std::string method = body.empty() ? "GET" : "POST";
+    const node::HttpCallResult said = CO_TRY(co_await node::http_call(
+        world,
+        {.endpoint = at, .method = method, .target = node::kRecoveryPath, .body = std::move(body)},
+        time::Budget::starting(world.mono_now(), kSurvivorAnswersWithin)));
+    if (said.status != 200) {
+        co_return base::fail(Errc::kInvalid, at + ": " + said.problem());
+    }
+    co_return said.body;
+}
+
+Task<Result<node::SurvivorState>> survivor_state_at(world::World& world, std::string at) {
+    const base::Bytes bytes = CO_TRY(co_await ask_survivor(world, std::move(at), {}));
+    co_return node::decode_survivor_state(bytes);
+}
+
+// Asks each node that any answer names: the first node's directory may be old.
+Task<Result<SurvivorStates>> find_survivors(world::World& world, std::string first) {
+    const node::SurvivorState asked = CO_TRY(co_await survivor_state_at(world, first));
+    SurvivorStates found{{first, asked}};
+    std::set<std::string> tried{first, ""};
+    const auto ask = [&](std::string at, base::NodeId node) -> Task<void> {
+        if (auto survivor = co_await survivor_state_at(world, at);
+            survivor && survivor->node == node) {
+            found.emplace(at, *std::move(survivor));
+        }
+    };
+    for (std::size_t before = 0; std::exchange(before, found.size()) != found.size();) {
+        world::Scope asking(world.scheduler());
+        for (const auto& [at, survivor] : found) {
+            for (const auto& [node, member] : survivor.directory.members) {
+                const std::string& http = member.info.endpoints.http;
+                if (node != asked.node && !member.is_removed() && tried.insert(http).second) {
+                    asking.spawn("ask", ask(http, node));
+                }
+            }
+        }
+        co_await asking.join();
+    }
+    co_return found;
+}
+
+// Changes with the survivors and with what they know, so that only the plan that was read is run.
+std::string confirmation_of(const node::Recovery& recovery) {
+    std::string facts = to_string(recovery.from) + " " + std::to_string(recovery.end.index);
+    for (const auto& [node, member] : recovery.directory.members) {
+        facts += member.is_removed() ? "" : " " + to_string(node);
+    }
+    return std::to_string(base::crc32c(facts));
+}
+
+// Homes with a majority, and branches with a majority and a whole copy.
+using Usable = std::set<base::GroupId>;
+Usable usable_groups(const node::Recovery& recovery, const SurvivorStates& survivors) {
+    Usable usable;
+    for (const auto& [group, branch] : recovery.directory.branches) {
+        const bool is_whole = std::ranges::any_of(
+            survivors, [&](const auto& at) { return at.second.whole.contains(group); });
+        if (!directory::has_lost_majority(branch) && (branch.is_home() || is_whole)) {
+            usable.insert(group);
+        }
+    }
+    return usable;
+}
+
+Json keyspace_fate(const directory::Contents& contents, const Usable& usable,
+                   directory::KeyspaceId id) {
+    std::uint64_t stay = 0;
+    std::set<model::SlotId> living;
+    for (const auto& [group, branch] : contents.branches) {
+        if (branch.keyspace == id && usable.contains(group)) {
+            living.insert(branch.slots.from);
+            stay += branch.is_home() ? 1 : 0;
+        }
+    }
+    const directory::Keyspace& keyspace = contents.keyspaces.at(id);
+    const std::uint64_t move = living.size() - stay;
+    const std::uint64_t lost = keyspace.partitions - living.size();
+    return Json::Object{
+        {"name", keyspace.name}, {"stay", stay}, {"fail_over", move}, {"lost", lost}};
+}
+
+Json recovery_json(const node::Recovery& recovery, const Usable& usable) {
+    const directory::Contents& contents = recovery.directory;
+    Json::Array nodes;
+    for (const auto& [node, member] : contents.members) {
+        nodes.emplace_back(Json::Object{{"node", node.value},
+                                        {"region", contents.cluster.regions.at(member.region).name},
+                                        {"http", member.info.endpoints.http},
+                                        {"survives", !member.is_removed()}});
+    }
+    Json::Array keyspaces;
+    for (const auto& [id, keyspace] : contents.keyspaces) {
+        if (keyspace.state == directory::KeyspaceState::kActive) {
+            keyspaces.push_back(keyspace_fate(contents, usable, id));
+        }
+    }
+    return Json::Object{{"nodes", std::move(nodes)},
+                        {"keyspaces", std::move(keyspaces)},
+                        {"confirm", confirmation_of(recovery)}};
+}
+
+void print_recovery(const Json& plan, const Output& output) {
+    output.out << "The directory has no majority. The survivors can restart as a cluster of their "
+                  "own.\n\n";
+    Table nodes({{"node", Align::kRight}, {"region"}, {"HTTP"}, {"fate"}});
+    for (const Json& each : items_of(plan, "nodes")) {
+        nodes.row({text_of(each, "node"), text_of(each, "region"), printable(text_of(each, "http")),
+                   is_yes(each, "survives") ? Cell("survives", Tone::kGood)
+                                            : Cell("shut out for ever", Tone::kBad)});
+    }
+    nodes.print(output.out, output.out_colours);
+    output.out << "\n";
+    Table keyspaces({{"keyspace"},
+                     {"partitions that stay", Align::kRight},
+                     {"fail over", Align::kRight},
+                     {"are lost", Align::kRight}});
+    for (const Json& each : items_of(plan, "keyspaces")) {
+        keyspaces.row({text_of(each, "name"), text_of(each, "stay"), text_of(each, "fail_over"),
+                       text_of(each, "lost")});
+    }
+    keyspaces.print(output.out, output.out_colours);
+    output.out << R"(
+Writes and changes of the cluster that no survivor has received are lost, even acknowledged ones.
+Lost partitions have no region with a majority and a whole copy; they cannot be written.
+Session tokens become invalid.
+Make sure that the other nodes are off and stay off: they would go on serving their own clients.
+
+)";
+}
+
+// The lowest node goes first, so of two concurrent operators it refuses one. The others go
+// together, so that all branches are there when the new homes are chosen.
+Task<Result<void>> hand_out(world::World& world, const node::Recovery& recovery,
+                            const SurvivorStates& survivors) {
+    std::map<base::NodeId, std::string> waiting;
+    for (const auto& [at, survivor] : survivors) {
+        if (survivor.directory.cluster.id == recovery.from && recovery.keeps(survivor.node)) {
+            waiting[survivor.node] = at;
+        }
+    }
+    Result<void> outcome;
+    const auto give = [&](std::string at) -> Task<void> {
+        if (const auto taken = co_await ask_survivor(world, std::move(at), encode(recovery));
+            !taken) {
+            outcome = base::fail(
+                taken.error().code,
+                taken.error().detail + "; the recovery is not finished: run the command again");
+        }
+    };
+    world::Scope others(world.scheduler());
+    for (const auto& [node, at] : waiting) {
+        if (node == waiting.begin()->first) {
+            co_await give(at);
+        } else if (outcome) {
+            others.spawn("give", give(at));
+        }
+    }
+    co_await others.join();
+    co_return outcome;
+}
+
+// Whether the node hears all survivors in the new cluster, and no usable branch lacks a home.
+bool has_recovered(const node::Recovery& recovery, const Usable& usable,
+                   const node::SurvivorState& now) {
+    const auto& branches = now.directory.branches;
+    return now.directory.cluster.id == recovery.directory.cluster.id &&
+           std::ranges::all_of(now.directory.members,
+                               [&](const auto& at) {
+                                   return at.second.is_removed() || at.first == now.node ||
+                                          now.hears.contains(at.first);
+                               }) &&
+           std::ranges::all_of(branches, [&](const auto& at) {
+               const auto home = branches.find(at.second.follows);
+               return home == branches.end() || home->second.deposed == directory::Deposed::kNo ||
+                      !usable.contains(at.first);
+           });
+}
+
+Task<Result<void>> await_recovery(world::World& world, const node::Recovery& recovery,
+                                  const Usable& usable, std::string at) {
+    for (const Stopwatch since; since.elapsed() < kRecoveredWithin;) {
+        if (const auto now = co_await survivor_state_at(world, at);
+            now && has_recovered(recovery, usable, *now)) {
+            co_return Result<void>();
+        }
+        co_await world.sleep_for(200ms);
+    }
+    co_return base::fail(Errc::kUnknown,
+                         "the recovery goes on, but a node or a home is still missing; `distkv "
+                         "cluster status` says more");
+}
+
+}  // namespace
+
+Exit run_cluster_recover(const ClusterQuestion& question, const Output& output) {
+    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
+        world::World& world = asker.world();
+        const SurvivorStates found = CO_TRY(co_await find_survivors(world, question.at));
+        std::vector<node::SurvivorState> survivors;
+        for (const auto& [at, survivor] : found) {
+            survivors.insert(at == question.at ? survivors.begin() : survivors.end(), survivor);
+        }
+        const node::Recovery recovery = CO_TRY(node::plan_recovery(
+            std::move(survivors), {world.rng().next() | 1U}, time::Hlc::at(world.wall_now())));
+        const std::string code = confirmation_of(recovery);
+        if (!question.confirm.empty() && question.confirm != code) {
+            co_return base::fail(
+                Errc::kInvalid,
+                "that is not the code of the present plan; read the plan again, without --confirm");
+        }
+        const Usable usable = usable_groups(recovery, found);
+        if (question.json) {
+            output.out << recovery_json(recovery, usable).line() << "\n";
+        } else {
+            print_recovery(recovery_json(recovery, usable), output);
+        }
+        std::ostream& notes = question.json ? output.err : output.out;
+        if (question.confirm.empty()) {
+            notes << "This is only the plan. It cannot be undone once you run:\n"
+                  << "  distkv cluster recover --at " << question.at << " --confirm " << code
+                  << "\n";
+            co_return Result<void>();
+        }
+        CO_TRY(co_await hand_out(world, recovery, found));
+        notes << "The survivors restart. Lost homes fail over after that.\n" << std::flush;
+        CO_TRY(co_await await_recovery(world, recovery, usable, question.at));
+        notes << "The cluster is recovered. `distkv cluster status` says what is left to do.\n";
+        co_return Result<void>();
+    });
+}
+
+}  // namespace distkv::cli

@@ -1,0 +1,125 @@
+// Tests `distkv region` and `distkv keyspace` against a running planet.
+#include <gtest/gtest.h>
+
+#include "cli/dev/plan.h"
+#include "cli/servers_test.h"
+#include "cli/verb_test.h"
+#include "wire/json.h"
+
+namespace distkv::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+class Planet {
+public:
+    Planet() {
+        EXPECT_NE(::mkdtemp(directory_.data()), nullptr);
+        Dev ports{.nodes_per_region = 1, .resp = 22'100, .http = 22'150};
+        while (!check_ports(ports) && ports.resp < 50'000) {
+            ports.resp += 200;
+            ports.http += 200;
+        }
+        at_ = " --at 127.0.0.1:" + std::to_string(ports.http);
+        auto started =
+            os::Child::start({DISTKV_PROGRAM, "dev", "--resp", std::to_string(ports.resp), "--http",
+                              std::to_string(ports.http), "--data", directory_});
+        EXPECT_TRUE(started.has_value()) << started.error().detail;
+        process_.emplace(std::move(*started));
+        for (std::string line; !line.starts_with("Control-C");) {
+            line = process_->hear(60s).value_or("Control-C: it never was ready");
+        }
+    }
+    ~Planet() {
+        process_.reset();
+        std::filesystem::remove_all(directory_);
+    }
+    Planet(const Planet&) = delete;
+    Planet& operator=(const Planet&) = delete;
+
+    [[nodiscard]] Ran run(const std::string& line) const { return run_line(line + at_); }
+
+    // Repeats the command until its output contains `words`, for half a minute at most.
+    void says(const std::string& line, std::string_view words) const {
+        Ran ran{};
+        const time::MonoTime end = os::mono_now() + 30s;
+        while (os::mono_now() < end && !(ran.out + ran.err).contains(words)) {
+            ran = run(line);
+        }
+        EXPECT_TRUE((ran.out + ran.err).contains(words)) << line << '\n' << ran.out << ran.err;
+    }
+
+    // Returns the maximal age of asia-pac's copy of `default`.
+    [[nodiscard]] double age_ms() const {
+        const auto told = wire::parse_json(run("region status --json").out);
+        const wire::Json& far =
+            told->find("keyspaces")->items()->at(0).find("regions")->items()->at(1);
+        EXPECT_EQ(*far.find("region")->text(), "asia-pac");
+        return std::strtod(far.find("age_ms")->line().c_str(), nullptr);  // Null: 0.
+    }
+
+private:
+    std::string directory_ = testing::TempDir() + "distkv_region_XXXXXX";
+    std::string at_;
+    std::optional<os::Child> process_;
+};
+
+TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
+    const Planet planet;
+    planet.says("region status", "Dublin, Ireland");
+    planet.says("region status --json", R"("region":"asia-pac","state":"following","age_ms":)");
+    planet.says("cluster status", "active  asia-pac");
+    planet.says("cluster status", "default   us-east, eu-west, asia-pac          64");
+    planet.says("region pause tokyo", "is sent nothing; ");
+    planet.says("region pause ASIA-PAC", "is sent nothing already");
+    planet.says("region status --json", R"("region":"asia-pac","state":"paused")");
+    // Other regions must not pass on what the home does not send.
+    double age_ms = 0;
+    for (int looks = 0; looks < 300 && age_ms < 5000; ++looks) {
+        age_ms = planet.age_ms();
+    }
+    EXPECT_GE(age_ms, 5000) << "it became newer while it was paused";
+    planet.says("region resume asia-pac --keyspace default", "is sent everything; ");
+    planet.says("region status --json", R"("region":"asia-pac","state":"following")");
+    planet.says("region pause us-east", "no keyspace has a home elsewhere and a copy there");
+    planet.says("region pause eu-wets", "did you mean 'eu-west'?");
+    planet.says("region add mars", "place: nobody knows where 'mars' is");
+    planet.says("region add mars --place 91,0", "place: 91,0 is no place");
+    planet.says("region add mars --place 1.5,2.5", "is known");
+    planet.says("region status --json", R"("name":"mars","place":null,"latitude":1.5)");
+    planet.says("region status", "1.5,2.5");
+    planet.says("region add frankfurt --place 3.5,4.5", "is known");
+    planet.says("region status", "3.5,4.5");
+
+    planet.says("keyspace create shop regions=ireland,us-east partitions=2", "shop is there");
+    planet.says("keyspace describe shop", "home         eu-west");
+    planet.says("keyspace describe shop", "regions      eu-west, us-east");
+    planet.says("orphans list --keyspace shop", "No orphans are listed");
+    planet.says("orphans show 12", "no orphan has that id");
+    planet.says("orphans resolve --keyspace shop --rule most", "union or discard is needed");
+    planet.says("orphans resolve --keyspace shop --json", R"({"applied":0,"discarded":0,)");
+    planet.says("keyspace list", "shop");
+    planet.says("keyspace set shop history=24h", "has history 24h now");
+    planet.says("keyspace set shop orphans=oldest", "say review, newest, first-write, sum,");
+    planet.says("keyspace set shop standby=tokyo", "must be one of the keyspace's regions");
+    planet.says("keyspace set shop acknowledge=sync", "acknowledge sync");
+    planet.says("keyspace set shop regions=ireland", "needs at least two regions");
+    planet.says("keyspace set shop acknowledge=async", "acknowledged writes if its home died");
+    planet.says("keyspace set shop failover=manual", "; add --yes if that is meant");
+    planet.says("keyspace set shop failover=manual --yes", "This lowers the protection: ");
+    planet.says("keyspace describe shop", "standbys     us-east");
+    planet.says("failover plan ireland", "hands over to us-east");
+    planet.says("failover run eu-wets", "did you mean 'eu-west'?");
+    planet.says("keyspace create shop", "is there already");
+    planet.says("keyspace create town mode=global", "comes later");
+    planet.says("keyspace drop shop", "add --yes if that is meant");
+    planet.says("keyspace drop shop --yes", "shop is gone");
+    planet.says("keyspace describe shpo", "there is no keyspace 'shpo'");
+
+    // Only branches lose their leader, so every key can still be written.
+    planet.says("planet kill asia-pac", "is dead");
+    planet.says("cluster status", "Node 3 is silent. Start it again");
+}
+
+}  // namespace
+}  // namespace distkv::cli

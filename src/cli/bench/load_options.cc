@@ -1,0 +1,99 @@
+#include <algorithm>
+
+#include <CLI/CLI.hpp>
+
+#include "cli/bench/load.h"
+#include "cli/options.h"
+#include "load/etcd_conversation.h"
+#include "load/payload.h"
+
+namespace distkv::cli {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+
+namespace {
+
+constexpr std::uint64_t kClientsMax = 10'000;
+constexpr std::uint64_t kPipelineMax = 10'000;
+constexpr std::uint64_t kRateMax = 100'000'000;
+constexpr std::uint64_t kValueBytesMax = std::uint64_t{16} << 20;
+
+// "100", or "10-1000".
+Result<load::ValueSize> parse_size(const std::string& text, std::uint64_t bytes_max) {
+    const std::size_t dash = std::min(text.find('-'), text.size());
+    const WholeRange range{.min = 1, .max = bytes_max};
+    const std::uint64_t min = TRY(parse_whole(text.substr(0, dash), range));
+    const std::uint64_t max =
+        dash == text.size() ? min : TRY(parse_whole(text.substr(dash + 1), range));
+    if (max < min) {
+        return fail(Errc::kInvalid, in_quotes(text) + " begins above its end; " +
+                                        std::to_string(max) + "-" + std::to_string(min) +
+                                        " would be right");
+    }
+    return load::ValueSize{.min = min, .max = max};
+}
+
+void add_workload(CLI::App& app, BenchLoad& into) {
+    add_option(app, {.name = "--workload", .type = "NAME"},
+               [&into](const std::string& text) -> Result<void> {
+                   into.recipe = TRY(load::parse_recipe(text));
+                   into.workload = text;
+                   return {};
+               })
+        ->description("a, b, c, d, f, get, set, or shares like read=80,update=20 (default " +
+                      into.workload + ")");
+    add_parsed(app, {.name = "--distribution", .type = "NAME"}, into.distribution,
+               load::parse_distribution)
+        ->description(
+            "Which keys: uniform, zipfian, latest, sequential (default: what belongs to the "
+            "workload)");
+    add_whole(app, "--keys", into.keys, {1, load::kKeysMax})->description("Keys (default 100000)");
+    const std::uint64_t bytes_max =
+        into.server == BenchLoad::Server::kEtcd ? load::kEtcdValueBytesMax : kValueBytesMax;
+    add_parsed(app, {.name = "--size", .type = "N"}, into.size,
+               [bytes_max](const std::string& text) { return parse_size(text, bytes_max); })
+        ->description("Bytes of a value, or a range like 10-1000 (default 100)");
+    add_flag(app, "--load", into.load, "First write every key once");
+    add_whole(app, "--seed", into.seed, {})
+        ->description("Other keys and values in another order (default 1)");
+}
+
+}  // namespace
+
+BenchLoad default_load(BenchLoad::Server server) {
+    const bool is_etcd = server == BenchLoad::Server::kEtcd;
+    BenchLoad load{.server = server,
+                   .endpoints = {is_etcd ? "127.0.0.1:2379" : "127.0.0.1:6379"},
+                   .workload = is_etcd ? "put" : "a"};
+    load.recipe = load::parse_recipe(load.workload).value();
+    return load;
+}
+
+void add_load_options(CLI::App& app, BenchLoad& into) {
+    add_parsed(app, {.name = "--endpoints", .type = "HOST:PORT,..."}, into.endpoints,
+               parse_endpoints)
+        ->description("The servers (default " + into.endpoints.front() + ")");
+    add_workload(app, into);
+    add_whole(app, "--clients", into.clients, {1, kClientsMax})
+        ->description("Clients (default 50)");
+    if (into.server == BenchLoad::Server::kRedis) {
+        add_whole(app, "--pipeline", into.pipeline, {1, kPipelineMax})
+            ->description("Requests that a client sends before it waits for answers (default 1)");
+        add_flag(app, "--cluster", into.cluster,
+                 "Ask the leader of each key, as CLUSTER SLOTS and MOVED name it");
+        add_flag(app, "--any-replica", into.any_replica,
+                 "Let any replica answer reads, perhaps late (READONLY)");
+    }
+    add_whole(app, "--rate", into.rate, {1, kRateMax})
+        ->description(
+            "Operations a second, whether or not the servers keep up (default: each "
+            "client asks again when it is answered)");
+    add_span(app, "--for", into.length, {std::chrono::seconds(1), std::chrono::hours(24)})
+        ->description("How long to measure (default 10s)");
+    add_flag(app, "--strict", into.strict, "End at the first error, with exit code 1");
+    add_flag(app, "--json", into.json, "One line of JSON");
+}
+
+}  // namespace distkv::cli

@@ -1,0 +1,34 @@
+// What `distkv dev` says once it serves: to people, and to scripts.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "cli/dev/plan.h"
+#include "cli/output.h"
+#include "time/instant.h"
+
+namespace distkv::cli {
+
+// Prints where the nodes are, how far apart, and commands to begin with.
+void welcome(const DevPlan& plan, const std::string& data, time::Duration took,
+             const Output& output);
+
+// {"http":"127.0.0.1:8009","nodes":[{"region":"us-east","resp":"127.0.0.1:7001",
+//  "http":"127.0.0.1:8010"},...]}. The file exists, complete, for as long as this process serves.
+class ReadyFile {
+public:
+    explicit ReadyFile(std::string path);  // Empty: none. Removes an older file.
+    ~ReadyFile();
+    ReadyFile(const ReadyFile&) = delete;
+    ReadyFile& operator=(const ReadyFile&) = delete;
+
+    [[nodiscard]] base::Result<void> write(const DevPlan& plan) const;
+
+private:
+    void remove() const;
+
+    std::string path_;
+};
+
+}  // namespace distkv::cli

@@ -1,0 +1,118 @@
+// `distkv dev`: a small planet in one process, with real sockets and disks.
+#include "cli/dev/dev.h"
+
+#include <cstdlib>
+#include <filesystem>
+
+#include "cli/dev/news.h"
+#include "cli/dev/nodes.h"
+#include "cli/dev/plan.h"
+#include "cli/dev/proxy.h"
+#include "cli/dev/ready.h"
+#include "cli/dev/banner.h"
+#include "cli/text/stopwatch.h"
+
+namespace distkv::cli {
+
+using base::Result;
+using world::Task;
+
+namespace {
+
+// The data directory. If none was named, it is a temporary one that is removed at the end.
+class DataFolder {
+public:
+    explicit DataFolder(const std::string& named) : path_(named) {
+        if (path_.empty()) {
+            std::string pattern = std::filesystem::temp_directory_path() / "distkv-dev-XXXXXX";
+            temporary_ = ::mkdtemp(pattern.data()) != nullptr;
+            path_ = pattern;
+        }
+    }
+    ~DataFolder() {
+        std::error_code ignored;
+        if (temporary_) {
+            std::filesystem::remove_all(path_, ignored);
+        }
+    }
+    DataFolder(const DataFolder&) = delete;
+    DataFolder& operator=(const DataFolder&) = delete;
+
+    [[nodiscard]] const std::string& path() const { return path_; }
+
+private:
+    std::string path_;
+    bool temporary_ = false;
+};
+
+// Signals are heard apart from the cluster's nodes, because any of those may be killed. This stays
+// after the first signal: a second one ends the nodes without waiting.
+Result<std::unique_ptr<os::Node>> hear_signals(os::Together& together) {
+    auto hearer = TRY(os::Node::make({.node = {1},
+                                      .stop_on_signals = true,
+                                      .together = &together,
+                                      .log_level = base::LogLevel::kOff}));
+    hearer->start([](world::World& world) -> Task<void> {
+        world::Signal never(world.scheduler());
+        co_await never.wait();
+    });
+    return hearer;
+}
+
+// Runs until it is asked to stop.
+Result<void> run(const Dev& options, const Output& output) {
+    const Stopwatch since;
+    const DataFolder data(options.data);
+    const ReadyFile ready(options.ready_file);
+    const DevPlan plan = plan_of(options, data.path());
+    base::LogDial dial(options.verbose ? base::LogLevel::kInfo : base::LogLevel::kError);
+    os::Together together;
+    const auto hearer = TRY(hear_signals(together));
+    DevNodes nodes(plan, dial, together);
+    DevProxy proxy(plan, together);
+    Result<void> outcome = nodes.start();
+    if (outcome) {
+        outcome = proxy.start();
+    }
+    if (outcome) {
+        outcome = wait_until_ready(plan, together);
+    }
+    if (outcome) {
+        proxy.set_ready();
+        outcome = ready.write(plan);
+    }
+    if (outcome) {
+        welcome(plan, data.path(), since.elapsed(), output);
+    }
+    if (outcome && plan.is_planet()) {
+        outcome = tell_news(plan, nodes.faults(), together, output);
+    }
+    if (together.is_stopped()) {
+        outcome = {};  // The stop was requested, or a node has a better error.
+    } else if (!outcome) {
+        together.stop();
+    }
+    if (const auto ended = proxy.join(); !ended) {
+        outcome = ended;
+    }
+    if (const auto ended = nodes.join(); !ended) {
+        outcome = ended;
+    }
+    return outcome;
+}
+
+}  // namespace
+
+Exit run_dev(const Dev& asked, const Output& output) {
+    const auto options = settle(asked);
+    if (!options) {
+        return complain(output, Exit::kBadUsage, options.error().detail);
+    }
+    if (const auto checked = check_ports(*options); !checked) {
+        return complain(output, Exit::kBadUsage, checked.error().detail);
+    }
+    const Result<void> outcome = run(*options, output);
+    return outcome ? Exit::kFine : complain(output, Exit::kRefused, outcome.error().detail);
+}
+
+}  // namespace distkv::cli

@@ -1,0 +1,261 @@
+#include "cli/dev/faults.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "cli/arguments.h"
+#include "gateway/http_problem.h"
+#include "geo/geography.h"
+
+namespace distkv::cli {
+
+using base::Errc;
+using base::Result;
+using gateway::HttpReply;
+using gateway::HttpTurn;
+using wire::Json;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr SpanRange kSlower{.min = 0ms, .max = 10s};
+constexpr SpanRange kSkew{.min = 0ms, .max = 24h};
+constexpr std::size_t kFaultBytesMax = 1024;
+
+// How many regions each fault has, and how it is written.
+struct Kind {
+    std::string_view name;
+    std::size_t regions_min;
+    std::size_t regions_max;
+    std::string_view example;
+};
+constexpr Kind kKinds[] = {
+    {"cut", 1, 2, R"({"fault":"cut","regions":["us-east","eu-west"]})"},
+    {"slow", 2, 2, R"({"fault":"slow","regions":["us-east","eu-west"],"by":"300ms"})"},
+    {"skew", 1, 1, R"({"fault":"skew","regions":["us-east"],"by":"2s"})"},
+    {"kill", 1, 1, R"({"fault":"kill","regions":["us-east"]})"},
+    {"revive", 1, 1, R"({"fault":"revive","regions":["us-east"]})"},
+    {"heal", 0, 2, R"({"fault":"heal"})"}};
+
+std::string text_in(const Json& object, std::string_view name) {
+    const Json* const found = object.find(name);
+    return found == nullptr || found->text() == nullptr ? "" : *found->text();
+}
+
+std::size_t index_of(std::string_view region) {
+    return static_cast<std::size_t>(std::ranges::find(kDevRegions, region) - kDevRegions.begin());
+}
+
+// Finds a region by any of its names.
+Result<std::size_t> region_named(const std::string& name) {
+    const auto place = geo::find_place(name);
+    const std::size_t region = place ? index_of(place->name) : kDevRegions.size();
+    if (region == kDevRegions.size()) {
+        return base::fail(Errc::kInvalid, "there is no region " + in_quotes(name) +
+                                              " here; us-east, eu-west or asia-pac would be right");
+    }
+    return region;
+}
+
+Json fault(std::string_view name, std::initializer_list<std::size_t> regions, time::Duration by) {
+    Json::Array names;
+    for (const std::size_t region : regions) {
+        names.emplace_back(kDevRegions.at(region));
+    }
+    Json::Object members{{"fault", name}, {"regions", std::move(names)}};
+    if (by != time::Duration::zero()) {
+        members.emplace_back("by", exact_text(by));
+    }
+    return members;
+}
+
+}  // namespace
+
+Result<DevFaults::Wanted> DevFaults::understand(const Json& wanted) {
+    const std::string name = text_in(wanted, "fault");
+    const auto* const kind = std::ranges::find(kKinds, name, &Kind::name);
+    if (kind == std::end(kKinds)) {
+        return base::fail(Errc::kInvalid,
+                          "there is no fault " + in_quotes(name) +
+                              "; cut, slow, skew, kill, revive or heal would be right");
+    }
+    Wanted understood{.fault = kind->name, .regions = {}};
+    const Json* const regions = wanted.find("regions");
+    for (const Json& region :
+         regions == nullptr || regions->items() == nullptr ? Json::Array() : *regions->items()) {
+        const std::string called = region.text() == nullptr ? region.line() : *region.text();
+        if (!understood.regions.insert(TRY(region_named(called))).second) {
+            return base::fail(Errc::kInvalid,
+                              in_quotes(called) + " is named twice; once would be right");
+        }
+    }
+    const std::size_t count = understood.regions.size();
+    if (count < kind->regions_min || count > kind->regions_max) {
+        return base::fail(Errc::kInvalid, name + " does not concern " + std::to_string(count) +
+                                              " regions; " + std::string(kind->example) +
+                                              " would be right");
+    }
+    if (name == "slow" || name == "skew") {
+        const std::string text = text_in(wanted, "by");
+        const bool is_behind = name == "skew" && text.starts_with('-');
+        const auto by =
+            parse_span(text.substr(is_behind ? 1 : 0), name == "slow" ? kSlower : kSkew);
+        if (!by) {
+            return base::fail(Errc::kInvalid, "by: " + by.error().detail);
+        }
+        understood.by = is_behind ? -*by : *by;
+    }
+    return understood;
+}
+
+Result<void> DevFaults::kill(Region region, std::string_view asked_in) {
+    const std::string name(kDevRegions.at(region));
+    if (dead_.at(region)) {
+        return {};
+    }
+    if (std::ranges::count_if(dead_, [](bool dead) { return !dead; }) == 1) {
+        return base::fail(Errc::kInvalid,
+                          name + " is the last living region; revive another one first");
+    }
+    if (name == asked_in) {
+        return base::fail(Errc::kRedirect, "a node of " + name +
+                                               " cannot answer after its own death; the planet's "
+                                               "port for HTTP (8009 by default) would be right");
+    }
+    power_.kill(name);
+    dead_.at(region) = true;
+    return {};
+}
+
+Result<void> DevFaults::revive(Region region) {
+    if (dead_.at(region)) {
+        TRY(power_.revive(kDevRegions.at(region)));
+        dead_.at(region) = false;
+    }
+    return {};
+}
+
+Result<void> DevFaults::take(const Json& wanted, std::string_view asked_in) {
+    const auto [fault, regions, by] = TRY(understand(wanted));
+    if (fault == "kill") {
+        return kill(*regions.begin(), asked_in);
+    }
+    if (fault == "revive") {
+        return revive(*regions.begin());
+    }
+    for (Region one = 0; one < kDevRegions.size(); ++one) {
+        if (fault == "heal" && (regions.empty() || regions == std::set{one})) {
+            TRY(revive(one));
+        }
+        if ((fault == "skew" || fault == "heal") && (regions.empty() || regions.contains(one))) {
+            clocks_ahead_.at(one) = by.count();
+        }
+        for (Region other = one + 1; other < kDevRegions.size(); ++other) {
+            Link& link = links_.at(one).at(other);
+            // Two regions name the link between them, one region all its links, none every link.
+            if (regions.count(one) + regions.count(other) < regions.size() || fault == "skew") {
+                continue;
+            }
+            if (fault != "slow") {
+                link.cut = fault == "cut";
+            }
+            if (fault != "cut") {
+                link.slower = by.count();
+            }
+        }
+    }
+    return {};
+}
+
+Json DevFaults::json() const {
+    Json::Array faults;
+    for (Region one = 0; one < kDevRegions.size(); ++one) {
+        for (Region other = one + 1; other < kDevRegions.size(); ++other) {
+            if (link(one, other).cut) {
+                faults.push_back(fault("cut", {one, other}, {}));
+            }
+            if (const time::Duration slower{link(one, other).slower}; slower != 0ms) {
+                faults.push_back(fault("slow", {one, other}, slower));
+            }
+        }
+    }
+    for (Region region = 0; region < kDevRegions.size(); ++region) {
+        if (const time::Duration ahead{clocks_ahead_.at(region)}; ahead != 0ms) {
+            faults.push_back(fault("skew", {region}, ahead));
+        }
+        if (dead_.at(region)) {
+            faults.push_back(fault("kill", {region}, {}));
+        }
+    }
+    return Json::Object{{"faults", std::move(faults)}};
+}
+
+std::function<std::optional<time::Duration>(const os::Endpoint&)> DevFaults::ways_from(
+    const DevPlan& plan, const node::Settings& node) const {
+    struct Way {
+        const Link* link;
+        time::Duration one_way;
+    };
+    std::map<std::uint16_t, Way> ways;  // By port: peers are all at one address.
+    for (const node::Settings& other : plan.nodes) {
+        const auto at = os::parse_endpoint(other.listen_peer);
+        if (at && other.region != node.region) {
+            ways[at->port] = {.link = &link(index_of(node.region), index_of(other.region)),
+                              .one_way = round_trip(plan, node.region, other.region) / 2};
+        }
+    }
+    if (ways.empty()) {
+        return nullptr;
+    }
+    return [ways = std::move(ways)](const os::Endpoint& to) -> std::optional<time::Duration> {
+        const auto found = ways.find(to.port);
+        if (found == ways.end()) {
+            return time::Duration::zero();
+        }
+        const auto& [link, one_way] = found->second;
+        return link->cut ? std::nullopt : std::optional(one_way + time::Duration(link->slower) / 2);
+    };
+}
+
+std::function<time::Duration()> DevFaults::clock_of(const node::Settings& node) const {
+    const Region region = index_of(node.region);
+    if (region == kDevRegions.size()) {
+        return nullptr;
+    }
+    return [&ahead = clocks_ahead_.at(region)] { return time::Duration(ahead); };
+}
+
+std::vector<gateway::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take) {
+    const auto answer = [faults, take](const HttpTurn& turn) -> Task<HttpReply> {
+        if (faults == nullptr) {
+            co_return gateway::http_problem(gateway::Problem::kNoSuchPath,
+                                            "faults are made only on a planet of distkv dev");
+        }
+        if (turn.request.method == "POST") {
+            const auto wanted = wire::parse_json(turn.request.body);
+            if (!wanted) {
+                co_return gateway::http_problem(wanted.error(), true);
+            }
+            if (const auto taken = co_await take(*wanted); !taken) {
+                co_return taken.error().code == Errc::kRedirect
+                    ? gateway::http_problem(gateway::Problem::kWrongNode, taken.error().detail)
+                    : gateway::http_problem(taken.error(), true);
+            }
+        }
+        co_return gateway::http_json(faults->json().line() + "\n");
+    };
+    return {{.method = "GET",
+             .path = "/v1/dev/faults",
+             .what = "Tells which faults people have made on a planet of distkv dev.",
+             .answer = answer},
+            {.method = "POST",
+             .path = "/v1/dev/faults",
+             .what = R"(Makes one there: {"fault":"cut","regions":["us-east","eu-west"]}.)",
+             .answer = answer,
+             .body_bytes_max = kFaultBytesMax}};
+}
+
+}  // namespace distkv::cli

@@ -1,0 +1,129 @@
+#include "cli/dev/faults.h"
+
+#include <gtest/gtest.h>
+
+namespace distkv::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+class Faults : public testing::Test {
+protected:
+    void take(std::string_view fault) {
+        const auto taken = faults_.take(*wire::parse_json(fault), "asia-pac");
+        EXPECT_TRUE(taken.has_value()) << fault << ": " << taken.error().detail;
+    }
+    void refused(std::string_view fault, std::string_view why) {
+        const std::string before = faults_.json().line();
+        const auto taken = faults_.take(*wire::parse_json(fault), "asia-pac");
+        ASSERT_FALSE(taken.has_value()) << fault;
+        EXPECT_TRUE(taken.error().detail.contains(why)) << taken.error().detail;
+        EXPECT_EQ(faults_.json().line(), before);
+    }
+    // Returns the delay from one node of the plan to another.
+    [[nodiscard]] std::optional<time::Duration> way(std::size_t from, std::size_t to) const {
+        return faults_.ways_from(
+            plan_, plan_.nodes[from])(*os::parse_endpoint(plan_.nodes[to].listen_peer));
+    }
+
+    DevPlan plan_ = plan_of(*settle({.nodes_per_region = 3, .wan = 0.5}), "/data");
+    std::string switched_;
+    base::Result<void> revival_;
+    DevFaults faults_{
+        {.kill = [this](std::string_view region) { switched_.append(" -").append(region); },
+         .revive =
+             [this](std::string_view region) {
+                 switched_.append(" +").append(region);
+                 return revival_;
+             }}};
+};
+
+TEST_F(Faults, WithoutThemRegionsAreAsFarAsTheyAre) {
+    EXPECT_EQ(way(0, 3), 0ms) << "a neighbour in us-east";
+    EXPECT_EQ(way(0, 1), 20ms);
+    EXPECT_EQ(way(0, 5), 36'250us);
+    EXPECT_EQ(faults_.json().line(), R"({"faults":[]})");
+    const DevPlan one_region = plan_of(*settle({.nodes = 3}), "/data");
+    EXPECT_EQ(faults_.ways_from(one_region, one_region.nodes[0]), nullptr);
+    EXPECT_EQ(faults_.clock_of(one_region.nodes[0]), nullptr);
+}
+
+TEST_F(Faults, LinksAreCutAndHealed) {
+    take(R"({"fault":"cut","regions":["us-east-1","EU-WEST"]})");
+    EXPECT_EQ(way(0, 4), std::nullopt);
+    EXPECT_EQ(way(4, 0), std::nullopt);
+    EXPECT_EQ(way(0, 3), 0ms);
+    EXPECT_EQ(way(0, 2), 36'250us);
+    EXPECT_EQ(faults_.json().line(),
+              R"({"faults":[{"fault":"cut","regions":["us-east","eu-west"]}]})");
+    take(R"({"fault":"cut","regions":["asia-pac"]})");
+    EXPECT_EQ(way(1, 2), std::nullopt);
+    EXPECT_EQ(way(2, 0), std::nullopt);
+    take(R"({"fault":"heal","regions":["asia-pac","eu-west"]})");
+    EXPECT_EQ(way(1, 2), 53ms);
+    EXPECT_EQ(way(2, 0), std::nullopt);
+    take(R"({"fault":"heal"})");
+    EXPECT_EQ(faults_.json().line(), R"({"faults":[]})");
+}
+
+TEST_F(Faults, WaysGrowAndClocksRunAhead) {
+    const auto clock = faults_.clock_of(plan_.nodes[1]);
+    take(R"({"fault":"slow","regions":["eu-west","us-east"],"by":"300ms"})");
+    take(R"({"fault":"skew","regions":["eu-west"],"by":"1m30s"})");
+    EXPECT_EQ(way(0, 1), 170ms);
+    EXPECT_EQ(clock(), 90s);
+    EXPECT_EQ(faults_.json().line(),
+              R"({"faults":[{"fault":"slow","regions":["us-east","eu-west"],"by":"300ms"},)"
+              R"({"fault":"skew","regions":["eu-west"],"by":"90s"}]})");
+    take(R"({"fault":"cut","regions":["eu-west","us-east"]})");
+    take(R"({"fault":"slow","regions":["eu-west","us-east"],"by":"0ms"})");
+    EXPECT_EQ(way(0, 1), std::nullopt) << "it is cut all the same";
+    take(R"({"fault":"heal","regions":["eu-west"]})");
+    EXPECT_EQ(way(0, 1), 20ms);
+    EXPECT_EQ(clock(), 0s);
+}
+
+TEST_F(Faults, ClocksAreSetBack) {
+    take(R"({"fault":"skew","regions":["eu-west"],"by":"-1m30s"})");
+    EXPECT_EQ(faults_.clock_of(plan_.nodes[1])(), -90s);
+    refused(R"({"fault":"skew","regions":["eu-west"],"by":"-25h"})", "is too long");
+    refused(R"({"fault":"slow","regions":["eu-west","us-east"],"by":"-1s"})", "not a duration");
+}
+
+TEST_F(Faults, RegionsDieOnceAndOneStays) {
+    refused(R"({"fault":"kill","regions":["tokyo"]})", "cannot answer after its own death");
+    take(R"({"fault":"revive","regions":["us-east"]})");
+    take(R"({"fault":"kill","regions":["us-east"]})");
+    take(R"({"fault":"kill","regions":["eu-west"]})");
+    take(R"({"fault":"kill","regions":["eu-west"]})");
+    refused(R"({"fault":"kill","regions":["tokyo"]})", "asia-pac is the last living region");
+    take(R"({"fault":"heal","regions":["us-east","eu-west"]})");
+    EXPECT_EQ(switched_, " -us-east -eu-west");
+    take(R"({"fault":"revive","regions":["eu-west"]})");
+    EXPECT_EQ(faults_.json().line(), R"({"faults":[{"fault":"kill","regions":["us-east"]}]})");
+    take(R"({"fault":"heal"})");
+    EXPECT_EQ(switched_, " -us-east -eu-west +eu-west +us-east");
+}
+
+TEST_F(Faults, ARegionThatCannotStartStaysDead) {
+    take(R"({"fault":"kill","regions":["us-east"]})");
+    revival_ = base::fail(base::Errc::kRetry, "its port is taken");
+    refused(R"({"fault":"revive","regions":["us-east"]})", "its port is taken");
+}
+
+TEST_F(Faults, WhatIsNoneIsRefusedAndChangesNothing) {
+    take(R"({"fault":"cut","regions":["us-east","eu-west"]})");
+    refused(R"({"fault":"burn"})",
+            "there is no fault 'burn'; cut, slow, skew, kill, revive or heal");
+    refused("[]", "there is no fault ''");
+    refused(R"({"fault":"cut"})", "cut does not concern 0 regions");
+    refused(R"({"fault":"cut","regions":["frankfurt"]})", "there is no region 'frankfurt' here");
+    refused(R"({"fault":"cut","regions":["us-east",7]})", "there is no region '7' here");
+    refused(R"({"fault":"cut","regions":["us-east","us-east-1"]})", "'us-east-1' is named twice");
+    refused(R"({"fault":"slow","regions":["us-east","eu-west"]})", "by: '' is not a duration");
+    refused(R"({"fault":"slow","regions":["us-east","eu-west"],"by":"1h"})", "10s would be");
+    refused(R"({"fault":"skew","regions":["us-east"],"by":2})", "by: ''");
+}
+
+}  // namespace
+}  // namespace distkv::cli

@@ -1,0 +1,48 @@
+// The nodes of `distkv dev`. A region's nodes can be killed and started again while the others run.
+//
+// A separate thread makes all such changes, one after the other: they wait for threads and files,
+// and the node that asks for one may be the next to die.
+#pragma once
+
+#include <future>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cli/dev/faults.h"
+#include "cli/dev/plan.h"
+#include "cli/server/node.h"
+#include "os/worker.h"
+
+namespace distkv::cli {
+
+class DevNodes {
+public:
+    // The arguments must outlive it. Signals must be blocked already: see os::NodeOptions.
+    DevNodes(const DevPlan& plan, base::LogDial& dial, os::Together& together);
+
+    base::Result<void> start();
+    // Waits until the nodes have left. They must have been asked to stop.
+    base::Result<void> join();
+
+    [[nodiscard]] const DevFaults& faults() const { return faults_; }
+
+private:
+    std::future<base::Result<void>> in_turn(std::function<base::Result<void>()> change);
+    world::Task<base::Result<void>> take(world::World& world, wire::Json wanted,
+                                         std::string asked_in);
+
+    // These run in turn.
+    base::Result<void> start_node(std::size_t number);
+    void kill(std::string_view region);
+    base::Result<void> revive(std::string_view region);
+
+    const DevPlan& plan_;
+    base::LogDial& dial_;
+    os::Together& together_;
+    DevFaults faults_;
+    std::vector<std::unique_ptr<ServerNode>> nodes_;  // As in the plan. Null: it does not run.
+    os::Worker changes_;
+};
+
+}  // namespace distkv::cli

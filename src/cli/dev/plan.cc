@@ -1,0 +1,212 @@
+#include "cli/dev/plan.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <filesystem>
+#include <set>
+#include <utility>
+
+#include "os/endpoint.h"
+
+namespace distkv::cli {
+
+using base::Errc;
+using base::Result;
+using node::Settings;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::uint64_t kPeerPortsAbove = 10'000;  // Above the RESP port, like Redis Cluster's bus.
+constexpr std::uint64_t kClusterPortsAbove = 100;  // For clients that know Redis Cluster.
+constexpr std::string_view kHere = "127.0.0.1";
+constexpr std::string_view kLocalRegion = "local";  // The region of a plain cluster.
+
+std::string at(std::string_view host, std::uint64_t port) {
+    return to_string(
+        os::Endpoint{.host = std::string(host), .port = static_cast<std::uint16_t>(port)});
+}
+
+bool is_planet(const Dev& options) {
+    return options.nodes == 0;
+}
+std::uint64_t nodes_in_all(const Dev& options) {
+    return is_planet(options) ? options.nodes_per_region * kDevRegions.size() : options.nodes;
+}
+
+std::string region_of(bool planet, std::uint64_t number) {
+    return std::string(planet ? kDevRegions.at(number % kDevRegions.size()) : kLocalRegion);
+}
+// "us-east-1", "node-1": the names show which nodes a data directory has.
+std::string name_of(bool planet, std::uint64_t number) {
+    return planet ? region_of(true, number) + "-" + std::to_string(number / kDevRegions.size() + 1)
+                  : "node-" + std::to_string(number + 1);
+}
+
+std::uint64_t nodes_there(const std::string& data, bool planet) {
+    std::uint64_t there = 0;
+    while (!data.empty() &&
+           std::filesystem::exists(data + "/" + name_of(planet, there) + "/identity")) {
+        ++there;
+    }
+    return there;
+}
+
+// Returns the address at which local clients reach a listener.
+std::string reached_at(const std::string& listen) {
+    return listen == "0.0.0.0" ? std::string(kHere) : listen == "::" ? "::1" : listen;
+}
+
+// The first HTTP port is shared by all nodes.
+std::uint64_t http_port_of(const Dev& options, std::uint64_t number) {
+    return options.http + 1 + number;
+}
+
+Settings settings_of(const Dev& options, const std::string& data, std::uint64_t number) {
+    const std::string host = reached_at(options.listen);
+    Settings settings;
+    settings.region = region_of(is_planet(options), number);
+    settings.data = data + "/" + name_of(is_planet(options), number);
+    settings.listen_peer = at(kHere, options.resp + number + kPeerPortsAbove);
+    settings.listen_resp = at(options.listen, options.resp + number);
+    settings.listen_http = at(options.listen, http_port_of(options, number));
+    settings.listen_cluster = at(options.listen, options.resp + number + kClusterPortsAbove);
+    settings.advertise_resp = at(host, options.resp + number);
+    settings.advertise_http = at(host, http_port_of(options, number));
+    settings.advertise_cluster = at(host, options.resp + number + kClusterPortsAbove);
+    settings.client_networks = options.networks;
+    settings.replication = std::min<std::uint64_t>(nodes_in_all(options), 3);
+    // Small sizes, to suit a laptop.
+    settings.cache_bytes = std::uint64_t{64} << 20;
+    settings.keys_bytes = std::uint64_t{32} << 20;
+    settings.reserve_bytes = std::uint64_t{256} << 20;
+    if (number > 0) {
+        settings.join = {at(host, http_port_of(options, 0))};
+    }
+    return settings;
+}
+
+struct Port {
+    os::Endpoint at;
+    std::string what;  // What the port is for.
+};
+std::vector<Port> ports_of(const Dev& options) {
+    const auto port = [&](std::uint64_t number) { return static_cast<std::uint16_t>(number); };
+    std::vector<Port> ports{{{options.listen, port(options.http)}, "the port for HTTP"}};
+    for (std::uint64_t i = 0; i < nodes_in_all(options); ++i) {
+        const std::string whose = name_of(is_planet(options), i) + "'s port for ";
+        const std::string& listen = options.listen;
+        ports.push_back({{listen, port(options.resp + i)}, whose + "Redis clients"});
+        ports.push_back({{listen, port(http_port_of(options, i))}, whose + "HTTP"});
+        ports.push_back({{listen, port(options.resp + i + kClusterPortsAbove)},
+                         whose + "clients of Redis Cluster (--resp and 100)"});
+        ports.push_back({{std::string(kHere), port(options.resp + i + kPeerPortsAbove)},
+                         whose + "other nodes (--resp and 10,000)"});
+    }
+    return ports;
+}
+
+// Returns what is wrong with the ports; empty if nothing is.
+std::string trouble_with_ports(const Dev& options) {
+    const std::vector<Port> ports = ports_of(options);
+    for (auto port = ports.begin(); port != ports.end(); ++port) {
+        const auto same = std::ranges::find(ports.begin(), port, port->at.port,
+                                            [](const Port& other) { return other.at.port; });
+        if (same != port) {
+            return std::to_string(port->at.port) + " would be " + same->what + " and " + port->what;
+        }
+    }
+    for (const Port& port : ports) {
+        if (const auto free = os::listen_at(port.at); !free) {
+            return port.what + ": " + free.error().detail;
+        }
+    }
+    return "";
+}
+
+}  // namespace
+
+Result<Dev> settle(Dev asked) {
+    const std::uint64_t in_one = nodes_there(asked.data, false);
+    const std::uint64_t in_three = nodes_there(asked.data, true);
+    if (asked.nodes > 0 && asked.nodes_per_region > 0) {
+        return base::fail(Errc::kInvalid,
+                          "--nodes makes a cluster in one region, --nodes-per-region one in three; "
+                          "one of them would be right");
+    }
+    if ((asked.nodes > 0 && in_three > 0) || (asked.nodes_per_region > 0 && in_one > 0)) {
+        return base::fail(Errc::kInvalid,
+                          asked.data + " has a cluster in " +
+                              (in_one > 0 ? "one region; without --nodes-per-region"
+                                          : "three regions; without --nodes") +
+                              " it starts again, and another --data would be right for a new one");
+    }
+    const bool planet = asked.nodes == 0 && in_one == 0;
+    std::uint64_t& said = planet ? asked.nodes_per_region : asked.nodes;
+    const std::uint64_t there = !planet ? in_one
+                                : in_three > kDevRegions.size()
+                                    ? 3
+                                    : std::min<std::uint64_t>(in_three, 1);
+    if (said == 0) {
+        said = std::max<std::uint64_t>(there, 1);
+    }
+    // A majority of the existing nodes is needed again, and the user will want all of them.
+    if (said < there) {
+        return base::fail(Errc::kInvalid, asked.data + " has " + std::to_string(there) +
+                                              (planet ? " nodes a region" : " nodes") +
+                                              ", which do not work without each other; as many or "
+                                              "more, or another --data, would be right");
+    }
+    return asked;
+}
+
+DevPlan plan_of(const Dev& options, const std::string& data) {
+    DevPlan plan{.listen_http = at(options.listen, options.http),
+                 .http = at(reached_at(options.listen), options.http),
+                 .wan = is_planet(options) ? options.wan : 0,
+                 .nodes = {}};
+    for (std::uint64_t i = 0; i < nodes_in_all(options); ++i) {
+        plan.nodes.push_back(settings_of(options, data, i));
+    }
+    return plan;
+}
+
+time::Duration round_trip(const DevPlan& plan, std::string_view one, std::string_view other) {
+    struct Link {
+        std::set<std::string_view> ends;
+        std::chrono::milliseconds measured;
+    };
+    const Link links[] = {{{"us-east", "eu-west"}, 80ms},
+                          {{"us-east", "asia-pac"}, 145ms},
+                          {{"eu-west", "asia-pac"}, 212ms}};
+    const auto* const link = std::ranges::find(links, std::set{one, other}, &Link::ends);
+    return link == std::end(links)
+               ? time::Duration::zero()
+               : std::chrono::duration_cast<time::Duration>(link->measured * plan.wan);
+}
+
+Result<void> check_ports(const Dev& options) {
+    if (const auto any = os::listen_at({.host = options.listen, .port = 0}); !any) {
+        return base::fail(Errc::kInvalid, "--listen: " + any.error().detail +
+                                              "; an address of this machine would be right, or "
+                                              "0.0.0.0 for all it has");
+    }
+    const std::string trouble = trouble_with_ports(options);
+    if (trouble.empty()) {
+        return {};
+    }
+    constexpr std::uint64_t kStep = 10;
+    Dev other = options;
+    for (int tries = 0; tries < 20; ++tries) {
+        other.resp = (tries == 0 ? Dev().resp : other.resp + kStep);
+        other.http = (tries == 0 ? Dev().http : other.http + kStep);
+        if (trouble_with_ports(other).empty()) {
+            return base::fail(Errc::kInvalid, trouble + "; --resp " + std::to_string(other.resp) +
+                                                  " --http " + std::to_string(other.http) +
+                                                  " would be right");
+        }
+    }
+    return base::fail(Errc::kInvalid, trouble + "; --resp and --http choose others");
+}
+
+}  // namespace distkv::cli

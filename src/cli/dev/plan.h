@@ -1,0 +1,43 @@
+// What `distkv dev` starts: nodes in regions, each with ports and a directory of its own.
+//
+// Nodes are numbered round-robin over the regions (us-east, eu-west, asia-pac, us-east, ...), and
+// so are their ports: the first nodes of all regions have adjacent ports.
+#pragma once
+
+#include <array>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "cli/dev/dev.h"
+#include "node/settings/settings.h"
+#include "time/instant.h"
+
+namespace distkv::cli {
+
+// Names of the gazetteer (geo/geography.h).
+inline constexpr std::array<std::string_view, 3> kDevRegions{"us-east", "eu-west", "asia-pac"};
+
+// Fills in unset options from the data directory. Returns kInvalid if that has other nodes.
+base::Result<Dev> settle(Dev asked);
+
+struct DevPlan {
+    // HTTP for all nodes together: where it is served, and where clients of this machine find it.
+    std::string listen_http;
+    std::string http;
+    double wan = 0;                     // See Dev.
+    std::vector<node::Settings> nodes;  // The founder first; `advertise` says where each is found.
+
+    [[nodiscard]] bool is_planet() const { return nodes.front().region != nodes.back().region; }
+};
+// The options must have passed settle().
+DevPlan plan_of(const Dev& options, const std::string& data);
+
+// Returns the round trip between two regions, as measured between cloud regions there, times `wan`.
+time::Duration round_trip(const DevPlan& plan, std::string_view one, std::string_view other);
+
+// Returns kInvalid if a port is taken. The error names ports that are free.
+base::Result<void> check_ports(const Dev& options);
+
+}  // namespace distkv::cli

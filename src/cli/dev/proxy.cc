@@ -1,0 +1,47 @@
+#include "cli/dev/proxy.h"
+
+#include <utility>
+
+namespace distkv::cli {
+
+using base::Result;
+using world::Task;
+using namespace std::chrono_literals;
+
+Result<void> DevProxy::start() {
+    node_ = TRY(
+        os::Node::make({.node = {1}, .together = &together_, .log_level = base::LogLevel::kOff}));
+    node_->start([this](world::World& world) { return run(world); });
+    return {};
+}
+
+Result<void> DevProxy::join() {
+    if (node_ != nullptr) {
+        node_->join();
+    }
+    return outcome_;
+}
+
+Task<void> DevProxy::run(world::World& world) {
+    std::vector<node::ProxiedNode> nodes;
+    for (const node::Settings& node : plan_.nodes) {
+        const auto place = geo::find_place(node.region);
+        nodes.push_back({.region = node.region,
+                         .at = place ? place->at : geo::Coordinates(),
+                         .endpoint = node.advertise_http});
+    }
+    node::RegionProxy proxy(world, {.endpoint = plan_.listen_http, .farewell = 1s},
+                            std::move(nodes), plan_.nodes.front().client_networks,
+                            [this] { return is_ready_.load(); });
+    outcome_ = co_await proxy.start();
+    if (!outcome_) {
+        together_.stop();
+        co_return;
+    }
+    while (!world.stopping()) {
+        co_await world.stop_signal().wait();
+    }
+    co_await proxy.stop();
+}
+
+}  // namespace distkv::cli

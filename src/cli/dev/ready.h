@@ -1,0 +1,14 @@
+// When `distkv dev` is ready. Every node serves. On a planet, each region also answers its reads
+// of the default keyspace, and the others would take over if its home died.
+#pragma once
+
+#include "base/result.h"
+#include "cli/dev/plan.h"
+#include "os/node.h"
+
+namespace distkv::cli {
+
+// Polls over HTTP, as any client would. If it takes minutes, the error says what is missing.
+base::Result<void> wait_until_ready(const DevPlan& plan, os::Together& together);
+
+}  // namespace distkv::cli

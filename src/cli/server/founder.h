@@ -1,0 +1,39 @@
+// Keeps a founder that has lost its disk from serving a second cluster.
+//
+// Its settings name no other node, so it has no one to ask. But its old cluster calls its address
+// for peers twice a second, even for a day after it was removed. So a node listens there before it
+// founds a cluster. If the old cluster is down just then, a second one is founded after all. That
+// one stops serving when the first calls, unless another node has joined it.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "node/assembly.h"
+#include "node/settings/settings.h"
+#include "wire/hello.h"
+
+namespace distkv::cli {
+
+inline constexpr base::NodeId kFounder{1};
+
+// The network puts the latest hello from another cluster here (os::NetworkOptions).
+using ForeignCall = std::optional<wire::Hello>;
+
+// Listens for a second. Returns kInvalid, with what to do, if a cluster calls.
+world::Task<base::Result<void>> check_unclaimed(world::World& world, ForeignCall& call,
+                                                const node::Settings& settings);
+
+// Returns true when another cluster claims the address of this founder, and notes that on the disk.
+// Returns false once that does not matter, because the cluster has had a second node.
+world::Task<bool> is_ever_claimed(node::Running& running, ForeignCall& call);
+
+// Whether the disk has such a note. wait_until_unclaimed() removes it when the calls have ended.
+world::Task<bool> was_claimed(world::World& world);
+world::Task<base::Result<void>> wait_until_unclaimed(world::World& world, ForeignCall& call,
+                                                     const node::Settings& settings);
+
+// Keeps calling a founder that is removed while it is silent, since it may be started again.
+world::Task<void> call_removed_founder(node::Running& running);
+
+}  // namespace distkv::cli

@@ -1,0 +1,69 @@
+// One node of a cluster as a process runs it, with sockets, files and RocksDB. A process may run
+// several: `distkv dev` does.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/log.h"
+#include "gateway/http_route.h"
+#include "node/settings/settings.h"
+#include "os/node.h"
+
+namespace distkv::cli {
+
+struct ServerOptions {
+    node::Settings settings;
+    base::LogDial& log_dial;  // Must outlive the node.
+    base::Log::Sink log_lines = base::stderr_sink();
+    bool stop_on_signals = false;  // See os::NodeOptions.
+    // Other nodes that stop together with this one, on a signal or when any of them fails.
+    os::Together* together = nullptr;
+    // If set, SIGHUP calls it to read the settings again. Those that can change while the node runs
+    // take effect, and the rest is logged. It may block.
+    std::function<base::Result<node::Settings>()> read_again;
+    std::function<void()> start_again = nullptr;  // See node::AssemblyOptions.
+    // Whether a founder first makes sure that it is not the node of another cluster (founder.h).
+    // Needs `start_again`.
+    bool heeds_other_clusters = false;
+    std::size_t memtable_bytes = std::size_t{64} << 20;
+    time::Duration farewell = std::chrono::seconds(5);  // See node::AssemblyOptions.
+    double distance_share = 1;                          // Likewise.
+    // See os::NetworkOptions and os::NodeOptions.
+    std::function<std::optional<time::Duration>(const os::Endpoint&)> extra_delay = nullptr;
+    std::function<time::Duration()> wall_ahead = nullptr;
+    std::function<std::vector<gateway::HttpRoute>(world::World&)> more_routes = nullptr;
+};
+
+class ServerNode {
+public:
+    // Learns the node's identity, from its directory or from the cluster that it joins (it waits
+    // while that is unreachable), and starts. Returns kInvalid if the settings or the cluster
+    // refuse it, and null if it was asked to stop before it had joined.
+    static base::Result<std::unique_ptr<ServerNode>> start(ServerOptions options);
+
+    // Stops and joins.
+    ~ServerNode();
+    ServerNode(const ServerNode&) = delete;
+    ServerNode& operator=(const ServerNode&) = delete;
+
+    // Returns when its ports for clients are open, or after that time.
+    void wait_until_listening(time::Duration patience);
+
+    void stop();
+    // Ends it as a crash would: it hands nothing over, answers nothing more and flushes nothing.
+    void kill();
+    // Returns when the node has left. Fails if its disk cannot be trusted, or it never started.
+    base::Result<void> join();
+
+private:
+    class Parts;
+    explicit ServerNode(std::unique_ptr<Parts> parts);
+
+    std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace distkv::cli

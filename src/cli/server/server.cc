@@ -1,0 +1,89 @@
+#include "cli/server/server.h"
+
+#include <unistd.h>
+
+#include <string_view>
+#include <utility>
+
+#include "cli/dev/faults.h"
+#include "cli/read_file.h"
+#include "cli/server/node.h"
+
+namespace distkv::cli {
+
+using base::Result;
+using node::Settings;
+
+namespace {
+
+Result<Settings> settings_of(const Server& options) {
+    return node::parse_settings(TRY(read_config_file(options.config)), options.config,
+                                options.environment);
+}
+
+}  // namespace
+
+std::map<std::string, std::string> environment_of_settings() {
+    // These variables are for tests, not for a node.
+    constexpr std::string_view kOthers[] = {"DISTKV_MUTANT", "DISTKV_REWRITE", "DISTKV_SIM_"};
+    std::map<std::string, std::string> found;
+    for (char** each = ::environ; each != nullptr && *each != nullptr; ++each) {
+        const std::string_view variable = *each;
+        const std::size_t equals = variable.find('=');
+        const bool other = std::ranges::any_of(
+            kOthers, [variable](std::string_view name) { return variable.starts_with(name); });
+        if (variable.starts_with("DISTKV_") && !other && equals != std::string_view::npos) {
+            found.emplace(variable.substr(0, equals), variable.substr(equals + 1));
+        }
+    }
+    return found;
+}
+
+namespace {
+
+// Each mistake has a line of its own.
+Exit complain_of_settings(const Output& output, std::string_view mistakes) {
+    for (std::size_t end = 0; !output.json && (end = mistakes.find('\n')) != std::string::npos;) {
+        complain(output, Exit::kBadUsage, mistakes.substr(0, end));
+        mistakes.remove_prefix(end + 1);
+    }
+    return complain(output, Exit::kBadUsage, mistakes);
+}
+
+Exit serve_once(const Server& options, const Output& output, bool& again) {
+    const auto settings = settings_of(options);
+    if (!settings) {
+        return complain_of_settings(output, settings.error().detail);
+    }
+    base::LogDial dial(settings->log_level);
+    const auto node = ServerNode::start(
+        {.settings = *settings,
+         .log_dial = dial,
+         .stop_on_signals = true,
+         .read_again = [&options] { return settings_of(options); },
+         .start_again = [&again] { again = true; },
+         .heeds_other_clusters = true,
+         .more_routes = [](world::World&) { return fault_routes(nullptr, nullptr); }});
+    if (!node) {
+        return complain(output, Exit::kRefused, node.error().detail);
+    }
+    if (*node == nullptr) {
+        return Exit::kFine;  // It was asked to stop, and has.
+    }
+    const Result<void> ended = (*node)->join();
+    return ended ? Exit::kFine : complain(output, Exit::kRefused, ended.error().detail);
+}
+
+}  // namespace
+
+Exit run_server(const Server& options, const Output& output) {
+    for (;;) {
+        bool again = false;
+        const Exit exit = serve_once(options, output, again);
+        if (!again || exit != Exit::kFine) {
+            return exit;
+        }
+    }
+}
+
+}  // namespace distkv::cli

@@ -1,0 +1,100 @@
+#include "cli/sim/cluster.h"
+
+#include <utility>
+
+#include "scenario/cluster_run.h"
+
+namespace distkv::cli {
+
+namespace {
+
+scenario::ClusterRun run_of(const SimCluster& options, std::uint64_t seed) {
+    const bool has_branches = options.regions > 1;
+    scenario::Regions regions = scenario::first_regions(has_branches ? options.regions : 0);
+    const std::size_t nodes = options.nodes + options.nodes_per_region * options.regions;
+    return {.seed = seed,
+            .nodes = nodes == 0 ? scenario::cluster_nodes(seed, options.regions) : nodes,
+            .calm = options.calm,
+            .regions = std::move(regions),
+            .branches = has_branches,
+            .disasters = options.disasters,
+            .applications = true,
+            .length = options.length};
+}
+
+std::string size_of(const SimCluster& options) {
+    const std::size_t nodes = options.nodes + options.nodes_per_region;
+    const std::string count = std::to_string(nodes) + (nodes == 1 ? " node" : " nodes");
+    if (options.regions == 1) {
+        return nodes == 0 ? "1, 3, 5 or 9 nodes" : count;
+    }
+    return (nodes == 0 ? "1 or 3 nodes" : count) + " in each of " +
+           std::to_string(options.regions) + " regions";
+}
+
+std::string options_of(const SimCluster& options) {
+    const std::pair<std::string_view, std::size_t> said[] = {
+        {"--nodes", options.nodes},
+        {"--regions", options.regions == 1 ? 0 : options.regions},
+        {"--nodes-per-region", options.nodes_per_region}};
+    std::string text;
+    for (const auto& [name, value] : said) {
+        if (value != 0) {
+            text += (text.empty() ? "" : " ") + std::string(name) + " " + std::to_string(value);
+        }
+    }
+    return options.disasters ? text + " --disasters" : text;
+}
+
+}  // namespace
+
+Scenario cluster_scenario(const SimCluster& options) {
+    std::vector areas{world::MarkArea::kNetwork, world::MarkArea::kClocks, world::MarkArea::kGroups,
+                      world::MarkArea::kPartitions};
+    if (options.disasters) {
+        areas.push_back(world::MarkArea::kRegions);
+    }
+    return {
+        .name = "cluster",
+        .size = size_of(options),
+        .length_min = options.regions > 1 ? std::chrono::minutes(2) : kSimulatedMin,
+        .length_why = "a cluster to grow, and to recover after the faults",
+        .run = [options](std::uint64_t seed, sim::Lines lines) -> sim::RunReport {
+            scenario::ClusterRun run = run_of(options, seed);
+            run.story = std::move(lines);
+            scenario::ClusterReport report = scenario::run_cluster(run);
+            // Where machines stay broken for good, some work may never be finished.
+            for (const std::string& what : report.unfinished) {
+                const std::string line = "not finished at the end: " + what;
+                if (report.all_healed) {
+                    report.violations.push_back(line);
+                } else if (run.story) {
+                    run.story(line);
+                }
+            }
+            return std::move(static_cast<sim::RunReport&>(report));
+        },
+        .options = options_of(options),
+        .areas = std::move(areas),
+        // Nodes have one reactor here, which talks to no other; disks go as a whole, with their
+        // node, because damage in the middle of a cluster that shrinks may cost a majority.
+        .never = {sim::Fault::kReactorDelay, sim::Fault::kDiskReadError, sim::Fault::kDiskBitFlip}};
+}
+
+Exit run_sim_cluster(const SimCluster& options, const Output& output) {
+    if (options.regions == 1 ? options.nodes_per_region > 0 : options.nodes > 0) {
+        return complain(
+            output, Exit::kBadUsage,
+            options.regions == 1
+                ? "--nodes-per-region is for --regions 2 and more; --nodes would be right"
+                : "--nodes is for one region; --nodes-per-region would be right");
+    }
+    if (options.disasters && options.regions < 3) {
+        return complain(
+            output, Exit::kBadUsage,
+            "--disasters needs a majority that outlives a region; --regions 3 to 5 would be right");
+    }
+    return run_swarm(options, cluster_scenario(options), output);
+}
+
+}  // namespace distkv::cli

@@ -1,0 +1,88 @@
+#include "cli/sim/verbs.h"
+
+#include <CLI/CLI.hpp>
+
+#include "cli/arguments.h"
+#include "cli/help_text.h"
+#include "scenario/cluster_run.h"
+#include "scenario/raft_run.h"
+
+namespace distkv::cli {
+
+namespace {
+
+void add_swarm(CLI::App& app, SwarmOptions& into) {
+    add_whole(app, "--seed", into.seed, {})
+        ->description("The first seed (default 1); everything follows from it");
+    add_whole(app, "--seeds", into.seeds, {1, kSeedsMax})
+        ->description("How many seeds, one after the other (default 1)");
+    add_span(app, "--for", into.length, {kSimulatedMin, kSimulatedMax})
+        ->description("Simulated time of each run, like 60s, 10m, 1h30m (default " +
+                      exact_text(into.length) + ")");
+    add_whole(app, "--jobs", into.jobs, {1, kJobsMax})
+        ->description("Seeds run at a time (default 2, at most one a core); changes no result");
+    add_flag(app, "--calm", into.calm, "No faults at all");
+    add_flag(app, "--strict", into.strict,
+             "Exit code 1 also when a kind of fault never fired, or when under half of the "
+             "operations had a definite outcome");
+    add_flag(app, "--json", into.json, "A line of JSON for each seed, and one for all at the end");
+    app.add_option("--hash-list", into.hash_list, "Write `seed hash` for each seed to a file")
+        ->type_name("FILE");
+}
+
+}  // namespace
+
+void SimVerbs::add_to(CLI::App& program, Actions& actions) {
+    CLI::App& sim = add_verb(program, "sim", "Run the simulated planet; bare: list its scenarios",
+                             help::kSim, help::kSimExamples);
+    add_raft(sim, actions);
+    add_cluster(sim, actions);
+    add_demo(sim, actions);
+}
+
+void SimVerbs::add_demo(CLI::App& sim, Actions& actions) {
+    CLI::App& app = add_verb(sim, "demo", "Three regions in trouble, told as it happens",
+                             help::kDemo, help::kDemoExamples);
+    add_whole(app, "--seed", demo_.seed, {})
+        ->description("Another run of the same story (default 1)");
+    actions[&app] = [this](const Output& output) { return run_sim_demo(demo_, output); };
+}
+
+void SimVerbs::add_raft(CLI::App& sim, Actions& actions) {
+    CLI::App& app = add_verb(sim, "raft", "Replicated groups agree, under faults", help::kRaftSim,
+                             help::kRaftSimExamples);
+    actions[&app] = [this](const Output& output) { return run_sim_raft(raft_, output); };
+    add_whole(app, "--voters", raft_.voters, {1, scenario::kVotersMax})
+        ->description("Voters of each group at the beginning, 1 to 9 (default 3)");
+    add_swarm(app, raft_);
+    add_flag(app, "--members-stay", raft_.members_stay,
+             "Nobody joins or leaves, but for those whose disks are lost");
+    app.add_option("--trace", raft_.trace,
+                   "Write every message and every change of a replica's state to a file, a JSON "
+                   "object a line (one seed)")
+        ->type_name("FILE");
+}
+
+void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
+    CLI::App& app = add_verb(sim, "cluster", "Whole nodes and their clients, under faults",
+                             help::kClusterSim, help::kClusterSimExamples);
+    actions[&app] = [this](const Output& output) { return run_sim_cluster(cluster_, output); };
+    add_whole(app, "--nodes", cluster_.nodes, {1, scenario::kClusterNodesMax})
+        ->description(
+            "Nodes of a cluster in one region, 1 to 9 (default: 1, 3, 5 or 9, by the seed)");
+    add_whole(app, "--regions", cluster_.regions, {1, scenario::kRegionsMax})
+        ->description(
+            "Regions, 1 to 5 (default 1): Virginia, where keys have their home, and Ireland, "
+            "Tokyo, "
+            "Sao Paulo and Singapore, which follow");
+    add_whole(app, "--nodes-per-region", cluster_.nodes_per_region, {1, 3})
+        ->description("Nodes in each of several regions, 1 to 3 (default: 1 or 3, by the seed)");
+    add_flag(
+        app, "--disasters", cluster_.disasters,
+        "Whole regions die, are cut off and return; others take over (needs --regions 3 or more)");
+    add_swarm(app, cluster_);
+    app.add_option("--trace", cluster_.trace, "Write what nodes log to a file (one seed)")
+        ->type_name("FILE");
+}
+
+}  // namespace distkv::cli

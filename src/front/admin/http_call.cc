@@ -1,0 +1,116 @@
+#include "admin/http_call.h"
+
+#include <utility>
+
+#include "wire/http/http_response.h"
+#include "wire/http/http_writer.h"
+#include "wire/json.h"
+#include "world/deadline.h"
+
+namespace distkv::node {
+
+using base::Errc;
+using base::Result;
+using world::Task;
+
+namespace {
+
+constexpr std::size_t kReadBytes = std::size_t{16} << 10;
+
+base::Bytes encode(const HttpQuestion& question) {
+    std::vector<wire::HttpField> fields;
+    if (question.is_json) {
+        fields.push_back({"Content-Type", "application/json"});
+    }
+    for (const HttpText& field : question.fields) {
+        fields.push_back({field.name, field.value});
+    }
+    base::Bytes out;
+    wire::append_http_ask(out, {.method = question.method,
+                                .target = question.target,
+                                .host = question.host.empty() ? question.endpoint : question.host,
+                                .fields = fields,
+                                .body = question.body});
+    return out;
+}
+
+HttpCallResult said_in(const wire::HttpResponse& response) {
+    HttpCallResult said{.status = response.status, .body = base::Bytes(response.body)};
+    for (const wire::HttpField& field : response.fields) {
+        said.fields.push_back({std::string(field.name), std::string(field.value)});
+    }
+    return said;
+}
+
+// Explains a wrong port. Users mix up ports, and the HTTP decoder can only say what it lacks.
+base::Error explain(const base::Bytes& begin, base::Error error) {
+    if (begin.empty() || begin.starts_with("HTTP/")) {
+        return error;
+    }
+    const bool redis = std::string_view("-+$*:%").contains(begin.front());
+    return {Errc::kInvalid, redis ? "this is a port for Redis clients; the node's port for HTTP "
+                                    "would be right"
+                                  : "whoever listens there speaks no HTTP; the node's port for "
+                                    "HTTP would be right"};
+}
+
+Task<Result<HttpCallResult>> exchange(std::unique_ptr<world::Stream> stream, base::Bytes request) {
+    CO_TRY(co_await stream->write(std::move(request)));
+    wire::HttpResponseDecoder decoder;
+    base::Bytes begin;
+    for (;;) {
+        const auto response = decoder.next();
+        if (!response) {
+            co_return std::unexpected(explain(begin, response.error()));
+        }
+        if (*response) {
+            co_return said_in(**response);
+        }
+        const base::Bytes bytes = CO_TRY(co_await stream->read(kReadBytes));
+        if (bytes.empty()) {
+            decoder.close();
+            const auto last = decoder.next();
+            if (!last) {
+                co_return std::unexpected(explain(begin, last.error()));
+            }
+            if (*last) {
+                co_return said_in(**last);
+            }
+            co_return base::fail(Errc::kUnknown, "the server hung up before it had answered");
+        }
+        begin = begin.empty() ? bytes.substr(0, 8) : begin;
+        decoder.feed(bytes);
+    }
+}
+
+}  // namespace
+
+std::string HttpCallResult::problem() const {
+    const auto json = wire::parse_json(body);
+    const wire::Json* detail = json ? json->find("detail") : nullptr;
+    const wire::Json* title = json ? json->find("title") : nullptr;
+    if (detail != nullptr && detail->text() != nullptr) {
+        return *detail->text();
+    }
+    return title != nullptr && title->text() != nullptr ? *title->text()
+                                                        : "status " + std::to_string(status);
+}
+
+Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
+                                       time::Budget budget) {
+    base::Bytes request = encode(question);
+    auto stream = co_await world::with_deadline(world.scheduler(), budget.deadline(),
+                                                world.streams().connect(question.endpoint));
+    if (!stream) {
+        co_return base::fail(stream.error().code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,
+                             question.endpoint + ": " + stream.error().detail);
+    }
+    auto said = co_await world::with_deadline(world.scheduler(), budget.deadline(),
+                                              exchange(*std::move(stream), std::move(request)));
+    if (!said) {
+        said.error().detail.insert(0, question.endpoint + ": ");
+    }
+    co_return said;
+}
+
+}  // namespace distkv::node

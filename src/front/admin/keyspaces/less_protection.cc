@@ -1,0 +1,73 @@
+#include "admin/keyspaces/less_protection.h"
+
+#include <algorithm>
+#include <variant>
+
+namespace distkv::node {
+
+namespace {
+
+std::string lost_by(const directory::State& state, const directory::SetProtection& command) {
+    using directory::Acknowledge;
+    using directory::FailoverRule;
+    const directory::Keyspace& keyspace = *state.find(command.keyspace);
+    const directory::Protection& before = keyspace.protection;
+    const directory::Protection& after = command.protection;
+    const std::string name = "'" + keyspace.name + "'";
+    if (keyspace.regions.size() < 2) {
+        return "";
+    }
+    if (after.acknowledge == Acknowledge::kAsync && before.acknowledge != Acknowledge::kAsync) {
+        return name + " would lose its last acknowledged writes if its home died" +
+               (after.failover == FailoverRule::kLossless
+                    ? ", and would no longer fail over by itself"
+                    : "");
+    }
+    if (after.acknowledge < before.acknowledge) {
+        return name + " would acknowledge writes that only its home has, if no region keeps up";
+    }
+    if (after.failover == before.failover || after.failover == FailoverRule::kLossless) {
+        return "";
+    }
+    return name + (after.failover == FailoverRule::kManual
+                       ? " would take no writes after its home died, until `failover run`"
+                       : " would fail over by itself even if that loses acknowledged writes");
+}
+
+std::string lost_by(const directory::State& state, const directory::SetRegions& command) {
+    const directory::Keyspace& keyspace = *state.find(command.keyspace);
+    std::string left;
+    for (const directory::RegionId region : keyspace.regions) {
+        if (std::ranges::count(command.regions, region) == 0) {
+            left += (left.empty() ? "" : " and ") + state.cluster().regions.at(region).name;
+        }
+    }
+    if (left.empty()) {
+        return "";
+    }
+    return "'" + keyspace.name + "' would lose its copy in " + left +
+           (command.regions.size() == 1 ? ", and would not survive the loss of its home" : "");
+}
+
+std::string lost_by(const directory::State& state, const directory::SetPolicy& command) {
+    const directory::Keyspace& keyspace = *state.find(command.keyspace);
+    if (command.replication_factor == 0 ||  // The directory refuses that.
+        command.replication_factor >= keyspace.replication_factor) {
+        return "";
+    }
+    return "'" + keyspace.name + "' would have fewer replicas in each region, " +
+           std::to_string(command.replication_factor) + " instead of " +
+           std::to_string(keyspace.replication_factor);
+}
+
+std::string lost_by(const directory::State& /*state*/, const auto& /*command*/) {
+    return "";
+}
+
+}  // namespace
+
+std::string protection_lost_by(const directory::State& state, const directory::Command& command) {
+    return std::visit([&state](const auto& which) { return lost_by(state, which); }, command);
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,133 @@
+#include "admin/keyspaces/new_keyspace.h"
+
+#include <algorithm>
+#include <bit>
+#include <utility>
+
+#include "control/cluster_view.h"
+#include "control/failover/succession.h"
+#include "directory/spread.h"
+#include "directory/weight.h"
+#include "admin/status/safety.h"
+#include "placement/planner.h"
+
+namespace distkv::node {
+
+namespace {
+
+constexpr time::Duration kStandbysWithin = std::chrono::seconds(5);
+constexpr time::Duration kLookForStandbysEvery = std::chrono::milliseconds(20);
+
+// A node that has just started has the others' answers up to two seconds before their probes.
+bool is_reachable(const control::Probes& probes, base::NodeId node) {
+    const bool has_only_answered = !probes.heard_ago(node) && probes.clocks().offset_of(node);
+    return (probes.is_up(node) || has_only_answered) &&
+           probes.silence_of(node) < control::kFailoverSilence;
+}
+
+bool has_taker_up(const directory::State& directory, const control::Probes& probes,
+                  directory::RegionId region) {
+    return std::ranges::any_of(directory.contents().members, [&](const auto& at) {
+        return at.second.region == region && directory::takes_replicas(at.second) &&
+               is_reachable(probes, at.first);
+    });
+}
+
+// Returns the regions that take data, the home first; none if there is only one. Unless the home is
+// named, it is that of `default`, or else the first region that is up.
+std::vector<directory::RegionId> every_region(const directory::State& directory,
+                                              const control::Probes& probes,
+                                              directory::RegionId named) {
+    std::vector<directory::RegionId> regions = directory::regions_with_data(directory);
+    directory::RegionId home = named;
+    if (home == directory::RegionId{}) {
+        if (regions.size() < 2) {
+            return {};
+        }
+        const auto other = directory.keyspace_named(directory::kDefaultKeyspace);
+        const auto usual = other ? actual_home(directory, *other) : directory::RegionId{};
+        home = std::ranges::max(regions, {}, [&](directory::RegionId region) {
+            return std::pair(has_taker_up(directory, probes, region), region == usual);
+        });
+    }
+    std::erase(regions, home);
+    regions.insert(regions.begin(), home);
+    return regions;
+}
+
+bool may_get_standbys(const directory::State& directory, const control::Probes& probes,
+                      directory::KeyspaceId id) {
+    const directory::Keyspace& keyspace = *directory.find(id);
+    const auto lacks_one = [&](base::GroupId home) {
+        return directory.find(home)->standbys.confirmed.empty();
+    };
+    const auto is_up = [&](directory::RegionId region) {
+        return has_taker_up(directory, probes, region);
+    };
+    return keyspace.protection.acknowledge != directory::Acknowledge::kAsync &&
+           std::ranges::count_if(keyspace.regions, is_up) > 1 &&
+           std::ranges::any_of(directory.branches_in(id), lacks_one);
+}
+
+}  // namespace
+
+base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
+                                                const directory::State& directory,
+                                                const control::Probes& probes) {
+    if (!std::has_single_bit(wanted.partitions) || wanted.partitions > directory::kPartitionsMax) {
+        return base::fail(base::Errc::kInvalid,
+                          "partitions: a power of two up to " +
+                              std::to_string(std::bit_floor(directory::kPartitionsMax)) +
+                              " is needed");
+    }
+    if (wanted.replication < 1 || wanted.replication > directory::kReplicationFactorMax) {
+        return base::fail(base::Errc::kInvalid,
+                          "replication: 1 to " + std::to_string(directory::kReplicationFactorMax) +
+                              " are possible");
+    }
+    const bool spreads = wanted.regions.empty();
+    if (spreads) {
+        wanted.regions = every_region(directory, probes, wanted.home);
+    }
+    const directory::RegionId home =
+        wanted.regions.empty() ? directory::RegionId{} : wanted.regions.front();
+    const model::Level level = directory::default_level(wanted.regions.size());
+    directory::CreateKeyspace create{.name = std::move(wanted.name),
+                                     .replication_factor = wanted.replication,
+                                     .created = TRY(clock.stamp_now()),
+                                     .placement = {},
+                                     .history_ms = wanted.history_ms,
+                                     .regions = std::move(wanted.regions),
+                                     .level = wanted.level.value_or(level),
+                                     .spreads = spreads && home != directory::RegionId{},
+                                     .level_is_named = wanted.level.has_value()};
+    placement::Keyspace empty{.id = directory.cluster().next_keyspace,
+                              .replicas_wanted = wanted.replication,
+                              .partitions = {}};
+    for (std::uint64_t i = 0; i < wanted.partitions; ++i) {
+        empty.partitions.push_back({.id = {i}, .replicas = {}, .leader = {}, .load = {}});
+    }
+    const control::ClusterView view(directory, probes, home);
+    for (placement::Partition& each :
+         placement::placed(view.cluster(), std::move(empty)).partitions) {
+        create.placement.push_back(std::move(each.replicas));
+    }
+    return create;
+}
+
+// Half of the budget is left for what the caller has to do.
+world::Task<void> await_standbys(world::World& world, const directory::State& directory,
+                                 const control::Probes& probes, std::string name,
+                                 time::Budget budget) {
+    const time::MonoTime due =
+        world.mono_now() + std::min(kStandbysWithin, budget.left(world.mono_now()) / 2);
+    for (; world.mono_now() < due; co_await world.sleep_for(kLookForStandbysEvery)) {
+        // This node's copy of the directory may not have the keyspace yet.
+        const auto id = directory.keyspace_named(name);
+        if (id && !may_get_standbys(directory, probes, *id)) {
+            break;
+        }
+    }
+}
+
+}  // namespace distkv::node

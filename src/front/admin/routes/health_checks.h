@@ -1,0 +1,42 @@
+// GET /v1/bdbs and /v1/bdbs/{uid}/availability: the part of Redis Enterprise's REST API by which
+// Redis clients choose a region. A "bdb" is a keyspace, and its uid is the keyspace's id.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "gateway/http_route.h"
+#include "admin/status/region_watch.h"
+#include "world/scope.h"
+
+namespace distkv::node {
+
+// Says why this node cannot write; empty if its disk is in order.
+std::string disk_trouble(const control::Probes& probes);
+
+class HealthChecks {
+public:
+    // The arguments must outlive it, and it must outlive its routes.
+    HealthChecks(world::World& world, const control::DirectoryCopy& copy,
+                 const control::Probes& probes, RegionWatch& watch)
+        : world_(world), copy_(copy), probes_(probes), watch_(watch), asking_(world.scheduler()) {}
+
+    std::vector<gateway::HttpRoute> routes();
+
+private:
+    [[nodiscard]] gateway::HttpReply list() const;
+    world::Task<base::Result<void>> check(const wire::HttpTarget& target);
+    world::Task<void> ask_nodes();
+
+    world::World& world_;
+    const control::DirectoryCopy& copy_;
+    const control::Probes& probes_;
+    RegionWatch& watch_;
+
+    // Every client probes every region, so probes share one round of questions to the nodes.
+    RegionReports reports_;
+    time::MonoTime reported_;
+    world::Scope asking_;
+};
+
+}  // namespace distkv::node

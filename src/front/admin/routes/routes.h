@@ -1,0 +1,17 @@
+// HTTP routes for operators, at any node: they show the cluster and manage its nodes.
+#pragma once
+
+#include <vector>
+
+#include "control/probes.h"
+#include "gateway/http_route.h"
+#include "admin/routes/parts.h"
+
+namespace distkv::node {
+
+// The arguments must outlive the routes.
+std::vector<gateway::HttpRoute> cluster_routes(const ClusterChange& change,
+                                               control::DirectoryClient& directory,
+                                               const control::Probes& probes);
+
+}  // namespace distkv::node

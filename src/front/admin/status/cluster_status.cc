@@ -1,0 +1,365 @@
+#include "admin/status/cluster_status.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "directory/branch.h"
+#include "directory/voters.h"
+#include "directory/weight.h"
+#include "admin/status/failover_advice.h"
+
+namespace distkv::node {
+
+using base::NodeId;
+
+namespace {
+
+// "node 2", "nodes 2 and 3".
+std::string names_of(const std::vector<NodeId>& nodes) {
+    std::string names = nodes.size() == 1 ? "node " : "nodes ";
+    for (std::size_t i = 0; i < nodes.size(); ++i) {
+        names += i == 0 ? "" : i + 1 == nodes.size() ? " and " : ", ";
+        names += to_string(nodes[i]);
+    }
+    return names;
+}
+
+std::string capital(std::string text) {
+    text[0] = static_cast<char>(text[0] - 'a' + 'A');
+    return text;
+}
+
+std::string many(std::size_t count, const std::string& what) {
+    return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
+}
+
+std::vector<NodeId> those(const ClusterStatus& status, const std::function<bool(NodeId)>& are) {
+    std::vector<NodeId> found;
+    for (const auto& [node, seen] : status.nodes) {
+        if (are(node)) {
+            found.push_back(node);
+        }
+    }
+    return found;
+}
+
+// These say what is wrong, and what to do. The worst comes first: operators read one sentence.
+
+std::string hanging_disks(const ClusterStatus& status) {
+    const auto hung = those(status, [&](NodeId node) { return status.nodes.at(node).disk_hangs; });
+    return hung.empty() ? ""
+                        : "The disk of " + names_of(hung) +
+                              " hangs, and other nodes take over where they can. Look at the "
+                              "device, and at `distkv keyspace list` on another node.";
+}
+
+std::string stuck_directory(const ClusterStatus& status) {
+    const auto is_up = [&](NodeId node) { return status.is_up(node); };
+    const auto full =
+        those(status, [&](NodeId node) { return status.nodes.at(node).disk_is_full; });
+    const auto appends = [&](NodeId node) {
+        return is_up(node) && !std::ranges::binary_search(full, node);
+    };
+    if (!is_directory_majority(status.directory, status.directory_group, is_up) ||
+        is_directory_majority(status.directory, status.directory_group, appends)) {
+        return "";
+    }
+    const auto silent = those(status, [&](NodeId node) { return !is_up(node); });
+    return "The disk of " + names_of(full) +
+           " is full, so the directory cannot commit, and no failover can end. Make room" +
+           (silent.empty() ? "." : ", or start " + names_of(silent) + " again.");
+}
+
+std::string short_disks(const ClusterStatus& status) {
+    const auto full = those(status, [&](NodeId node) {
+        const auto& disk = status.nodes.at(node).disk;
+        return disk && disk->is_short && status.is_up(node);
+    });
+    return full.empty() ? ""
+                        : capital(names_of(full)) + (full.size() == 1 ? " has" : " have") +
+                              " too little room on the disk for writes: make room, and they go on.";
+}
+
+std::string silent_nodes(const ClusterStatus& status) {
+    const auto silent = those(status, [&](NodeId node) { return !status.is_up(node); });
+    if (silent.empty()) {
+        return "";
+    }
+    const bool one = silent.size() == 1;
+    const std::string lost = status.leaderless == 0
+                                 ? std::string()
+                                 : ", and " + many(status.leaderless, "partition") +
+                                       (status.leaderless == 1 ? " has" : " have") +
+                                       " no leader: keys there cannot be written";
+    const bool has_majority = is_directory_majority(
+        status.directory, status.directory_group, [&](NodeId node) { return status.is_up(node); });
+    const std::string otherwise =
+        has_majority
+            ? "if a disk is lost for ever: distkv cluster remove " + to_string(silent.front()) +
+                  " --dead."
+            : "the directory has no majority until then. The last resort: distkv cluster recover.";
+    if (const std::string advice = failover_advice(status); has_majority && !advice.empty()) {
+        return capital(names_of(silent)) + (one ? " is" : " are") + " silent. " + advice;
+    }
+    return capital(names_of(silent)) + (one ? " is" : " are") + " silent" + lost + ". Start " +
+           (one ? "it" : "them") + " again; " + otherwise;
+}
+
+// A silent node does not hide a full disk: the disk may be what stops the writes.
+std::string silent_or_short(const ClusterStatus& status) {
+    const std::string silent = silent_nodes(status);
+    const std::string disks = short_disks(status);
+    return silent + (silent.empty() || disks.empty() ? "" : " ") + disks;
+}
+
+// A node that comes back with an empty disk joins under a new number.
+std::string replaced_nodes(const ClusterStatus& status) {
+    const auto address = [&](NodeId node) {
+        return status.directory.find(node)->info.endpoints.peer;
+    };
+    for (const NodeId old : those(status, [&](NodeId node) { return !status.is_up(node); })) {
+        const auto heirs = those(status, [&](NodeId node) {
+            return node > old && status.is_up(node) && address(node) == address(old);
+        });
+        if (!heirs.empty()) {
+            return "Node " + to_string(heirs.front()) +
+                   " has joined with an empty disk at the address of node " + to_string(old) +
+                   ", which is silent. If the old disk is lost for ever: distkv cluster remove " +
+                   to_string(old) + " --dead. Its replicas are then rebuilt.";
+        }
+    }
+    return "";
+}
+
+// After a start, two nodes need a moment to hear each other, and the rest another to learn of it.
+constexpr time::Duration kSettled = std::chrono::seconds(5);
+
+std::string cut_links(const ClusterStatus& status) {
+    for (const auto& [one, seen] : status.nodes) {
+        for (const auto& [other, seen_too] : status.nodes) {
+            if (one < other && status.is_up(one) && status.is_up(other) &&
+                std::min(seen.hears_for, seen_too.hears_for) >= kSettled &&
+                (!seen.hears.contains(other) || !seen_too.hears.contains(one))) {
+                return capital(names_of({one, other})) +
+                       " do not hear each other, though both are up: look at the network between "
+                       "them.";
+            }
+        }
+    }
+    return "";
+}
+
+// Names a region that has lost its copy of a keyspace, if another region has a whole one.
+std::string lost_branches(const directory::State& state) {
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        std::string lost;
+        std::string whole;
+        std::string first;  // What must happen before the copy can be rebuilt.
+        for (const directory::RegionId region : keyspace.regions) {
+            const std::vector<base::GroupId> groups = state.branches_in(id, region);
+            const bool is_lost = std::ranges::any_of(groups, [&](base::GroupId group) {
+                return directory::has_lost_majority(*state.find(group));
+            });
+            if (std::ranges::any_of(groups, [&](base::GroupId group) {
+                    const directory::Branch& branch = *state.find(group);
+                    return branch.is_home() && directory::has_lost_majority(branch);
+                })) {
+                first = "its home has moved (distkv failover run " +
+                        state.cluster().regions.at(region).name + ") and ";
+            }
+            if (!groups.empty()) {
+                std::string& names = is_lost ? lost : whole;
+                names += (names.empty() ? "" : ",") + state.cluster().regions.at(region).name;
+            }
+        }
+        if (!lost.empty() && !whole.empty() &&
+            keyspace.state == directory::KeyspaceState::kActive) {
+            return ("Keyspace '" + keyspace.name + "' has lost its copy in ")
+                .append(lost)
+                .append(". It is rebuilt once " + first + "a node is up there ")
+                .append("(distkv cluster add). To give up the copy: distkv keyspace set ")
+                .append(keyspace.name + " regions=" + whole + " --yes");
+        }
+    }
+    return "";
+}
+
+std::string lost_partitions(const directory::Overview& overview) {
+    for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {
+        if (keyspace.lost_majority > 0) {
+            return many(keyspace.lost_majority, "partition") + " of keyspace '" + keyspace.name +
+                   "' lost most replicas for ever, so that keys there cannot be written. What "
+                   "can be read, read with level=eventual; then drop the keyspace.";
+        }
+    }
+    return "";
+}
+
+std::string troubled_nodes(const ClusterStatus& status) {
+    const auto off = those(status, [&](NodeId node) { return status.nodes.at(node).clock_is_off; });
+    if (!off.empty()) {
+        return "The clock of " + names_of(off) +
+               " disagrees with the others: repair its time service.";
+    }
+    for (const auto& [node, seen] : status.nodes) {
+        if (const std::string why = why_it_stays(status, node); !why.empty()) {
+            return capital(why) + ".";
+        }
+    }
+    return "";
+}
+
+// Names a keyspace that takes no writes although all nodes are well.
+std::string stopped_homes(const directory::State& state) {
+    for (const auto& [group, home] : state.contents().branches) {
+        const directory::Keyspace& keyspace = *state.find(home.keyspace);
+        if (keyspace.state != directory::KeyspaceState::kActive ||
+            state.followers_of(group).empty()) {
+            continue;
+        }
+        if (home.deposed != directory::Deposed::kNo) {
+            return "Keyspace '" + keyspace.name +
+                   "' takes no writes until its failover has ended: distkv failover report.";
+        }
+        const auto is_paused = [&](base::GroupId each) {
+            return state.is_paused(*state.find(each));
+        };
+        if (keyspace.protection.acknowledge == directory::Acknowledge::kSync &&
+            std::ranges::all_of(state.followers_of(group), is_paused)) {
+            return "Keyspace '" + keyspace.name +
+                   "' takes no writes: it is sync, and all other regions are paused. Resume one: "
+                   "distkv region resume.";
+        }
+        if (keyspace.protection.acknowledge == directory::Acknowledge::kSync &&
+            home.standbys.confirmed.empty()) {
+            return "Keyspace '" + keyspace.name +
+                   "' takes no writes until another region has caught up, because it is sync.";
+        }
+    }
+    return "";
+}
+
+// Counts the nodes that can be given replicas, once they are up and have joined.
+std::size_t takers(const ClusterStatus& status, directory::RegionId region = {}) {
+    return those(status,
+                 [&](NodeId node) {
+                     const directory::Member& member = *status.directory.find(node);
+                     return member.state != directory::MemberState::kDraining &&
+                            !directory::holds_no_data(member) &&
+                            (region == directory::RegionId{} || member.region == region);
+                 })
+        .size();
+}
+
+std::string missing_replicas(const ClusterStatus& status, const directory::Overview& overview) {
+    const std::size_t nodes = takers(status);
+    for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {
+        if (keyspace.short_of > 0 && keyspace.replication_factor > nodes) {
+            return "Keyspace '" + keyspace.name + "' is to have " +
+                   std::to_string(keyspace.replication_factor) + " replicas, and there " +
+                   (nodes == 1 ? "is " : "are ") + many(nodes, "node") +
+                   ": one more failure may stop writes. Add a node: distkv cluster add.";
+        }
+    }
+    return "";
+}
+
+}  // namespace
+
+bool ClusterStatus::is_up(NodeId node) const {
+    return node == here || std::ranges::any_of(nodes, [node](const auto& at) {
+               return at.second.hears.contains(node);
+           });
+}
+
+ClusterStatus look(const directory::State& directory, const control::Probes& probes) {
+    const NodeId here = probes.here();
+    ClusterStatus status{.directory = directory, .here = here, .nodes = {}};
+    status.directory_group = probes.directory_group();
+    for (const auto& [node, member] : directory.contents().members) {
+        if (member.is_removed()) {
+            continue;
+        }
+        NodeStatus& seen = status.nodes[node];
+        const control::AddressGossip::Last* const last = probes.gossip().last_of(node);
+        if (last != nullptr) {
+            seen.disk = last->news.disk;
+            // The sizes are gossip, and seconds old. Probes tell at once.
+            seen.disk->is_short = probes.excuses_of(node).has(control::Excuse::kNoRoom);
+        }
+        // If a node is silent, it is unknown which nodes it hears now.
+        if (last != nullptr && probes.is_up(node)) {
+            seen.hears = {last->news.hears.begin(), last->news.hears.end()};
+            seen.hears_for = probes.now() - last->hears_since;
+        }
+        seen.heard_ago = probes.heard_ago(node);
+        seen.disk_hangs = probes.says(node, control::Excuse::kDiskHangs);
+        seen.disk_is_full = probes.says(node, control::Excuse::kDiskFull);
+        seen.clock_is_off = probes.clocks().off().contains(node);
+    }
+    for (const auto& [group, branch] : directory.contents().branches) {
+        if (probes.leader_of(group) == NodeId{}) {
+            ++(branch.is_home() ? status.leaderless : status.leaderless_branches);
+        }
+    }
+    return status;
+}
+
+std::string why_it_stays(const ClusterStatus& status, NodeId node) {
+    const directory::Member* const member = status.directory.find(node);
+    if (member == nullptr || member->state != directory::MemberState::kDraining) {
+        return "";
+    }
+    for (const base::GroupId group : status.directory.branches_on(node)) {
+        const directory::Branch& branch = *status.directory.find(group);
+        const directory::Keyspace& keyspace = *status.directory.find(branch.keyspace);
+        const std::size_t others = takers(status, branch.region);
+        const std::uint64_t wanted = status.directory.replicas_wanted(branch);
+        if (wanted > others) {
+            return "node " + to_string(node) + " cannot be drained: keyspace '" + keyspace.name +
+                   "' is to have " + many(wanted, "replica") + ", and without it only " +
+                   many(others, "node") +
+                   " could hold them. Add a node (distkv cluster add), and it goes on by itself; "
+                   "or let it stay: distkv cluster undrain " +
+                   to_string(node);
+        }
+    }
+    return "";
+}
+
+Verdict judge(const ClusterStatus& status) {
+    const directory::Overview overview = directory::describe(status.directory, 0);
+    for (const std::string& wrong :
+         {hanging_disks(status), stuck_directory(status), lost_branches(status.directory),
+          lost_partitions(overview), replaced_nodes(status), silent_or_short(status),
+          cut_links(status), troubled_nodes(status), stopped_homes(status.directory),
+          missing_replicas(status, overview)}) {
+        if (!wrong.empty()) {
+            return {.healthy = false, .text = wrong};
+        }
+    }
+    if (status.leaderless > 0) {
+        return {.healthy = false,
+                .text = many(status.leaderless, "partition") +
+                        (status.leaderless == 1 ? " has" : " have") +
+                        " no leader just now: an election takes a second or two."};
+    }
+    if (status.leaderless_branches > 0) {
+        return {.healthy = false,
+                .text =
+                    "Some copies in other regions have no leader just now: an election takes a "
+                    "second or two."};
+    }
+    std::size_t changing = 0;
+    for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {
+        changing += keyspace.changing;
+    }
+    const std::string moving = changing == 0 ? std::string()
+                                             : "; " + many(changing, "partition") +
+                                                   (changing == 1 ? " is" : " are") + " moving";
+    return {.healthy = true,
+            .text = "Healthy: " + many(status.nodes.size(), "node") + " up" + moving + "."};
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,95 @@
+#include "admin/status/failover_advice.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "directory/branch.h"
+#include "admin/status/safety.h"
+
+namespace distkv::node {
+
+namespace {
+
+// Each is worse than the one before.
+enum class Fate : std::uint8_t { kUntouched, kFailedOver, kFailsOver, kWaits };
+
+struct Advice {
+    Fate fate = Fate::kUntouched;
+    std::string text;
+};
+
+bool lacks_majority(const ClusterStatus& status, base::GroupId group) {
+    const directory::Branch& branch = *status.directory.find(group);
+    const auto up = std::ranges::count_if(branch.replicas, [&](const auto& at) {
+        return at.second.is_wanted() && status.is_up(at.second.node);
+    });
+    return 2 * static_cast<std::size_t>(up) <= directory::wanted_voters(branch);
+}
+
+Advice advise_on_home(const Safety& safety, base::GroupId home) {
+    const directory::State& state = safety.state;
+    const directory::Branch& branch = *state.find(home);
+    if (!safety.is_silent(home) || state.cluster().regions.size() == 1) {
+        return {};
+    }
+    const directory::Keyspace& keyspace = *state.find(branch.keyspace);
+    const directory::FailoverRule rule = keyspace.protection.failover;
+    const std::string& region = state.cluster().regions.at(branch.region).name;
+    if (std::ranges::all_of(state.followers_of(home), safety.is_silent)) {
+        return {Fate::kWaits, "Keyspace '" + keyspace.name + "' takes no writes without " + region +
+                                  ", and no other region can take over. Start it again."};
+    }
+    const bool has_standby = !safety.standbys_of(home).empty() || keyspace.protection.strong_only;
+    const bool is_automatic = rule == directory::FailoverRule::kAlways || state.may_lose(branch) ||
+                              (has_standby && (rule == directory::FailoverRule::kLossless ||
+                                               branch.deposed != directory::Deposed::kNo));
+    if (is_automatic) {
+        return {Fate::kFailsOver, "Keyspace '" + keyspace.name + "' is failing over from " +
+                                      region + "; that takes some seconds."};
+    }
+    return {Fate::kWaits, "Keyspace '" + keyspace.name + "' takes no writes without " + region +
+                              ". Start it again, or: distkv failover run " + region +
+                              " (`failover plan " + region + "` says what that loses)."};
+}
+
+Advice advise_on_past(const Safety& safety, directory::KeyspaceId id) {
+    const directory::Keyspace& keyspace = *safety.state.find(id);
+    if (keyspace.failovers.empty()) {
+        return {};
+    }
+    const directory::Failover& last = keyspace.failovers.back();
+    if (last.to == last.from ||
+        std::ranges::none_of(safety.state.branches_in(id, last.from), safety.is_silent)) {
+        return {};
+    }
+    const auto& regions = safety.state.cluster().regions;
+    const std::string& from = regions.at(last.from).name;
+    return {Fate::kFailedOver, "Keyspace '" + keyspace.name + "' has failed over from " + from +
+                                   " to " + regions.at(last.to).name +
+                                   " (distkv failover report). Start " + from +
+                                   " again, and it catches up."};
+}
+
+}  // namespace
+
+std::string failover_advice(const ClusterStatus& status) {
+    const Safety safety{status.directory,
+                        [&status](base::GroupId group) { return lacks_majority(status, group); }};
+    Advice worst;
+    const auto consider = [&worst](Advice one) {
+        if (one.fate > worst.fate) {
+            worst = std::move(one);
+        }
+    };
+    for (const auto& [id, keyspace] : status.directory.contents().keyspaces) {
+        if (has_safety(keyspace)) {
+            consider(advise_on_past(safety, id));
+            for (const base::GroupId home : status.directory.branches_in(id)) {
+                consider(advise_on_home(safety, home));
+            }
+        }
+    }
+    return worst.text;
+}
+
+}  // namespace distkv::node

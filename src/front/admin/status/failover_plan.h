@@ -1,0 +1,49 @@
+// What `distkv failover run` would do to the homes in a region. Pure.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "control/failover/succession.h"
+#include "admin/status/safety.h"
+
+namespace distkv::node {
+
+// From best to worst. A keyspace shows the way of its worst partition.
+enum class FailoverWay : std::uint8_t {
+    kPlanned,     // The home lives, and hands over.
+    kLossless,    // It is silent, and a confirmed standby answers.
+    kForced,      // It is silent, and only other branches answer.
+    kUndecided,   // It does not answer, but has not been silent for long enough.
+    kImpossible,  // No other branch could take over.
+};
+
+struct KeyspacePlan {
+    directory::KeyspaceId keyspace;
+    std::map<base::GroupId, FailoverWay> homes;
+    FailoverWay way = FailoverWay::kPlanned;
+    directory::RegionId to;     // After a silence another region may turn out to be further ahead.
+    std::string obstacle = {};  // If it is impossible: what is wrong with the other regions.
+};
+
+// Says why a region cannot take the homes of a keyspace; empty if no reason is known.
+using Obstacle = std::function<std::string(directory::KeyspaceId, directory::RegionId)>;
+
+// Returns a plan for each keyspace with homes in the region.
+std::vector<KeyspacePlan> plan_failover(const Safety& safety, directory::RegionId region,
+                                        const control::Survivors& survivors);
+
+// Returns the commands without their times. Keyspaces that are undecided or impossible are left
+// out.
+std::vector<directory::FailOver> commands_for(const directory::State& state,
+                                              const std::vector<KeyspacePlan>& plans);
+
+// docs/operate/failover.md explains the members of both.
+wire::Json plan_json(const Safety& safety, directory::RegionId region,
+                     const std::vector<KeyspacePlan>& plans, const RegionReports& reports,
+                     const raft::Membership& directory_group);
+wire::Json failovers_json(const directory::State& state, const Obstacle& obstacle = {});
+
+}  // namespace distkv::node

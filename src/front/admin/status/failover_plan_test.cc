@@ -1,0 +1,100 @@
+// Tests the plan for moving the homes out of a region.
+#include "admin/status/failover_plan.h"
+
+#include "admin/small_planet_test.h"
+
+namespace distkv::node {
+namespace {
+
+class FailoverPlanTest : public testing::Test {
+protected:
+    // Plans as if the branches of these regions answer, and last heard the home `silence` ago.
+    std::vector<KeyspacePlan> plan(const std::vector<std::uint64_t>& regions,
+                                   time::Duration silence = control::kFailoverSilence) {
+        control::Survivors survivors;
+        for (const auto& [group, branch] : state.contents().branches) {
+            if (std::ranges::count(regions, branch.region.value) > 0) {
+                survivors[group].silence = silence;
+            }
+        }
+        const auto is_silent = [&](base::GroupId group) { return !survivors.contains(group); };
+        return plan_failover({state, is_silent}, {1}, survivors);
+    }
+
+    directory::State state = test::planet();
+    std::vector<base::GroupId> homes = state.branches_in(test::kDefault);
+};
+
+TEST_F(FailoverPlanTest, ALivingHomeHandsOverToARegionThatFollows) {
+    EXPECT_EQ(plan({1, 2, 3}).at(0).to.value, 2U);
+    test::apply(state, directory::PauseRegion{test::kDefault, {2}, true});
+    const directory::FailOver planned{.cause = directory::FailoverCause::kPlanned,
+                                      .homes = {{homes[0], 1}, {homes[1], 1}},
+                                      .to = {3}};
+    EXPECT_EQ(commands_for(state, plan({1, 2, 3})), std::vector{planned});
+    EXPECT_EQ(plan({1, 2}).at(0).way, FailoverWay::kImpossible);
+}
+
+TEST_F(FailoverPlanTest, AHomeThatABranchHearsIsNotDeposed) {
+    EXPECT_EQ(plan({2, 3}, {}).at(0).way, FailoverWay::kUndecided);
+    EXPECT_TRUE(commands_for(state, plan({2, 3}, {})).empty());
+}
+
+TEST_F(FailoverPlanTest, OnlyHomesWithoutAnAnsweringStandbyAreForced) {
+    test::protect(state, homes[0]);
+    EXPECT_EQ(plan({3}).at(0).homes.at(homes[0]), FailoverWay::kForced);
+    for (const directory::FailOver& command : commands_for(state, plan({2, 3}))) {
+        test::apply(state, command);
+    }
+    EXPECT_EQ(state.find(homes[0])->deposed, directory::Deposed::kLossless);
+    EXPECT_EQ(state.find(homes[1])->deposed, directory::Deposed::kAtAnyCost);
+    const std::string report = failovers_json(state).line();
+    EXPECT_TRUE(report.contains(R"("forced","from":"us-east","to":null,"state":"under way")"))
+        << report;
+}
+
+TEST_F(FailoverPlanTest, ASuccessorThatHasNothingKeepsUntilNoTime) {
+    test::apply(state, commands_for(state, plan({2})).at(0));
+    test::apply(state, directory::MoveHome{.group = homes[0],
+                                           .to = state.branches_in(test::kDefault, {2}).at(0),
+                                           .epoch = state.find(homes[0])->epoch,
+                                           .lossy = true});
+    const std::string report = failovers_json(state).line();
+    EXPECT_TRUE(report.contains(R"("lossy":1,"cut":false,"unverified":false,"kept_until":null)"))
+        << report;
+}
+
+TEST_F(FailoverPlanTest, OneSilenceIsOneRowOfTheReport) {
+    // Returns the rows if the second home is deposed 3 s after the first has moved.
+    const auto rows = [this](std::uint64_t silent_ms) {
+        directory::State after = state;
+        time::Hlc now{1};
+        for (const base::GroupId home : homes) {
+            now = now.ahead_by(std::chrono::seconds(3));
+            test::apply(after, directory::FailOver{
+                                   .homes = {{home, 1}}, .at = now, .silent_ms = silent_ms});
+            test::apply(
+                after,
+                directory::MoveHome{
+                    .group = home, .to = *state.followers_of(home).begin(), .epoch = 2, .at = now});
+        }
+        return *failovers_json(after).find("failovers")->items();
+    };
+    ASSERT_EQ(rows(4000).size(), 1);
+    const std::string row = rows(4000).front().line();
+    EXPECT_TRUE(row.contains(R"("took_ms":3000,"partitions":2,"settled":2)")) << row;
+    EXPECT_EQ(rows(2000).size(), 2) << "the second home was heard after the first had moved";
+}
+
+TEST_F(FailoverPlanTest, ASilentVoterDoesNotCountForTheMajority) {
+    const raft::Membership group = test::first_voters(state, 3);
+    RegionReports reports{{{1}, {}}, {{2}, {}}};
+    EXPECT_TRUE(
+        plan_json({state, {}}, {1}, {}, reports, group).line().contains(R"(majority":false)"));
+    reports[{3}] = {};
+    EXPECT_TRUE(
+        plan_json({state, {}}, {1}, {}, reports, group).line().contains(R"(majority":true)"));
+}
+
+}  // namespace
+}  // namespace distkv::node

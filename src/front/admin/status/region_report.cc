@@ -1,0 +1,39 @@
+#include "admin/status/region_report.h"
+
+#include "base/fields.h"
+#include "directory/contents.h"
+
+namespace distkv::node {
+
+// A varint: 0 for nullopt, else the number plus 1.
+void optional_number(auto& f, auto& optional) {
+    std::uint64_t word = optional ? *optional + 1 : 0;
+    f(word);
+    f.derive(optional, word > 0 ? std::optional(word - 1) : std::nullopt);
+}
+
+void fields(auto& f, base::Like<RegionReport> auto& report) {
+    using directory::kPartitionsMax;
+    f.version(1);
+    f.table(report.round_trips_us, kPartitionsMax, "round trip");
+    f.table(report.branches, kPartitionsMax, "branch", [](auto& f, auto& branch) {
+        f(branch.is_whole);
+        optional_number(f, branch.age_us);
+    });
+    f.table(report.behind, kPartitionsMax, "lag");
+    f.table(report.exposed, kPartitionsMax, "home", [](auto& f, auto& home) {
+        f(home.lag_us);
+        optional_number(f, home.writes);
+    });
+    f.table(report.closed, kPartitionsMax, "closed time");
+}
+
+base::Bytes encode(const RegionReport& report) {
+    return base::to_bytes(report);
+}
+
+base::Result<RegionReport> decode_region_report(base::ByteView bytes) {
+    return base::from_bytes<RegionReport>(bytes);
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,16 @@
+// Any bytes decode as a report or are refused, without a crash. A report encodes to the same bytes.
+#include "admin/status/region_report.h"
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/check.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+    using namespace distkv;
+    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    if (const auto report = node::decode_region_report(bytes)) {
+        CHECK(node::decode_region_report(node::encode(*report)).value() == *report);
+    }
+    return 0;
+}

@@ -1,0 +1,267 @@
+#include "admin/status/region_watch.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "directory/next_change.h"
+#include "directory/voters.h"
+#include "partition/entry.h"
+#include "world/scope.h"
+
+namespace distkv::node {
+
+using base::NodeId;
+using base::Result;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+// Nodes that do not answer within this time are left out of the overview.
+constexpr time::Duration kReportPatience = 1s;
+
+constexpr const char* kQuestion = "\x01";
+constexpr const char* kRpoQuestion = "\x02";
+
+// One report reads at most this much of the log to count writes. Clients wait while it is decoded.
+constexpr std::size_t kCountedBytesMax = std::size_t{2} << 20;
+
+std::uint64_t micros(time::Duration span) {
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(0, span / 1us));
+}
+
+// Each operation of a request counts as a write unless it only looked at a key. Returns nullopt if
+// the entry does not tell their number.
+std::optional<std::uint64_t> writes_in(base::ByteView bytes, model::SpaceId space) {
+    const auto entry = partition::decode_entry(bytes, space);
+    if (!entry) {
+        return std::nullopt;
+    }
+    const auto* const changes = std::get_if<partition::Changes>(&entry->what);
+    if (changes == nullptr) {
+        return std::holds_alternative<partition::Clear>(entry->what) ? 1 : 0;
+    }
+    std::uint64_t writes = 0;
+    for (const partition::Outcome& outcome : changes->outcomes) {
+        if (outcome.answer.empty()) {
+            return std::nullopt;
+        }
+        const auto reply = partition::decode_answer(outcome.answer).value_or(model::Reply());
+        for (const model::OpReply& each : reply.answers) {
+            writes += std::holds_alternative<model::KeyInfo>(each.answer) ? 0 : 1;
+        }
+    }
+    return writes;
+}
+
+std::optional<std::uint64_t> writes_in(const raft::Entry& raw, model::SpaceId space) {
+    const auto bundled =
+        partition::unbundle(raw.kind == raft::EntryKind::kNormal ? raw.body.view() : "");
+    if (!bundled) {
+        return std::nullopt;
+    }
+    std::uint64_t sum = 0;
+    for (const base::ByteView bytes : *bundled) {
+        const auto writes = writes_in(bytes, space);
+        if (!writes) {
+            return std::nullopt;
+        }
+        sum += *writes;
+    }
+    return sum;
+}
+
+}  // namespace
+
+RegionWatch::RegionWatch(const Parts& parts) : parts_(parts) {
+    parts_.calls.serve(
+        peer::Service::kRegions,
+        [this](world::Address, base::Bytes question, time::Budget) -> Task<Result<base::Bytes>> {
+            if (question == kRpoQuestion) {
+                co_return encode(co_await own_for_rpo());
+            }
+            co_return encode(own());
+        });
+}
+
+RegionReport RegionWatch::own() const {
+    const directory::State& directory = parts_.copy.state();
+    RegionReport report;
+    for (const auto& [node, member] : directory.contents().members) {
+        const auto measured = parts_.host.measured_round_trip({node, {0}});
+        if (measured && parts_.probes.is_up(node)) {
+            report.round_trips_us[node] = micros(*measured);
+        }
+    }
+    for (const base::GroupId group : parts_.host.groups()) {
+        const directory::Branch* const branch = directory.find(group);
+        const partition::StoreMachine* const machine = parts_.store.find(group);
+        if (branch == nullptr || machine == nullptr || !parts_.host.find(group)->is_leader()) {
+            continue;
+        }
+        if (!branch->is_home()) {
+            const auto age = parts_.partitions.replicas.age_of(group);
+            report.branches[group] = {.is_whole = machine->now().is_whole(),
+                                      .age_us = age ? std::optional(micros(*age)) : std::nullopt};
+        }
+        if (const auto best = foremost(group); best && safety().standbys_of(group).empty()) {
+            report.closed[group] = parts_.streams.progress_of(*best).value().closed.word;
+        }
+        for (const base::GroupId follower : directory.followers_of(group)) {
+            const auto progress = parts_.streams.progress_of(follower);
+            if (progress && progress->taken && parts_.probes.leader_of(follower) != NodeId{}) {
+                report.behind[follower] =
+                    progress->committed - std::min(*progress->taken, progress->committed);
+            }
+        }
+    }
+    return report;
+}
+
+Safety RegionWatch::safety() const {
+    const multiraft::GroupView* const voters = parts_.host.find(directory::kDirectoryGroup);
+    const auto is_up = [this](NodeId node) { return parts_.probes.is_up(node); };
+    return {parts_.copy.state(),
+            [this](base::GroupId group) {
+                return parts_.failovers.silence_of(*parts_.copy.state().find(group)) >=
+                       control::kFailoverSilence;
+            },
+            [this](base::GroupId group) {
+                return parts_.probes.can_write(*parts_.copy.state().find(group));
+            },
+            voters == nullptr ||
+                is_directory_majority(parts_.copy.state(), voters->core.membership(), is_up)};
+}
+
+bool RegionWatch::are_voters_settled() const {
+    const directory::State& state = parts_.copy.state();
+    const multiraft::GroupView* const group = parts_.host.find(directory::kDirectoryGroup);
+    const auto always = [](auto) { return true; };
+    const auto votes = [&state](NodeId node) { return state.find(node)->directory_voter; };
+    const std::vector<NodeId> wanted = directory::choose_directory_voters(state, always);
+    return group != nullptr && !group->core.membership().is_joint() &&
+           !directory::next_directory_change(state, group->core.membership(), always) &&
+           group->core.membership().voters.size() == wanted.size() &&
+           std::ranges::all_of(wanted, votes);
+}
+
+// Returns the living branch that lacks least; nullopt if the home is not led here.
+std::optional<base::GroupId> RegionWatch::foremost(base::GroupId home) const {
+    std::optional<base::GroupId> best;
+    time::Duration least = time::Duration::max();
+    for (const base::GroupId follower : parts_.copy.state().followers_of(home)) {
+        const auto one = parts_.streams.progress_of(follower);
+        if (one && one->taken && one->caught_up && !safety().is_silent(follower) &&
+            one->lag < least) {
+            best = follower;
+            least = one->lag;
+        }
+    }
+    return best;
+}
+
+Task<std::optional<std::uint64_t>> RegionWatch::writes_behind(base::GroupId home,
+                                                              partition::Progress progress,
+                                                              std::size_t& bytes_left) {
+    std::uint64_t writes = 0;
+    for (std::uint64_t after = *progress.taken; after < progress.committed;) {
+        if (bytes_left == 0) {
+            co_return std::nullopt;
+        }
+        const auto entries = co_await parts_.host.committed(home, after, bytes_left);
+        const partition::StoreMachine* const machine = parts_.store.find(home);
+        if (!entries || entries->empty() || machine == nullptr) {
+            co_return std::nullopt;
+        }
+        for (const raft::Entry& entry : *entries) {
+            bytes_left -= std::min(bytes_left, entry.body.size());
+            const auto more = writes_in(entry, machine->now().state.space());
+            if (!more) {
+                co_return std::nullopt;
+            }
+            writes += *more;
+        }
+        after = entries->back().index;
+    }
+    co_return writes;
+}
+
+// A failover cuts a keyspace where its slowest partition stands, so this asks their leaders first.
+Task<RegionReport> RegionWatch::own_for_rpo() {
+    std::set<directory::KeyspaceId> keyspaces;
+    for (const auto& [home, closed] : own().closed) {
+        keyspaces.insert(parts_.copy.state().find(home)->keyspace);
+    }
+    std::set<NodeId> leaders;
+    for (const directory::KeyspaceId id : keyspaces) {
+        for (const base::GroupId home : parts_.copy.state().branches_in(id)) {
+            leaders.insert(parts_.probes.leader_of(home));
+        }
+    }
+    RegionReports reports = co_await ask(std::move(leaders), kQuestion, kReportPatience / 2);
+    RegionReport& report = reports[parts_.world.node()] = own();
+    std::size_t bytes_left = kCountedBytesMax;
+    for (const directory::KeyspaceId id : keyspaces) {
+        const time::Hlc cut = safety().cut_of(id, reports);
+        for (const base::GroupId home : parts_.copy.state().branches_in(id)) {
+            const auto best = report.closed.contains(home) ? foremost(home) : std::nullopt;
+            if (const auto kept = best ? parts_.streams.progress_of(*best, cut) : std::nullopt) {
+                const auto writes = co_await writes_behind(home, *kept, bytes_left);
+                report.exposed[home] = {.lag_us = micros(kept->lag), .writes = writes};
+            }
+        }
+    }
+    co_return report;
+}
+
+Task<RegionReports> RegionWatch::ask_all(time::Budget budget) {
+    RegionReports reports = co_await ask_others(kQuestion, budget);
+    reports[parts_.world.node()] = own();
+    co_return reports;
+}
+
+Task<RegionReports> RegionWatch::ask_for_rpo(time::Budget budget) {
+    const time::MonoTime began = parts_.world.mono_now();
+    RegionReports reports = co_await ask_others(kRpoQuestion, budget);
+    RegionReport here = co_await own_for_rpo();
+    const std::uint64_t took = micros(parts_.world.mono_now() - began);
+    for (auto& [node, report] : reports) {
+        for (auto& [group, home] : report.exposed) {
+            home.lag_us += took;
+        }
+        for (auto& [group, branch] : report.branches) {
+            branch.age_us = branch.age_us ? std::optional(*branch.age_us + took) : std::nullopt;
+        }
+    }
+    reports[parts_.world.node()] = std::move(here);
+    co_return reports;
+}
+
+Task<RegionReports> RegionWatch::ask_others(const char* question, time::Budget budget) {
+    const auto nodes = std::views::keys(parts_.copy.state().contents().members);
+    return ask({nodes.begin(), nodes.end()}, question,
+               std::min(kReportPatience, budget.left(parts_.world.mono_now())));
+}
+
+Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* question,
+                                     time::Duration patience) {
+    RegionReports reports;
+    const auto ask_one = [&](NodeId node) -> Task<void> {
+        const auto answer =
+            co_await parts_.calls.ask({node, {0}}, peer::Service::kRegions, question, patience);
+        if (auto report =
+                answer ? decode_region_report(*answer) : std::unexpected(answer.error())) {
+            reports[node] = *std::move(report);
+        }
+    };
+    world::Scope asking(parts_.world.scheduler());
+    for (const NodeId node : nodes) {
+        if (node != parts_.world.node() && parts_.probes.is_up(node)) {
+            asking.spawn("ask", ask_one(node));
+        }
+    }
+    co_await asking.join();
+    co_return reports;
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,56 @@
+// Collects the region reports (region_report.h) of all nodes, and serves this node's own.
+#pragma once
+
+#include <set>
+
+#include "control/failover/failovers.h"
+#include "control/probes.h"
+#include "admin/status/region_report.h"
+#include "admin/status/safety.h"
+#include "replication/streams.h"
+
+namespace distkv::node {
+
+class RegionWatch {
+public:
+    struct Parts {
+        world::World& world;
+        peer::Calls& calls;
+        multiraft::Host& host;
+        partition::Store& store;
+        const partition::Partitions& partitions;
+        const replication::Streams& streams;
+        const control::DirectoryCopy& copy;
+        const control::Probes& probes;
+        const control::Failovers& failovers;
+    };
+    explicit RegionWatch(const Parts& parts);
+
+    // Returns the reports of all nodes that answer within a second.
+    world::Task<RegionReports> ask_all(time::Budget budget);
+
+    // Like ask_all(), with exposed homes. Lags and ages include the time that the asking took.
+    world::Task<RegionReports> ask_for_rpo(time::Budget budget);
+    // Returns this node's report, with the exposed homes that it leads.
+    world::Task<RegionReport> own_for_rpo();
+
+    // Judges silence as this node hears it.
+    [[nodiscard]] Safety safety() const;
+
+    // Whether the directory's voters are those that it should have, as far as this node's log says.
+    [[nodiscard]] bool are_voters_settled() const;
+
+private:
+    world::Task<RegionReports> ask_others(const char* question, time::Budget budget);
+    world::Task<RegionReports> ask(std::set<base::NodeId> nodes, const char* question,
+                                   time::Duration patience);
+    [[nodiscard]] std::optional<base::GroupId> foremost(base::GroupId home) const;
+    world::Task<std::optional<std::uint64_t>> writes_behind(base::GroupId home,
+                                                            partition::Progress progress,
+                                                            std::size_t& bytes_left);
+    [[nodiscard]] RegionReport own() const;
+
+    Parts parts_;
+};
+
+}  // namespace distkv::node

@@ -1,0 +1,167 @@
+#include "admin/status/safety.h"
+
+#include <algorithm>
+#include <set>
+
+#include "control/directory_copy.h"
+
+namespace distkv::node {
+
+using base::GroupId;
+using directory::KeyspaceId;
+using directory::RegionId;
+using directory::State;
+using wire::Json;
+
+namespace {
+
+SafetyState state_of_home(const Safety& safety, GroupId home) {
+    const State& state = safety.state;
+    const directory::Branch& branch = *state.find(home);
+    const directory::Keyspace& keyspace = *state.find(branch.keyspace);
+    if (safety.is_silent(home)) {
+        return safety.directory_has_majority ? SafetyState::kHomeSilent : SafetyState::kNoMajority;
+    }
+    if (keyspace.regions.size() == 1) {
+        return SafetyState::kOneRegion;
+    }
+    if (keyspace.protection.acknowledge == directory::Acknowledge::kAsync) {
+        return SafetyState::kAsync;
+    }
+    const std::vector<GroupId> standbys = safety.standbys_of(home);
+    const bool wants_all = keyspace.protection.acknowledge == directory::Acknowledge::kSync;
+    if (!standbys.empty() && (!wants_all || standbys.size() == state.followers_of(home).size())) {
+        return SafetyState::kProtected;
+    }
+    const auto follows = [&](GroupId branch) {
+        return !std::ranges::binary_search(standbys, branch) && !safety.is_silent(branch) &&
+               !state.is_paused(*state.find(branch));
+    };
+    return std::ranges::any_of(state.followers_of(home), follows) ? SafetyState::kCatchingUp
+                                                                  : SafetyState::kDegraded;
+}
+
+// The home's own figures come first. Without them, the age of any whole branch is a bound, because
+// the foremost one takes over.
+Rpo rpo_of_home(const State& state, GroupId home, const RegionReports& reports) {
+    Rpo rpo{.us = std::nullopt, .writes = std::nullopt};
+    std::optional<std::uint64_t> age;
+    const auto bound = [&age](std::uint64_t us) { age = std::min(us, age.value_or(us)); };
+    for (const auto& [node, report] : reports) {
+        if (const auto own = report.exposed.find(home); own != report.exposed.end()) {
+            rpo.us = std::max(rpo.us.value_or(0), own->second.lag_us);
+            rpo.writes = std::max(rpo.writes, own->second.writes);
+        }
+        for (const GroupId follower : state.followers_of(home)) {
+            const auto led = report.branches.find(follower);
+            if (led != report.branches.end() && led->second.is_whole && led->second.age_us) {
+                bound(*led->second.age_us);
+            }
+        }
+    }
+    return rpo.us ? rpo : Rpo{age, std::nullopt};
+}
+
+}  // namespace
+
+void Rpo::add_to(Json::Object& json) const {
+    json.emplace_back("rpo_ms", us ? Json((*us + 999) / 1000) : Json());
+    json.emplace_back("rpo_writes", writes ? Json(*writes) : Json());
+    if (!grows || !us) {
+        return;
+    }
+    const std::uint64_t at_last_us =
+        *us + control::kDirectoryPermission / std::chrono::microseconds(1);
+    const bool has_rate = *us > 0 && writes > 0U;
+    json.emplace_back("rpo_cut_off_ms", (at_last_us + 999) / 1000);
+    json.emplace_back("rpo_cut_off_writes", has_rate ? Json(*writes * at_last_us / *us) : Json());
+}
+
+RegionId actual_home(const State& state, KeyspaceId id) {
+    std::map<RegionId, std::size_t> homes;
+    for (const GroupId home : state.branches_in(id)) {
+        ++homes[state.find(home)->region];
+    }
+    const std::vector<RegionId>& regions = state.find(id)->regions;
+    return regions.empty()
+               ? RegionId{}
+               : std::ranges::max(regions, {}, [&](RegionId each) { return homes[each]; });
+}
+
+bool is_under_way(const State& state, KeyspaceId id, const directory::Failover& failover) {
+    const bool is_planned = failover.cause == directory::FailoverCause::kPlanned;
+    const auto overtakes = [&](const directory::Failover& other) {
+        return other.from == failover.from && other.id > failover.id && is_planned &&
+               other.cause == failover.cause;
+    };
+    const auto leaves = [&](GroupId home) {
+        const directory::Branch& branch = *state.find(home);
+        return branch.region == failover.from &&
+               (is_planned ? state.home_wanted(home).has_value()
+                           : branch.deposed != directory::Deposed::kNo);
+    };
+    return !failover.is_finished() && std::ranges::none_of(state.find(id)->failovers, overtakes) &&
+           std::ranges::any_of(state.branches_in(id), leaves);
+}
+
+std::vector<GroupId> Safety::standbys_of(GroupId home) const {
+    std::vector<GroupId> standbys = state.find(home)->standbys.confirmed;
+    std::erase_if(standbys, [&](GroupId branch) {
+        return !state.followers_of(home).contains(branch) || is_silent(branch);
+    });
+    return standbys;
+}
+
+std::vector<RegionId> Safety::standbys_of(KeyspaceId id) const {
+    std::set<RegionId> regions;
+    for (const GroupId home : state.branches_in(id)) {
+        for (const GroupId standby : standbys_of(home)) {
+            regions.insert(state.find(standby)->region);
+        }
+    }
+    return {regions.begin(), regions.end()};
+}
+
+SafetyState Safety::state_of(KeyspaceId id) const {
+    if (std::ranges::any_of(state.find(id)->failovers,
+                            [&](const auto& each) { return is_under_way(state, id, each); })) {
+        return directory_has_majority ? SafetyState::kFailingOver : SafetyState::kNoMajority;
+    }
+    SafetyState worst = SafetyState::kProtected;
+    for (const GroupId home : state.branches_in(id)) {
+        worst = std::max(worst, state_of_home(*this, home));
+    }
+    return worst;
+}
+
+time::Hlc Safety::cut_of(KeyspaceId id, const RegionReports& reports) const {
+    time::Hlc cut = time::kHlcMax;
+    for (const GroupId home : state.branches_in(id)) {
+        if (!standbys_of(home).empty()) {
+            return time::kHlcMax;  // This partition loses nothing, so none is cut.
+        }
+        time::Hlc closed;
+        for (const auto& [node, report] : reports) {
+            if (const auto known = report.closed.find(home); known != report.closed.end()) {
+                closed.word = std::max(closed.word, known->second);
+            }
+        }
+        cut = std::min(cut, closed);
+    }
+    return cut;
+}
+
+Rpo Safety::rpo_of(std::span<const GroupId> homes, const RegionReports& reports) const {
+    Rpo all;
+    for (const GroupId home : homes) {
+        const bool is_exposed = standbys_of(home).empty();
+        const Rpo one = is_exposed ? rpo_of_home(state, home, reports) : Rpo{};
+        all.grows = all.grows || is_exposed;
+        all.us = all.us && one.us ? std::max(all.us, one.us) : std::nullopt;
+        all.writes =
+            all.writes && one.writes ? std::optional(*all.writes + *one.writes) : std::nullopt;
+    }
+    return all;
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,81 @@
+// How well a keyspace would survive the loss of its home, and what it would lose. Pure.
+#pragma once
+
+#include <array>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "directory/state.h"
+#include "admin/status/region_report.h"
+#include "wire/json.h"
+
+namespace distkv::node {
+
+// From best to worst. A keyspace has the state of its worst partition.
+enum class SafetyState : std::uint8_t {
+    kProtected,   // A living standby has every acknowledged write.
+    kAsync,       // The keyspace wants no standby.
+    kOneRegion,   // It has no other region.
+    kCatchingUp,  // It lacks one, but a living region may become one.
+    kDegraded,    // It lacks one, and the regions that could become one are silent or paused.
+    kHomeSilent,  // No failover has been decided yet.
+    kFailingOver,
+    kNoMajority,  // One of the last two, and the directory can neither begin nor end a failover.
+};
+inline constexpr auto kSafetyNames =
+    std::to_array<std::string_view>({"protected", "async", "one region", "catching up", "degraded",
+                                     "home silent", "failing over", "no majority"});
+
+// Upper bounds on the acknowledged writes that a failover loses: those of the last `us`
+// microseconds, and at most `writes` of them. nullopt means that no bound is known.
+struct Rpo {
+    std::optional<std::uint64_t> us = 0;
+    std::optional<std::uint64_t> writes = 0;
+    // A home lacks a standby. If it is cut off instead of dead, it acknowledges more writes until
+    // its permission ends.
+    bool grows = false;
+
+    // Adds rpo_ms, rounded up, and rpo_writes. If it grows, also the bound after a cut,
+    // rpo_cut_off_ms, and an estimate from the present rate, rpo_cut_off_writes.
+    void add_to(wire::Json::Object& json) const;
+    bool operator==(const Rpo&) const = default;
+};
+
+// Only an active keyspace with regions has a state and an RPO.
+inline bool has_safety(const directory::Keyspace& keyspace) {
+    return !keyspace.regions.empty() && keyspace.state == directory::KeyspaceState::kActive;
+}
+
+// Returns the region with most homes of the keyspace, which may not be the one that it wants; 0 if
+// it has no regions.
+directory::RegionId actual_home(const directory::State& state, directory::KeyspaceId id);
+
+// Returns false once the failover is finished, or another decision has overtaken it.
+bool is_under_way(const directory::State& state, directory::KeyspaceId id,
+                  const directory::Failover& failover);
+
+struct Safety {
+    const directory::State& state;
+    std::function<bool(base::GroupId)> is_silent;
+    std::function<bool(base::GroupId)> can_write = [](base::GroupId) { return true; };
+    bool directory_has_majority = true;
+
+    // Returns the confirmed standbys of a home that are not silent.
+    [[nodiscard]] std::vector<base::GroupId> standbys_of(base::GroupId home) const;
+    // Returns the regions that have such a standby of any partition.
+    [[nodiscard]] std::vector<directory::RegionId> standbys_of(directory::KeyspaceId id) const;
+
+    [[nodiscard]] SafetyState state_of(directory::KeyspaceId id) const;
+
+    // Returns the earliest stamp at which a failover may cut the keyspace; 0 if that is unknown.
+    [[nodiscard]] time::Hlc cut_of(directory::KeyspaceId id, const RegionReports& reports) const;
+
+    // Homes with a standby need no reports.
+    [[nodiscard]] Rpo rpo_of(std::span<const base::GroupId> homes,
+                             const RegionReports& reports) const;
+};
+
+}  // namespace distkv::node

@@ -1,0 +1,114 @@
+#include "node/clients/databases.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "commands/workspace.h"
+#include "gateway/database.h"
+#include "admin/keyspaces/new_keyspace.h"
+#include "world/deadline.h"
+
+namespace distkv::node {
+
+using base::Errc;
+using base::Result;
+using model::KeyspaceId;
+using world::Task;
+
+namespace {
+
+std::string name_of(KeyspaceId stand_in) {
+    return gateway::database_name(stand_in.value - model::kKeyspaceIdMax);
+}
+
+// Earlier than any write to the database.
+constexpr time::Hlc kBeginning{1};
+
+constexpr time::Duration kAgainAfter = std::chrono::milliseconds(60);
+
+}  // namespace
+
+std::optional<KeyspaceId> Databases::known(KeyspaceId chosen) const {
+    if (chosen.value <= model::kKeyspaceIdMax) {
+        return chosen;
+    }
+    const auto found = directory_.state().keyspace_named(name_of(chosen));
+    const bool serves =
+        found && directory_.state().find(*found)->state == directory::KeyspaceState::kActive;
+    return serves ? found : std::nullopt;
+}
+
+// Another node may have created it, and acknowledged writes, before the copy here hears of it.
+Task<Result<std::optional<KeyspaceId>>> Databases::find(KeyspaceId chosen, time::Budget budget) {
+    if (const auto here = known(chosen)) {
+        co_return here;
+    }
+    Result<void> newest = base::fail(Errc::kRetry, "there was no time to ask it");
+    while (!newest && !budget.spent(world_.mono_now())) {
+        newest = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
+                                               directory_.catch_up());
+        if (!newest) {
+            co_await world_.sleep_for(kAgainAfter);  // Another node may be about to lead it.
+        }
+    }
+    if (!newest) {
+        co_return base::fail(Errc::kRetry, "the directory does not say whether there is a " +
+                                               name_of(chosen) + ": " + newest.error().detail);
+    }
+    co_return known(chosen);
+}
+
+// After a lost race or a lost answer, the next round finds the keyspace. A plan is refused if one
+// of its nodes has begun to leave.
+Task<Result<KeyspaceId>> Databases::find_or_make(KeyspaceId chosen, time::Budget budget) {
+    constexpr int kPlansMax = 3;
+    base::Error last;
+    for (int i = 0; i <= kPlansMax; ++i) {
+        if (const auto found = CO_TRY(co_await find(chosen, budget))) {
+            co_return *found;
+        }
+        if (i == kPlansMax) {
+            break;
+        }
+        const directory::State& state = directory_.state();
+        const auto other = state.keyspace_named(directory::kDefaultKeyspace);
+        NewKeyspace wanted{.name = name_of(chosen), .partitions = 1};
+        wanted.replication = other ? state.find(*other)->replication_factor : wanted.replication;
+        auto create = CO_TRY(planned(std::move(wanted), clock_, state, probes_));
+        const auto made = co_await directory_.submit(std::move(create), budget);
+        if (made) {
+            co_await await_standbys(world_, state, probes_, name_of(chosen), budget);
+        }
+        last = made ? base::Error{Errc::kRetry, "it was dropped at once"} : made.error();
+    }
+    co_return base::fail(last.code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,
+                         name_of(chosen) + " cannot be made: " + last.detail);
+}
+
+std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,
+                                             std::span<const model::Watched> watched,
+                                             world::World& world) {
+    const time::WallTime now = world.wall_now();
+    const crdt::KeyState nothing;
+    commands::WholeKeys source([&nothing](base::ByteView) { return &nothing; },
+                               [&world] { return world.mono_now(); });
+    commands::Workspace keys(source);
+    keys.begin(time::Hlc::at(now), {time::Hlc::at(now), {}}, {});
+    model::Reply reply{.at = kBeginning};
+    reply.watched_changed = std::ranges::any_of(
+        watched, [](const model::Watched& each) { return kBeginning < each.version.hlc; });
+    for (const model::Op& op : ops) {
+        if (reply.watched_changed) {
+            break;
+        }
+        auto done = keys.run(op);
+        if (!done || keys.has_changes()) {
+            return std::nullopt;
+        }
+        reply.answers.push_back(*std::move(done));
+    }
+    return reply;
+}
+
+}  // namespace distkv::node

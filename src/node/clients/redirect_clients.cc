@@ -1,0 +1,82 @@
+#include "node/clients/redirect_clients.h"
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "world/deadline.h"
+
+namespace distkv::node {
+
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr auto kStopNotice = 2s;    // With the farewell, less than the ten seconds of a stop.
+constexpr auto kDrainNotice = 15s;  // Clients that are still here are then told again.
+constexpr auto kSuccessorsEvery = 250ms;
+
+bool is_drained(const Running& running) {
+    const directory::Member* const self = running.directory.state().find(running.world.node());
+    return self != nullptr &&
+           (self->state == directory::MemberState::kDraining || self->is_removed());
+}
+
+// Returns the endpoints of nodes that live and are not leaving, all of one region.
+std::vector<std::string> successors(const Running& running) {
+    const directory::State& directory = running.directory.state();
+    const directory::Member* const self = directory.find(running.world.node());
+    if (self == nullptr) {
+        return {};
+    }
+    std::map<directory::RegionId, std::vector<std::string>> by_region;
+    std::map<time::Duration, directory::RegionId> by_distance;
+    for (const auto& [node, member] : directory.contents().members) {
+        if (&member != self && member.state == directory::MemberState::kActive &&
+            !member.info.endpoints.resp.empty() && running.probes.is_up(node) &&
+            !running.probes.excuses_of(node).has(control::Excuse::kLeaves)) {
+            by_region[member.region].push_back(member.info.endpoints.resp);
+            by_distance.emplace(
+                running.host.measured_round_trip({node, {0}}).value_or(time::Duration::max()),
+                member.region);
+        }
+    }
+    const bool goes_abroad =
+        is_drained(running) && !by_region.empty() && !by_region.contains(self->region);
+    return by_region[goes_abroad ? by_distance.begin()->second : self->region];
+}
+
+}  // namespace
+
+Task<void> redirect_clients_when_drained(Running& running) {
+    world::World& world = running.world;
+    std::vector<std::string> announced;
+    time::MonoTime again;
+    while (!world.stopping()) {
+        const auto now = is_drained(running) ? successors(running) : std::vector<std::string>();
+        if (now != announced || (!now.empty() && world.mono_now() >= again)) {
+            running.service.departure().announce(now, kDrainNotice);
+            announced = now;
+            again = world.mono_now() + kDrainNotice;
+        }
+        if (is_drained(running)) {
+            co_await world.sleep_for(kSuccessorsEvery);
+        } else {
+            co_await running.directory.copy().changed();
+        }
+    }
+}
+
+Task<void> redirect_clients_before_stop(Running& running) {
+    world::World& world = running.world;
+    gateway::Departure& departure = running.service.departure();
+    departure.announce(successors(running), kStopNotice);
+    const auto moved = co_await world::with_deadline(
+        world.scheduler(), world.mono_now() + kStopNotice, departure.all_moved());
+    if (!moved) {
+        world.log().warn("clients_did_not_move", {});
+    }
+}
+
+}  // namespace distkv::node

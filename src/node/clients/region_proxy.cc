@@ -1,0 +1,217 @@
+#include "node/clients/region_proxy.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "gateway/http_problem.h"
+#include "gateway/http_session.h"
+#include "admin/http_call.h"
+#include "wire/http/http_request.h"
+#include "wire/http/http_writer.h"
+
+namespace distkv::node {
+
+using base::Errc;
+using base::Result;
+using gateway::Problem;
+using wire::HttpRequest;
+using wire::HttpRequestDecoder;
+using world::Task;
+
+namespace {
+
+constexpr std::size_t kReadBytes = std::size_t{64} << 10;
+constexpr int kWrongNodeStatus = 421;  // The node has done nothing, and another one can do it.
+
+// Sorts the nodes by their distance from the client, nearest first.
+std::vector<ProxiedNode> in_order(const std::vector<ProxiedNode>& nodes,
+                                  const std::optional<geo::Coordinates>& here) {
+    if (!here) {
+        return nodes;
+    }
+    std::multimap<double, ProxiedNode> by_metres;
+    for (const ProxiedNode& node : nodes) {
+        by_metres.emplace(geo::geodesic_metres(*here, node.at), node);
+    }
+    std::vector<ProxiedNode> ordered;
+    for (const auto& [metres, node] : by_metres) {
+        ordered.push_back(node);
+    }
+    return ordered;
+}
+
+// Whether a header field is forwarded. Framing fields hold for one connection, and are set again
+// for the next. So is X-Region, because the node does not see the client's address.
+bool travels(base::ByteView field) {
+    constexpr base::ByteView kStay[] = {"Connection", "Content-Length",    "Expect",
+                                        "Host",       "Transfer-Encoding", "Keep-Alive",
+                                        "TE",         "X-Region"};
+    return std::ranges::none_of(
+        kStay, [field](base::ByteView name) { return wire::same_name(name, field); });
+}
+
+// One client's connection. A request is held until all of it has come.
+class ProxySession final : public gateway::Session {
+public:
+    ProxySession(world::World& world, const std::vector<ProxiedNode>& nodes,
+                 const std::function<bool()>& is_ready, std::string_view region_by_address,
+                 world::Stream& stream)
+        : world_(world), nodes_(nodes), is_ready_(is_ready), stream_(stream) {
+        if (const auto place = geo::locate(region_by_address)) {
+            place_by_address_ = *place;
+        }
+    }
+
+    Task<void> run() override {
+        while (co_await go_on()) {
+        }
+        idle_ = true;
+        co_await gateway::send_away(world_, stream_);
+    }
+    [[nodiscard]] bool is_idle() const override { return idle_; }
+    void leave() override { leaving_ = true; }
+
+private:
+    // Returns false when the connection is finished.
+    Task<bool> go_on() {
+        HttpRequest request;
+        switch (decoder_.find(request)) {
+            case HttpRequestDecoder::Found::kError:
+                co_await refuse(gateway::http_problem(decoder_.error()), {.keep_alive = false});
+                co_return false;
+            case HttpRequestDecoder::Found::kHead:
+                co_return !request.waits || co_await send(base::Bytes(wire::kHttpContinue));
+            case HttpRequestDecoder::Found::kRequest:
+                request.manner.keep_alive = request.manner.keep_alive && !leaving_;
+                co_return co_await pass_on(request) && request.manner.keep_alive;
+            case HttpRequestDecoder::Found::kNothingYet:
+                co_return !(leaving_ && decoder_.pending() == 0) && co_await hear();
+        }
+        std::unreachable();
+    }
+
+    Task<bool> hear() {
+        idle_ = decoder_.pending() == 0;
+        begin_waiting();
+        const auto received = co_await stream_.read(kReadBytes);
+        end_waiting();
+        idle_ = false;
+        if (!received || received->empty()) {
+            co_return false;
+        }
+        decoder_.feed(*received);
+        co_return true;
+    }
+
+    Task<bool> pass_on(const HttpRequest& request) {
+        if (request.target.substr(0, request.target.find('?')) == "/health" && !is_ready_()) {
+            co_return co_await refuse(
+                gateway::http_problem(Problem::kNotReady, "the cluster is still forming"),
+                request.manner);
+        }
+        std::optional<geo::Coordinates> here = place_by_address_;
+        if (const auto said = wire::find_field(request.fields, "X-Region")) {
+            const auto place = geo::locate(*said);
+            if (!place) {
+                co_return co_await refuse(
+                    gateway::http_problem(Problem::kMalformed, "X-Region: " + place.error().detail),
+                    request.manner);
+            }
+            here = *place;
+        }
+        const bool writes = request.method != "GET" && request.method != "HEAD";
+        Result<HttpCallResult> said = base::fail(Errc::kRetry, "there are no nodes");
+        for (const ProxiedNode& node : in_order(nodes_, here)) {
+            said = co_await ask(node, request);
+            if (said ? said->status != kWrongNodeStatus
+                     : said.error().code != Errc::kRetry && writes) {
+                break;  // It may have happened, so no other node may repeat it.
+            }
+        }
+        if (!said) {
+            co_return co_await refuse(gateway::http_problem(said.error(), writes), request.manner);
+        }
+        std::vector<wire::HttpField> fields;
+        for (const HttpText& field : said->fields) {
+            if (travels(field.name)) {
+                fields.push_back({field.name, field.value});
+            }
+        }
+        base::Bytes out;
+        wire::append_http_answer(out, {.status = said->status,
+                                       .fields = fields,
+                                       .body = said->body,
+                                       .manner = request.manner});
+        co_return co_await send(std::move(out));
+    }
+
+    Task<Result<HttpCallResult>> ask(const ProxiedNode& node, const HttpRequest& request) {
+        HttpQuestion question{
+            .endpoint = node.endpoint,
+            // For HEAD, only the length of the body is passed on.
+            .method = std::string(request.method == "HEAD" ? "GET" : request.method),
+            .target = std::string(request.target),
+            .body = std::string(request.body)};
+        for (const wire::HttpField& field : request.fields) {
+            if (travels(field.name)) {
+                question.fields.push_back({std::string(field.name), std::string(field.value)});
+            }
+        }
+        question.fields.push_back({"X-Region", node.region});
+        question.host = wire::find_field(request.fields, "Host").value_or("");
+        co_return co_await http_call(world_, std::move(question),
+                                     time::Budget::starting(world_.mono_now(), time::kPatience));
+    }
+
+    Task<bool> refuse(const gateway::HttpReply& reply, const wire::HttpManner& manner) {
+        base::Bytes out;
+        gateway::append_http_reply(out, reply, manner, world_.wall_now());
+        return send(std::move(out));
+    }
+    Task<bool> send(base::Bytes bytes) {
+        begin_waiting();
+        const auto sent = co_await stream_.write(std::move(bytes));
+        end_waiting();
+        co_return sent.has_value();
+    }
+
+    world::World& world_;
+    const std::vector<ProxiedNode>& nodes_;
+    const std::function<bool()>& is_ready_;
+    world::Stream& stream_;
+    std::optional<geo::Coordinates> place_by_address_;
+    HttpRequestDecoder decoder_;
+    bool idle_ = false;
+    bool leaving_ = false;
+};
+
+base::Bytes refusal(world::World& world) {
+    base::Bytes out;
+    gateway::append_http_reply(out, gateway::http_problem(Problem::kTooManyClients, {}),
+                               {.keep_alive = false}, world.wall_now());
+    return out;
+}
+
+}  // namespace
+
+RegionProxy::RegionProxy(world::World& world, gateway::Server::Options options,
+                         std::vector<ProxiedNode> nodes, ClientNetworks networks,
+                         std::function<bool()> is_ready)
+    : nodes_(std::move(nodes)),
+      networks_(std::move(networks)),
+      is_ready_(std::move(is_ready)),
+      server_(world, std::move(options),
+              {.name = "door",
+               .counters = counters_,
+               .refusal = [&world] { return refusal(world); },
+               .begin =
+                   [this, &world](world::Stream& stream, std::uint64_t /*id*/) {
+                       return std::make_unique<ProxySession>(
+                           world, nodes_, is_ready_, region_of_client(networks_, stream.peer()),
+                           stream);
+                   }}) {}
+
+}  // namespace distkv::node

@@ -1,0 +1,125 @@
+// Tests a proxy in front of fake servers, which answer with their name and the request.
+#include "node/clients/region_proxy.h"
+
+#include <gtest/gtest.h>
+
+#include "admin/http_call.h"
+#include "sim/one_node.h"
+#include "wire/http/http_request.h"
+#include "wire/http/http_writer.h"
+#include "world/scope.h"
+
+namespace distkv::node {
+namespace {
+
+using world::Task;
+using namespace std::chrono_literals;
+
+constexpr const char* kProxy = "node-1:8009";
+
+struct Behind {
+    std::string region;
+    ProxiedNode node;
+    bool answers = true;  // If false, it hangs up after the request.
+    int asked = 0;
+};
+
+ProxiedNode at(const char* region, int port) {
+    return {
+        .region = region, .at = *geo::locate(region), .endpoint = "node-1:" + std::to_string(port)};
+}
+
+Task<void> serve_one(Behind& behind, std::unique_ptr<world::Stream> stream) {
+    wire::HttpRequestDecoder decoder;
+    wire::HttpRequest request;
+    using Found = wire::HttpRequestDecoder::Found;
+    for (Found found{}; (found = decoder.find(request)) != Found::kRequest;) {
+        if (found == Found::kHead) {
+            continue;  // Its body may be here already.
+        }
+        const auto bytes = co_await stream->read(1000);
+        if (!bytes || bytes->empty()) {
+            co_return;
+        }
+        decoder.feed(*bytes);
+    }
+    EXPECT_EQ(wire::find_field(request.fields, "X-Region"), behind.region) << "whoever it is for";
+    ++behind.asked;
+    if (!behind.answers) {
+        co_return;
+    }
+    const std::string body = behind.region + ": " + std::string(request.method) + " " +
+                             std::string(request.target) + " " + std::string(request.body);
+    const wire::HttpField version{"ETag",
+                                  wire::find_field(request.fields, "If-Match").value_or("")};
+    base::Bytes out;
+    wire::append_http_answer(out, {.status = 201, .fields = {&version, 1}, .body = body});
+    static_cast<void>(co_await stream->write(std::move(out)));
+    static_cast<void>(co_await stream->finish());
+    static_cast<void>(co_await stream->read(1));
+}
+
+Task<void> serve(world::World& world, Behind& behind) {
+    auto listener = co_await world.streams().listen(behind.node.endpoint);
+    EXPECT_TRUE(listener.has_value());
+    world::Scope served(world.scheduler());
+    while (auto stream = co_await (*listener)->accept()) {
+        served.spawn("one", serve_one(behind, *std::move(stream)));
+    }
+}
+
+class Asker {
+public:
+    explicit Asker(world::World& world) : world_(world) {}
+
+    Task<std::string> ask(std::string method, std::string region = "") {
+        HttpQuestion question{
+            .endpoint = kProxy, .method = std::move(method), .target = "/a", .body = "x"};
+        question.fields.push_back({"If-Match", "\"7\""});
+        if (!region.empty()) {
+            question.fields.push_back({"X-Region", std::move(region)});
+        }
+        const auto said = co_await http_call(world_, std::move(question),
+                                             time::Budget::starting(world_.mono_now(), 10s));
+        if (!said) {
+            co_return said.error().detail;
+        }
+        if (said->status == 201) {
+            EXPECT_EQ(said->fields.front().value, "\"7\"") << "fields travel both ways";
+        }
+        co_return said->status == 201 ? said->body : said->problem();
+    }
+
+private:
+    world::World& world_;
+};
+
+TEST(RegionProxy, TheNearestThatLivesServes) {
+    const bool ended = sim::run_on_one_node([](world::World& world) -> Task<void> {
+        Behind us{.region = "us-east", .node = at("us-east", 8010)};
+        Behind asia{.region = "asia-pac", .node = at("asia-pac", 8012)};
+        world::Scope scope(world.scheduler());
+        scope.spawn("us", serve(world, us));
+        scope.spawn("asia", serve(world, asia));
+        RegionProxy proxy(world, {.endpoint = kProxy}, {us.node, at("eu-west", 8011), asia.node},
+                          {});
+        EXPECT_TRUE((co_await proxy.start()).has_value());
+        Asker client(world);
+        EXPECT_EQ(co_await client.ask("PUT"), "us-east: PUT /a x");
+        EXPECT_EQ(co_await client.ask("PUT", "ap-tokyo"), "asia-pac: PUT /a x");
+        EXPECT_EQ(co_await client.ask("PUT", "sydney"), "asia-pac: PUT /a x");
+        EXPECT_EQ(co_await client.ask("PUT", "EU-WEST"), "us-east: PUT /a x") << "it is dead";
+        EXPECT_TRUE((co_await client.ask("PUT", "us-est")).contains("did you mean 'us-east'?"));
+
+        asia.answers = false;
+        EXPECT_EQ(co_await client.ask("GET", "asia-pac"), "us-east: GET /a x");
+        const int asked = us.asked;
+        EXPECT_TRUE((co_await client.ask("PUT", "asia-pac")).contains("hung up"));
+        EXPECT_EQ(us.asked, asked) << "what may have happened is not done again";
+        co_await proxy.stop();
+    });
+    EXPECT_TRUE(ended);
+}
+
+}  // namespace
+}  // namespace distkv::node

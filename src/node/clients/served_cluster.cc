@@ -1,0 +1,378 @@
+#include "node/clients/served_cluster.h"
+
+#include <algorithm>
+#include <charconv>
+#include <string>
+#include <utility>
+
+#include "base/version.h"
+#include "directory/region_names.h"
+#include "directory/spread.h"
+#include "gateway/database.h"
+
+namespace distkv::node {
+
+using base::Errc;
+using base::NodeId;
+using base::Result;
+using model::KeyspaceId;
+using model::Op;
+using model::Reply;
+using world::Task;
+
+namespace {
+
+model::Context in_keyspace(model::Context context, KeyspaceId keyspace) {
+    context.keyspace = keyspace;
+    return context;
+}
+
+// A majority of the voters has each write. Those on their way out may have been among them.
+std::uint64_t copies_in(const directory::Branch& branch) {
+    std::int64_t voters = 0;
+    std::int64_t leaving = 0;
+    for (const auto& [id, replica] : branch.replicas) {
+        if (replica.role == directory::Role::kVoter || replica.role == directory::Role::kOutgoing) {
+            ++voters;
+            leaving += replica.is_wanted() ? 0 : 1;
+        }
+    }
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(1, (voters / 2) + 1 - leaving));
+}
+
+}  // namespace
+
+Task<Result<Reply>> ServedCluster::run(model::Context context, std::vector<Op> ops,
+                                       std::vector<model::Watched> watched) {
+    auto keyspace = databases_.known(context.keyspace);
+    if (!keyspace) {
+        keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
+    }
+    if (!keyspace) {
+        if (auto reply = reply_of_nothing(ops, watched, world_)) {
+            co_return *std::move(reply);
+        }
+        keyspace = CO_TRY(co_await databases_.find_or_make(context.keyspace, context.budget));
+    }
+    context.keyspace = *keyspace;
+    co_return co_await coordinator_.execute(
+        {.context = std::move(context), .watched = std::move(watched), .ops = std::move(ops)});
+}
+
+std::optional<Result<Reply>> ServedCluster::read_now(const model::Context& context,
+                                                     std::span<const Op> ops) {
+    const auto keyspace = databases_.known(context.keyspace);
+    if (!keyspace) {
+        return std::nullopt;
+    }
+    return *keyspace == context.keyspace
+               ? coordinator_.read_now(context, ops)
+               : coordinator_.read_now(in_keyspace(context, *keyspace), ops);
+}
+
+std::optional<model::ValueView> ServedCluster::get_now(const model::Context& context,
+                                                       model::SlotId slot, base::ByteView key) {
+    const auto keyspace = databases_.known(context.keyspace);
+    if (!keyspace) {
+        return std::nullopt;
+    }
+    return *keyspace == context.keyspace
+               ? coordinator_.get_now(context, slot, key)
+               : coordinator_.get_now(in_keyspace(context, *keyspace), slot, key);
+}
+
+Task<std::vector<Result<model::Done>>> ServedCluster::run_each(model::Context context,
+                                                               std::span<const Op> ops) {
+    const auto keyspace = databases_.known(context.keyspace);
+    if (!keyspace) {
+        return run_each_in_new(std::move(context), ops);
+    }
+    context.keyspace = *keyspace;
+    return coordinator_.execute_each(std::move(context), ops);
+}
+
+Task<Result<model::PastPage>> ServedCluster::versions(model::Context context, base::Bytes key,
+                                                      time::Hlc until, std::uint64_t versions_max) {
+    const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
+    if (!keyspace) {
+        co_return model::PastPage();
+    }
+    context.keyspace = *keyspace;
+    co_return co_await coordinator_.versions(context, std::move(key), until, versions_max);
+}
+
+// Like run_each(), for a database that this node does not know to exist yet.
+Task<std::vector<Result<model::Done>>> ServedCluster::run_each_in_new(model::Context context,
+                                                                      std::span<const Op> ops) {
+    const bool reads = std::ranges::none_of(ops, [](const Op& op) { return writes(op.action); });
+    Result<std::optional<KeyspaceId>> keyspace = std::optional<KeyspaceId>();
+    if (!reads || context.level != model::Level::kEventual) {
+        keyspace = co_await databases_.find(context.keyspace, context.budget);
+    }
+    if (keyspace && !*keyspace) {
+        if (auto reply = reply_of_nothing(ops, {}, world_)) {
+            std::vector<Result<model::Done>> done;
+            for (model::OpReply& each : reply->answers) {
+                done.emplace_back(model::Done{std::move(each), reply->at, {}});
+            }
+            co_return done;
+        }
+        keyspace = co_await databases_.find_or_make(context.keyspace, context.budget);
+    }
+    if (!keyspace) {
+        co_return std::vector<Result<model::Done>>(ops.size(), std::unexpected(keyspace.error()));
+    }
+    context.keyspace = **keyspace;
+    co_return co_await coordinator_.execute_each(std::move(context), ops);
+}
+
+Task<Result<gateway::ScanPage>> ServedCluster::scan(model::Context context,
+                                                    gateway::ScanFrom from) {
+    const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
+    if (!keyspace) {
+        co_return gateway::ScanPage{};
+    }
+    context.keyspace = *keyspace;
+    auto scan = from.is_anywhere ? coordinator_.scan_around(
+                                       context, {world_.rng().below(model::kSlots)}, from.keys_max)
+                                 : coordinator_.scan(context, {from.cursor}, from.keys_max);
+    model::ScanPage found = CO_TRY(co_await std::move(scan));
+    gateway::ScanPage page{
+        .next = found.next.value_or(model::ScanPlace()).word, .keys = {}, .at = found.at};
+    page.keys.reserve(found.keys.size());
+    for (model::ScannedKey& each : found.keys) {
+        page.keys.push_back({.key = std::move(each.key), .type = each.type});
+    }
+    co_return page;
+}
+
+Task<Result<time::Hlc>> ServedCluster::walk_keys(model::Context context, TakeKey take) {
+    const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
+    if (!keyspace) {
+        co_return time::Hlc{};
+    }
+    context.keyspace = *keyspace;
+    co_return co_await coordinator_.walk_keys(std::move(context), std::move(take));
+}
+
+Task<Result<model::KeyCount>> ServedCluster::count_keys(model::Context context) {
+    const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
+    if (!keyspace) {
+        co_return model::KeyCount();
+    }
+    context.keyspace = *keyspace;
+    co_return co_await coordinator_.count_keys(std::move(context));
+}
+
+Task<Result<time::Hlc>> ServedCluster::flush(model::Context context) {
+    const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
+    co_return keyspace ? co_await coordinator_.clear(in_keyspace(std::move(context), *keyspace))
+                       : time::Hlc{};
+}
+
+std::vector<model::SlotRange> ServedCluster::partitions(KeyspaceId chosen) {
+    const auto keyspace = databases_.known(chosen);
+    if (!keyspace) {
+        return {{.from = {0}, .until = {model::kSlots}}};
+    }
+    std::vector<model::SlotRange> slots;
+    for (const base::GroupId group : copy_.state().branches_in(*keyspace)) {
+        slots.push_back(copy_.state().find(group)->slots);
+    }
+    return slots;
+}
+
+// Once a database is created, a waiting listener gets its events from the beginning.
+Task<Result<model::EventPage>> ServedCluster::listen(model::EventQuery query) {
+    if (const auto keyspace = databases_.known(query.keyspace)) {
+        query.keyspace = *keyspace;
+        co_return co_await coordinator_.listen(query);
+    }
+    const bool begins = query.after == time::Hlc{};
+    co_await world_.sleep_for(std::chrono::milliseconds(begins ? 0 : 200));
+    co_return model::EventPage{.until = std::max(query.after, time::Hlc{1}), .has_gap = begins};
+}
+
+Result<gateway::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
+    const directory::State& directory = copy_.state();
+    if (!directory.exists()) {
+        return base::fail(Errc::kRetry, "this node does not know its cluster yet");
+    }
+    if (const auto number = gateway::database_named(name); number && *number != 0) {
+        const KeyspaceId stand_in = Databases::stand_in(*number);
+        const auto known = databases_.known(stand_in);
+        return gateway::Keyspace{
+            .id = stand_in,
+            .name = std::string(name),
+            .level =
+                known ? directory.find(*known)->level
+                      : directory::default_level(directory::regions_with_data(directory).size())};
+    }
+    const auto found = directory.keyspace_named(name);
+    if (!found || directory.find(*found)->state != directory::KeyspaceState::kActive) {
+        return base::fail(Errc::kNotFound,
+                          "there is no keyspace '" + std::string(name.substr(0, 64)) + "'");
+    }
+    return gateway::Keyspace{
+        .id = *found, .name = std::string(name), .level = directory.find(*found)->level};
+}
+
+model::MemoryLimit ServedCluster::limit_of(KeyspaceId chosen) {
+    const auto* const keyspace =
+        copy_.state().find(databases_.known(chosen).value_or(KeyspaceId()));
+    return keyspace == nullptr ? model::MemoryLimit() : keyspace->limit;
+}
+
+Task<Result<void>> ServedCluster::set_limit(KeyspaceId chosen, gateway::LimitChange change,
+                                            time::Budget budget) {
+    const KeyspaceId id = CO_TRY(co_await databases_.find_or_make(chosen, budget));
+    CO_TRY(co_await catch_up(budget));
+    const directory::Keyspace* const keyspace = copy_.state().find(id);
+    if (keyspace == nullptr) {
+        co_return base::fail(Errc::kNotFound, "the keyspace has been dropped");
+    }
+    const directory::SetLimit command{id, keyspace->policy_version, change.of(keyspace->limit)};
+    CO_TRY(co_await submit(command, budget));
+    co_return co_await catch_up(budget);
+}
+
+// A node that does not hear the directory cannot know whether replicas have been taken away.
+std::uint64_t ServedCluster::copies_certain(KeyspaceId chosen) {
+    if (probes_.leader_of(directory::kDirectoryGroup) == NodeId()) {
+        return 1;
+    }
+    std::uint64_t copies = directory::kReplicationFactorMax;
+    const KeyspaceId keyspace = databases_.known(chosen).value_or(KeyspaceId());
+    for (const base::GroupId group : copy_.state().branches_in(keyspace)) {
+        copies = std::min(copies, copies_in(*copy_.state().find(group)));
+    }
+    return copies;
+}
+
+// Returns nullopt for a node that serves no clients: they could not ask it.
+std::optional<gateway::Member> ServedCluster::member(NodeId node) {
+    const directory::Member* const member = copy_.state().find(node);
+    if (member == nullptr) {
+        return std::nullopt;
+    }
+    const directory::Endpoints& at = member->info.endpoints;
+    const std::string& endpoint = at.cluster.empty() ? at.resp : at.cluster;
+    const std::size_t colon = endpoint.rfind(':');
+    std::uint16_t port = 0;
+    if (colon == std::string::npos ||
+        std::from_chars(endpoint.data() + colon + 1, endpoint.data() + endpoint.size(), port).ec !=
+            std::errc()) {
+        return std::nullopt;
+    }
+    return gateway::Member{
+        .id = node, .host = endpoint.substr(0, colon), .port = port, .region = region_of(node)};
+}
+
+// A database that was never written to has the topology of the default keyspace. The node that gets
+// the first write creates it.
+Result<std::vector<gateway::ServedSlots>> ServedCluster::topology(KeyspaceId chosen) {
+    std::vector<gateway::ServedSlots> topology;
+    auto keyspace = databases_.known(chosen);
+    if (!keyspace) {
+        keyspace = copy_.state().keyspace_named(gateway::kDefaultKeyspace);
+    }
+    for (const base::GroupId group : copy_.state().branches_in(keyspace.value_or(KeyspaceId()))) {
+        const directory::Branch& home_branch = *copy_.state().find(group);
+        const NodeId leader = probes_.leader_of(group);
+        gateway::ServedSlots served{.slots = home_branch.slots, .members = {}, .led = false};
+        if (auto first = member(leader)) {
+            served.members.push_back(*std::move(first));
+            served.led = true;
+        }
+        const auto add_replicas = [&](const directory::Branch& its) {
+            for (const auto& [id, replica] : its.replicas) {
+                auto other = replica.is_wanted() && replica.node != leader ? member(replica.node)
+                                                                           : std::nullopt;
+                if (other) {
+                    served.members.push_back(*std::move(other));
+                }
+            }
+        };
+        add_replicas(home_branch);
+        for (const base::GroupId branch : copy_.state().followers_of(group)) {
+            add_replicas(*copy_.state().find(branch));  // Clients read where they are.
+        }
+        topology.push_back(std::move(served));
+    }
+    if (topology.empty()) {
+        return base::fail(Errc::kNotFound, "the keyspace has been dropped");
+    }
+    return topology;
+}
+
+std::optional<gateway::Member> ServedCluster::led_elsewhere(KeyspaceId chosen, model::SlotId slot) {
+    const auto keyspace = databases_.known(chosen);
+    const auto group = keyspace ? copy_.state().branch_of(*keyspace, slot) : std::nullopt;
+    const NodeId leader = group ? probes_.leader_of(*group) : NodeId();
+    return leader == NodeId() || leader == world_.node() ? std::nullopt : member(leader);
+}
+
+gateway::NodeFacts ServedCluster::facts() {
+    std::uint64_t members = 0;
+    for (const auto& [node, member] : copy_.state().contents().members) {
+        members += member.is_removed() ? 0 : 1;
+    }
+    std::vector<std::uint64_t> databases;
+    for (std::uint64_t number = 0; number < gateway::kDatabases; ++number) {
+        if (copy_.state().keyspace_named(gateway::database_name(number))) {
+            databases.push_back(number);
+        }
+    }
+    return {.id = world_.node(),
+            .version = std::string(base::kVersion),
+            .members = members,
+            .databases = std::move(databases)};
+}
+
+Task<Result<void>> ServedCluster::change_settings(std::vector<model::SettingChange> changes,
+                                                  time::Budget budget) {
+    if (!changes.empty()) {
+        directory::ChangeSettings command{.id = world_.rng().next(), .changes = std::move(changes)};
+        CO_TRY(co_await submit(std::move(command), budget));
+    }
+    co_return co_await catch_up(budget);
+}
+
+// An attempt that was not answered may have happened, whatever a later one was told.
+Task<Result<void>> ServedCluster::submit(directory::Command command, time::Budget budget) {
+    const auto done = co_await directory_.submit(std::move(command), budget);
+    if (done) {
+        co_return Result<void>();
+    }
+    const Errc code = done.error().code;
+    co_return base::fail(code == Errc::kRetry ? Errc::kUnknown : code, done.error().detail);
+}
+
+Task<Result<void>> ServedCluster::catch_up(time::Budget budget) {
+    if (!co_await directory_.catch_up(budget)) {
+        co_return base::fail(Errc::kUnknown, "this node does not hear the directory");
+    }
+    co_return Result<void>();
+}
+
+// Returns the wall clock's time, or the latest stamp of this node if that is ahead of it.
+time::Hlc ServedCluster::now() {
+    return std::max(time::Hlc::at(clock_.stamping_wall()), clock_.last());
+}
+
+std::string ServedCluster::region_of(NodeId node) {
+    const directory::Member* const member = copy_.state().find(node);
+    return member == nullptr ? "" : copy_.state().cluster().regions.at(member->region).name;
+}
+
+Result<gateway::Region> ServedCluster::find_region(base::ByteView name) {
+    const model::RegionId id = TRY(directory::nearest_region(copy_.state(), name));
+    return gateway::Region{.id = id, .name = copy_.state().cluster().regions.at(id).name};
+}
+
+gateway::Region ServedCluster::region_of_client(base::ByteView address) {
+    const std::string_view name = node::region_of_client(networks_, address);
+    return name.empty() ? gateway::Region() : find_region(name).value_or(gateway::Region());
+}
+
+}  // namespace distkv::node

@@ -1,0 +1,87 @@
+// The cluster as the gateway sees it. Requests for keys go through this node's coordinator. Which
+// node serves what comes from its copy of the directory, and from what nodes say of themselves.
+#pragma once
+
+#include "control/probes.h"
+#include "coordinator/coordinator.h"
+#include "gateway/cluster.h"
+#include "node/settings/client_networks.h"
+#include "node/clients/databases.h"
+
+namespace distkv::node {
+
+class ServedCluster : public gateway::Cluster {
+public:
+    ServedCluster(world::World& world, clock::DurableClock& clock,
+                  coordinator::Coordinator& coordinator, control::DirectoryClient& directory,
+                  const control::Probes& probes, Databases databases)
+        : world_(world),
+          clock_(clock),
+          coordinator_(coordinator),
+          directory_(directory),
+          copy_(directory.copy()),
+          probes_(probes),
+          databases_(databases) {}
+
+    // Applies to clients that connect from now on.
+    void set_networks(ClientNetworks networks) { networks_ = std::move(networks); }
+
+    world::Task<base::Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
+                                                std::vector<model::Watched> watched) override;
+    std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
+                                                       std::span<const model::Op> ops) override;
+    std::optional<model::ValueView> get_now(const model::Context& context, model::SlotId slot,
+                                            base::ByteView key) override;
+    world::Task<std::vector<base::Result<model::Done>>> run_each(
+        model::Context context, std::span<const model::Op> ops) override;
+
+    world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
+                                                        time::Hlc until,
+                                                        std::uint64_t versions_max) override;
+    world::Task<base::Result<gateway::ScanPage>> scan(model::Context context,
+                                                      gateway::ScanFrom from) override;
+    world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
+    world::Task<base::Result<model::KeyCount>> count_keys(model::Context context) override;
+    world::Task<base::Result<time::Hlc>> flush(model::Context context) override;
+    std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
+    world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
+
+    base::Result<gateway::Keyspace> find_keyspace(base::ByteView name) override;
+    model::MemoryLimit limit_of(model::KeyspaceId keyspace) override;
+    world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
+                                              gateway::LimitChange change,
+                                              time::Budget budget) override;
+    std::uint64_t copies_certain(model::KeyspaceId keyspace) override;
+    base::Result<std::vector<gateway::ServedSlots>> topology(model::KeyspaceId keyspace) override;
+    std::optional<gateway::Member> led_elsewhere(model::KeyspaceId keyspace,
+                                                 model::SlotId slot) override;
+    gateway::NodeFacts facts() override;
+    const model::SharedSettings& settings() override { return copy_.state().contents().settings; }
+    world::Task<base::Result<void>> change_settings(std::vector<model::SettingChange> changes,
+                                                    time::Budget budget) override;
+    base::ClusterId id() override { return copy_.state().cluster().id; }
+    time::Hlc now() override;
+    const model::Losses& losses() override { return coordinator_.losses(); }
+    std::string region_of(base::NodeId node) override;
+    // For a place without a region, returns the nearest region.
+    base::Result<gateway::Region> find_region(base::ByteView name) override;
+    gateway::Region region_of_client(base::ByteView address) override;
+
+private:
+    [[nodiscard]] std::optional<gateway::Member> member(base::NodeId node);
+    world::Task<base::Result<void>> submit(directory::Command command, time::Budget budget);
+    world::Task<base::Result<void>> catch_up(time::Budget budget);
+    world::Task<std::vector<base::Result<model::Done>>> run_each_in_new(
+        model::Context context, std::span<const model::Op> ops);
+
+    world::World& world_;
+    clock::DurableClock& clock_;
+    coordinator::Coordinator& coordinator_;
+    control::DirectoryClient& directory_;
+    const control::DirectoryCopy& copy_;
+    const control::Probes& probes_;
+    Databases databases_;
+    ClientNetworks networks_;
+};
+
+}  // namespace distkv::node

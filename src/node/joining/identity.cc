@@ -1,0 +1,222 @@
+#include "node/joining/identity.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdio>
+#include <utility>
+
+#include "base/crc32c.h"
+#include "base/format.h"
+#include "base/mutant.h"
+#include "directory/words.h"
+#include "geo/geography.h"
+
+namespace distkv::node {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using world::Task;
+
+namespace {
+
+constexpr const char* kFile = "identity";
+constexpr std::string_view kTitle = "DistKV data directory, format ";
+constexpr std::uint64_t kFormat = 3;
+constexpr std::size_t kChecksumLineBytes = sizeof "checksum 00000000";  // With its newline.
+
+// A line has at most three numbers and an endpoint, and each possible node has one line.
+constexpr std::size_t kFileBytesMax = (directory::kNodesMax + 8) * 512;
+static_assert(directory::kEndpointBytesMax + 100 < 512);
+
+// A directory with only these counts as empty: an interrupted first write of the file, and what
+// some file systems put at their mount point.
+constexpr std::array<std::string_view, 2> kIgnoredFiles{"identity.new", "lost+found/"};
+
+std::string checksum_line(base::ByteView lines) {
+    std::array<char, kChecksumLineBytes + 1> line{};
+    std::snprintf(line.data(), line.size(), "checksum %08x\n", base::crc32c(lines));
+    return line.data();
+}
+
+// Whether the identity can be written so that it can be read back.
+bool is_sound(const Identity& identity) {
+    const auto is_seat = [](const control::Seat& seat) {
+        return seat.node != base::NodeId{} && directory::is_endpoint(seat.endpoint);
+    };
+    if (identity.incarnation == directory::Incarnation{} || !identity.member) {
+        return identity.incarnation != directory::Incarnation{};
+    }
+    const Membership& member = *identity.member;
+    return member.cluster != base::ClusterId{} && directory::is_name(member.cluster_name) &&
+           member.node != base::NodeId{} && directory::is_name(member.region) &&
+           member.feature_level >= 1 && member.seats.size() <= directory::kNodesMax &&
+           std::ranges::all_of(member.seats, is_seat);
+}
+
+// ---- Reading. Missing parts are read as empty: decode_identity() compares the whole.
+
+std::string_view take_until(std::string_view& text, char end) {
+    const std::string_view taken = text.substr(0, text.find(end));
+    text.remove_prefix(std::min(taken.size() + 1, text.size()));
+    return taken;
+}
+
+std::uint64_t number_of(std::string_view word, int base = 10) {
+    std::uint64_t number = 0;
+    static_cast<void>(std::from_chars(word.data(), word.data() + word.size(), number, base));
+    return number;
+}
+
+void read_line(std::string_view line, Identity& identity) {
+    const std::string_view what = take_until(line, ' ');
+    if (what == "incarnation") {
+        for (std::uint8_t& byte : identity.incarnation.bytes) {
+            byte = static_cast<std::uint8_t>(number_of(line.substr(0, 2), 16));
+            line.remove_prefix(std::min<std::size_t>(2, line.size()));
+        }
+        return;
+    }
+    Membership& member = identity.member ? *identity.member : identity.member.emplace();
+    if (what == "cluster") {
+        member.cluster = {number_of(take_until(line, ' '))};
+        member.cluster_name = line;
+    } else if (what == "node") {
+        member.node = {number_of(line)};
+    } else if (what == "region") {
+        member.region = line;
+    } else if (what == "feature_level") {
+        member.feature_level = number_of(line);
+    } else if (what == "seat") {
+        const base::NodeId node{number_of(take_until(line, ' '))};
+        const raft::ReplicaId replica{number_of(take_until(line, ' '))};
+        member.seats.push_back({.node = node, .replica = replica, .endpoint = std::string(line)});
+    }
+}
+
+// ---- The directory
+
+Result<void> check(const Identity& identity, const Settings& settings) {
+    if (!identity.member) {
+        return {};
+    }
+    const Membership& member = *identity.member;
+    if (const std::uint64_t known = feature_level_known(settings); member.feature_level > known) {
+        return fail(
+            Errc::kInvalid,
+            settings.data + " has been at feature level " + std::to_string(member.feature_level) +
+                ", and this node knows only " + std::to_string(known) +
+                (settings.feature_level_max == 0
+                     ? ": its program is too old; a later one"
+                     : " (cluster.feature_level_max); " + std::to_string(member.feature_level)) +
+                " would be right");
+    }
+    const auto other = [&settings](const std::string& name, const std::string& is,
+                                   const std::string& said) {
+        return fail(Errc::kInvalid, settings.data + " belongs to a node of " + name + " " + is +
+                                        ", and the settings say " + said + "; " + is +
+                                        ", or an empty directory for a new node, would be right");
+    };
+    if (!settings.cluster_name.empty() && settings.cluster_name != member.cluster_name) {
+        return other("cluster", member.cluster_name, settings.cluster_name);
+    }
+    if (!geo::is_same_place(settings.region, member.region)) {
+        return other("region", member.region, settings.region);
+    }
+    return {};
+}
+
+Task<Result<Identity>> prepare(world::World& world, const std::string& data) {
+    const auto names = co_await world.disk().list("");
+    if (!names && names.error().code != Errc::kNotFound) {
+        co_return std::unexpected(names.error());
+    }
+    for (const std::string& name : names.value_or(std::vector<std::string>{})) {
+        if (std::ranges::find(kIgnoredFiles, name) == kIgnoredFiles.end()) {
+            co_return fail(Errc::kInvalid,
+                           data + " has files, such as " + base::quoted(name) +
+                               ", and no file `identity`: they are somebody else's, or it is lost. "
+                               "Nothing was changed; an empty directory would be right");
+        }
+    }
+    Identity identity;
+    for (std::uint8_t& byte : identity.incarnation.bytes) {
+        byte = static_cast<std::uint8_t>(world.rng().next());
+    }
+    if (!MUTANT(node_forgets_incarnation)) {
+        CO_TRY(co_await save_identity(world, identity));
+    }
+    co_return identity;
+}
+
+}  // namespace
+
+std::string encode(const Identity& identity) {
+    std::string text = std::string(kTitle) + std::to_string(kFormat) + "\nincarnation ";
+    for (const std::uint8_t byte : identity.incarnation.bytes) {
+        std::array<char, 3> digits{};
+        std::snprintf(digits.data(), digits.size(), "%02x", byte);
+        text += digits.data();
+    }
+    text += "\n";
+    if (identity.member) {
+        const Membership& member = *identity.member;
+        text += "cluster " + to_string(member.cluster) + " " + member.cluster_name + "\n";
+        text += "node " + to_string(member.node) + "\n";
+        text += "region " + member.region + "\n";
+        text += "feature_level " + std::to_string(member.feature_level) + "\n";
+        for (const control::Seat& seat : member.seats) {
+            text += "seat " + to_string(seat.node) + " " + to_string(seat.replica) + " " +
+                    seat.endpoint + "\n";
+        }
+    }
+    return text + checksum_line(text);
+}
+
+Result<Identity> decode_identity(base::ByteView text) {
+    std::string_view lines =
+        text.substr(0, text.size() - std::min(text.size(), kChecksumLineBytes));
+    if (text.substr(lines.size()) != checksum_line(lines) || !lines.starts_with(kTitle)) {
+        return fail(Errc::kCorrupt,
+                    "its checksum does not match: it is damaged, or was changed by hand");
+    }
+    const std::uint64_t format = number_of(take_until(lines, '\n').substr(kTitle.size()));
+    if (format != kFormat) {
+        return fail(Errc::kInvalid,
+                    fmt::format("the directory has format {}, and this program reads only format "
+                                "{}. Use the program that wrote it, or an empty directory",
+                                format, kFormat));
+    }
+    Identity identity;
+    while (!lines.empty()) {
+        read_line(take_until(lines, '\n'), identity);
+    }
+    if (!is_sound(identity) || encode(identity) != text) {
+        return fail(Errc::kCorrupt, "it does not say what an identity says");
+    }
+    return identity;
+}
+
+Task<Result<Identity>> open_identity(world::World& world, Settings settings) {
+    const auto text = co_await world.disk().read_all(kFile, kFileBytesMax);
+    if (!text && text.error().code == Errc::kNotFound) {
+        co_return co_await prepare(world, settings.data);
+    }
+    auto identity = text ? decode_identity(*text) : Result<Identity>(std::unexpected(text.error()));
+    if (!identity) {
+        co_return fail(identity.error().code,
+                       settings.data + "/" + kFile + " cannot be read: " + identity.error().detail);
+    }
+    CO_TRY(check(*identity, settings));
+    co_return identity;
+}
+
+Task<Result<void>> save_identity(world::World& world, Identity identity) {
+    if (!is_sound(identity)) {  // Some of it came from other nodes.
+        co_return fail(Errc::kInvalid, "nobody can be such a node: " + encode(identity));
+    }
+    co_return co_await world.disk().replace(kFile, encode(identity));
+}
+
+}  // namespace distkv::node

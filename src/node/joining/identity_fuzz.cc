@@ -1,0 +1,16 @@
+// Any file is read or refused, without a crash. What is read encodes to the same bytes.
+#include "node/joining/identity.h"
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/check.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+    using namespace distkv;
+    const base::ByteView text(reinterpret_cast<const char*>(data), size);
+    if (const auto identity = node::decode_identity(text)) {
+        CHECK(node::encode(*identity) == text);
+    }
+    return 0;
+}

@@ -1,0 +1,20 @@
+// The file `recovery` holds a CRC-32C (4 bytes), then the last recovery that the node has taken.
+//
+//     save_recovery() ──► the node ends ──► finish_recovery(): new directory, then new identity
+//
+// It is pending while the identity names the former cluster, so a crash only repeats the work. The
+// file stays, because other survivors may still need the same recovery.
+#pragma once
+
+#include "node/joining/identity.h"
+#include "node/recovery/recovery.h"
+
+namespace distkv::node {
+
+world::Task<base::Result<void>> save_recovery(world::World& world, Recovery recovery);
+world::Task<base::Result<std::optional<Recovery>>> load_recovery(world::World& world);
+
+// Call it at each start of a member, before run(). Returns the identity to run with.
+world::Task<base::Result<Identity>> finish_recovery(world::World& world, Identity identity);
+
+}  // namespace distkv::node

@@ -1,0 +1,154 @@
+#include "node/recovery/recovery.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/fields.h"
+#include "directory/recover.h"
+#include "multiraft/machine.h"
+
+namespace distkv::node {
+
+using base::Errc;
+using base::fail;
+using base::NodeId;
+using base::Result;
+
+namespace {
+
+void directory_field(auto& f, auto& contents) {
+    f.nested(
+        contents, kRecoveryBytesMax,
+        [](base::ByteView bytes) { return directory::Contents::decode(bytes); },
+        [](const directory::Contents& all) { return all.encode(); });
+}
+
+base::Bytes encode_taken(const std::optional<Recovery>& taken) {
+    return taken ? encode(*taken) : "";
+}
+
+Result<std::optional<Recovery>> decode_taken(base::ByteView bytes) {
+    if (bytes.empty()) {
+        return std::nullopt;
+    }
+    return TRY(decode_recovery(bytes));
+}
+
+bool is_unfinished(const Recovery& recovery, const std::vector<SurvivorState>& survivors) {
+    return std::ranges::any_of(survivors, [&](const SurvivorState& each) {
+        return each.directory.cluster.id == recovery.from && recovery.keeps(each.node);
+    });
+}
+
+bool are_a_majority(const std::set<NodeId>& nodes, const SurvivorState& foremost) {
+    return foremost.members.is_quorum([&](raft::ReplicaId replica) {
+        return std::ranges::any_of(foremost.directory.members, [&](const auto& at) {
+            return at.second.directory_replica == replica && nodes.contains(at.first);
+        });
+    });
+}
+
+}  // namespace
+
+bool Recovery::keeps(NodeId node) const {
+    const auto found = directory.members.find(node);
+    return found != directory.members.end() && !found->second.is_removed();
+}
+
+void fields(auto& f, base::Like<Recovery> auto& recovery) {
+    f.version(1);
+    f(recovery.from, recovery.end.term, recovery.end.index);
+    directory_field(f, recovery.directory);
+    f.check(recovery.from != recovery.directory.cluster.id,
+            "a recovery must give the cluster another id");
+}
+
+void fields(auto& f, base::Like<SurvivorState> auto& survivor) {
+    f.version(1);
+    f(survivor.node, survivor.end.term, survivor.end.index);
+    f.nested(survivor.members, kRecoveryBytesMax, multiraft::decode_members,
+             multiraft::encode_members);
+    directory_field(f, survivor.directory);
+    f.nested(survivor.taken, kRecoveryBytesMax, decode_taken, encode_taken);
+    f.set(survivor.hears, base::kUnbounded, "node");
+    f.set(survivor.whole, base::kUnbounded, "group");
+}
+
+base::Bytes encode(const Recovery& recovery) {
+    return base::to_bytes(recovery);
+}
+
+Result<Recovery> decode_recovery(base::ByteView bytes) {
+    return base::from_bytes<Recovery>(bytes);
+}
+
+base::Bytes encode(const SurvivorState& survivor) {
+    return base::to_bytes(survivor);
+}
+
+Result<SurvivorState> decode_survivor_state(base::ByteView bytes) {
+    return base::from_bytes<SurvivorState>(bytes);
+}
+
+Result<Recovery> plan_recovery(std::vector<SurvivorState> states, base::ClusterId id,
+                               time::Hlc now) {
+    const NodeId asked = states.front().node;
+    const base::ClusterId from = states.front().directory.cluster.id;
+    for (const SurvivorState& each : states) {
+        if (!each.taken || (each.taken->from != from && each.taken->directory.cluster.id != from)) {
+            continue;
+        }
+        if (each.taken->from == from && !each.taken->keeps(asked)) {
+            return fail(Errc::kInvalid, "the cluster has been recovered without node " +
+                                            to_string(asked) +
+                                            ": stop that node, and empty its data directory");
+        }
+        if (is_unfinished(*each.taken, states)) {
+            return *each.taken;
+        }
+    }
+    std::erase_if(states,
+                  [from](const SurvivorState& each) { return each.directory.cluster.id != from; });
+    std::set<NodeId> survivors;
+    for (const SurvivorState& each : states) {
+        survivors.insert(each.node);
+    }
+    // Raft 5.4.1: this log has every committed entry that any survivor has.
+    const SurvivorState& foremost = *std::ranges::max_element(states, {}, &SurvivorState::end);
+    if (are_a_majority(survivors, foremost)) {
+        return fail(Errc::kInvalid,
+                    "a majority of the directory's voters answers, so no recovery is needed; "
+                    "`distkv cluster status` says what to do");
+    }
+    Recovery recovery{
+        .from = from,
+        .end = foremost.end,
+        .directory = TRY(directory::recovered(foremost.directory, survivors, id, now))};
+    for (const SurvivorState& each : states) {
+        TRY(check_recovery(recovery, each));
+    }
+    return recovery;
+}
+
+Result<void> check_recovery(const Recovery& recovery, const SurvivorState& here) {
+    const std::string name = "node " + to_string(here.node);
+    if (recovery.from != here.directory.cluster.id || !recovery.keeps(here.node)) {
+        return fail(Errc::kInvalid, name + " is no member of the cluster to recover: stop it");
+    }
+    if (here.taken && here.taken->from == recovery.from) {
+        return fail(Errc::kInvalid, name + " has taken another recovery");
+    }
+    if (here.end > recovery.end) {
+        return fail(Errc::kInvalid, name + " has a newer directory than the plan");
+    }
+    for (const NodeId other : here.hears) {
+        if (!recovery.keeps(other)) {
+            return fail(Errc::kInvalid, name + " still hears node " + to_string(other) +
+                                            ", which would be given up: make that node's HTTP port "
+                                            "reachable, or stop it and wait a few seconds");
+        }
+    }
+    return {};
+}
+
+}  // namespace distkv::node

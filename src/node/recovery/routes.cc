@@ -1,0 +1,149 @@
+#include "node/recovery/routes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "gateway/http_problem.h"
+#include "node/recovery/file.h"
+
+namespace distkv::node {
+
+using base::Errc;
+using base::Result;
+using gateway::HttpReply;
+using gateway::HttpTurn;
+using world::Task;
+
+namespace {
+
+// A read of the directory takes two round trips, of at most 350 ms each.
+constexpr time::Duration kMajorityAnswersWithin = std::chrono::seconds(1);
+
+// A replica without a leader counts too: after a restart its copy may be in its log, not yet
+// applied.
+std::set<base::GroupId> whole_replicas(const Running& running) {
+    std::set<base::GroupId> whole;
+    for (const base::GroupId group : running.host.groups()) {
+        const partition::StoreMachine* const here = running.store.find(group);
+        if (here != nullptr && (running.host.find(group)->core.leader() == raft::kNobody ||
+                                (here->now().state.is_decided() && here->now().is_whole()))) {
+            whole.insert(group);
+        }
+    }
+    return whole;
+}
+
+// A node that has restarted may have acted on entries that it no longer knows to be committed. So
+// the whole log counts, as it would for a new leader.
+Task<Result<SurvivorState>> survivor_state_of(Running& running) {
+    std::optional<Recovery> taken = CO_TRY(co_await load_recovery(running.world));
+    const multiraft::GroupView* const group = running.host.find(directory::kDirectoryGroup);
+    if (group == nullptr) {
+        co_return base::fail(Errc::kRetry, "this node has no replica of the directory");
+    }
+    directory::State state = running.directory.state();
+    const std::vector<base::NodeId> hears = running.probes.hears();
+    SurvivorState survivor{
+        .node = running.world.node(),
+        .end = {.term = group->applied.at.term, .index = group->applied.at.index},
+        .members = group->core.membership(),
+        .taken = std::move(taken),
+        .hears = {hears.begin(), hears.end()},
+        .whole = whole_replicas(running)};
+    const std::uint64_t last =
+        std::min(group->core.log().last_index(), running.host.log().find(group->id)->last());
+    while (survivor.end.index < last) {
+        const std::vector<raft::Entry> entries = CO_TRY(co_await running.host.read_log(
+            directory::kDirectoryGroup,
+            {.first = survivor.end.index + 1, .last = last, .bytes_max = kRecoveryBytesMax}));
+        for (const raft::Entry& entry : entries) {
+            if (entry.kind == raft::EntryKind::kNormal) {
+                static_cast<void>(
+                    state.apply(CO_TRY(directory::decode_command(entry.body.view()))));
+            }
+            survivor.end = {.term = entry.term, .index = entry.index};
+        }
+    }
+    if (!state.exists()) {
+        co_return base::fail(Errc::kRetry, "this node does not know its cluster yet");
+    }
+    survivor.directory = state.contents();
+    co_return survivor;
+}
+
+Task<HttpReply> tell_survivor_state(Running& running) {
+    Result<SurvivorState> survivor = co_await survivor_state_of(running);
+    if (!survivor) {
+        co_return gateway::http_problem(survivor.error(), false);
+    }
+    survivor->directory.cluster.join_secret = {};
+    if (survivor->taken) {
+        survivor->taken->directory.cluster.join_secret = {};
+    }
+    co_return HttpReply{.fields = {{"Content-Type", "application/octet-stream"}},
+                        .body = encode(*survivor)};
+}
+
+class RecoveryTaker {
+public:
+    RecoveryTaker(Running& running, std::function<void()> start_again)
+        : running_(running), start_again_(std::move(start_again)) {}
+
+    Task<HttpReply> operator()(const HttpTurn& turn) {
+        Result<Recovery> recovery = decode_recovery(turn.request.body);
+        if (!recovery) {
+            co_return gateway::http_problem(
+                gateway::Problem::kMalformed,
+                "the body is no recovery; `distkv cluster recover` makes one");
+        }
+        const Result<void> taken = co_await take(*std::move(recovery));
+        co_return taken ? gateway::http_json("{}\n") : gateway::http_problem(taken.error(), false);
+    }
+
+private:
+    Task<Result<void>> take(Recovery recovery) {
+        world::World& world = running_.world;
+        if (co_await running_.directory.catch_up(
+                time::Budget::starting(world.mono_now(), kMajorityAnswersWithin))) {
+            co_return base::fail(Errc::kInvalid, "a majority of the directory's voters answers");
+        }
+        if (!start_again_) {
+            co_return base::fail(Errc::kInvalid, "only nodes of `distkv server` can be recovered");
+        }
+        const SurvivorState here = CO_TRY(co_await survivor_state_of(running_));
+        recovery.directory.cluster.join_secret = here.directory.cluster.join_secret;
+        if (here.taken != recovery) {
+            CO_TRY(check_recovery(recovery, here));
+            if (std::exchange(saves_, true)) {
+                co_return base::fail(Errc::kInvalid,
+                                     "this node has begun another recovery; restart it if it does "
+                                     "not restart by itself");
+            }
+            CO_TRY(co_await save_recovery(world, std::move(recovery)));
+        }
+        start_again_();
+        world.ask_to_stop();
+        co_return Result<void>();
+    }
+
+    Running& running_;
+    std::function<void()> start_again_;
+    bool saves_ = false;
+};
+
+}  // namespace
+
+std::vector<gateway::HttpRoute> recovery_routes(Running& running,
+                                                std::function<void()> start_again) {
+    return {{.method = "GET",
+             .path = kRecoveryPath,
+             .what = "Tells `distkv cluster recover` what this node has of the directory; binary.",
+             .answer = [&running](const HttpTurn&) { return tell_survivor_state(running); }},
+            {.method = "POST",
+             .path = kRecoveryPath,
+             .what = "Takes a new directory from `distkv cluster recover`, and restarts the node.",
+             .answer = RecoveryTaker(running, std::move(start_again)),
+             .body_bytes_max = kRecoveryBytesMax}};
+}
+
+}  // namespace distkv::node

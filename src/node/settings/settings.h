@@ -1,0 +1,94 @@
+// Everything that an operator can set for a node. Settings come from a file, which
+// docs/examples/node.toml explains line by line, and environment variables override it: `resp` of
+// [listen] is DISTKV_LISTEN_RESP, `insecure` is DISTKV_INSECURE, and a list has commas.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/log.h"
+#include "base/result.h"
+#include "directory/contents.h"
+#include "node/settings/client_networks.h"
+#include "node/settings/ports.h"
+
+namespace distkv::node {
+
+// An empty text always means "not set".
+struct Settings {
+    std::string data;  // The data directory. The only required setting.
+    std::string region = "local";
+    std::string place;  // Coordinates of the region, if its name does not give them.
+    std::string rack;
+    std::uint64_t weight = 100;
+
+    std::string cluster_name;
+    std::vector<std::string> join;  // HTTP endpoints. If empty, this node founds a cluster.
+    std::string secret_file;
+    std::uint64_t partitions = 64;
+    std::uint64_t replication = 3;
+    std::uint64_t feature_level_max = 0;  // 0: whatever the program knows.
+
+    // Port 0: any free one.
+    std::string listen_peer = "127.0.0.1:7400";
+    std::string listen_resp = "127.0.0.1:6379";
+    std::string listen_http = "127.0.0.1:8009";
+    std::string listen_cluster;  // Empty: nowhere.
+    // See advertised().
+    std::string advertise_peer;
+    std::string advertise_resp;
+    std::string advertise_http;
+    std::string advertise_cluster;
+    bool insecure = false;
+
+    // Paths of files. Set all to have nodes speak TLS with each other, or none.
+    std::string tls_ca;
+    std::string tls_certificate;
+    std::string tls_key;
+    [[nodiscard]] bool peers_speak_tls() const { return !tls_ca.empty(); }
+
+    std::uint64_t cache_bytes = std::uint64_t{256} << 20;
+    std::uint64_t keys_bytes = std::uint64_t{256} << 20;
+    std::uint64_t reserve_bytes = std::uint64_t{1} << 30;
+    base::LogLevel log_level = base::LogLevel::kInfo;
+    std::uint64_t connections = 10'000;  // Per listener for clients.
+    std::uint64_t idle_seconds = 0;      // Before an idle RESP client is closed; 0: never.
+    ClientNetworks client_networks;
+
+    bool operator==(const Settings&) const = default;
+};
+
+// The cluster's name if its founder was given none.
+inline constexpr std::string_view kClusterNameDefault = "distkv";
+
+// Names and values. Names that do not begin with DISTKV_ are ignored.
+using Environment = std::map<std::string, std::string>;
+
+// The error has a line for each mistake, up to ten: where it is, what is wrong, what would be
+// right. `file` is the name that errors give the text.
+base::Result<Settings> parse_settings(std::string_view toml_text, const std::string& file,
+                                      const Environment& environment);
+
+// Names as errors give them, "listen.resp", in the order of the example.
+std::vector<std::string> names_of_settings();
+
+// Returns the endpoints that this node announces, once it listens and knows its ports.
+directory::Endpoints advertised(const Settings& settings, const Ports& ports);
+
+// Returns the feature level that the node claims to know (model/feature_level.h).
+std::uint64_t feature_level_known(const Settings& settings);
+
+// The effect of new settings on a running node.
+struct Changes {
+    Settings settings;  // The old settings, with those new values that can apply at once.
+    // These list settings by name.
+    std::vector<std::string> applied;
+    std::vector<std::string> need_restart;
+    std::vector<std::string> too_late;  // They only matter when a node founds or joins.
+};
+Changes changes(const Settings& old, const Settings& next);
+
+}  // namespace distkv::node
