@@ -7,8 +7,8 @@
 
 #include "base/log.h"
 #include "crdt/counted.h"
+#include "crdt/elements.h"
 #include "crdt/header.h"
-#include "crdt/sorted_set.h"
 #include "storage/version_walk.h"
 #include "time/skew_guard.h"
 

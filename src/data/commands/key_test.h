@@ -9,8 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "commands/evaluate.h"
-#include "crdt/map.h"
-#include "crdt/set.h"
+#include "crdt/elements_test.h"
 #include "storage/change_set.h"
 
 namespace distkv::commands {
@@ -58,13 +57,12 @@ public:
 
     // These make the key a set, or a hash with an incremented field.
     void make_set() {
-        const base::Bytes member = "m";
         const crdt::Writer writer{next_dot(1), seen_};
-        take(crdt::set_add(state, crdt::SetKind::kAddWins, {&member, 1}, writer)->effects);
+        take(crdt::putting(crdt::Tag::kMember, "m")(state, writer)->effects);
     }
     void make_hash() {
         const crdt::Writer writer{next_dot(1), seen_};
-        take(crdt::map_increment(state, "field", 5, writer)->effects);
+        take(crdt::adding_to_field("field", 5)(state, writer)->effects);
     }
 
 private:

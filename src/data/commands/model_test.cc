@@ -8,7 +8,7 @@
 #include "base/slowness.h"
 #include "commands/key_test.h"
 #include "commands/redis_model_test.h"
-#include "crdt/map.h"
+#include "crdt/elements_test.h"
 #include "storage/key_load.h"
 
 namespace distkv::commands {
@@ -152,7 +152,7 @@ private:
     void become_hash(Rng& rng, const crdt::Writer& writer, VersionVector& seen,
                      std::int64_t now_ms) {
         const base::Bytes field(1, "fg"[rng.below(2)]);
-        const auto made = crdt::map_increment(state_, field, rng.between(-3, 3), writer);
+        const auto made = crdt::adding_to_field(field, rng.between(-3, 3))(state_, writer);
         if (made) {
             take(state_, made->effects, seen);
             redis_.become_collection(now_ms);

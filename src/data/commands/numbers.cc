@@ -5,11 +5,11 @@
 #include "commands/step.h"
 #include "commands/strings/real.h"
 #include "crdt/counted.h"
-#include "crdt/string.h"
+#include "crdt/types/string.h"
 
 namespace distkv::commands {
 
-// Increments of regions that do not see each other add up: crdt/string.h says how.
+// Increments of regions that do not see each other add up: crdt/types/string.h says how.
 StepResult write(const model::Increment& action, const KeyView& key_view,
                  const crdt::Writer& writer) {
     if (!key_view.readable()) {

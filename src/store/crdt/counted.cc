@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "crdt/elements.h"
 
 namespace distkv::crdt {
 
@@ -65,25 +66,9 @@ Result<Outcome<std::int64_t>> add_to_counted(const KeyState& state, Tag tag, Byt
         outcome.effects.push_back(*std::move(added_here));
     } else {
         // The sum fits, but this origin's own total overflows: set the value instead.
-        set_counted(state, tag, element, writer, std::to_string(sum), outcome.effects);
+        put_element(state, tag, element, writer, std::to_string(sum), outcome.effects);
     }
     return outcome;
-}
-
-void set_counted(const KeyState& state, Tag tag, ByteView element, const Writer& writer, Bytes text,
-                 Effects& effects) {
-    effects.push_back(set_value(state, tag, element, writer, std::move(text)));
-    absorb_amounts(state, amounts_of(tag), element, writer, effects);
-}
-
-bool remove_counted(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
-                    Effects& effects) {
-    const std::size_t before = effects.size();
-    if (shows(state.group(tag, element), header_of(state))) {
-        effects.push_back(remove_value(state, tag, element, writer));
-    }
-    absorb_amounts(state, amounts_of(tag), element, writer, effects);
-    return effects.size() > before;
 }
 
 }  // namespace distkv::crdt

@@ -22,12 +22,4 @@ base::Result<Outcome<std::int64_t>> add_to_counted(const KeyState& state, Tag ta
                                                    base::ByteView element, std::int64_t by,
                                                    const Writer& writer);
 
-// Replaces all that the writer sees, amounts included, with the text.
-void set_counted(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
-                 base::Bytes text, Effects& effects);
-
-// Returns false, and writes nothing, if the element does not show.
-bool remove_counted(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
-                    Effects& effects);
-
 }  // namespace distkv::crdt

@@ -1,9 +1,11 @@
 #include "crdt/elements.h"
 
-#include <algorithm>
+#include <bit>
+#include <cmath>
 #include <string>
+#include <utility>
 
-#include "base/check.h"
+#include "base/codec.h"
 #include "base/limits.h"
 
 namespace distkv::crdt {
@@ -23,15 +25,6 @@ Result<void> check_count(std::size_t elements) {
     return {};
 }
 
-Result<void> check_element(ByteView element) {
-    if (element.size() > base::limits::kElementBytesMax) {
-        return fail(Errc::kInvalid, "an element of " + std::to_string(element.size()) +
-                                        " bytes, at most " +
-                                        std::to_string(base::limits::kElementBytesMax));
-    }
-    return {};
-}
-
 Result<void> check_value(ByteView value) {
     if (value.size() > base::limits::kValueBytesMax) {
         return fail(Errc::kInvalid, "a value of " + std::to_string(value.size()) +
@@ -41,46 +34,62 @@ Result<void> check_value(ByteView value) {
     return {};
 }
 
-Result<void> check_elements(std::span<const Bytes> elements) {
-    TRY(check_count(elements.size()));
-    std::size_t bytes = 0;
-    for (const Bytes& element : elements) {
-        TRY(check_element(element));
-        bytes += element.size();
-    }
-    if (bytes > base::limits::kValueBytesMax) {
-        return fail(Errc::kInvalid, "elements of " + std::to_string(bytes) +
-                                        " bytes in one command, at most " +
-                                        std::to_string(base::limits::kValueBytesMax));
-    }
-    return {};
-}
-
-std::vector<ByteView> each_once(std::span<const Bytes> elements) {
-    std::vector<ByteView> once(elements.begin(), elements.end());
-    std::ranges::sort(once);
-    const auto repeated = std::ranges::unique(once);
-    once.erase(repeated.begin(), repeated.end());
-    return once;
-}
-
-std::vector<Bytes> visible_elements(const KeyState& state, Tag tag) {
-    CHECK(state.whole);
-    const Header header = header_of(state);
-    std::vector<Bytes> elements;
-    const auto note = [&](KeyState::Group group) {
-        if (shows(group, header)) {
-            elements.push_back(group.front().field.element);
-        }
-    };
-    state.for_each_group(tag, note);
+void put_element(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
+                 Bytes value, Effects& effects) {
+    effects.push_back(set_value(state, tag, element, writer, std::move(value)));
     if (const auto amounts = amount_tag(tag)) {
-        state.for_each_group(*amounts, note);
-        std::ranges::sort(elements);
-        const auto repeated = std::ranges::unique(elements);
-        elements.erase(repeated.begin(), repeated.end());
+        absorb_amounts(state, *amounts, element, writer, effects);
     }
-    return elements;
+}
+
+void remove_element(const KeyState& state, Tag tag, ByteView element, const Writer& writer,
+                    Effects& effects) {
+    if (shows(state.group(tag, element), header_of(state))) {
+        effects.push_back(remove_value(state, tag, element, writer));
+    }
+    if (const auto amounts = amount_tag(tag)) {
+        absorb_amounts(state, *amounts, element, writer, effects);
+    }
+}
+
+// 8 bytes, IEEE 754. Zero has one encoding.
+Bytes encode_score(double score) {
+    base::Encoder out;
+    out.fixed(std::bit_cast<std::uint64_t>(score + 0.0));
+    return std::move(out).take();
+}
+
+// A score from another node that is malformed or NaN counts as zero.
+double decode_score(ByteView bytes) {
+    base::Decoder in(bytes);
+    const auto word = in.fixed<std::uint64_t>();
+    const double score = word ? std::bit_cast<double>(*word) : 0;
+    return std::isnan(score) ? 0 : score;
+}
+
+std::optional<double> score_in(const KeyState& state, ByteView member, const Header& header) {
+    const Effect* const set = winner(state.group(Tag::kScore, member), header);
+    const Sum added = sum_of(state.group(Tag::kScoreAmount, member), header);
+    if (set == nullptr && !added.any) {
+        return std::nullopt;
+    }
+    const double score = (set == nullptr ? 0 : decode_score(set->cell.value)) + added.amount.real;
+    return std::isnan(score) ? 0 : score;  // Redis: infinities that cancel out are zero.
+}
+
+// Amounts are summed in another order than Redis adds them. Where that rounds differently, or is
+// not finite, the score is set instead.
+Result<Effects> add_to_score(KeyState state, ByteView member, double by, const Writer& writer) {
+    const Header header = header_of(state);
+    const double sum = score_in(state, member, header).value_or(0) + by;
+    Effects setting;
+    put_element(state, Tag::kScore, member, writer, encode_score(sum), setting);
+    const Effect added = TRY(add_amount(state, Tag::kScoreAmount, member, writer, {.real = by}));
+    state.put(added);
+    if (std::isfinite(added.cell.amount.real) && score_in(state, member, header) == sum) {
+        return Effects{added};
+    }
+    return setting;
 }
 
 }  // namespace distkv::crdt

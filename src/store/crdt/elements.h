@@ -1,26 +1,41 @@
-// What the collections (sets, maps, sorted sets) share: which elements a command may name, and
-// which ones show.
+// The cells that a write to one element makes: a member of a set, a field of a hash, a member of a
+// sorted set, an item of a list, or the register of a string. `tag` is the tag of what is set.
+// commands::Collection keeps the elements in order, and writes them with these functions.
+//
+// Of concurrent writes to one element the last wins, and increments add up. A put or a removal
+// takes away only what its writer saw, so a put beats a concurrent removal. Under
+// Tag::kStrictMember, the remove-wins set, the removal wins.
 #pragma once
 
 #include <cstddef>
-#include <span>
-#include <vector>
+#include <optional>
 
-#include "base/result.h"
-#include "crdt/liveness.h"
+#include "crdt/writer.h"
 
 namespace distkv::crdt {
 
-// These fail with kInvalid, naming the limit, if there are too many elements or one is too large.
-base::Result<void> check_elements(std::span<const base::Bytes> elements);
+// These fail with kInvalid, and name the limit.
 base::Result<void> check_count(std::size_t elements);
-base::Result<void> check_element(base::ByteView element);
 base::Result<void> check_value(base::ByteView value);
 
-// Sorts and removes duplicates: a command that names an element twice means it once.
-std::vector<base::ByteView> each_once(std::span<const base::Bytes> elements);
+// Replaces all that the writer sees, increments included. An element that shows is written again: a
+// concurrent removal may have seen its cell, and only a new dot wins against that.
+void put_element(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
+                 base::Bytes value, Effects& effects);
 
-// The visible elements under the tag, ascending, also those only added to. Needs the whole key.
-std::vector<base::Bytes> visible_elements(const KeyState& state, Tag tag);
+// Writes nothing if the element does not show.
+void remove_element(const KeyState& state, Tag tag, base::ByteView element, const Writer& writer,
+                    Effects& effects);
+
+// The value of a cell that sets a score.
+base::Bytes encode_score(double score);
+double decode_score(base::ByteView bytes);
+
+// Returns what was set plus what was added; nullopt if the member does not show.
+std::optional<double> score_in(const KeyState& state, base::ByteView member, const Header& header);
+
+// The new score must not be NaN. Integers are added by counted.h.
+base::Result<Effects> add_to_score(KeyState state, base::ByteView member, double by,
+                                   const Writer& writer);
 
 }  // namespace distkv::crdt

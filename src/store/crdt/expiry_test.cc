@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include "crdt/map.h"
+#include "crdt/elements_test.h"
 #include "crdt/replica_test.h"
-#include "crdt/string.h"
+#include "crdt/types/string.h"
 
 namespace distkv::crdt {
 namespace {
@@ -105,11 +105,8 @@ TEST(Expiry, AValueWrittenAnewHasNone) {
 
 TEST(Expiry, TheTtlIsKeptOverAnotherType) {
     Pair pair;
-    const MapEntry entry{"f", "v"};
     ASSERT_TRUE(pair.a.run(key_remove));
-    ASSERT_TRUE(pair.a.run([&](const KeyState& state, const Writer& writer) {
-        return map_set(state, {&entry, 1}, writer);
-    }));
+    ASSERT_TRUE(pair.a.run(putting(Tag::kMapField, "f", "v")));
     ASSERT_TRUE(pair.a.run(expiring(pair.start + 100)));
     ASSERT_TRUE(pair.a.run(setting("x", {.keeps_ttl = true})));
     pair.exchange();

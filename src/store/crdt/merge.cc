@@ -7,10 +7,10 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/mutant.h"
-#include "crdt/escrow_row.h"
 #include "crdt/position.h"
-#include "crdt/sibling_values.h"
-#include "crdt/sketch.h"
+#include "crdt/types/escrow_row.h"
+#include "crdt/types/sibling_values.h"
+#include "crdt/types/sketch.h"
 
 namespace distkv::crdt {
 

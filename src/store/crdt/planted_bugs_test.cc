@@ -3,8 +3,8 @@
 
 #include "base/mutant.h"
 #include "crdt/counted.h"
-#include "crdt/string.h"
 #include "crdt/subjects_test.h"
+#include "crdt/types/string.h"
 
 namespace distkv::crdt::test {
 namespace {

@@ -1,8 +1,6 @@
 #include "crdt/position.h"
 
 #include <algorithm>
-#include <limits>
-#include <optional>
 #include <utility>
 
 #include "base/check.h"
@@ -142,56 +140,6 @@ Result<Position> decode_position(base::ByteView bytes) {
 
 namespace {
 
-using Limits = std::numeric_limits<std::int64_t>;
-
-// Returns the step of `position` at the depth of the last step of `of`, if it is in the same run.
-// Returns null if the two paths part before that.
-const Step* beside(const Position& position, const Position& of) {
-    const std::size_t depth = of.steps.size() - 1;
-    if (position.steps.size() <= depth) {
-        return nullptr;
-    }
-    for (std::size_t i = 0; i < depth; ++i) {
-        if (position.steps[i] != of.steps[i]) {
-            return nullptr;
-        }
-    }
-    const Step& own = of.steps[depth];
-    const Step& other = position.steps[depth];
-    return own.gap == other.gap && own.rank == other.rank && own.run == other.run ? &other
-                                                                                  : nullptr;
-}
-
-// Whether `position` is after (direction 1) or before (-1) the element `of`, either in its gap on
-// that side or further outwards in its run.
-bool hangs_on(const Position& position, const Position& of, int direction) {
-    const Step* const step = beside(position, of);
-    if (step == nullptr) {
-        return false;
-    }
-    const Step& own = of.steps.back();
-    if (step->index == own.index) {
-        const std::size_t next = of.steps.size();
-        return position.steps.size() > next &&
-               position.steps[next].gap == (direction > 0 ? Gap::kRight : Gap::kLeft);
-    }
-    return direction > 0 ? own.index >= 0 && step->index > own.index
-                         : own.index <= 0 && step->index < own.index;
-}
-
-std::optional<Position> continued(const Position& position, int direction,
-                                  const model::Origin& writer) {
-    const Step& last = position.steps.back();
-    const bool outwards = direction > 0 ? last.index >= 0 && last.index < Limits::max()
-                                        : last.index <= 0 && last.index > Limits::min();
-    if (last.run.origin != writer || !outwards) {
-        return std::nullopt;
-    }
-    Position next = position;
-    next.steps.back().index += direction;
-    return next;
-}
-
 Position in_gap(const Position& of, Gap gap, const model::Dot& writer) {
     Position inner = of;
     inner.steps.push_back({.gap = gap, .run = writer});
@@ -214,35 +162,6 @@ Position next_in_rank(Position of, std::size_t depth, int direction, const model
 }  // namespace
 
 Position position_between(const Position* left, const Position* right, const model::Dot& writer) {
-    if (left == nullptr && right == nullptr) {
-        return at_top(0, writer);
-    }
-    const bool right_hangs = left != nullptr && right != nullptr && hangs_on(*right, *left, 1);
-    if (left != nullptr && !right_hangs) {
-        if (auto next = continued(*left, 1, writer.origin)) {
-            return *std::move(next);
-        }
-    }
-    const bool left_hangs = left != nullptr && right != nullptr && hangs_on(*left, *right, -1);
-    if (right != nullptr && !left_hangs) {
-        if (auto next = continued(*right, -1, writer.origin)) {
-            return *std::move(next);
-        }
-    }
-    if (right == nullptr && left->steps.front().rank < Limits::max()) {
-        return at_top(left->steps.front().rank + 1, writer);
-    }
-    if (left == nullptr && right->steps.front().rank > Limits::min()) {
-        return at_top(right->steps.front().rank - 1, writer);
-    }
-    if (left == nullptr || right_hangs) {
-        return in_gap(*right, Gap::kLeft, writer);
-    }
-    return in_gap(*left, Gap::kRight, writer);
-}
-
-Position fresh_position_between(const Position* left, const Position* right,
-                                const model::Dot& writer) {
     if (left == nullptr || right == nullptr) {
         return left != nullptr    ? next_in_rank(*left, 0, 1, writer)
                : right != nullptr ? next_in_rank(*right, 0, -1, writer)

@@ -1,7 +1,7 @@
 // The position of a list's element: bytes that sort in the order of the list, so that a store can
 // seek to any place in it. The inserter makes it once, and it never changes.
 //
-// A position is a path of steps. A step names one element of one run: a run is what one origin
+// A position is a path of steps. A step names one element of one run: a run is what one command
 // inserted side by side, and its elements are numbered, backwards too. The first step lies at the
 // top; every other one lies in the left or the right gap of the element that the steps before name.
 //
@@ -18,25 +18,16 @@
 // What is promised, and why:
 //
 //   * All replicas agree on the order: it is the order of the bytes, which never change.
-//   * Runs that several origins insert at one place at the same time, forwards or backwards, stand
-//     one behind the other, never letter by letter. They begin in one gap, where ranks and names of
-//     runs order them whole. A run is continued only outwards: behind an element numbered 0 or
-//     more, before one numbered 0 or less, and only while nothing that is known hangs there.
-//     An insertion between two elements, one of which hangs on the other, goes into the near gap
-//     of the outer one, so that two writers with the same neighbours choose the same gap. This
-//     is the tree of Fugue (Weidner and Kleppmann, 2023), with the chains of only children that
-//     typing makes folded into numbers.
-//   * Length follows depth, not size: at most 36 bytes a step, about 13 in practice. Appending and
-//     prepending make no depth: they continue a run, or begin one at the top with the next rank
-//     (which is what ranks are for: without them, regions that append in turn would hang each on
-//     the other). Depth grows by one when a writer inserts between two elements and cannot continue
-//     a run. In the worst case each insertion is beside the previous one, on alternating sides, and
-//     the list reaches its limit after some 600 insertions. In random places, depth is logarithmic
-//     (1000 insertions: 130 bytes).
+//   * What one command inserts is one run, and stays together. What several origins insert at one
+//     place at the same time may interleave, run by run.
+//   * Length follows depth, not size: at most 36 bytes a step, about 13 in practice. At the ends of
+//     a list a position has one step for ever. Depth grows by one when no rank is free between two
+//     elements. In the worst case each insertion is beside the previous one, on alternating sides,
+//     and the list reaches its limit. In random places, depth is logarithmic.
 //
 // Rejected: RGA and Fugue with their trees of origins. An element's place is there found by walking
-// the tree, and a store wants to seek. Fractions between neighbours (LSEQ, Logoot): short, but runs
-// interleave.
+// the tree, and a store wants to seek. Fractions between neighbours (LSEQ, Logoot): short, but the
+// elements of one command interleave with those of another.
 #pragma once
 
 #include <compare>
@@ -70,14 +61,9 @@ base::Bytes encode_position(const Position& position);
 base::Result<Position> decode_position(base::ByteView bytes);
 
 // Returns a new position for the writer of the dot, between the neighbours `left` and `right`.
-// Either is null if there is no element on that side.
+// Either is null if there is no element on that side. It begins a run, so it is never the position
+// of an element that was removed. A dot may be used for it once. The run stands as near to the top
+// as it can, with the next rank.
 Position position_between(const Position* left, const Position* right, const model::Dot& writer);
-
-// The same, but it always begins a run, so it is never the position of an element that was removed.
-// A dot may be used for it once. The run stands as near to the top as it can, with the next rank:
-// at the ends of a list a position has one step for ever. What several origins insert at one place
-// may interleave, run by run.
-Position fresh_position_between(const Position* left, const Position* right,
-                                const model::Dot& writer);
 
 }  // namespace distkv::crdt

@@ -164,15 +164,6 @@ TEST(Position, BetweenAnyTwoThereIsRoom) {
     }
 }
 
-TEST(Position, LastRankHasNoNext) {
-    const Position last{{{.rank = kMax, .run = dot_of(1, 1), .index = 3}}};
-    const Position first{{{.rank = kMin, .run = dot_of(1, 1), .index = 3}}};
-    EXPECT_LT(encode_position(last),
-              encode_position(position_between(&last, nullptr, dot_of(5, 2))));
-    EXPECT_GT(encode_position(first),
-              encode_position(position_between(nullptr, &first, dot_of(5, 2))));
-}
-
 // Inserts 3,000 times where `place` says, and removes now and then. Returns the greatest depth.
 std::size_t depth_of_fresh_positions(const std::function<std::size_t(std::size_t size)>& place) {
     base::Rng rng(1);
@@ -183,7 +174,7 @@ std::size_t depth_of_fresh_positions(const std::function<std::size_t(std::size_t
         const auto at = list.begin() + std::ptrdiff_t(std::min(place(list.size()), list.size()));
         const Position* const left = at == list.begin() ? nullptr : &at[-1];
         const Position* const right = at == list.end() ? nullptr : &*at;
-        const Position fresh = fresh_position_between(left, right, dot_of(stamp, 1 + rng.below(3)));
+        const Position fresh = position_between(left, right, dot_of(stamp, 1 + rng.below(3)));
         const base::Bytes bytes = encode_position(fresh);
         EXPECT_TRUE(left == nullptr || encode_position(*left) < bytes);
         EXPECT_TRUE(right == nullptr || bytes < encode_position(*right));

@@ -2,16 +2,16 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <utility>
 
+#include <gtest/gtest.h>
+
 #include "crdt/counted.h"
+#include "crdt/elements_test.h"
 #include "crdt/expiry.h"
-#include "crdt/flag.h"
-#include "crdt/map.h"
-#include "crdt/set.h"
-#include "crdt/sorted_set.h"
-#include "crdt/string.h"
+#include "crdt/position.h"
+#include "crdt/types/flag.h"
+#include "crdt/types/string.h"
 
 namespace distkv::crdt::test {
 namespace {
@@ -27,9 +27,6 @@ std::uint64_t ms_of(time::Hlc now) {
 
 std::string text_of(const Bytes& value) {
     return value;
-}
-std::string text_of(double value) {
-    return std::to_string(value);
 }
 template <std::integral T>
 std::string text_of(T value) {
@@ -150,14 +147,6 @@ std::int64_t random_step(Rng& rng) {
     return rng.below(50) == 0 ? INT64_MAX - 10 : rng.between(-9, 10);
 }
 
-std::vector<Bytes> random_elements(Rng& rng) {
-    std::vector<Bytes> elements;
-    for (std::uint64_t left = 1 + (rng.below(4) == 0 ? rng.below(4) : 0); left > 0; --left) {
-        elements.emplace_back(1, "abcdef"[rng.below(6)]);
-    }
-    return elements;
-}
-
 // INCRBY on a plain text.
 std::string add_to(std::optional<Bytes>& text, std::int64_t by) {
     auto value = parse_integer(text.value_or("0"));
@@ -210,177 +199,110 @@ class FlagSubject final : public TypedSubject<bool> {
     [[nodiscard]] std::string show(const bool& content) const override { return text_of(content); }
 };
 
-class SetSubject final : public TypedSubject<std::set<Bytes>> {
+template <class Run>
+auto texts_of(Run run) {
+    return [=](const KeyState& state, const Writer& writer) { return as_text(run(state, writer)); };
+}
+
+// A set, a hash or a sorted set. Scores are multiples of one half, so that sums are exact.
+class ElementsSubject final : public TypedSubject<Elements> {
 public:
-    explicit SetSubject(SetKind kind) : kind_(kind) {}
+    explicit ElementsSubject(Tag tag) : tag_(tag) {}
 
 private:
     Command own(Rng& rng) override {
-        const std::vector<Bytes> members = random_elements(rng);
-        if (rng.below(5) < 3) {
-            return {[=, this](const KeyState& state, const Writer& writer) {
-                        return as_text(set_add(state, kind_, members, writer));
-                    },
-                    [=, this](time::Hlc) {
-                        const std::size_t before = content_.size();
-                        content_.insert(members.begin(), members.end());
-                        return text_of(content_.size() - before);
-                    }};
-        }
-        return {[=, this](const KeyState& state, const Writer& writer) {
-                    return as_text(set_remove(state, kind_, members, writer));
-                },
-                [=, this](time::Hlc) {
-                    const std::size_t before = content_.size();
-                    for (const Bytes& member : members) {
-                        content_.erase(member);
-                    }
-                    return text_of(before - content_.size());
-                }};
-    }
-    [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
-        std::string text = read_text(set_size(state, kind_, now));
-        const auto members = set_members(state, kind_, now);
-        for (const Bytes& member : members ? *members : std::vector<Bytes>()) {
-            text += " " + member + read_text(set_contains(state, kind_, member, now));
-        }
-        return text;
-    }
-    [[nodiscard]] std::string show(const std::set<Bytes>& content) const override {
-        std::string text = text_of(content.size());
-        for (const Bytes& member : content) {
-            text += " " + member + "1";
-        }
-        return text;
-    }
-
-    SetKind kind_;
-};
-
-class MapSubject final : public TypedSubject<std::map<Bytes, Bytes>> {
-    Command own(Rng& rng) override {
-        const std::vector<Bytes> fields = random_elements(rng);
-        const std::uint64_t dice = rng.below(3);
-        if (dice == 0) {
-            std::vector<MapEntry> entries;
-            for (const Bytes& field : fields) {
-                entries.push_back({field, random_text(rng)});
-            }
-            return {[=](const KeyState& state, const Writer& writer) {
-                        return as_text(map_set(state, entries, writer));
-                    },
-                    [=, this](time::Hlc) {
-                        const std::size_t before = content_.size();
-                        for (const auto& [field, value] : entries) {
-                            content_[field] = value;
-                        }
-                        return text_of(content_.size() - before);
-                    }};
-        }
-        if (dice == 1) {
-            return {[=](const KeyState& state, const Writer& writer) {
-                        return as_text(map_remove(state, fields, writer));
-                    },
-                    [=, this](time::Hlc) {
-                        const std::size_t before = content_.size();
-                        for (const Bytes& field : fields) {
-                            content_.erase(field);
-                        }
-                        return text_of(before - content_.size());
-                    }};
-        }
-        const std::int64_t by = random_step(rng);
-        return {[=](const KeyState& state, const Writer& writer) {
-                    return as_text(map_increment(state, fields[0], by, writer));
-                },
-                [=, this](time::Hlc) {
-                    const auto at = content_.find(fields[0]);
-                    std::optional<Bytes> text;
-                    if (at != content_.end()) {
-                        text = at->second;
-                    }
-                    std::string reply = add_to(text, by);
-                    if (text) {
-                        content_[fields[0]] = *text;
-                    }
-                    return reply;
-                }};
-    }
-    [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
-        std::string text = read_text(map_size(state, now));
-        const auto entries = map_entries(state, now);
-        for (const auto& [field, value] : entries ? *entries : std::vector<MapEntry>()) {
-            text += " " + field + "=" + read_text(map_get(state, field, now));
-        }
-        return text;
-    }
-    [[nodiscard]] std::string show(const std::map<Bytes, Bytes>& content) const override {
-        std::string text = text_of(content.size());
-        for (const auto& [field, value] : content) {
-            text += " " + field + "=" + value;
-        }
-        return text;
-    }
-};
-
-// Scores are multiples of one half, so that sums are exact in any order.
-class SortedSetSubject final : public TypedSubject<std::map<Bytes, double>> {
-    Command own(Rng& rng) override {
-        const std::vector<Bytes> members = random_elements(rng);
-        const std::uint64_t dice = rng.below(3);
+        const Bytes element(1, "abcdef"[rng.below(6)]);
         const double score = static_cast<double>(rng.between(-20, 20)) / 2;
+        const std::uint64_t dice = rng.below(3);
         if (dice == 0) {
-            std::vector<ScoredMember> scored;
-            for (const Bytes& member : members) {
-                scored.push_back({member, score});
-            }
-            return {[=](const KeyState& state, const Writer& writer) {
-                        return as_text(sorted_set_add(state, scored, writer));
-                    },
-                    [=, this](time::Hlc) {
-                        const std::size_t before = content_.size();
-                        for (const Bytes& member : members) {
-                            content_[member] = score;
-                        }
-                        return text_of(content_.size() - before);
+            return {texts_of(removing(tag_, element)),
+                    [=, this](time::Hlc) { return text_of(content_.erase(element)); }};
+        }
+        if (dice == 1 && tag_ == Tag::kMapField) {
+            return add_to_field(element, random_step(rng));
+        }
+        if (dice == 1 && tag_ == Tag::kScore) {
+            return {texts_of(adding_to_score(element, score)), [=, this](time::Hlc) {
+                        const auto [at, is_new] = content_.try_emplace(element, "0");
+                        at->second = std::to_string(std::stod(at->second) + score);
+                        return text_of(!is_new);
                     }};
         }
-        if (dice == 1) {
-            return {[=](const KeyState& state, const Writer& writer) {
-                        return as_text(sorted_set_remove(state, members, writer));
-                    },
-                    [=, this](time::Hlc) {
-                        const std::size_t before = content_.size();
-                        for (const Bytes& member : members) {
-                            content_.erase(member);
-                        }
-                        return text_of(before - content_.size());
-                    }};
-        }
-        return {[=](const KeyState& state, const Writer& writer) {
-                    return as_text(sorted_set_increment(state, members[0], score, writer));
-                },
-                [=, this](time::Hlc) { return text_of(content_[members[0]] += score); }};
+        const bool is_score = tag_ == Tag::kScore;
+        const Bytes text = is_score                 ? std::to_string(score)
+                           : tag_ == Tag::kMapField ? random_text(rng)
+                                                    : "";
+        return {texts_of(putting(tag_, element, is_score ? encode_score(score) : text)),
+                [=, this](time::Hlc) {
+                    return text_of(!content_.insert_or_assign(element, text).second);
+                }};
+    }
+    Command add_to_field(const Bytes& field, std::int64_t by) {
+        return {texts_of(adding_to_field(field, by)), [=, this](time::Hlc) {
+                    const bool existed = content_.contains(field);
+                    auto text = existed ? std::optional(content_[field]) : std::nullopt;
+                    if (add_to(text, by) == kError) {
+                        return std::string(kError);
+                    }
+                    content_[field] = *text;
+                    return text_of(existed);
+                }};
     }
     [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
-        std::string text = read_text(sorted_set_size(state, now));
-        const auto members = sorted_set_by_rank(state, {}, now);
-        for (const auto& [member, score] : members ? *members : std::vector<ScoredMember>()) {
-            text += " " + member + "=" + read_text(sorted_set_score(state, member, now));
-        }
-        return text;
+        const Elements all = elements_of(state, tag_, now);
+        return all.empty() || all.size() == state.summary.of(type_of(tag_)) ? show(all)
+                                                                            : "a wrong size";
     }
-    [[nodiscard]] std::string show(const std::map<Bytes, double>& content) const override {
-        std::vector<std::pair<double, Bytes>> ranked;
-        for (const auto& [member, score] : content) {
-            ranked.emplace_back(score, member);
+    [[nodiscard]] std::string show(const Elements& content) const override {
+        return testing::PrintToString(content);
+    }
+
+    Tag tag_;
+};
+
+// Inserts and removes at random ranks, as commands/collections/lists.cc does.
+class ListSubject final : public TypedSubject<std::vector<Bytes>> {
+    static Texts change(const KeyState& state, const Writer& writer, std::uint64_t place,
+                        const std::optional<Bytes>& value) {
+        std::vector<Position> list;
+        for (const auto& [element, its] : elements_of(state, Tag::kListItem, writer.now)) {
+            list.push_back(*decode_position(element));
         }
-        std::ranges::sort(ranked);
-        std::string text = text_of(content.size());
-        for (const auto& [score, member] : ranked) {
-            text += " " + member + "=" + text_of(score);
+        const std::size_t rank = place % (list.size() + 1);
+        const Position* const left = rank > 0 ? &list[rank - 1] : nullptr;
+        const Position* const right = rank < list.size() ? &list[rank] : nullptr;
+        const Bytes fresh = encode_position(position_between(left, right, writer.dot));
+        const Bytes old = right == nullptr ? fresh : encode_position(*right);
+        return as_text(value ? putting(Tag::kListItem, fresh, *value)(state, writer)
+                             : removing(Tag::kListItem, old)(state, writer));
+    }
+    Command own(Rng& rng) override {
+        const std::uint64_t place = rng.next();
+        const auto value = rng.below(5) < 3 ? std::optional(random_text(rng)) : std::nullopt;
+        return {[=](const KeyState& state, const Writer& writer) {
+                    return change(state, writer, place, value);
+                },
+                [=, this](time::Hlc) {
+                    const auto at =
+                        content_.begin() + std::ptrdiff_t(place % (content_.size() + 1));
+                    const bool removes = !value && at != content_.end();
+                    if (value) {
+                        content_.insert(at, *value);
+                    } else if (removes) {
+                        content_.erase(at);
+                    }
+                    return text_of(removes);
+                }};
+    }
+    [[nodiscard]] std::string read_own(const KeyState& state, time::Hlc now) const override {
+        std::vector<Bytes> values;
+        for (const auto& [element, value] : elements_of(state, Tag::kListItem, now)) {
+            values.push_back(value);
         }
-        return text;
+        return show(values);
+    }
+    [[nodiscard]] std::string show(const std::vector<Bytes>& content) const override {
+        return testing::PrintToString(content);
     }
 };
 
@@ -390,10 +312,10 @@ std::vector<std::unique_ptr<Subject>> all_subjects() {
     std::vector<std::unique_ptr<Subject>> subjects;
     subjects.push_back(std::make_unique<StringSubject>());
     subjects.push_back(std::make_unique<FlagSubject>());
-    subjects.push_back(std::make_unique<SetSubject>(SetKind::kAddWins));
-    subjects.push_back(std::make_unique<SetSubject>(SetKind::kRemoveWins));
-    subjects.push_back(std::make_unique<MapSubject>());
-    subjects.push_back(std::make_unique<SortedSetSubject>());
+    for (const Tag tag : {Tag::kMember, Tag::kStrictMember, Tag::kMapField, Tag::kScore}) {
+        subjects.push_back(std::make_unique<ElementsSubject>(tag));
+    }
+    subjects.push_back(std::make_unique<ListSubject>());
     return subjects;
 }
 

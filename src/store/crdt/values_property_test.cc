@@ -3,11 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "base/slowness.h"
-#include "crdt/bounded_counter.h"
-#include "crdt/hyperloglog.h"
-#include "crdt/list.h"
-#include "crdt/siblings.h"
 #include "crdt/subjects_test.h"
+#include "crdt/types/bounded_counter.h"
+#include "crdt/types/hyperloglog.h"
+#include "crdt/types/siblings.h"
 
 namespace distkv::crdt::test {
 namespace {
@@ -65,7 +64,7 @@ base::Result<Outcome<std::string>> without_reply(base::Result<Outcome<Reply>> ou
 
 // Draws a command of a type that has its own property tests. Here it only conflicts with others.
 Command next_of_others(base::Rng& rng) {
-    const std::uint64_t dice = rng.below(6);
+    const std::uint64_t dice = rng.below(4);
     const base::Bytes text(1, "abcdef"[rng.below(6)]);
     return {.run = [=](const KeyState& state,
                        const Writer& writer) -> base::Result<Outcome<std::string>> {
@@ -74,12 +73,8 @@ Command next_of_others(base::Rng& rng) {
                 return without_reply(write_sibling(
                     state, {.key = "key", .value = text, .context = std::nullopt}, writer));
             case 1:
-                return without_reply(list_push_back(state, {&text, 1}, writer));
-            case 2:
-                return without_reply(list_pop_front(state, writer));
-            case 3:
                 return without_reply(sketch_add(state, {&text, 1}, writer));
-            case 4:
+            case 2:
                 return without_reply(bounded_increment(state, text[0], writer));
             default:
                 return without_reply(
@@ -117,15 +112,15 @@ void run_seeds(Regions::Options options) {
 }
 
 TEST(ValuesProperty, AnyOrderComesToTheSame) {
-    run_seeds({.keys = 7, .collects = false});
+    run_seeds({.keys = 8, .collects = false});
 }
 
 TEST(ValuesProperty, CollectionChangesNothing) {
-    run_seeds({.keys = 7});
+    run_seeds({.keys = 8});
 }
 
 TEST(ValuesProperty, RegionsDieAndComeBack) {
-    run_seeds({.keys = 7, .dies = true});
+    run_seeds({.keys = 8, .dies = true});
 }
 
 }  // namespace

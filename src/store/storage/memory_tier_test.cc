@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "crdt/string.h"
+#include "crdt/types/string.h"
 #include "crdt/writer.h"
 #include "storage/version_key.h"
 

@@ -7,9 +7,9 @@
 
 #include "base/mutant.h"
 #include "base/rng.h"
+#include "crdt/elements_test.h"
 #include "crdt/expiry.h"
-#include "crdt/set.h"
-#include "crdt/string.h"
+#include "crdt/types/string.h"
 #include "storage/version_key.h"
 #include "storage/version_walk.h"
 
@@ -232,9 +232,7 @@ TEST(Trim, LeavesNothingOfWhatWasRemoved) {
 TEST(Trim, TouchesNoOtherElements) {
     Key key;
     for (const Bytes member : {"a", "b"}) {
-        key.run(kNow, [&](const KeyState& state, const Writer& writer) {
-            return crdt::set_add(state, crdt::SetKind::kAddWins, {&member, 1}, writer);
-        });
+        key.run(kNow, crdt::putting(Tag::kMember, member));
     }
     EXPECT_EQ(key.rows(), 3U);
     key.run(kNow, crdt::key_remove);

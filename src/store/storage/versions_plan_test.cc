@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/rng.h"
-#include "crdt/siblings.h"
+#include "crdt/types/siblings.h"
 #include "crdt/writer.h"
 #include "storage/versions_model_test.h"
 

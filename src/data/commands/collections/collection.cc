@@ -1,7 +1,6 @@
 #include "commands/collections/collection.h"
 
 #include <bit>
-#include <cmath>
 #include <cstring>
 
 #include "base/limits.h"
@@ -11,7 +10,7 @@
 #include "commands/step.h"
 #include "commands/words.h"
 #include "crdt/counted.h"
-#include "crdt/sorted_set.h"
+#include "crdt/elements.h"
 #include "model/scan.h"
 
 namespace distkv::commands {
@@ -251,10 +250,7 @@ Result<bool> Collection::put(ByteView element, ByteView value) {
                      base::limits::kValueBytesMax - base::limits::kElementBytesMax));
     return unless_missing(
         change(element, [&](const KeyState& cells, const crdt::Writer& writer, Effects& effects) {
-            effects.push_back(crdt::set_value(cells, tag_, element, writer, Bytes(value)));
-            if (const auto amounts = crdt::amount_tag(tag_)) {
-                crdt::absorb_amounts(cells, *amounts, element, writer, effects);
-            }
+            crdt::put_element(cells, tag_, element, writer, Bytes(value), effects);
             return Result<void>();
         }));
 }
@@ -275,11 +271,7 @@ Result<bool> Collection::remove(ByteView element) {
     }
     return unless_missing(
         change(element, [&](const KeyState& cells, const crdt::Writer& writer, Effects& effects) {
-            if (crdt::amount_tag(tag_)) {
-                crdt::remove_counted(cells, tag_, element, writer, effects);
-            } else if (crdt::shows(cells.all(), {})) {
-                effects.push_back(crdt::remove_value(cells, tag_, element, writer));
-            }
+            crdt::remove_element(cells, tag_, element, writer, effects);
             return Result<void>();
         }));
 }
@@ -294,19 +286,10 @@ Result<void> Collection::add(ByteView field, std::int64_t by) {
     return {};
 }
 
-// Amounts are summed in another order than Redis adds them. Where that rounds differently, or is
-// not finite, the score is set instead.
 Result<void> Collection::add_score(ByteView member, double by) {
-    const auto make = [&](KeyState cells, const crdt::Writer& writer,
+    const auto make = [&](const KeyState& cells, const crdt::Writer& writer,
                           Effects& effects) -> Result<void> {
-        const double sum = crdt::score_in(cells, member, {}).value_or(0) + by;
-        crdt::set_counted(cells, tag_, member, writer, crdt::encode_score(sum), effects);
-        const crdt::Effect added =
-            TRY(crdt::add_amount(cells, crdt::Tag::kScoreAmount, member, writer, {.real = by}));
-        cells.put(added);
-        if (std::isfinite(added.cell.amount.real) && crdt::score_in(cells, member, {}) == sum) {
-            effects = {added};
-        }
+        effects = TRY(crdt::add_to_score(cells, member, by, writer));
         return {};
     };
     static_cast<void>(TRY(change(member, make)));

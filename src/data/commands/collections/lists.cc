@@ -42,9 +42,8 @@ Result<Position> position_for(Invocation& call, Collection& list, std::uint64_t 
          TRY(list.elements(has_left ? rank - 1 : 0, has_left && has_right ? 2 : 1))) {
         around.push_back(TRY(crdt::decode_position(item.element)));
     }
-    return crdt::fresh_position_between(has_left ? &around.front() : nullptr,
-                                        has_right ? &around.back() : nullptr,
-                                        call.keys.writer().dot);
+    return crdt::position_between(has_left ? &around.front() : nullptr,
+                                  has_right ? &around.back() : nullptr, call.keys.writer().dot);
 }
 
 Result<void> push_values(Invocation& call, ByteView key, End end, RespArguments values) {

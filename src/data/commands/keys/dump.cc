@@ -8,7 +8,7 @@
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "commands/words.h"
-#include "crdt/sketch.h"
+#include "crdt/types/sketch.h"
 
 namespace distkv::commands {
 

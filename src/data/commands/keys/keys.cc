@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "commands/step.h"
-#include "crdt/string.h"
+#include "crdt/types/string.h"
 
 namespace distkv::commands {
 

@@ -1,7 +1,7 @@
 #include "commands/keys/whole_value.h"
 
-#include "crdt/hyperloglog.h"
 #include "crdt/position.h"
+#include "crdt/types/hyperloglog.h"
 
 namespace distkv::commands {
 

@@ -1,10 +1,10 @@
-// The commands on HyperLogLogs. Their cells are those of crdt/hyperloglog.h, so what several
+// The commands on HyperLogLogs. Their cells are those of crdt/types/hyperloglog.h, so what several
 // regions count adds up. That is why a HyperLogLog is no string here, though TYPE calls it one.
 #include "commands/families.h"
 #include "commands/step.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
-#include "crdt/hyperloglog.h"
+#include "crdt/types/hyperloglog.h"
 
 namespace distkv::commands {
 

@@ -4,7 +4,7 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/step.h"
-#include "crdt/string.h"
+#include "crdt/types/string.h"
 
 namespace distkv::commands {
 

@@ -1,4 +1,4 @@
-#include "crdt/string.h"
+#include "crdt/types/string.h"
 
 #include <utility>
 
@@ -26,7 +26,7 @@ Effects set_over(const KeyState& state, Bytes value, StringSet options, const Wr
     }
     Effects effects;
     effects.reserve(2);
-    set_counted(state, Tag::kRegister, {}, writer, std::move(value), effects);
+    put_element(state, Tag::kRegister, {}, writer, std::move(value), effects);
     const bool keeps = options.keeps_ttl && type == Type::kString;
     if (options.expires_ms) {
         effects.push_back(

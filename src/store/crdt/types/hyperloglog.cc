@@ -1,4 +1,4 @@
-#include "crdt/hyperloglog.h"
+#include "crdt/types/hyperloglog.h"
 
 #include "crdt/command.h"
 #include "crdt/elements.h"

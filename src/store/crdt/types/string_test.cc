@@ -1,12 +1,12 @@
-#include "crdt/string.h"
+#include "crdt/types/string.h"
 
 #include <gtest/gtest.h>
 
 #include "base/limits.h"
 #include "crdt/counted.h"
+#include "crdt/elements_test.h"
 #include "crdt/expiry.h"
 #include "crdt/replica_test.h"
-#include "crdt/set.h"
 
 namespace distkv::crdt {
 namespace {
@@ -22,9 +22,7 @@ auto adding(std::int64_t by) {
     };
 }
 auto set_adding(const base::Bytes& member) {
-    return [=](const KeyState& state, const Writer& writer) {
-        return set_add(state, SetKind::kAddWins, {&member, 1}, writer);
-    };
+    return putting(Tag::kMember, member);
 }
 
 std::string shown(const Replica& replica) {

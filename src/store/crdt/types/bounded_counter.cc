@@ -1,4 +1,4 @@
-#include "crdt/bounded_counter.h"
+#include "crdt/types/bounded_counter.h"
 
 #include <algorithm>
 #include <limits>
@@ -6,7 +6,7 @@
 
 #include "base/mutant.h"
 #include "crdt/command.h"
-#include "crdt/escrow_row.h"
+#include "crdt/types/escrow_row.h"
 
 namespace distkv::crdt {
 

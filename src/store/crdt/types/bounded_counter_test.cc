@@ -1,11 +1,11 @@
-#include "crdt/bounded_counter.h"
+#include "crdt/types/bounded_counter.h"
 
 #include <limits>
 
 #include <gtest/gtest.h>
 
-#include "crdt/escrow_row.h"
 #include "crdt/replica_test.h"
+#include "crdt/types/escrow_row.h"
 
 namespace distkv::crdt {
 namespace {

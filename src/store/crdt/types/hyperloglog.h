@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <span>
 
-#include "crdt/sketch.h"
+#include "crdt/types/sketch.h"
 #include "crdt/writer.h"
 
 namespace distkv::crdt {

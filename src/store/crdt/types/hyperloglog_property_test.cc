@@ -1,7 +1,7 @@
 #include <set>
 
-#include "crdt/hyperloglog.h"
 #include "crdt/subject_runs_test.h"
+#include "crdt/types/hyperloglog.h"
 
 namespace distkv::crdt::test {
 namespace {

@@ -1,4 +1,4 @@
-#include "crdt/siblings.h"
+#include "crdt/types/siblings.h"
 
 #include <algorithm>
 
@@ -7,7 +7,7 @@
 #include "base/limits.h"
 #include "crdt/command.h"
 #include "crdt/elements.h"
-#include "crdt/sibling_values.h"
+#include "crdt/types/sibling_values.h"
 
 namespace distkv::crdt {
 

@@ -1,4 +1,4 @@
-#include "crdt/flag.h"
+#include "crdt/types/flag.h"
 
 #include "crdt/command.h"
 

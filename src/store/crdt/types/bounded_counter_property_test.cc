@@ -8,10 +8,10 @@
 
 #include "base/mutant.h"
 #include "base/rng.h"
-#include "crdt/bounded_counter.h"
-#include "crdt/escrow_row.h"
 #include "crdt/replica_test.h"
 #include "crdt/subject_runs_test.h"
+#include "crdt/types/bounded_counter.h"
+#include "crdt/types/escrow_row.h"
 
 namespace distkv::crdt {
 namespace {

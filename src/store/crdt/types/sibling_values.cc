@@ -1,4 +1,4 @@
-#include "crdt/sibling_values.h"
+#include "crdt/types/sibling_values.h"
 
 #include <algorithm>
 

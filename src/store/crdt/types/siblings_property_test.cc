@@ -1,5 +1,5 @@
-#include "crdt/siblings.h"
 #include "crdt/subject_runs_test.h"
+#include "crdt/types/siblings.h"
 
 namespace distkv::crdt::test {
 namespace {

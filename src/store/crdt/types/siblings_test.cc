@@ -1,4 +1,4 @@
-#include "crdt/siblings.h"
+#include "crdt/types/siblings.h"
 
 #include <set>
 
@@ -8,7 +8,7 @@
 #include "base/mutant.h"
 #include "base/rng.h"
 #include "crdt/replica_test.h"
-#include "crdt/sibling_values.h"
+#include "crdt/types/sibling_values.h"
 
 namespace distkv::crdt {
 namespace {

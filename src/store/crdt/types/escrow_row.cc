@@ -1,4 +1,4 @@
-#include "crdt/escrow_row.h"
+#include "crdt/types/escrow_row.h"
 
 #include <algorithm>
 #include <limits>

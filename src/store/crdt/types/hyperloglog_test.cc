@@ -1,4 +1,4 @@
-#include "crdt/hyperloglog.h"
+#include "crdt/types/hyperloglog.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "crdt/sketch.h"
+#include "crdt/types/sketch.h"
 
 #include <cmath>
 

@@ -1,0 +1,80 @@
+// Commands on single elements of a key that is wholly in memory, for tests of what regions agree
+// on. They write with the functions that commands::Collection writes with, and keep no index.
+#pragma once
+
+#include <map>
+
+#include "crdt/command.h"
+#include "crdt/counted.h"
+#include "crdt/elements.h"
+
+namespace distkv::crdt {
+
+using Elements = std::map<base::Bytes, base::Bytes>;
+
+// Returns the elements that show, with their values. A score is written as std::to_string does.
+inline Elements elements_of(const KeyState& state, Tag tag, time::Hlc now) {
+    Elements all;
+    const Header header = header_of(state);
+    for (const auto& [field, cell] : state.all()) {
+        if (type_at(state, now) != type_of(tag) || type_of(field.tag) != type_of(tag) ||
+            !shows(state, tag, field.element, header)) {
+            continue;
+        }
+        all[field.element] =
+            tag == Tag::kScore      ? std::to_string(*score_in(state, field.element, header))
+            : tag == Tag::kMapField ? *counted_text(state, tag, field.element, header)
+                                    : winner(state.group(tag, field.element), header)->cell.value;
+    }
+    return all;
+}
+
+// `write` adds the effects. The reply says whether the element showed before.
+auto on_element(Tag tag, const base::Bytes& element, auto write) {
+    return [=](const KeyState& state, const Writer& writer) {
+        return on_typed(state, writer, type_of(tag),
+                        [&](const KeyState& visible) -> base::Result<Outcome<bool>> {
+                            Outcome<bool> done{shows(visible, tag, element, header_of(visible))};
+                            TRY(write(visible, writer, done.effects));
+                            return done;
+                        });
+    };
+}
+
+inline auto putting(Tag tag, const base::Bytes& element, const base::Bytes& value = {}) {
+    return on_element(
+        tag, element,
+        [=](const KeyState& state, const Writer& writer, Effects& fx) -> base::Result<void> {
+            put_element(state, tag, element, writer, value, fx);
+            return {};
+        });
+}
+
+inline auto removing(Tag tag, const base::Bytes& element) {
+    return on_element(
+        tag, element,
+        [=](const KeyState& state, const Writer& writer, Effects& fx) -> base::Result<void> {
+            remove_element(state, tag, element, writer, fx);
+            return {};
+        });
+}
+
+inline auto adding_to_field(const base::Bytes& field, std::int64_t by) {
+    return on_element(
+        Tag::kMapField, field,
+        [=](const KeyState& state, const Writer& writer, Effects& fx) -> base::Result<void> {
+            fx = TRY(add_to_counted(state, Tag::kMapField, field, by, writer)).effects;
+            return {};
+        });
+}
+
+inline auto adding_to_score(const base::Bytes& member, double by) {
+    return on_element(
+        Tag::kScore, member,
+        [=](const KeyState& state, const Writer& writer, Effects& fx) -> base::Result<void> {
+            fx = TRY(add_to_score(state, member, by, writer));
+            return {};
+        });
+}
+
+}  // namespace distkv::crdt
