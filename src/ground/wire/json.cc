@@ -4,10 +4,10 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <iterator>
 #include <type_traits>
 
-#include <boost/json/parse.hpp>
-#include <boost/json/value.hpp>
+#include <boost/json/basic_parser_impl.hpp>
 
 #include "wire/json_string.h"
 
@@ -27,38 +27,62 @@ void append_number(std::string& text, double number) {
 
 constexpr std::size_t kDepthMax = 32;
 
-Json from(const boost::json::value& value) {
-    switch (value.kind()) {
-        case boost::json::kind::null:
-            return {};
-        case boost::json::kind::bool_:
-            return value.get_bool();
-        case boost::json::kind::int64:
-            return value.get_int64();
-        case boost::json::kind::uint64:
-            return value.get_uint64();
-        case boost::json::kind::double_:
-            return value.get_double();
-        case boost::json::kind::string:
-            return std::string(value.get_string().data(), value.get_string().size());
-        case boost::json::kind::array: {
-            Json::Array items;
-            for (const boost::json::value& each : value.get_array()) {
-                items.push_back(from(each));
-            }
-            return items;
-        }
-        case boost::json::kind::object: {
-            Json::Object members;
-            for (const auto& each : value.get_object()) {
-                members.emplace_back(std::string(each.key().data(), each.key().size()),
-                                     from(each.value()));
-            }
-            return members;
-        }
+// Takes the events of Boost's parser, and builds the value without a tree of Boost's in between.
+struct JsonBuilder {
+    using Text = boost::json::string_view;
+    using Code = boost::json::error_code;
+    // NOLINTBEGIN(readability-identifier-naming): the parser's names.
+    static constexpr std::size_t max_array_size = SIZE_MAX;
+    static constexpr std::size_t max_object_size = SIZE_MAX;
+    static constexpr std::size_t max_string_size = SIZE_MAX;
+    static constexpr std::size_t max_key_size = SIZE_MAX;
+    // NOLINTEND(readability-identifier-naming)
+
+    std::vector<Json> stack;  // Finished values and keys, until their array or object ends.
+    std::string parts;        // Of a string with escapes.
+
+    bool push(Json value) {
+        stack.push_back(std::move(value));
+        return true;
     }
-    return {};
-}
+    bool on_null(Code&) { return push({}); }
+    bool on_bool(bool yes, Code&) { return push(yes); }
+    bool on_int64(std::int64_t number, Text, Code&) { return push(number); }
+    bool on_uint64(std::uint64_t number, Text, Code&) { return push(number); }
+    bool on_double(double number, Text, Code&) { return push(number); }
+    bool on_string_part(Text text, std::size_t, Code&) {
+        parts.append(text.data(), text.size());
+        return true;
+    }
+    bool on_string(Text text, std::size_t size, Code& code) {
+        return on_string_part(text, size, code) && push(std::exchange(parts, {}));
+    }
+    bool on_key_part(Text text, std::size_t size, Code& code) {
+        return on_string_part(text, size, code);
+    }
+    bool on_key(Text text, std::size_t size, Code& code) { return on_string(text, size, code); }
+    bool on_array_end(std::size_t size, Code&) {
+        const auto first = stack.end() - static_cast<std::ptrdiff_t>(size);
+        Json::Array items(std::make_move_iterator(first), std::make_move_iterator(stack.end()));
+        stack.erase(first, stack.end());
+        return push(std::move(items));
+    }
+    bool on_object_end(std::size_t size, Code&) {
+        Json::Object members;
+        for (std::size_t at = stack.size() - 2 * size; at < stack.size(); at += 2) {
+            members.emplace_back(*stack[at].text(), std::move(stack[at + 1]));
+        }
+        stack.resize(stack.size() - 2 * size);
+        return push(std::move(members));
+    }
+    static bool on_document_begin(Code&) { return true; }
+    static bool on_document_end(Code&) { return true; }
+    static bool on_array_begin(Code&) { return true; }
+    static bool on_object_begin(Code&) { return true; }
+    static bool on_number_part(Text, Code&) { return true; }
+    static bool on_comment_part(Text, Code&) { return true; }
+    static bool on_comment(Text, Code&) { return true; }
+};
 
 }  // namespace
 
@@ -116,8 +140,9 @@ const Json* Json::find(std::string_view name) const {
     if (all == nullptr) {
         return nullptr;
     }
-    const auto found = std::ranges::find(*all, name, &std::pair<std::string, Json>::first);
-    return found == all->end() ? nullptr : &found->second;
+    const auto found =
+        std::ranges::find(all->rbegin(), all->rend(), name, &Object::value_type::first);
+    return found == all->rend() ? nullptr : &found->second;
 }
 
 std::string Json::line() const {
@@ -128,13 +153,15 @@ std::string Json::line() const {
 
 base::Result<Json> parse_json(std::string_view text) {
     boost::json::error_code error;
-    const boost::json::value value =
-        boost::json::parse(boost::json::string_view(text.data(), text.size()), error, {},
-                           boost::json::parse_options{.max_depth = kDepthMax});
-    if (error) {
-        return base::fail(base::Errc::kInvalid, "this is no JSON: " + error.message());
+    boost::json::basic_parser<JsonBuilder> parser(
+        boost::json::parse_options{.max_depth = kDepthMax});
+    if (parser.write_some(false, text.data(), text.size(), error) < text.size() && !error) {
+        error = boost::json::error::extra_data;
     }
-    return from(value);
+    if (error) {
+        return base::fail(base::Errc::kInvalid, "invalid JSON: " + error.message());
+    }
+    return std::move(parser.handler().stack.back());
 }
 
 }  // namespace distkv::wire

@@ -40,7 +40,7 @@ public:
     [[nodiscard]] std::optional<bool> yes() const;
     [[nodiscard]] const Array* items() const { return std::get_if<Array>(&value_); }
     [[nodiscard]] const Object* members() const { return std::get_if<Object>(&value_); }
-    // Returns the first member of that name, or null if there is none or this is no object.
+    // Returns the last member of that name, or null if there is none or this is no object.
     [[nodiscard]] const Json* find(std::string_view name) const;
 
 private:
