@@ -17,6 +17,7 @@ export ASAN_OPTIONS=${ASAN_OPTIONS:-malloc_context_size=6}
 STEPS=(
     "rules         | cores | house rules                                       |"
     "layout        | cores | clang-format                                      |"
+    "python        | cores | flake8                                            |"
     "npm           | fetch | Redis clients from npm                            |"
     "release       | cores | build the program                                 |"
     "tests         | cores | build the unit tests                              | release"
@@ -66,6 +67,7 @@ DEEP_STEPS=(
 
 step_rules() { tools/lint/tidy.py; }
 step_layout() { verb_fmt --check; }
+step_python() { flake8 tests tools; }
 step_fixtures() {
     configure lint
     tests/rules/run.py --counts "$COUNTS"

@@ -147,7 +147,8 @@ def main():
         for number, (path, wrong) in enumerate(zip(fixtures, pool.map(try_fixture, fixtures)), 1):
             if wrong:
                 failures.append(f"{path.relative_to(ROOT)}: {wrong}")
-            print(f"[{number}/{len(fixtures)}] {path.relative_to(HERE)}: {'FAILED' if wrong else 'ok'}", flush=True)
+            print(f"[{number}/{len(fixtures)}] {path.relative_to(HERE)}: {'FAILED' if wrong else 'ok'}",
+                  flush=True)
     print("\n".join(failures))
     failed = len(failures)
     print(f"rule fixtures: {len(fixtures) - failed} passed, {failed} failed")

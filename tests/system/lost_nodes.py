@@ -62,9 +62,9 @@ def expect_refusal(founder):
 
 def expect_own_copy(new, others):
     """Waits until the cluster is whole. Then the new node must answer without the others."""
+    check = "/v1/bdbs/1/availability?extend_check=lag&availability_lag_tolerance_ms=1000"
     wait("the region's copy is rebuilt",
-         lambda: status(new).get("healthy") and http(new.http, "/v1/bdbs/1/availability?extend_check=lag"
-                                                "&availability_lag_tolerance_ms=1000")[0] == 200)
+         lambda: status(new).get("healthy") and http(new.http, check)[0] == 200)
     for node in others:
         node.kill()
     expect("the region has the key",
@@ -112,7 +112,10 @@ def founder_loses_its_disk_while_all_are_down():
         founder.wait_until_ready()  # Nothing tells this from a first start.
         for node in others:
             node.start()
-        said = lambda: founder.log.read_text().count("second_cluster_not_served")
+
+        def said():
+            return founder.log.read_text().count("second_cluster_not_served")
+
         wait("the second cluster stops serving", lambda: said() == 1)
         expect("it is not healthy", not founder.is_ready())
         founder.kill()

@@ -16,7 +16,6 @@ Faults (default: those that this user may cause):
     full    the disk that all nodes share has no room left, for a while (needs the same)
 """
 import argparse
-import json
 import os
 import pathlib
 import random

@@ -372,7 +372,7 @@ class Planet:
         for client in self.clients:
             client.join(RECOVERS_WITHIN)
             if client.is_alive():
-                raise Violation(f"{client.name} waits for an answer though all is well; it asks {client.asks}")
+                raise Violation(f"{client.name} has no answer though all is well; it asks {client.asks}")
         if self.book.violations:
             raise Violation("; ".join(self.book.violations))
         if self.book.counts["SET answered"] < 100:
