@@ -1,5 +1,5 @@
 // Tests the JSON about regions, which is built from the nodes' reports.
-#include "admin/status/region_view.h"
+#include "admin/status/region_info.h"
 
 #include <gtest/gtest.h>
 

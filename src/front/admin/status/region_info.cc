@@ -1,4 +1,4 @@
-#include "admin/status/region_view.h"
+#include "admin/status/region_info.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "admin/status/cluster_view.h"
+#include "admin/status/cluster_info.h"
 
 #include <map>
 #include <utility>
