@@ -43,10 +43,11 @@ directory::State directory_of_two(model::KeyspaceId& keyspace) {
                             .said = {1}})
             .node;
     static_cast<void>(run(directory::Activate{other}));
-    keyspace =
-        run(directory::CreateKeyspace{
-                .name = "far", .replication_factor = 1, .created = {1}, .placement = {{other}}})
-            .keyspace;
+    keyspace = run(directory::CreateKeyspace{.name = "far",
+                                             .policy = {.replication_factor = 1},
+                                             .created = {1},
+                                             .placement = {{other}}})
+                   .keyspace;
     return state;
 }
 

@@ -108,7 +108,7 @@ TEST(DirectoryBranches, GoWithTheirRegionAndComeBackAsOthers) {
 TEST(DirectoryBranches, CanBeMadeTogetherWithTheirKeyspace) {
     State state = two_regions();
     const CreateKeyspace create{.name = "shop",
-                                .replication_factor = 1,
+                                .policy = {.replication_factor = 1},
                                 .created = at(9),
                                 .placement = {{NodeId{3}}},
                                 .regions = {kAway, kHome}};

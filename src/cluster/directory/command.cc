@@ -66,14 +66,10 @@ void placement_fields(auto& f, auto& placement) {
 
 void fields(auto& f, Like<CreateKeyspace> auto& command) {
     f.bytes(command.name, kNameBytesMax);
-    f(command.replication_factor, command.created);
+    f(command.policy, command.created);
     placement_fields(f, command.placement);
-    f(command.history_ms);
     kRegions(f, command.regions);
-    kLevel(f, command.level);
-    f(command.protection);
-    kLimit(f, command.limit);
-    f(command.spreads, command.level_is_named);
+    f(command.spreads);
 }
 
 void fields(auto& f, Like<DropKeyspace> auto& command) {
@@ -81,22 +77,13 @@ void fields(auto& f, Like<DropKeyspace> auto& command) {
 }
 
 void fields(auto& f, Like<SetPolicy> auto& command) {
-    f(command.keyspace, command.expected_version, command.replication_factor);
-}
-
-void fields(auto& f, Like<SetHistory> auto& command) {
-    f(command.keyspace, command.expected_version, command.history_ms);
+    f(command.keyspace, command.expected_version, command.policy);
 }
 
 void fields(auto& f, Like<SetRegions> auto& command) {
     f(command.keyspace, command.expected_version);
     f.list(command.regions, kRegionsMax, "region");
     f(command.spreads);
-}
-
-void fields(auto& f, Like<SetLevel> auto& command) {
-    f(command.keyspace, command.expected_version);
-    kLevel(f, command.level);
 }
 
 void fields(auto& f, Like<OpenBranches> auto& command) {
@@ -124,15 +111,6 @@ void fields(auto& f, Like<SetStandbys> auto& command) {
     f(command.group, command.epoch, command.version);
     f.list(command.confirms, kRegionsMax, "branch");
     f.list(command.wanted, kRegionsMax, "branch");
-}
-
-void fields(auto& f, Like<SetProtection> auto& command) {
-    f(command.keyspace, command.expected_version, command.protection);
-}
-
-void fields(auto& f, Like<SetLimit> auto& command) {
-    f(command.keyspace, command.expected_version);
-    kLimit(f, command.limit);
 }
 
 void fields(auto& f, Like<FailOver> auto& command) {
@@ -189,19 +167,15 @@ std::string_view name_of(const Command& command) {
         "report members",
         "replica gone",
         "replica lost",
-        "set history",
         "set regions",
         "open branches",
-        "set level",
         "add region",
         "pause region",
         "move home",
         "set standbys",
-        "set protection",
         "fail over",
         "give up cut",
         "change settings",
-        "set limit",
         "set directory voters"};
     return kNames[command.index()];
 }

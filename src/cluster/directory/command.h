@@ -97,37 +97,33 @@ struct SetDirectoryVoters {
 // placement is in the first of them.
 struct CreateKeyspace {
     std::string name;
-    std::uint64_t replication_factor = 1;
+    Policy policy;
     time::Hlc created;
     std::vector<std::vector<NodeId>> placement;
-    std::uint64_t history_ms = 0;
     std::vector<RegionId> regions = {};
-    model::Level level = model::Level::kStrong;
-    Protection protection = {};
-    model::MemoryLimit limit = {};
     bool spreads = false;  // As in Keyspace. One without regions always does.
-    bool level_is_named = false;
     bool operator==(const CreateKeyspace&) const = default;
 };
 struct DropKeyspace {
     KeyspaceId keyspace;
     bool operator==(const DropKeyspace&) const = default;
 };
-// Answers the new policy version.
+// Replaces the whole policy. Answers the new policy version.
 struct SetPolicy {
     KeyspaceId keyspace;
     std::uint64_t expected_version = 0;
-    std::uint64_t replication_factor = 1;
+    Policy policy;
     bool operator==(const SetPolicy&) const = default;
 };
 
-// Answers the new policy version.
-struct SetHistory {
-    KeyspaceId keyspace;
-    std::uint64_t expected_version = 0;
-    std::uint64_t history_ms = 0;
-    bool operator==(const SetHistory&) const = default;
-};
+// Returns the command that changes one setting, and keeps the others as `keyspace` has them.
+template <class T>
+SetPolicy set_policy(KeyspaceId id, const Keyspace& keyspace, T Policy::* setting,
+                     std::type_identity_t<T> value) {
+    SetPolicy command{id, keyspace.policy_version, keyspace.policy()};
+    command.policy.*setting = value;
+    return command;
+}
 
 // Sets the regions in which a keyspace has branches. Existing branches in these regions stay, and
 // the home moves to the first. Answers the new policy version.
@@ -140,15 +136,6 @@ struct SetRegions {
     std::vector<RegionId> regions;
     bool spreads = false;  // As in Keyspace.
     bool operator==(const SetRegions&) const = default;
-};
-
-// Sets the level of reads that name none. kBounded is refused: it needs an age, which only a read
-// can give. Answers the new policy version.
-struct SetLevel {
-    KeyspaceId keyspace;
-    std::uint64_t expected_version = 0;
-    model::Level level = model::Level::kStrong;
-    bool operator==(const SetLevel&) const = default;
 };
 
 // Founds the branches of a keyspace in one of its regions: `placement` has the nodes of each one's
@@ -175,22 +162,6 @@ struct PauseRegion {
     RegionId region;
     bool paused = false;
     bool operator==(const PauseRegion&) const = default;
-};
-
-// Answers the new policy version.
-struct SetProtection {
-    KeyspaceId keyspace;
-    std::uint64_t expected_version = 0;
-    Protection protection;
-    bool operator==(const SetProtection&) const = default;
-};
-
-// Answers the new policy version.
-struct SetLimit {
-    KeyspaceId keyspace;
-    std::uint64_t expected_version = 0;
-    model::MemoryLimit limit;
-    bool operator==(const SetLimit&) const = default;
 };
 
 // ---- Homes --------------------------------------------------------------------------------------
@@ -290,12 +261,11 @@ struct ReplicaLost {
 };
 
 // A command's position here is its number on the wire: add new ones at the end.
-using Command =
-    std::variant<Bootstrap, SetFeatureLevel, Join, UpdateMember, Activate, Drain, Undrain, Remove,
-                 Rehearse, CreateKeyspace, DropKeyspace, SetPolicy, Place, PreferLeader,
-                 ReportMembers, ReplicaGone, ReplicaLost, SetHistory, SetRegions, OpenBranches,
-                 SetLevel, AddRegion, PauseRegion, MoveHome, SetStandbys, SetProtection, FailOver,
-                 GiveUpCut, ChangeSettings, SetLimit, SetDirectoryVoters>;
+using Command = std::variant<Bootstrap, SetFeatureLevel, Join, UpdateMember, Activate, Drain,
+                             Undrain, Remove, Rehearse, CreateKeyspace, DropKeyspace, SetPolicy,
+                             Place, PreferLeader, ReportMembers, ReplicaGone, ReplicaLost,
+                             SetRegions, OpenBranches, AddRegion, PauseRegion, MoveHome,
+                             SetStandbys, FailOver, GiveUpCut, ChangeSettings, SetDirectoryVoters>;
 
 std::string_view name_of(const Command& command);  // For messages, such as "join".
 
@@ -318,7 +288,7 @@ struct Answer {
     NodeId node;           // Bootstrap, Join.
     KeyspaceId keyspace;   // Bootstrap, CreateKeyspace.
     ReplicaId replica;     // Place, ReplicaLost.
-    // SetPolicy, SetHistory, SetRegions, SetLevel: the version. Place, ReplicaLost: the change.
+    // SetPolicy, SetRegions: the version. Place, ReplicaLost: the change.
     std::uint64_t number = 0;
 
     bool operator==(const Answer&) const = default;

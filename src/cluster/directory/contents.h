@@ -24,12 +24,10 @@
 
 #include "base/id.h"
 #include "base/limits.h"
-#include "directory/protection.h"
+#include "directory/policy.h"
 #include "model/entry_header.h"
 #include "model/feature_level.h"
 #include "model/key_name.h"
-#include "model/level.h"
-#include "model/memory_limit.h"
 #include "model/origin.h"
 #include "model/shared_settings.h"
 #include "raft/membership.h"
@@ -168,31 +166,23 @@ enum class KeyspaceState : std::uint8_t {
     kDropping = 1,  // The keyspace is erased together with its last replica.
 };
 
-// The history_ms of a keyspace that keeps all versions.
-inline constexpr std::uint64_t kForEver = UINT64_MAX;
-
-struct Keyspace {
+struct Keyspace : Policy {
     std::string name;
-    std::uint64_t partitions = 1;  // A power of two.
-    std::uint64_t replication_factor = 1;
-    std::uint64_t policy_version = 1;
+    std::uint64_t partitions = 1;      // A power of two.
+    std::uint64_t policy_version = 1;  // Grows when its policy or its regions change.
     time::Hlc created;
     KeyspaceState state = KeyspaceState::kActive;
-    std::uint64_t history_ms = 0;  // How long replaced versions are kept. 0: a few seconds.
     // The regions in which it has branches. The home is in the first, or is moving there. If empty,
     // the keyspace has no branches, and its replicas may be anywhere.
     std::vector<RegionId> regions;
-    model::Level level = model::Level::kStrong;  // The level of reads that name none.
     // The regions to which streaming is paused; ascending.
     std::vector<RegionId> paused;
-    Protection protection;
     std::vector<Failover> failovers;  // Oldest first.
-    model::MemoryLimit limit = {};    // Each partition has an equal share.
     // No user has named its regions, so it gets a branch in each region that appears (spread.h).
     bool spreads = true;
-    // A user has named its level, so the level stays when it spreads.
-    bool level_is_named = false;
 
+    Policy& policy() { return *this; }
+    [[nodiscard]] const Policy& policy() const { return *this; }
     bool operator==(const Keyspace&) const = default;
 };
 

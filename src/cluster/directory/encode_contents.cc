@@ -47,16 +47,12 @@ void fields(auto& f, Like<Failover> auto& failover) {
 
 void fields(auto& f, Like<Keyspace> auto& keyspace) {
     f.bytes(keyspace.name, kNameBytesMax);
-    f(keyspace.partitions, keyspace.replication_factor, keyspace.policy_version, keyspace.created);
+    f(keyspace.partitions, keyspace.policy(), keyspace.policy_version, keyspace.created);
     f.choice(keyspace.state, KeyspaceState::kActive, KeyspaceState::kDropping);
-    f(keyspace.history_ms);
     kRegions(f, keyspace.regions);
-    kLevel(f, keyspace.level);
     kRegions(f, keyspace.paused);
-    f(keyspace.protection);
     f.list(keyspace.failovers, kFailoversMax, "failover");
-    kLimit(f, keyspace.limit);
-    f(keyspace.spreads, keyspace.level_is_named);
+    f(keyspace.spreads);
 }
 
 void fields(auto& f, Like<Replica> auto& replica) {

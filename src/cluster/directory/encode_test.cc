@@ -47,9 +47,9 @@ Contents full_contents() {
     apply(ReportMembers{
         GroupId{2}, 300, 2, {{ReplicaId{2}, Role::kVoter}, {ReplicaId{5}, Role::kLearner}}});
     apply(PreferLeader{GroupId{2}, ReplicaId{5}});
-    apply(CreateKeyspace{"x", 1, at(9), {{NodeId{2}}, {NodeId{1}}}, 0, {}});
+    apply(CreateKeyspace{"x", {1}, at(9), {{NodeId{2}}, {NodeId{1}}}});
     apply(DropKeyspace{KeyspaceId{2}});
-    apply(SetHistory{KeyspaceId{1}, 1, 300});
+    apply(set_policy(KeyspaceId{1}, *state.find(KeyspaceId{1}), &Policy::history_ms, 300));
     return state.contents();
 }
 
@@ -93,11 +93,20 @@ TEST(DirectoryBytes, OfEachCommand) {
         {Undrain{NodeId{2}}, "010702"},
         {Remove{NodeId{2}, true}, "01080201"},
         {Rehearse{true}, "c80901"},
-        {CreateKeyspace{"x", 3, at(2), {{NodeId{1}, NodeId{2}}, {NodeId{3}}}, 0, {}},
-         "010a0178030020000000000000020201020103"
-         "00000001000000000000070000"},
+        {CreateKeyspace{"x", {3}, at(2), {{NodeId{1}, NodeId{2}}, {NodeId{3}}}},
+         "010a01780003002000000000000002020102010300"
+         "00"},
         {DropKeyspace{KeyspaceId{2}}, "010b02"},
-        {SetPolicy{KeyspaceId{2}, 4, 5}, "010c020405"},
+        {SetPolicy{
+             KeyspaceId{2},
+             4,
+             {5,
+              6,
+              model::Level::kSession,
+              true,
+              {Acknowledge::kSync, RegionId{4}, FailoverRule::kAlways, true, OrphanRule::kSum},
+              {300, model::Eviction::kAllkeysLru}}},
+         "010c02041f0603020401010300ac020405"},
         {Place{GroupId{2}, 3, NodeId{4}, ReplicaId{5}}, "010d02030405"},
         {PreferLeader{GroupId{2}, ReplicaId{5}}, "010e0205"},
         {ReportMembers{
@@ -105,29 +114,21 @@ TEST(DirectoryBytes, OfEachCommand) {
          "010f02ac02040205020601"},
         {ReplicaGone{GroupId{2}, ReplicaId{5}, NodeId{4}}, "0110020504"},
         {ReplicaLost{GroupId{2}, ReplicaId{5}, NodeId{4}}, "0111020504"},
-        {SetHistory{KeyspaceId{2}, 4, 5}, "0112020405"},
-        {SetRegions{KeyspaceId{2}, 4, {RegionId{1}, RegionId{3}}}, "0113020402010300"},
+        {SetRegions{KeyspaceId{2}, 4, {RegionId{1}, RegionId{3}}}, "0112020402010300"},
         {OpenBranches{KeyspaceId{2}, RegionId{3}, {{NodeId{1}, NodeId{2}}, {NodeId{3}}}},
-         "01140203020201020103"},
-        {SetLevel{KeyspaceId{2}, 4, model::Level::kSession}, "0115020403"},
-        {AddRegion{"m", "1,2"}, "0116016d03312c32"},
-        {PauseRegion{KeyspaceId{2}, RegionId{3}, true}, "0117020301"},
+         "01130203020201020103"},
+        {AddRegion{"m", "1,2"}, "0114016d03312c32"},
+        {PauseRegion{KeyspaceId{2}, RegionId{3}, true}, "0115020301"},
         {MoveHome{GroupId{2}, GroupId{3}, 4, {5}, {6}, {GroupId{7}}, true, {8}},
-         "011802030405000000000000000600000000000000010701"
+         "011602030405000000000000000600000000000000010701"
          "080000000000000000"},
-        {SetStandbys{GroupId{2}, 3, 4, {GroupId{5}}, {GroupId{6}}}, "011902030401050106"},
-        {SetProtection{
-             KeyspaceId{2},
-             3,
-             {Acknowledge::kSync, RegionId{4}, FailoverRule::kAlways, true, OrphanRule::kSum}},
-         "011a0203020401010300"},
+        {SetStandbys{GroupId{2}, 3, 4, {GroupId{5}}, {GroupId{6}}}, "011702030401050106"},
         {FailOver{FailoverCause::kPlanned, {{GroupId{3}, 4}}, RegionId{5}, {6}, 7},
-         "011b0201030405060000000000000007"},
-        {GiveUpCut{KeyspaceId{2}, {3}}, "011c020300000000000000"},
+         "01180201030405060000000000000007"},
+        {GiveUpCut{KeyspaceId{2}, {3}}, "0119020300000000000000"},
         {ChangeSettings{7, {{"a", "x"}, {"b", {}, model::SettingChange::Only::kIfPresent}}},
-         "011d070201610101780001620002"},
-        {SetLimit{KeyspaceId{2}, 3, {300, model::Eviction::kAllkeysLru}}, "011e0203ac0204"},
-        {SetDirectoryVoters{{NodeId{2}, NodeId{5}}}, "011f020205"},
+         "011a070201610101780001620002"},
+        {SetDirectoryVoters{{NodeId{2}, NodeId{5}}}, "011b020205"},
     };
     static_assert(std::size(cases) == std::variant_size_v<Command>);
     for (const auto& [command, bytes] : cases) {
@@ -193,7 +194,7 @@ TEST(DirectoryBytes, CutOrChangedTheyAreRefusedOrSomethingElse) {
     EXPECT_FALSE(Contents::decode(bytes + '\0').has_value());
     // The last two use the format of a feature level other than the one they need.
     for (const std::string_view wrong : {"", "\x02\x01", "\x01", "\x01\x15", "\x01\x05\x01\x01",
-                                         "\x01\x12\x02\x04\x05", "\x02\x05\x01"}) {
+                                         "\x01\x0c\x02\x04\x40\x01", "\x02\x05\x01"}) {
         EXPECT_FALSE(decode_command(wrong).has_value()) << hex(wrong);
     }
 }

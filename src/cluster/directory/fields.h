@@ -34,22 +34,6 @@ inline constexpr base::BytesUpTo kSharedText{model::kSharedBytesMax};
 inline constexpr auto kRegions = [](auto& f, auto& regions) {
     f.list(regions, kRegionsMax, "region");
 };
-inline constexpr auto kLevel = [](auto& f, auto& level) {
-    f.choice(level, model::Level::kStrong, model::Level::kSession);
-};
-inline constexpr auto kLimit = [](auto& f, auto& limit) {
-    f(limit.bytes);
-    f.choice(limit.eviction, model::Eviction::kVolatileLru, model::Eviction::kNone);
-};
-
-void fields(auto& f, Like<Protection> auto& protection) {
-    f.choice(protection.acknowledge, Acknowledge::kAsync, Acknowledge::kSync);
-    f(protection.standby);
-    f.choice(protection.failover, FailoverRule::kLossless, FailoverRule::kManual);
-    f(protection.fails_back);
-    f.choice(protection.orphans, OrphanRule::kReview, OrphanRule::kUnion);
-    f(protection.strong_only);
-}
 
 void fields(auto& f, Like<MemberInfo> auto& info) {
     f.bytes(info.endpoints.peer, kEndpointBytesMax);

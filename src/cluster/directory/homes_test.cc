@@ -52,8 +52,9 @@ std::string refusal(State& state, const Command& command) {
 
 TEST(DirectoryLevels, NoKeyspaceIsMadeBounded) {
     State state = three_branches().state;
-    CreateKeyspace create{.name = "b", .replication_factor = 1, .placement = {{NodeId{1}}}};
-    create.level = model::Level::kBounded;
+    CreateKeyspace create{
+        .name = "b", .policy = {.replication_factor = 1}, .placement = {{NodeId{1}}}};
+    create.policy.level = model::Level::kBounded;
     EXPECT_TRUE(refusal(state, create).contains("only a request can"));
 }
 
@@ -67,7 +68,8 @@ TEST(DirectoryWeights, ANodeOfWeightZeroIsGivenNothing) {
     EXPECT_TRUE(state.apply(SetDirectoryVoters{{NodeId{1}, node}}));
     EXPECT_TRUE(refusal(state, SetRegions{kDefault, 2, {kHome, state.find(node)->region}})
                     .starts_with("vote holds no data"));
-    CreateKeyspace anywhere{.name = "any", .replication_factor = 2, .placement = {{node}}};
+    CreateKeyspace anywhere{
+        .name = "any", .policy = {.replication_factor = 2}, .placement = {{node}}};
     EXPECT_TRUE(refusal(state, anywhere).contains("weight 0"));
     anywhere.placement = {{NodeId{1}}};
     const GroupId group = state.branches_in(state.apply(anywhere).value().keyspace).front();

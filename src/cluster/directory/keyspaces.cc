@@ -47,12 +47,12 @@ base::Result<void> State::check_room(std::size_t partitions) const {
 }
 
 base::Result<void> State::check_new(const CreateKeyspace& command) const {
-    TRY(check_standby(command.protection, command.regions));
+    TRY(check_standby(command.policy.protection, command.regions));
     if (!is_name(command.name)) {
         return fail(Errc::kInvalid,
                     "a keyspace needs a name of 1 to 64 letters a-z, digits, '_-.'");
     }
-    TRY(check_factor(command.replication_factor));
+    TRY(check_factor(command.policy.replication_factor));
     const std::size_t partitions = command.placement.size();
     if (!std::has_single_bit(partitions) || partitions > model::kSlots) {
         return fail(Errc::kInvalid,
@@ -65,10 +65,11 @@ base::Result<void> State::check_new(const CreateKeyspace& command) const {
         return fail(Errc::kInvalid, "there have been too many keyspaces");
     }
     if (command.regions.empty()) {
-        return check_placement(command.placement, command.replication_factor, {});
+        return check_placement(command.placement, command.policy.replication_factor, {});
     }
     TRY(check_regions(command.regions));
-    return check_placement(command.placement, command.replication_factor, command.regions.front());
+    return check_placement(command.placement, command.policy.replication_factor,
+                           command.regions.front());
 }
 
 base::Result<void> State::check_placement(const std::vector<std::vector<NodeId>>& placement,
@@ -97,7 +98,7 @@ base::Result<void> State::check_placement(const std::vector<std::vector<NodeId>>
 }
 
 base::Result<Answer> State::run(const CreateKeyspace& command) {
-    TRY(check_level(command.level));
+    TRY(check_level(command.policy.level));
     if (const auto there = keyspace_named(command.name)) {
         const Keyspace& keyspace = *find(*there);
         if (keyspace.created == command.created && keyspace.state == KeyspaceState::kActive &&
@@ -126,15 +127,10 @@ KeyspaceId State::add_keyspace(const CreateKeyspace& command) {
     CHECK(!contents_.keyspaces.contains(id), "ids are never reused");
     contents_.keyspaces[id] = {.name = command.name,
                                .partitions = partitions,
-                               .replication_factor = command.replication_factor,
                                .created = command.created,
-                               .history_ms = command.history_ms,
                                .regions = command.regions,
-                               .level = command.level,
-                               .protection = command.protection,
-                               .limit = command.limit,
-                               .spreads = command.spreads || command.regions.empty(),
-                               .level_is_named = command.level_is_named};
+                               .spreads = command.spreads || command.regions.empty()};
+    contents_.keyspaces[id].policy() = command.policy;
     const RegionId home = command.regions.empty() ? RegionId{} : command.regions.front();
     for (std::uint64_t i = 0; i < partitions; ++i) {
         add_branch({.keyspace = id, .slots = model::slots_of({i}, partitions), .region = home},
@@ -189,14 +185,24 @@ base::Result<Answer> State::run(const DropKeyspace& command) {
 }
 
 base::Result<Answer> State::run(const SetPolicy& command) {
-    TRY(check_factor(command.replication_factor));
-    return set(command.keyspace, command.expected_version, &Keyspace::replication_factor,
-               command.replication_factor);
-}
-
-base::Result<Answer> State::run(const SetHistory& command) {
-    return set(command.keyspace, command.expected_version, &Keyspace::history_ms,
-               command.history_ms);
+    Keyspace& keyspace = *TRY(keyspace_at(command.keyspace));
+    Policy policy = command.policy;
+    TRY(check_factor(policy.replication_factor));
+    TRY(check_level(policy.level));
+    TRY(check_standby(policy.protection, keyspace.regions));
+    // Naming the level that the keyspace already has is a change, but no new version.
+    const bool was_named = keyspace.level_is_named;
+    const bool is_named =
+        std::exchange(policy.level_is_named, was_named) || policy.level != keyspace.level;
+    const bool same = policy == keyspace.policy();
+    if (!same || keyspace.policy_version != command.expected_version + 1) {  // Else it is a retry.
+        TRY(check_version(keyspace, command.expected_version));
+    }
+    keyspace.policy() = policy;
+    keyspace.level_is_named = was_named || is_named;
+    keyspace.policy_version += same ? 0 : 1;
+    return Answer{.changed = !same || keyspace.level_is_named != was_named,
+                  .number = keyspace.policy_version};
 }
 
 base::Result<void> State::check_standby(const Protection& protection,
@@ -211,26 +217,6 @@ base::Result<void> State::check_standby(const Protection& protection,
                     (known == cluster().regions.end() ? "region " + to_string(standby)
                                                       : known->second.name) +
                     " is not");
-}
-
-base::Result<Answer> State::run(const SetProtection& command) {
-    TRY(check_standby(command.protection, TRY(keyspace_at(command.keyspace))->regions));
-    return set(command.keyspace, command.expected_version, &Keyspace::protection,
-               command.protection);
-}
-
-base::Result<Answer> State::run(const SetLevel& command) {
-    TRY(check_level(command.level));
-    Answer answer =
-        TRY(set(command.keyspace, command.expected_version, &Keyspace::level, command.level));
-    const bool was_named =
-        std::exchange(contents_.keyspaces.at(command.keyspace).level_is_named, true);
-    answer.changed = answer.changed || !was_named;
-    return answer;
-}
-
-base::Result<Answer> State::run(const SetLimit& command) {
-    return set(command.keyspace, command.expected_version, &Keyspace::limit, command.limit);
 }
 
 base::Result<Keyspace*> State::keyspace_at(KeyspaceId id) {
@@ -248,21 +234,6 @@ base::Result<void> State::check_version(const Keyspace& keyspace, std::uint64_t 
     return fail(Errc::kInvalid, "the policy of '" + keyspace.name + "' is at version " +
                                     std::to_string(keyspace.policy_version) + ", not " +
                                     std::to_string(expected) + ": look at it again");
-}
-
-template <class T>
-base::Result<Answer> State::set(KeyspaceId id, std::uint64_t expected_version, T Keyspace::* what,
-                                T value) {
-    Keyspace& keyspace = *TRY(keyspace_at(id));
-    const bool same = keyspace.*what == value;
-    const bool repeated = same && keyspace.policy_version == expected_version + 1;
-    TRY(repeated ? base::Result<void>() : check_version(keyspace, expected_version));
-    if (same) {
-        return Answer{.number = keyspace.policy_version};
-    }
-    keyspace.*what = value;
-    ++keyspace.policy_version;
-    return Answer{.changed = true, .number = keyspace.policy_version};
 }
 
 }  // namespace distkv::directory

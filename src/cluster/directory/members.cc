@@ -72,7 +72,7 @@ base::Result<Answer> State::run(const Bootstrap& command) {
     contents_.members[node].directory_voter = true;
     const KeyspaceId keyspace =
         add_keyspace({.name = std::string(kDefaultKeyspace),
-                      .replication_factor = command.replication_factor,
+                      .policy = {.replication_factor = command.replication_factor},
                       .created = command.created,
                       .placement = std::vector<std::vector<NodeId>>(command.partitions, {node})});
     return Answer{.changed = true, .node = node, .keyspace = keyspace};

@@ -129,20 +129,22 @@ void Planet::plan_keyspace(const State& copy) {
         case 1:
             return propose(DropKeyspace{keyspace});
         case 2:
-            return propose(
-                SetPolicy{keyspace, known != nullptr ? known->policy_version : any(3), any(6)});
+            return propose(known != nullptr
+                               ? set_policy(keyspace, *known, &Policy::replication_factor, any(6))
+                               : SetPolicy{keyspace, any(3), {any(6)}});
         case 3:
-            return propose(
-                SetHistory{keyspace, known != nullptr ? known->policy_version : any(3), any(6)});
+            return propose(known != nullptr
+                               ? set_policy(keyspace, *known, &Policy::history_ms, any(6))
+                               : SetPolicy{keyspace, any(3), {1, any(6)}});
         default: {
             if (copy.contents().keyspaces.size() >= kKeyspaces) {
                 return;
             }
             CreateKeyspace made{.name = "space" + std::to_string(any(6)),
-                                .replication_factor = 1 + any(4),
+                                .policy = {.replication_factor = 1 + any(4)},
                                 .created = at(said_)};
             for (std::uint64_t left = std::uint64_t{1} << any(3); left > 0; --left) {
-                made.placement.push_back(some_active_nodes(copy, made.replication_factor));
+                made.placement.push_back(some_active_nodes(copy, made.policy.replication_factor));
             }
             return propose(made);
         }

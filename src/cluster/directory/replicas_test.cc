@@ -21,7 +21,7 @@ struct Three {
 
     explicit Three(std::uint64_t nodes = 5) : state(cluster_of(nodes)) {
         must(CreateKeyspace{.name = "x",
-                            .replication_factor = 3,
+                            .policy = {.replication_factor = 3},
                             .created = at(9),
                             .placement = {{NodeId{1}, NodeId{2}, NodeId{3}}}});
         const std::vector<ReplicaId> initial = branch().initial;
@@ -128,12 +128,12 @@ TEST(DirectoryReplicas, PlaceRefusesWhatCannotBe) {
 
 TEST(DirectoryReplicas, TheFactorGrowsAndShrinks) {
     Three t;
-    t.must(SetPolicy{KeyspaceId{2}, 1, 4});
+    t.must(SetPolicy{KeyspaceId{2}, 1, {4}});
     const ReplicaId four = t.must(Place{kGroup, 1, NodeId{4}, {}}).replica;
     Roles roles = t.voters();
     roles[four] = Role::kVoter;
     t.must(ReportMembers{kGroup, 3, 2, roles});
-    t.must(SetPolicy{KeyspaceId{2}, 2, 2});
+    t.must(SetPolicy{KeyspaceId{2}, 2, {2}});
     t.must(Place{kGroup, 2, kNoNode, four});
     t.must(ReportMembers{kGroup, 4, 3, t.voters()});
     t.must(Place{kGroup, 3, kNoNode, t.one});
@@ -245,7 +245,7 @@ TEST(DirectoryReplicas, WhereTheMajorityIsLostPeopleDecide) {
 
 TEST(DirectoryReplicas, AGroupMayHaveBecomeWhatIsLost) {
     Three t;
-    t.must(SetPolicy{KeyspaceId{2}, 1, 1});
+    t.must(SetPolicy{KeyspaceId{2}, 1, {1}});
     t.must(Place{kGroup, 1, kNoNode, t.three});
     t.must(ReportMembers{kGroup, 4, 2, {{t.one, Role::kVoter}, {t.two, Role::kVoter}}});
     t.must(Place{kGroup, 2, kNoNode, t.two});

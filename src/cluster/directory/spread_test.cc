@@ -62,7 +62,7 @@ TEST_F(SpreadTest, WhatIsNamedStays) {
     found(2);
     join("second");
     const SetRegions planned_before = next_spread(state, kFirst).value();
-    apply(SetLevel{kFirst, 1, model::Level::kStrong});
+    apply(set_policy(kFirst, *state.find(kFirst), &Policy::level_is_named, true));
     apply(planned_before);
     EXPECT_EQ(state.find(kFirst)->level, model::Level::kStrong);
     join("third");

@@ -21,8 +21,7 @@ base::Result<Answer> State::apply(const Command& command) {
         return base::fail(base::Errc::kInvalid, "there is no cluster yet: bootstrap it first");
     }
     TRY(check_feature_level(*this, command));
-    const Answer answer =
-        TRY(std::visit([this](const auto& which) { return run(which); }, command));
+    const Answer answer = TRY(std::visit([&](const auto& which) { return run(which); }, command));
     if (answer.changed) {
         ++contents_.cluster.revision;
     }

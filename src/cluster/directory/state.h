@@ -102,18 +102,11 @@ private:
     base::Result<Answer> run(const CreateKeyspace& command);
     base::Result<Answer> run(const DropKeyspace& command);
     base::Result<Answer> run(const SetPolicy& command);
-    base::Result<Answer> run(const SetHistory& command);
-    base::Result<Answer> run(const SetLevel& command);
-    base::Result<Answer> run(const SetProtection& command);
-    base::Result<Answer> run(const SetLimit& command);
     [[nodiscard]] base::Result<void> check_standby(const Protection& protection,
                                                    const std::vector<RegionId>& regions) const;
     base::Result<Keyspace*> keyspace_at(KeyspaceId keyspace);
     static base::Result<void> check_version(const Keyspace& keyspace, std::uint64_t expected);
     [[nodiscard]] base::Result<void> check_room(std::size_t partitions) const;
-    template <class T>
-    base::Result<Answer> set(KeyspaceId keyspace, std::uint64_t expected_version,
-                             T Keyspace::* what, T value);
     [[nodiscard]] base::Result<void> check_new(const CreateKeyspace& command) const;
     [[nodiscard]] base::Result<void> check_placement(
         const std::vector<std::vector<NodeId>>& placement, std::uint64_t replication_factor,

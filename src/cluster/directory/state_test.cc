@@ -154,16 +154,20 @@ TEST(DirectoryState, WhatNeedsAHigherFeatureLevelWaitsForIt) {
 
 TEST(DirectoryState, EachChangeOfAKeyspaceHasAVersion) {
     State state = cluster_of(2);
-    EXPECT_EQ(done(state, SetHistory{KeyspaceId{1}, 1, 5000}).number, 2);
-    unchanged(state, SetHistory{KeyspaceId{1}, 1, 5000});
-    EXPECT_EQ(done(state, SetPolicy{KeyspaceId{1}, 2, 5}).number, 3);
-    refused(state, SetHistory{KeyspaceId{1}, 1, 5000}, Errc::kInvalid, "look at it again");
+    const auto set = [&state](auto setting, auto value) {
+        return set_policy(KeyspaceId{1}, *state.find(KeyspaceId{1}), setting, value);
+    };
+    const SetPolicy history = set(&Policy::history_ms, 5000);
+    EXPECT_EQ(done(state, history).number, 2);
+    unchanged(state, history);
+    EXPECT_EQ(done(state, set(&Policy::replication_factor, 5)).number, 3);
+    refused(state, history, Errc::kInvalid, "look at it again");
     EXPECT_EQ(state.find(KeyspaceId{1})->history_ms, 5000);
 
     EXPECT_EQ(state.find(KeyspaceId{1})->level, model::Level::kStrong);
-    EXPECT_EQ(done(state, SetLevel{KeyspaceId{1}, 3, model::Level::kSession}).number, 4);
+    EXPECT_EQ(done(state, set(&Policy::level, model::Level::kSession)).number, 4);
     EXPECT_EQ(state.find(KeyspaceId{1})->level, model::Level::kSession);
-    refused(state, SetLevel{KeyspaceId{1}, 4, model::Level::kBounded}, Errc::kInvalid,
+    refused(state, set(&Policy::level, model::Level::kBounded), Errc::kInvalid,
             "which only a request can");
 }
 
@@ -293,7 +297,7 @@ TEST(DirectoryState, AllVotersOfTheDirectoryAtOnce) {
 
 CreateKeyspace keyspace_of(std::string name, std::vector<std::vector<NodeId>> placement) {
     return {.name = std::move(name),
-            .replication_factor = 3,
+            .policy = {.replication_factor = 3},
             .created = at(9),
             .placement = std::move(placement)};
 }
@@ -333,7 +337,7 @@ TEST(DirectoryState, AKeyspaceIsRefusedIfItCannotBe) {
     refused(state, keyspace_of("x", {{one, NodeId{4}}}), Errc::kInvalid, "node 4 is not active");
     refused(state, keyspace_of("x", {{NodeId{9}}}), Errc::kInvalid, "node 9 is not active");
     CreateKeyspace eight = keyspace_of("x", {{one}});
-    eight.replication_factor = 8;
+    eight.policy.replication_factor = 8;
     refused(state, eight, Errc::kInvalid, "1 to 7");
     const std::vector<std::vector<NodeId>> many(8192, {one});
     done(state, keyspace_of("half", many));
@@ -352,7 +356,7 @@ TEST(DirectoryState, ADroppedKeyspaceGoesWithItsLastReplica) {
     EXPECT_EQ(state.branch_of(keyspace, model::SlotId{0}), std::nullopt);
     refused(state, made, Errc::kRetry, "is being dropped");
     refused(state, Place{group, 2, NodeId{2}, {}}, Errc::kInvalid, "is being dropped");
-    refused(state, SetPolicy{keyspace, 1, 2}, Errc::kNotFound, "any more");
+    refused(state, SetPolicy{keyspace, 1, {2}}, Errc::kNotFound, "any more");
     unchanged(state, ReportMembers{group, 5, 1, {{replicas[0], Role::kVoter}}});
     done(state, ReplicaGone{group, replicas[0], NodeId{1}});
     EXPECT_NE(state.find(keyspace), nullptr);
@@ -379,13 +383,13 @@ TEST(DirectoryState, DroppingDoesNotWaitForTheRemoved) {
 
 TEST(DirectoryState, APolicyHasVersions) {
     State state = cluster_of(2);
-    EXPECT_EQ(done(state, SetPolicy{KeyspaceId{1}, 1, 5}).number, 2);
-    unchanged(state, SetPolicy{KeyspaceId{1}, 1, 5});
-    EXPECT_EQ(state.apply(SetPolicy{KeyspaceId{1}, 1, 5})->number, 2);
-    refused(state, SetPolicy{KeyspaceId{1}, 1, 4}, Errc::kInvalid, "look at it again");
-    refused(state, SetPolicy{KeyspaceId{1}, 2, 0}, Errc::kInvalid, "1 to 7");
-    refused(state, SetPolicy{KeyspaceId{7}, 1, 1}, Errc::kNotFound, "no keyspace 7");
-    unchanged(state, SetPolicy{KeyspaceId{1}, 2, 5});
+    EXPECT_EQ(done(state, SetPolicy{KeyspaceId{1}, 1, {5}}).number, 2);
+    unchanged(state, SetPolicy{KeyspaceId{1}, 1, {5}});
+    EXPECT_EQ(state.apply(SetPolicy{KeyspaceId{1}, 1, {5}})->number, 2);
+    refused(state, SetPolicy{KeyspaceId{1}, 1, {4}}, Errc::kInvalid, "look at it again");
+    refused(state, SetPolicy{KeyspaceId{1}, 2, {0}}, Errc::kInvalid, "1 to 7");
+    refused(state, SetPolicy{KeyspaceId{7}, 1, {1}}, Errc::kNotFound, "no keyspace 7");
+    unchanged(state, SetPolicy{KeyspaceId{1}, 2, {5}});
 }
 
 }  // namespace

@@ -150,7 +150,7 @@ TEST(DirectoryOverview, CountsWhatPeopleAskFor) {
     apply(PreferLeader{group, second});
     apply(Remove{NodeId{4}});
     apply(CreateKeyspace{.name = "new",
-                         .replication_factor = 3,
+                         .policy = {.replication_factor = 3},
                          .created = at(9),
                          .placement = {{NodeId{1}, NodeId{3}}}});
     apply(ReplicaLost{GroupId{4}, state.find(GroupId{4})->initial[1], NodeId{3}});

@@ -79,7 +79,8 @@ Task<Result<List>> List::find_or_make(const Parts& parts, base::GroupId branch) 
     std::erase(wanted.regions, home->region);
     wanted.regions.insert(wanted.regions.begin(), home->region);
     directory::CreateKeyspace create = CO_TRY(parts.plan(wanted));
-    create.protection = {.acknowledge = directory::Acknowledge::kSemiSync, .strong_only = true};
+    create.policy.protection = {.acknowledge = directory::Acknowledge::kSemiSync,
+                                .strong_only = true};
     const auto made = CO_TRY(co_await parts.directory.submit(std::move(create), parts.budget()));
     CO_TRY(co_await parts.directory.catch_up(parts.budget()));  // Routing needs the new keyspace.
     co_return List(parts, keyspace, made.keyspace, is_strong);

@@ -1,0 +1,55 @@
+// The settings of a keyspace that one command, SetPolicy, replaces together. A new setting is a
+// member here, a part in the list below, and a row in admin/keyspaces/settings.cc.
+#pragma once
+
+#include <cstdint>
+
+#include "base/fields.h"
+#include "directory/protection.h"
+#include "model/level.h"
+#include "model/memory_limit.h"
+
+namespace distkv::directory {
+
+// The history_ms of a keyspace that keeps all versions.
+inline constexpr std::uint64_t kForEver = UINT64_MAX;
+
+struct Policy {
+    std::uint64_t replication_factor = 1;
+    std::uint64_t history_ms = 0;  // How long replaced versions are kept. 0: a few seconds.
+    // The level of reads that name none. Never kBounded: only a read can give the bound.
+    model::Level level = model::Level::kStrong;
+    bool level_is_named = false;  // By a user, so the level stays when the keyspace spreads.
+    Protection protection = {};
+    model::MemoryLimit limit = {};  // Each partition has an equal share.
+
+    bool operator==(const Policy&) const = default;
+};
+
+void fields(auto& f, base::Like<Protection> auto& protection) {
+    f.choice(protection.acknowledge, Acknowledge::kAsync, Acknowledge::kSync);
+    f(protection.standby);
+    f.choice(protection.failover, FailoverRule::kLossless, FailoverRule::kManual);
+    f(protection.fails_back);
+    f.choice(protection.orphans, OrphanRule::kReview, OrphanRule::kUnion);
+    f(protection.strong_only);
+}
+
+// A part that is zero takes no bytes, so a new one at the end changes no existing encoding.
+void fields(auto& f, base::Like<Policy> auto& policy) {
+    f.sparse([&policy](auto part) {
+        part(policy.history_ms);
+        part(policy.level, [](auto& io, auto& level) {
+            io.choice(level, model::Level::kStrong, model::Level::kSession);
+        });
+        part(policy.level_is_named);
+        part(policy.protection);
+        part(policy.limit, [](auto& io, auto& limit) {
+            io(limit.bytes);
+            io.choice(limit.eviction, model::Eviction::kVolatileLru, model::Eviction::kNone);
+        });
+    });
+    f(policy.replication_factor);
+}
+
+}  // namespace distkv::directory
