@@ -167,7 +167,9 @@ Task<void> ClusterPlanet::protect(node::Running& running) {
         const time::Budget budget = time::Budget::starting(running.world.mono_now(), 3s);
         if (keyspace->protection != protection_) {
             static_cast<void>(co_await running.directory.submit(
-                directory::SetProtection{kStruck, keyspace->policy_version, protection_}, budget));
+                directory::set_policy(kStruck, *keyspace, &directory::Policy::protection,
+                                      protection_),
+                budget));
         } else if (run_.random_disasters && now() > spared_until_.count() &&
                    now() < (run_.length * 3 / 5).count() && running.world.rng().below(60) == 0) {
             directory::FailOver hasty{.at = time::Hlc::at(running.clock.stamping_wall())};

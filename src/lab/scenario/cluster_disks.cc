@@ -5,8 +5,8 @@
 //  - A node whose disk hangs for good says so.
 //
 // cluster_disasters.cc checks that an old disk loses nothing, and that no other disk is called old.
-#include "admin/status/cluster_status.h"
 #include "admin/routes/health_checks.h"
+#include "admin/status/cluster_status.h"
 #include "scenario/cluster_planet.h"
 
 namespace distkv::scenario {
@@ -27,8 +27,8 @@ time::Duration span_up_to(base::Rng& rng, time::Duration longest) {
     return time::Duration(rng.between(0, longest.count()));
 }
 
-node::Verdict verdict_of(const node::Running& running) {
-    return node::judge(node::look(running.directory.state(), running.probes));
+admin::Verdict verdict_of(const node::Running& running) {
+    return admin::judge(admin::look(running.directory.state(), running.probes));
 }
 
 }  // namespace
@@ -117,8 +117,8 @@ Task<void> ClusterPlanet::watch_health(node::Running& running) {
 
 void ClusterPlanet::judge_health() {
     for (const auto& [node, running] : up_) {
-        const node::Verdict verdict = verdict_of(*running);
-        if (dead_.contains(node) && node::disk_trouble(running->probes).empty()) {
+        const admin::Verdict verdict = verdict_of(*running);
+        if (dead_.contains(node) && admin::disk_trouble(running->probes).empty()) {
             violate("the disk of node " + to_string(node) +
                     " hangs, and /health is silent about it");
         } else if (dead_.empty() && !verdict.healthy) {

@@ -75,10 +75,11 @@ std::optional<directory::Command> next_setting(const directory::Keyspace& keyspa
                                                bool disasters) {
     constexpr directory::Protection kAsync{.acknowledge = directory::Acknowledge::kAsync};
     if (!disasters && keyspace.protection != kAsync) {
-        return directory::SetProtection{kKeyspace, keyspace.policy_version, kAsync};
+        return directory::set_policy(kKeyspace, keyspace, &directory::Policy::protection, kAsync);
     }
     if (!keyspace.regions.empty() && keyspace.level != model::Level::kSession) {
-        return directory::SetLevel{kKeyspace, keyspace.policy_version, model::Level::kSession};
+        return directory::set_policy(kKeyspace, keyspace, &directory::Policy::level,
+                                     model::Level::kSession);
     }
     return std::nullopt;
 }

@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include "control/directory_client.h"
 #include "admin/status/cluster_status.h"
+#include "control/directory_client.h"
 #include "scenario/three_nodes_test.h"
 
 namespace distkv::scenario::test {
@@ -125,8 +125,8 @@ TEST(Continents, ACutCableIsNamedAndKeepsNobodyWaiting) {
         cluster.at(kTrouble + 11s, [seed](ThreeNodes& its) {
             for (std::uint64_t node = 1; node <= kServers; ++node) {
                 const node::Running& here = *its.running(node);
-                const node::Verdict said =
-                    node::judge(node::look(here.directory.state(), here.probes));
+                const admin::Verdict said =
+                    admin::judge(admin::look(here.directory.state(), here.probes));
                 EXPECT_TRUE(said.text.starts_with("Nodes 1 and 2 do not hear each other"))
                     << "seed " << seed << ", node " << node << ": " << said.text;
             }

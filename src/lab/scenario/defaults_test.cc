@@ -30,12 +30,12 @@ public:
     Task<std::string> ask(std::uint64_t node, std::string method, std::string target,
                           std::string body = "") {
         world::World& world = running(node)->world;
-        const node::HttpQuestion question{.endpoint = "node-" + std::to_string(node) + ":8009",
-                                          .method = std::move(method),
-                                          .target = std::move(target),
-                                          .body = std::move(body)};
-        const auto said = co_await node::http_call(world, question,
-                                                   time::Budget::starting(world.mono_now(), 10s));
+        const admin::HttpQuestion question{.endpoint = "node-" + std::to_string(node) + ":8009",
+                                           .method = std::move(method),
+                                           .target = std::move(target),
+                                           .body = std::move(body)};
+        const auto said = co_await admin::http_call(world, question,
+                                                    time::Budget::starting(world.mono_now(), 10s));
         co_return said ? std::to_string(said->status) + " " + said->body : said.error().detail;
     }
 
@@ -100,8 +100,8 @@ TEST(Defaults, ANodeThatHasJustStartedChoosesTheUsualHome) {
             if (node == nullptr || !node->probes.clocks().offset_of({1})) {
                 return;
             }
-            const auto plan = node::planned({.name = "shop", .partitions = 1}, node->clock,
-                                            node->directory.state(), node->probes);
+            const auto plan = admin::planned({.name = "shop", .partitions = 1}, node->clock,
+                                             node->directory.state(), node->probes);
             if (plan && !node->probes.heard_ago({1})) {
                 ++plans_while_unheard;
                 EXPECT_EQ(plan->regions.at(0), directory::RegionId{1});

@@ -2,9 +2,9 @@
 // has the defaults, unless a test says async.
 #include <gtest/gtest.h>
 
-#include "base/mutant.h"
-#include "admin/status/cluster_status.h"
 #include "admin/http_call.h"
+#include "admin/status/cluster_status.h"
+#include "base/mutant.h"
 #include "orphans/search.h"
 #include "scenario/ledger.h"
 #include "scenario/three_nodes_test.h"
@@ -71,9 +71,8 @@ public:
     }
     void make_async() {
         order(kBackedUpAt - 4s, [this] {
-            return directory::SetProtection{kDefault,
-                                            keyspace().policy_version,
-                                            {.acknowledge = directory::Acknowledge::kAsync}};
+            return directory::set_policy(kDefault, keyspace(), &directory::Policy::protection,
+                                         {.acknowledge = directory::Acknowledge::kAsync});
         });
     }
     void pause_the_others(time::Duration when, bool paused) {
@@ -120,8 +119,8 @@ public:
         const auto& all = keyspace().failovers;
         return all.empty() ? std::nullopt : std::optional(all.front().cause);
     }
-    [[nodiscard]] node::Verdict status_at(std::uint64_t node) {
-        return node::judge(node::look(running(node)->directory.state(), running(node)->probes));
+    [[nodiscard]] admin::Verdict status_at(std::uint64_t node) {
+        return admin::judge(admin::look(running(node)->directory.state(), running(node)->probes));
     }
     [[nodiscard]] int health_of(std::uint64_t node, time::Duration when) const {
         return std::ranges::find_if(healths(),
@@ -231,7 +230,8 @@ TEST(OldDisk, ABranchThatDiffersDeposesItsHome) {
 void expect_follower_catches_up(std::uint64_t each) {
     Disks planet(each, 14s);
     planet.order(kBackedUpAt + 1s, [&planet] {
-        return directory::SetLevel{{1}, planet.keyspace().policy_version, model::Level::kEventual};
+        return directory::set_policy({1}, planet.keyspace(), &directory::Policy::level,
+                                     model::Level::kEventual);
     });
     planet.go_back({2}, 100ms);
     EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
@@ -321,7 +321,7 @@ void expect_takeover_from_hanging_disks(std::uint64_t each) {
     hang(planet, planet.region(0), 20s);
     planet.at(kDiskFailsAt + 6s, [&planet](ThreeNodes&) {
         for (const std::uint64_t asked : {std::uint64_t{1}, planet.far()}) {
-            const node::Verdict verdict = planet.status_at(asked);
+            const admin::Verdict verdict = planet.status_at(asked);
             EXPECT_TRUE(!verdict.healthy && verdict.text.contains(" hangs")) << verdict.text;
         }
     });
@@ -373,11 +373,11 @@ TEST(FullDisk, AnOperatorMovesAnAsyncHome) {
     fill(planet, 4 * kSimulatedFreeBytes);
     planet.in_tokyo(kDiskFailsAt + 2s, [](node::Running& running) -> Task<void> {
         const auto begun =
-            co_await node::http_call(running.world,
-                                     {.endpoint = "node-3:8009",
-                                      .method = "POST",
-                                      .target = "/v1/regions/us-east/failover?forced=true"},
-                                     time::Budget::starting(running.world.mono_now(), 5s));
+            co_await admin::http_call(running.world,
+                                      {.endpoint = "node-3:8009",
+                                       .method = "POST",
+                                       .target = "/v1/regions/us-east/failover?forced=true"},
+                                      time::Budget::starting(running.world.mono_now(), 5s));
         EXPECT_TRUE(begun && begun->status == 200);
     });
     EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);

@@ -54,7 +54,8 @@ public:
     static Task<void> protect(node::Running& running, Acknowledge acknowledge) {
         const auto& [id, keyspace] = *running.directory.state().contents().keyspaces.begin();
         const auto done = co_await running.directory.submit(
-            directory::SetProtection{id, keyspace.policy_version, {.acknowledge = acknowledge}},
+            directory::set_policy(id, keyspace, &directory::Policy::protection,
+                                  {.acknowledge = acknowledge}),
             time::Budget::starting(running.world.mono_now(), 3s));
         EXPECT_TRUE(done.has_value());
     }

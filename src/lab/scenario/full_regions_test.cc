@@ -2,8 +2,8 @@
 // us-east is the home, node 2 in eu-west its standby, and node 3 is in asia-pac.
 #include <gtest/gtest.h>
 
-#include "admin/status/cluster_status.h"
 #include "admin/http_call.h"
+#include "admin/status/cluster_status.h"
 #include "scenario/three_nodes_test.h"
 
 namespace distkv::scenario::test {
@@ -34,8 +34,8 @@ public:
     }
 
     // Asks node 3. The answer is there after run().
-    const node::HttpCallResult& ask(time::Duration when, const char* method, const char* target) {
-        node::HttpCallResult& answer = answers_[answers_.size()];
+    const admin::HttpCallResult& ask(time::Duration when, const char* method, const char* target) {
+        admin::HttpCallResult& answer = answers_[answers_.size()];
         at(kTroubleAt + when, [=, this, &answer](ThreeNodes&) {
             if (!tasks_) {
                 tasks_.emplace(running(3)->world.scheduler());
@@ -48,7 +48,7 @@ public:
     }
 
     [[nodiscard]] std::string verdict() {
-        return node::judge(node::look(running(3)->directory.state(), running(3)->probes)).text;
+        return admin::judge(admin::look(running(3)->directory.state(), running(3)->probes)).text;
     }
     void expect_home(const char* region) {
         const directory::State& state = running(3)->directory.state();
@@ -64,14 +64,14 @@ public:
     }
 
 private:
-    Task<void> call(node::HttpQuestion question, node::HttpCallResult& answer) {
+    Task<void> call(admin::HttpQuestion question, admin::HttpCallResult& answer) {
         world::World& world = running(3)->world;
-        const auto said = co_await node::http_call(world, std::move(question),
-                                                   time::Budget::starting(world.mono_now(), 5s));
-        answer = said.value_or(node::HttpCallResult{});
+        const auto said = co_await admin::http_call(world, std::move(question),
+                                                    time::Budget::starting(world.mono_now(), 5s));
+        answer = said.value_or(admin::HttpCallResult{});
     }
 
-    std::map<std::size_t, node::HttpCallResult> answers_;
+    std::map<std::size_t, admin::HttpCallResult> answers_;
     std::optional<world::Scope> tasks_;
 };
 
@@ -102,7 +102,7 @@ TEST(FullRegions, TheThirdTakesOverFromADeadHomeWithAFullStandby) {
     planet.run();
     planet.expect_home("asia-pac");
     planet.expect_writes_from(14s);
-    EXPECT_TRUE(planet.verdict().contains("Node 2 has too little room")) << planet.verdict();
+    EXPECT_TRUE(planet.verdict().contains("Node 2 has too little disk space")) << planet.verdict();
 }
 
 TEST(FullRegions, ADirectoryThatCannotCommitIsReported) {
@@ -125,8 +125,7 @@ TEST(FullRegions, NoneIsTheTargetOfAFailover) {
     planet.fall_below_half(1s, 1);
     const auto& refused = planet.ask(3s, "POST", kLeaveHome);
     planet.run();
-    EXPECT_TRUE(refused.problem().contains("node 2 in eu-west has too little room"))
-        << refused.body;
+    EXPECT_TRUE(refused.problem().contains("node 2 in eu-west is full")) << refused.body;
     planet.expect_home("us-east");
 }
 

@@ -44,12 +44,12 @@ struct Lister {
 // The keyspace has 64 partitions and no other clients.
 Task<void> make_shop(node::Running& running) {
     const directory::State& state = running.directory.state();
-    node::NewKeyspace wanted{.name = "shop", .partitions = 64, .replication = 1};
+    admin::NewKeyspace wanted{.name = "shop", .partitions = 64, .replication = 1};
     for (const std::string_view name : three_continents()) {
         wanted.regions.push_back(state.region_named(name).value());
     }
     const auto made = co_await running.directory.submit(
-        node::planned(std::move(wanted), running.clock, state, running.probes).value(),
+        admin::planned(std::move(wanted), running.clock, state, running.probes).value(),
         time::Budget::starting(running.world.mono_now(), kListPatience));
     EXPECT_TRUE(made.has_value());
     co_await running.world.sleep_for(8s);
@@ -92,7 +92,7 @@ Task<void> list_seven_keys(Lister& lister, std::string level, time::Duration bou
     EXPECT_LT(lister.took, bound);
     EXPECT_EQ(lister.took > kLocal, level == "strong");
     const time::MonoTime began = lister.world.mono_now();
-    const auto said = co_await node::http_call(
+    const auto said = co_await admin::http_call(
         lister.world,
         {.endpoint = "node-3:8009", .target = "/v1/keyspaces/shop/keys?level=" + level},
         time::Budget::starting(began, kListPatience));

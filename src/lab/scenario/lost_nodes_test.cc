@@ -37,11 +37,11 @@ public:
     const std::string& ask_at(time::Duration after, std::string method, std::string target,
                               std::string body = "") {
         std::string& answer = answers_.emplace_back("no answer");
-        const node::HttpQuestion question{.endpoint = "node-" + std::to_string(last_) + ":8009",
-                                          .method = std::move(method),
-                                          .target = std::move(target),
-                                          .body = std::move(body),
-                                          .is_json = true};
+        const admin::HttpQuestion question{.endpoint = "node-" + std::to_string(last_) + ":8009",
+                                           .method = std::move(method),
+                                           .target = std::move(target),
+                                           .body = std::move(body),
+                                           .is_json = true};
         then(after, [this, question, &answer](ThreeNodes&) {
             world::World& world = running(last_)->world;
             asking_.emplace_back(world.scheduler()).spawn("ask", ask(world, question, answer));
@@ -66,10 +66,10 @@ public:
     }
 
 private:
-    static world::Task<void> ask(world::World& world, node::HttpQuestion question,
+    static world::Task<void> ask(world::World& world, admin::HttpQuestion question,
                                  std::string& answer) {
-        const auto said = co_await node::http_call(world, std::move(question),
-                                                   time::Budget::starting(world.mono_now(), 10s));
+        const auto said = co_await admin::http_call(world, std::move(question),
+                                                    time::Budget::starting(world.mono_now(), 10s));
         answer = said ? std::to_string(said->status) + " " + said->body : said.error().detail;
     }
 

@@ -1,8 +1,8 @@
 // A request that waits through a failover hears whether its session has lost a write.
 #include <gtest/gtest.h>
 
-#include "model/slot.h"
 #include "admin/http_call.h"
+#include "model/slot.h"
 #include "scenario/split_brain_test.h"
 
 namespace distkv::scenario::test {
@@ -56,25 +56,25 @@ void tell(SplitBrain& shop, const Story& story) {
     });
 }
 
-Task<node::HttpCallResult> ask_virginia(Shopper& here, node::HttpQuestion question) {
+Task<admin::HttpCallResult> ask_virginia(Shopper& here, admin::HttpQuestion question) {
     question.endpoint = "node-1:8009";
-    const auto said = co_await node::http_call(here.node.world, std::move(question),
-                                               here.context(kOutlastsTheSplit).budget);
-    co_return said.value_or(node::HttpCallResult());
+    const auto said = co_await admin::http_call(here.node.world, std::move(question),
+                                                here.context(kOutlastsTheSplit).budget);
+    co_return said.value_or(admin::HttpCallResult());
 }
 
-std::vector<node::HttpText> token_in(node::HttpCallResult said) {
+std::vector<admin::HttpText> token_in(admin::HttpCallResult said) {
     std::erase_if(said.fields, [](const auto& field) { return field.name != "X-DistKV-Session"; });
     EXPECT_EQ(said.fields.size(), 1U);
     return said.fields;
 }
 
 // The same story over HTTP. `query` is that of the write that is lost.
-void tell_over_http(SplitBrain& shop, const std::string& query, const node::HttpQuestion& waits) {
+void tell_over_http(SplitBrain& shop, const std::string& query, const admin::HttpQuestion& waits) {
     shop.act(SplitBrain::kSplit + 500ms, SplitBrain::kOldHome, [=](Shopper here) -> Task<void> {
-        node::HttpQuestion question{
+        admin::HttpQuestion question{
             .method = "PUT", .target = "/v1/kv/shop/h" + query, .body = "1"};
-        node::HttpCallResult said = co_await ask_virginia(here, question);
+        admin::HttpCallResult said = co_await ask_virginia(here, question);
         co_await here.node.world.sleep_for(kUntilRefused);
         question = waits;
         question.fields = token_in(said);
@@ -144,7 +144,7 @@ TEST(LostWrites, AtTheLevelQuorumAreToldAndReported) {
         }
     });
     shop.act(SplitBrain::kReturns + 10s, SplitBrain::kOldHome, [](Shopper here) -> Task<void> {
-        const node::HttpQuestion question{.target = "/v1/failovers"};
+        const admin::HttpQuestion question{.target = "/v1/failovers"};
         const std::string report = (co_await ask_virginia(here, question)).body;
         EXPECT_TRUE(report.contains(R"("kept_until":null,"quorum_kept_until":"2)")) << report;
     });

@@ -90,7 +90,7 @@ void PartitionCluster::found_directory() {
     }
     keyspace_ = run(directory::CreateKeyspace{
                         .name = "simulated",
-                        .replication_factor = run_.nodes,
+                        .policy = {.replication_factor = run_.nodes},
                         .created = {1},
                         .placement = std::vector<std::vector<NodeId>>(partitions_, everyone)})
                     .keyspace;

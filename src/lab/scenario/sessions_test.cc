@@ -20,10 +20,10 @@ Task<std::string> say(RespClient& client, std::vector<std::string> words) {
 
 // Returns the session token of an answer over HTTP.
 Task<std::string> token_of(World& world, std::string endpoint, std::string target) {
-    const auto said = co_await node::http_call(
+    const auto said = co_await admin::http_call(
         world, {.endpoint = std::move(endpoint), .target = std::move(target)},
         time::Budget::starting(world.mono_now(), kPatience));
-    for (const node::HttpText& field : said ? said->fields : std::vector<node::HttpText>()) {
+    for (const admin::HttpText& field : said ? said->fields : std::vector<admin::HttpText>()) {
         if (field.name == "X-DistKV-Session") {
             co_return field.value;
         }

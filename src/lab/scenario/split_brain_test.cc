@@ -38,10 +38,10 @@ Task<std::string> Shopper::ask(std::string key, model::Action action,
 
 namespace {
 
-Task<std::string> ask_http(const Shopper& shopper, node::HttpQuestion question) {
+Task<std::string> ask_http(const Shopper& shopper, admin::HttpQuestion question) {
     question.endpoint = "node-" + to_string(shopper.node.world.node()) + ":8009";
-    const auto said = co_await node::http_call(shopper.node.world, std::move(question),
-                                               shopper.context(10s).budget);
+    const auto said = co_await admin::http_call(shopper.node.world, std::move(question),
+                                                shopper.context(10s).budget);
     co_return said ? said->body : said.error().detail;
 }
 
@@ -81,14 +81,14 @@ SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t r
     }
     act(10s, kOldHome, [=](Shopper here) -> Task<void> {
         node::Running& its = here.node;
-        node::NewKeyspace shop{.name = "shop", .partitions = partitions};
+        admin::NewKeyspace shop{.name = "shop", .partitions = partitions};
         for (const std::string_view name : first_regions(regions)) {
             shop.regions.push_back(its.directory.state().region_named(name).value());
         }
-        auto create = node::planned(shop, its.clock, its.directory.state(), its.probes).value();
-        create.protection = {.acknowledge = acknowledge,
-                             .failover = directory::FailoverRule::kAlways,
-                             .orphans = rule};
+        auto create = admin::planned(shop, its.clock, its.directory.state(), its.probes).value();
+        create.policy.protection = {.acknowledge = acknowledge,
+                                    .failover = directory::FailoverRule::kAlways,
+                                    .orphans = rule};
         const auto budget = time::Budget::starting(its.world.mono_now(), 5s);
         EXPECT_TRUE((co_await its.directory.submit(create, budget)).has_value());
     });

@@ -6,8 +6,8 @@
 
 #include <gtest/gtest.h>
 
-#include "memory_engine/memory_engine.h"
 #include "admin/http_call.h"
+#include "memory_engine/memory_engine.h"
 
 namespace distkv::scenario::test {
 
@@ -128,8 +128,8 @@ Task<void> ThreeNodes::open_branches(node::Running& running) {
     }
     if (const auto& [id, keyspace] = *state.contents().keyspaces.begin(); keyspace.spreads) {
         const auto done = co_await running.directory.submit(
-            directory::SetProtection{
-                id, keyspace.policy_version, {.acknowledge = directory::Acknowledge::kAsync}},
+            directory::set_policy(id, keyspace, &directory::Policy::protection,
+                                  {.acknowledge = directory::Acknowledge::kAsync}),
             time::Budget::starting(running.world.mono_now(), kPatience));
         EXPECT_TRUE(done.has_value());
         co_await set_regions(running, Regions(1, regions.front()));
@@ -185,7 +185,7 @@ Task<void> ThreeNodes::write_through(World& world, std::uint64_t node, std::uint
 
 Task<void> ThreeNodes::ask_health(World& world, std::uint64_t node) {
     for (;;) {
-        const auto said = co_await node::http_call(
+        const auto said = co_await admin::http_call(
             world, {.endpoint = host_of(node) + ":8009", .target = "/health"},
             time::Budget::starting(world.mono_now(), 1s));
         healths_.push_back({.node = {node}, .at = now(), .status = said ? said->status : 0});
