@@ -31,18 +31,18 @@ std::string in_quotes(std::string_view text) {
 }
 
 base::Result<std::uint64_t> parse_whole(std::string_view text, WholeRange range) {
-    const std::string right = range.max == UINT64_MAX ? " would be right"
-                                                      : "; " + grouped(range.min) + " to " +
-                                                            grouped(range.max) + " would be right";
+    const std::string right =
+        range.max == UINT64_MAX ? "" : "; use " + grouped(range.min) + " to " + grouped(range.max);
     std::uint64_t number = 0;
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (error == std::errc::result_out_of_range) {
         return fail(Errc::kInvalid, in_quotes(text) + " is too large" +
-                                        (range.max == UINT64_MAX ? "; up to 2^64-1" : "") + right);
+                                        (range.max == UINT64_MAX ? "; the maximum is 2^64-1" : "") +
+                                        right);
     }
     if (error != std::errc() || end != text.data() + text.size()) {
         return fail(Errc::kInvalid, in_quotes(text) + " is not a whole number" +
-                                        (range.max == UINT64_MAX ? "; something like 7" : "") +
+                                        (range.max == UINT64_MAX ? "; use one like 7" : "") +
                                         right);
     }
     if (number < range.min || number > range.max) {
@@ -59,16 +59,16 @@ base::Result<double> parse_decimal(std::string_view text, DecimalRange range) {
     if (!whole || !(number >= range.min && number <= range.max)) {
         return fail(Errc::kInvalid, in_quotes(text) + " is not a number from " +
                                         fixed_decimals(range.min, 0) + " to " +
-                                        fixed_decimals(range.max, 0) + "; 2.5 would be right");
+                                        fixed_decimals(range.max, 0) + "; use one like 2.5");
     }
     return number;
 }
 
 base::Result<time::Duration> parse_span(std::string_view text, SpanRange range) {
     const auto wrong = [&](std::string_view what) {
-        return fail(Errc::kInvalid, in_quotes(text) + std::string(what) + "; " +
+        return fail(Errc::kInvalid, in_quotes(text) + std::string(what) + "; use " +
                                         exact_text(range.min) + " to " + exact_text(range.max) +
-                                        " would be right (units: ms, s, m, h)");
+                                        " (units: ms, s, m, h)");
     };
     if (text.empty() || text.size() > kSpanBytesMax) {
         return wrong(" is not a duration");
@@ -125,9 +125,9 @@ base::Result<std::vector<std::string>> parse_endpoints(const std::string& text) 
         rest.remove_prefix(std::min(endpoint.size() + 1, rest.size()));
     }
     if (endpoints.empty()) {
-        return fail(Errc::kInvalid, in_quotes(text) +
-                                        " is no list of endpoints; something like "
-                                        "127.0.0.1:7001,127.0.0.1:7002 would be right");
+        return fail(Errc::kInvalid,
+                    in_quotes(text) +
+                        " is not a list of endpoints; use one like 127.0.0.1:7001,127.0.0.1:7002");
     }
     return endpoints;
 }

@@ -1,5 +1,5 @@
 // From the words of a command line to values, each within its limits. The error says what was wrong
-// and what would be right.
+// and what is expected.
 #pragma once
 
 #include <cstdint>

@@ -15,7 +15,7 @@ TEST(Arguments, WholeNumbersStayInTheirRange) {
                              "18446744073709551616"}) {
         const auto number = parse_whole(text, {2, 100});
         ASSERT_FALSE(number) << text;
-        EXPECT_NE(number.error().detail.find("2 to 100 would be right"), std::string::npos) << text;
+        EXPECT_NE(number.error().detail.find("use 2 to 100"), std::string::npos) << text;
     }
     EXPECT_FALSE(parse_whole("18446744073709551616", {}));
 }
@@ -38,7 +38,7 @@ TEST(Arguments, SpansAddUp) {
                              "99999999999999999999h", "9e9s"}) {
         const auto span = parse_span(text, day);
         ASSERT_FALSE(span) << text;
-        EXPECT_NE(span.error().detail.find("0s to 24h would be right"), std::string::npos) << text;
+        EXPECT_NE(span.error().detail.find("use 0s to 24h"), std::string::npos) << text;
     }
 }
 

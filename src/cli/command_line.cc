@@ -8,20 +8,22 @@
 
 #include "base/suggestion.h"
 #include "base/version.h"
+#include "cli/admin/verbs.h"
 #include "cli/arguments.h"
-#include "cli/bench/load.h"
-#include "cli/physics/budget.h"
 #include "cli/bench/check_kv.h"
-#include "cli/physics/clock.h"
-#include "cli/physics/cone.h"
+#include "cli/bench/load.h"
+#include "cli/dev/planet.h"
 #include "cli/help_text.h"
 #include "cli/inspect/log_files.h"
-#include "cli/options.h"
-#include "cli/physics/physics.h"
-#include "cli/sim/raft_replay.h"
-#include "cli/server/verbs.h"
-#include "cli/sim/verbs.h"
 #include "cli/inspect/store_files.h"
+#include "cli/options.h"
+#include "cli/physics/budget.h"
+#include "cli/physics/clock.h"
+#include "cli/physics/cone.h"
+#include "cli/physics/physics.h"
+#include "cli/server/verbs.h"
+#include "cli/sim/raft_replay.h"
+#include "cli/sim/verbs.h"
 
 namespace distkv::cli {
 namespace {
@@ -42,6 +44,10 @@ public:
         app_.set_version_flag("--version", "distkv " + std::string(base::kVersion),
                               "Print the version");
         server_verbs_.add_to(app_, actions_);
+        for (const auto add : {add_planet_verbs, add_cluster_verbs, add_keyspace_verbs,
+                               add_region_verbs, add_failover_verbs, add_orphans_verbs}) {
+            add(admin_verbs_);
+        }
         sim_verbs_.add_to(app_, actions_);
         add_physics();
         add_clock();
@@ -89,10 +95,11 @@ private:
     SimVerbs sim_verbs_;
     // What to do when this verb is the last one on the line.
     Actions actions_;
+    AdminVerbs admin_verbs_{app_, actions_};
 };
 
 void CommandLine::add_physics() {
-    CLI::App& app = add_verb(app_, "physics", "What distance costs, and the timeouts it asks for",
+    CLI::App& app = add_verb(app_, "physics", "Show latencies between places, and suggest timeouts",
                              help::kPhysics, help::kPhysicsExamples);
     app.add_option("places", physics_.places, "Two places or more: names, or lat,lon")
         ->type_name("PLACE");
@@ -100,11 +107,10 @@ void CommandLine::add_physics() {
                [](const std::string& text) { return parse_decimal(text, {1, kRouteFactorMax}); })
         ->description("How much longer cables are than the straight line (default 2.5)");
     app.add_option("--cut", physics_.cuts,
-                   "What changes when this link is cut, like "
-                   "us-east-eu-west; may be repeated")
+                   "Show what changes if this link is cut, like us-east-eu-west; may be repeated")
         ->type_name("A-B")
         ->allow_extra_args(false);
-    add_flag(app, "--json", physics_.json, "One line of JSON");
+    add_flag(app, "--json", physics_.json, "Print one line of JSON");
     actions_[&app] = [this](const Output& output) {
         return physics_.places.empty() ? print_help(app_, output) : run_physics(physics_, output);
     };
@@ -113,79 +119,80 @@ void CommandLine::add_physics() {
 }
 
 void CommandLine::add_physics_budget(CLI::App& physics) {
-    CLI::App& app = add_verb(physics, "budget", "Can the timeouts of these services be kept?",
+    CLI::App& app = add_verb(physics, "budget", "Check the timeouts of a tree of services",
                              help::kBudget, help::kBudgetExamples);
     app.add_option("file", budget_.file, "A tree of services, in TOML")
         ->type_name("FILE")
         ->required();
-    add_flag(app, "--json", budget_.json, "One line of JSON");
+    add_flag(app, "--json", budget_.json, "Print one line of JSON");
     actions_[&app] = [this](const Output& output) { return run_budget(budget_, output); };
 }
 
 void CommandLine::add_physics_cone(CLI::App& physics) {
-    CLI::App& app = add_verb(physics, "cone", "Can one event have influenced another?", help::kCone,
-                             help::kConeExamples);
+    CLI::App& app = add_verb(physics, "cone", "Check whether one event can have caused another",
+                             help::kCone, help::kConeExamples);
     app.add_option("a", cone_.a, "An event")->type_name("PLACE@TIME")->required();
     app.add_option("b", cone_.b, "Another")->type_name("PLACE@TIME")->required();
-    add_flag(app, "--json", cone_.json, "One line of JSON");
+    add_flag(app, "--json", cone_.json, "Print one line of JSON");
     actions_[&app] = [this](const Output& output) { return run_cone(cone_, output); };
 }
 
 void CommandLine::add_clock() {
-    CLI::App& app = add_verb(app_, "clock", "What time it is here, and how surely", help::kClock,
-                             help::kClockExamples);
+    CLI::App& app = add_verb(app_, "clock", "Show this machine's time, and its error bound",
+                             help::kClock, help::kClockExamples);
     add_span(app, "--declared", clock_.declared, {time::Duration(1), kClockLimitMax})
-        ->description("Your word that the clock is never further off than this");
+        ->description("An error bound that you guarantee for the clock");
     add_span(app, "--limit", clock_.limit, {time::Duration(1), kClockLimitMax})
         ->description("The largest uncertainty to accept (default 250ms)");
-    add_flag(app, "--json", clock_.json, "One line of JSON");
+    add_flag(app, "--json", clock_.json, "Print one line of JSON");
     actions_[&app] = [this](const Output& output) { return run_clock(clock_, output); };
 }
 
 void CommandLine::add_log() {
-    CLI::App& log = add_verb(app_, "log", "Look inside the log of a node that does not run",
-                             help::kLog, help::kLogExamples);
+    CLI::App& log =
+        add_verb(app_, "log", "Inspect the log of a stopped node", help::kLog, help::kLogExamples);
     const auto add = [&](const std::string& name, std::string_view one_line,
                          auto run) -> CLI::App& {
         CLI::App& app = add_verb(log, name, one_line, help::kLog, help::kLogExamples);
         app.add_option("directory", log_.directory, "The data directory of a node")
             ->type_name("DIR")
             ->required();
-        add_flag(app, "--json", log_.json, "Lines of JSON");
+        add_flag(app, "--json", log_.json, "Print lines of JSON");
         actions_[&app] = [this, run](const Output& output) { return run(log_, output); };
         return app;
     };
-    add("verify", "Is it whole? If not, what is missing?", run_log_verify);
-    add_whole(add("dump", "Every record, in order, without users' data", run_log_dump), "--group",
-              log_.group, {})
+    add("verify", "Check the log, and show what is missing", run_log_verify);
+    add_whole(add("dump", "Print every record, in order, without user data", run_log_dump),
+              "--group", log_.group, {})
         ->description("Only the records of this group");
 }
 
 void CommandLine::add_store() {
-    CLI::App& store = add_verb(app_, "store", "Look inside the store of a node that does not run",
-                               help::kStore, help::kStoreExamples);
+    CLI::App& store = add_verb(app_, "store", "Inspect the store of a stopped node", help::kStore,
+                               help::kStoreExamples);
     const auto add = [&](const std::string& name, std::string_view one_line, auto run) {
         CLI::App& app = add_verb(store, name, one_line, help::kStore, help::kStoreExamples);
         app.add_option("directory", store_.directory, "The directory of the store")
             ->type_name("DIR")
             ->required();
-        add_flag(app, "--json", store_.json, "One line of JSON");
+        add_flag(app, "--json", store_.json, "Print one line of JSON");
         actions_[&app] = [this, run](const Output& output) { return run(store_, output); };
     };
-    add("verify", "Is every checksum right? If not, which file is damaged?", run_store_verify);
-    add("stats", "Files, levels, sizes", run_store_stats);
+    add("verify", "Verify all checksums, and name damaged files", run_store_verify);
+    add("stats", "Show files, levels and sizes", run_store_stats);
 }
 
 void CommandLine::add_raft() {
-    CLI::App& raft = add_verb(app_, "raft", "Experiments with the consensus of one group",
-                              help::kRaft, help::kRaftExamples);
-    CLI::App& app = add_verb(raft, "replay", "A group does, line by line, what a file says",
-                             help::kReplay, help::kReplayExamples);
+    CLI::App& raft =
+        add_verb(app_, "raft", "Experiment with one Raft group", help::kRaft, help::kRaftExamples);
+    CLI::App& app = add_verb(raft, "replay", "Run a script against a Raft group", help::kReplay,
+                             help::kReplayExamples);
     app.add_option("file", replay_.file, "Lines of the language below; - reads them as you type")
         ->type_name("FILE")
         ->required();
-    add_flag(app, "--trace", replay_.trace,
-             "What happened (messages, elections, entries) instead of the state of each core");
+    add_flag(
+        app, "--trace", replay_.trace,
+        "Print what happened (messages, elections, entries) instead of the state of each core");
     actions_[&app] = [this](const Output& output) { return run_raft_replay(replay_, output); };
 }
 
@@ -198,17 +205,18 @@ void CommandLine::add_bench() {
         add_load_options(app, load);
         actions_[&app] = [&load](const Output& output) { return run_bench_load(load, output); };
     };
-    add_load("kv", "A load on servers that speak Redis' protocol", bench_kv_, help::kBenchKv,
+    add_load("kv", "Put a load on servers that speak Redis' protocol", bench_kv_, help::kBenchKv,
              help::kBenchKvExamples);
-    add_load("etcd", "The same load on etcd", bench_etcd_, help::kBenchEtcd,
+    add_load("etcd", "Put the same load on etcd", bench_etcd_, help::kBenchEtcd,
              help::kBenchEtcdExamples);
 }
 
 void CommandLine::add_check() {
-    CLI::App& check = add_verb(app_, "check", "Judge what clients of a running service see",
+    CLI::App& check = add_verb(app_, "check", "Check the consistency of a running service",
                                help::kCheckKv, help::kCheckKvExamples);
-    CLI::App& app = add_verb(check, "kv", "Registers, counters, pairs and lifetimes, over RESP",
-                             help::kCheckKv, help::kCheckKvExamples);
+    CLI::App& app =
+        add_verb(check, "kv", "Check registers, counters, multi-key writes and expiry over RESP",
+                 help::kCheckKv, help::kCheckKvExamples);
     actions_[&app] = [this](const Output& output) { return run_check_kv(check_, output); };
     add_parsed(app, {.name = "--endpoints", .type = "HOST:PORT,..."}, check_.endpoints,
                parse_endpoints)
@@ -219,9 +227,9 @@ void CommandLine::add_check() {
         ->description("How long they work (default 20s)");
     add_span(app, "--skew", check_.skew, {time::Duration{}, kSimulatedMax})
         ->description(
-            "How far the nodes' clocks may stand apart: so much early or late may keys "
-            "expire (default 800ms)");
-    add_flag(app, "--json", check_.json, "One line of JSON");
+            "How far the nodes' clocks may differ; keys may expire that much early or late "
+            "(default 800ms)");
+    add_flag(app, "--json", check_.json, "Print one line of JSON");
 }
 
 const CLI::App& CommandLine::deepest() const {
@@ -260,10 +268,10 @@ std::string CommandLine::unexpected(const CLI::App& app, const std::string& word
                                                   : " has no verb ";
     const std::string near = base::suggestion(name, candidates);
     return path_of(app) + kind + in_quotes(word) + "; " +
-           (near.empty() ? path_of(app) + " --help lists what there is" : near);
+           (near.empty() ? path_of(app) + " --help shows the usage" : near);
 }
 
-// Our own checks say what would be right; the parser's do not.
+// Our own checks say what is expected; the parser's do not.
 std::string CommandLine::in_our_words(const std::string& what) const {
     if (what.find(';') != std::string::npos) {
         return what;
@@ -274,11 +282,11 @@ std::string CommandLine::in_our_words(const std::string& what) const {
         at < what.size()) {
         said = "--" + what.substr(0, at) + " takes no value";
     } else if (what.find(": At Most 1 required") < what.size()) {
-        return option + " stands there more than once; once would be right";
+        return option + " is given more than once; give it once";
     } else if (what.ends_with(" missing")) {
         said = option + " needs a value";
     }
-    return said + "; " + path_of(deepest()) + " --help shows what would be right";
+    return said + "; " + path_of(deepest()) + " --help shows the usage";
 }
 
 // Returns an error that names all required options of the verb.
@@ -289,8 +297,7 @@ std::string CommandLine::missing() const {
             needs += (needs.empty() ? " needs " : " and ") + option->get_type_name();
         }
     }
-    return path_of(deepest()) + needs + "; " + path_of(deepest()) +
-           " --help shows what would be right";
+    return path_of(deepest()) + needs + "; " + path_of(deepest()) + " --help shows the usage";
 }
 
 Exit CommandLine::run_help(const std::vector<std::string>& verbs, const Output& output) {
@@ -344,7 +351,7 @@ Exit written(Exit verdict, const Output& output) {
     Output elsewhere = output;
     elsewhere.json = false;
     return complain(elsewhere, verdict == Exit::kFine ? Exit::kRefused : verdict,
-                    "could not write all of the answer; is the disk full?");
+                    "could not write all of the output; is the disk full?");
 }
 
 }  // namespace
@@ -357,9 +364,8 @@ Exit run_command_line(std::vector<std::string> words, const Output& given) {
             return word.size() > kWordBytesMax;
         });
     if (too_long) {
-        return complain(
-            output, Exit::kBadUsage,
-            "the command line is too long; up to 200 words of 4096 bytes would be right");
+        return complain(output, Exit::kBadUsage,
+                        "the command line is too long; use up to 200 words of 4096 bytes");
     }
     if (!words.empty() && words.front() == "help") {
         words.erase(words.begin());

@@ -12,11 +12,11 @@ struct Refusal {
     const char* says;
 };
 
-// Each message says what was wrong and what would be right.
+// Each message says what was wrong and what to do.
 TEST(CommandLine, RefusesWithAReason) {
     for (const Refusal& c : std::vector<Refusal>{
              {"smi", "distkv has no verb 'smi'; did you mean 'sim'?"},
-             {"--bogus", "distkv has no option '--bogus'; distkv --help lists what there is"},
+             {"--bogus", "distkv has no option '--bogus'; distkv --help shows the usage"},
              {"help phsyics", "distkv has no verb 'phsyics'; did you mean 'physics'?"},
              {"help sim clustr", "distkv sim has no verb 'clustr'; did you mean 'cluster'?"},
              {"bench raft", "distkv bench has no verb 'raft'"},
@@ -24,16 +24,16 @@ TEST(CommandLine, RefusesWithAReason) {
              {"sim cluster --nodse 3", "has no option '--nodse'; did you mean '--nodes'?"},
              {"sim cluster --sed=3", "has no option '--sed=3'; did you mean '--seed'?"},
              {"sim cluster foo", "distkv sim cluster takes no 'foo'"},
-             {"sim cluster --nodes 0", "--nodes: '0' is out of range; 1 to 9 would be right"},
+             {"sim cluster --nodes 0", "--nodes: '0' is out of range; use 1 to 9"},
              {"sim cluster --nodes 10", "1 to 9"},
              {"sim cluster --nodes x", "'x' is not a whole number"},
              {"sim cluster --nodes", "--nodes needs a value; distkv sim cluster --help"},
              {"sim cluster --seed -1", "--seed"},
              {"sim cluster --seed 18446744073709551616", "too large"},
-             {"sim cluster --seed 1 --seed 2", "--seed stands there more than once; once"},
+             {"sim cluster --seed 1 --seed 2", "--seed is given more than once; give it once"},
              {"sim cluster --seeds 0", "1 to 1,000,000"},
              {"sim cluster --seeds 1000001", "1 to 1,000,000"},
-             {"sim cluster --seed 18446744073709551615 --seeds 2", "pass 2^64-1"},
+             {"sim cluster --seed 18446744073709551615 --seeds 2", "exceed 2^64-1"},
              {"sim cluster --for 59s", "too short"},
              {"sim cluster --for 25h", "too long"},
              {"sim cluster --for 10", "not a duration"},
@@ -44,13 +44,13 @@ TEST(CommandLine, RefusesWithAReason) {
              {"sim cluster --hash-list /nonexistent/x", "cannot write /nonexistent/x"},
              {"sim cluster --trace /nonexistent/x", "cannot write /nonexistent/x"},
              {"sim demo --seed x", "'x' is not a whole number"},
-             {"physics us-east", "1 place; 2 to 64 would be right"},
+             {"physics us-east", "1 place; name 2 to 64"},
              {"physics us-est eu-west", "did you mean 'us-east'?"},
              {"physics budgte x", "distkv physics has no verb 'budgte'; did you mean 'budget'?"},
              {"physics us-east virginia", "there already"},
              {"physics 91,0 us-east", "latitude goes from -90 to 90"},
-             {"physics us-east tokyo --cut us-east", "is no link between two of the places"},
-             {"physics us-east tokyo --cut us-east-lagos", "is no link"},
+             {"physics us-east tokyo --cut us-east", "is not a link between two of the places"},
+             {"physics us-east tokyo --cut us-east-lagos", "is not a link"},
              {"physics us-east tokyo --route-factor 0.5", "1 to 100"},
              {"physics us-east tokyo --route-factor nan", "1 to 100"},
              {"physics budget", "distkv physics budget needs FILE; distkv physics budget --help"},
@@ -58,20 +58,20 @@ TEST(CommandLine, RefusesWithAReason) {
              {"physics budget /dev/zero", "cannot read /dev/zero"},
              {"physics us-east tokyo --cut", "--cut needs a value"},
              {"physics cone a@b", "distkv physics cone needs PLACE@TIME and PLACE@TIME; "},
-             {"physics cone us-east x", "is no event"},
+             {"physics cone us-east x", "is not an event"},
              {"physics cone nowhere@2026-11-20T10:15:00Z lagos@2026-11-20T10:15:00Z", "no place"},
              {"clock --limit 0s", "too short"},
              {"clock --declared 2h", "too long"},
              {"log verify", "distkv log verify needs DIR"},
              {"store stats", "distkv store stats needs DIR"},
              {"keyspace set shop", "distkv keyspace set needs "},
-             {"keyspace set shop colour=red", "'colour=red'"},
-             {"keyspace set shop histroy=1h", "did you mean 'history'? There are history=24h, "},
-             {"keyspace set shop partitions=4", "'partitions=4' that could be set"},
+             {"keyspace set shop colour=red", "unknown setting 'colour'; use regions, home, "},
+             {"keyspace set shop histroy=1h", "unknown setting 'histroy'; did you mean 'history'?"},
+             {"keyspace set shop partitions=4", "setting 'partitions' cannot be changed"},
              {"keyspace create shop partitions=four", "'four' is not a whole number"},
              {"region pause", "distkv region pause needs REGION"},
-             {"region add fra --at 50.1,8.7", "--place 50.1,8.7 would be right"},
-             {"keyspace set Shop! history=1h", "no keyspace is called 'Shop!'"},
+             {"region add fra --at 50.1,8.7", "use --place 50.1,8.7"},
+             {"keyspace set Shop! history=1h", "'Shop!' is not a keyspace name"},
              {"clock now", "distkv clock takes no 'now'"},
          }) {
         const Ran ran = run_line(c.line);
@@ -117,7 +117,7 @@ TEST(CommandLine, AnAnswerThatCannotBeWrittenIsNoSuccess) {
         std::ostream out(&nowhere);
         std::ostringstream err;
         EXPECT_EQ(run_command_line({verb}, {.out = out, .err = err}), Exit::kRefused) << verb;
-        EXPECT_EQ(err.str(), "distkv: could not write all of the answer; is the disk full?\n");
+        EXPECT_EQ(err.str(), "distkv: could not write all of the output; is the disk full?\n");
     }
 }
 

@@ -25,7 +25,7 @@ using Actions = std::map<const CLI::App*, std::function<Exit(const Output&)>>;
 CLI::App& add_verb(CLI::App& parent, const std::string& name, std::string_view one_line,
                    std::string_view text, std::string_view examples);
 
-// `take` stores the option's value, or says what would be right.
+// `take` stores the option's value, or says what is expected.
 struct OptionName {
     std::string name;
     std::string type;  // The value's name in the help: "N".

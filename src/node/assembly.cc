@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "admin/routes/health_checks.h"
+#include "admin/routes/routes.h"
 #include "clock/ceiling_file.h"
 #include "control/directory_machine.h"
 #include "control/hand_over.h"
@@ -11,21 +13,14 @@
 #include "directory/branch.h"
 #include "gateway/http_planet.h"
 #include "node/announcement.h"
-#include "admin/routes/routes.h"
-#include "node/failover_routes.h"
-#include "node/hang_watch.h"
-#include "admin/routes/health_checks.h"
-#include "node/joining/joining.h"
-#include "node/keyspace_routes.h"
-#include "node/node_metrics.h"
-#include "node/orphan_parts.h"
-#include "node/orphan_routes.h"
-#include "node/recovery/routes.h"
 #include "node/clients/redirect_clients.h"
-#include "node/region_routes.h"
 #include "node/clients/served_cluster.h"
 #include "node/clients/served_regions.h"
-#include "node/traffic.h"
+#include "node/hang_watch.h"
+#include "node/joining/joining.h"
+#include "node/node_metrics.h"
+#include "node/orphan_parts.h"
+#include "node/recovery/routes.h"
 #include "orphans/tend.h"
 #include "partition/entry.h"
 #include "replication/streams.h"
@@ -136,9 +131,9 @@ struct Ground {
                 .leader_of = [this](GroupId group) { return probes->leader_of(group); }};
     }
 
-    RegionWatch::Parts watch_parts(Host& host, const partition::Partitions& partitions,
-                                   const replication::Streams& streams,
-                                   const control::Failovers& failovers) {
+    admin::RegionWatch::Parts watch_parts(Host& host, const partition::Partitions& partitions,
+                                          const replication::Streams& streams,
+                                          const control::Failovers& failovers) {
         return {.world = world,
                 .calls = calls,
                 .host = host,
@@ -236,7 +231,7 @@ Task<void> enrol(Running& running, control::EnrolmentOptions options, Result<voi
 // The servers for clients, each started only if it has an endpoint.
 class Front {
 public:
-    Front(Running& running, RegionWatch& watch, const AssemblyOptions& options)
+    Front(Running& running, admin::RegionWatch& watch, const AssemblyOptions& options)
         : running_(running),
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes),
           checks_(running.world, running.directory.copy(), running.probes, watch),
@@ -286,31 +281,20 @@ public:
 
 private:
     std::string why_unhealthy() {
-        const std::string trouble = disk_trouble(running_.probes);
+        const std::string trouble = admin::disk_trouble(running_.probes);
         return trouble.empty() ? waits_for() : trouble;
     }
 
     std::vector<gateway::HttpRoute> routes(Running& running, gateway::Regions& regions,
-                                           RegionWatch& watch, const AssemblyOptions& options) {
+                                           admin::RegionWatch& watch,
+                                           const AssemblyOptions& options) {
         auto all = gateway::planet_routes(running.service, regions);
-        const ClusterChange change(running.world, running.directory);
-        std::ranges::move(cluster_routes(change, running.directory, running.probes),
+        std::ranges::move(admin::routes({running.world, running.clock, running.directory,
+                                         running.probes, running.failovers, running.coordinator,
+                                         running.service, watch, orphan_parts(running)}),
                           std::back_inserter(all));
         all.push_back(join_route(running.directory, options.peers_speak_tls));
-        std::ranges::move(keyspace_routes(change, {.world = running.world,
-                                                   .clock = running.clock,
-                                                   .directory = running.directory,
-                                                   .probes = running.probes,
-                                                   .coordinator = running.coordinator,
-                                                   .watch = watch}),
-                          std::back_inserter(all));
-        std::ranges::move(region_routes(change, watch, running.probes), std::back_inserter(all));
-        std::ranges::move(
-            failover_routes({change, running.clock, running.failovers, watch, running.probes}),
-            std::back_inserter(all));
-        std::ranges::move(orphan_routes(orphan_parts(running)), std::back_inserter(all));
         all.push_back(meet_route(options.meeting, running.directory));
-        all.push_back(traffic_route(running));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
         std::ranges::move(recovery_routes(running, options.start_again), std::back_inserter(all));
         all.insert(all.end(), options.more_routes.begin(), options.more_routes.end());
@@ -319,7 +303,7 @@ private:
 
     Running& running_;
     ServedRegions regions_;
-    HealthChecks checks_;
+    admin::HealthChecks checks_;
     bool has_served_ = false;
     gateway::RespServer resp_;
     gateway::RespServer cluster_;
@@ -424,7 +408,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     coordinator::Coordinator coordinator(
         ground.coordinator_parts(*host, partitions, clock, options.distance_share));
 
-    RegionWatch watch(ground.watch_parts(*host, partitions, streams, failovers));
+    admin::RegionWatch watch(ground.watch_parts(*host, partitions, streams, failovers));
     ServedCluster served(world, clock, coordinator, directory, probes,
                          Databases(world, clock, directory, probes));
     gateway::Service service(world, served);

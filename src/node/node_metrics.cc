@@ -29,7 +29,7 @@ void write_groups(const Running& node, MetricsText& text) {
     one(text, "distkv_replicas", Kind::kGauge, "Replicas of groups on this node.",
         node.host.groups().size());
     one(text, "distkv_replicas_leading", Kind::kGauge, "Of these, how many lead.", led);
-    one(text, "distkv_replicas_asleep", Kind::kGauge, "Of these, how many have nothing to do.",
+    one(text, "distkv_replicas_asleep", Kind::kGauge, "Of these, how many are idle.",
         node.host.sleeping());
     one(text, "distkv_replicas_lost", Kind::kGauge,
         "Replicas that may have forgotten promises, and wait to be replaced.",
@@ -40,17 +40,18 @@ void write_groups(const Running& node, MetricsText& text) {
         "Messages of groups, sent to other nodes.", host.messages_sent);
     one(text, "distkv_group_frames_total", Kind::kCounter,
         "Frames that carried messages of groups.", host.frames_sent);
-    one(text, "distkv_snapshots_sent_total", Kind::kCounter, "States sent to other replicas.",
+    one(text, "distkv_snapshots_sent_total", Kind::kCounter, "Snapshots sent to other replicas.",
         host.snapshots_sent);
-    one(text, "distkv_snapshots_installed_total", Kind::kCounter, "States taken over from others.",
-        host.snapshots_installed);
+    one(text, "distkv_snapshots_installed_total", Kind::kCounter,
+        "Snapshots received from other replicas.", host.snapshots_installed);
     one(text, "distkv_elections_won_total", Kind::kCounter,
-        "Times that a replica on this node came to lead its group.", host.elections_won);
+        "Times that a replica on this node became the leader of its group.", host.elections_won);
     text.family("distkv_elections_seconds_total", Kind::kCounter,
                 "How long these groups had no leader before, together.");
     text.sample({}, std::chrono::duration<double>(host.elections_took).count());
     one(text, "distkv_leaderships_lost_total", Kind::kCounter,
-        "Times that a replica on this node ceased to lead its group.", host.leaderships_lost);
+        "Times that a replica on this node lost the leadership of its group.",
+        host.leaderships_lost);
     one(text, "distkv_audits_equal_total", Kind::kCounter,
         "Comparisons of a partition's replicas that found them equal.",
         node.auditor.counts().compared);
@@ -64,18 +65,17 @@ void write_log(const Running& node, MetricsText& text) {
     one(text, "distkv_log_syncs_total", Kind::kCounter, "Times that the log waited for the disk.",
         log.syncs);
     one(text, "distkv_log_bytes_total", Kind::kCounter, "Bytes written to the log.", log.bytes);
-    one(text, "distkv_log_refused_total", Kind::kCounter, "Writes refused for want of space.",
+    one(text, "distkv_log_refused_total", Kind::kCounter, "Writes refused for lack of disk space.",
         log.refused);
 }
 
 void write_store(const Running& node, MetricsText& text) {
     const storage::EngineStats engine = node.store.engine().stats();
     const storage::TierCounts& tier = node.store.tier().counts();
-    one(text, "distkv_store_disk_bytes", Kind::kGauge, "What the store takes on the disk.",
+    one(text, "distkv_store_disk_bytes", Kind::kGauge, "Disk space used by the store.",
         engine.disk_bytes);
-    one(text, "distkv_disk_free_bytes", Kind::kGauge, "What the disk has left.",
-        node.room.free_bytes());
-    one(text, "distkv_disk_short", Kind::kGauge, "1 while writes stop for want of room.",
+    one(text, "distkv_disk_free_bytes", Kind::kGauge, "Free disk space.", node.room.free_bytes());
+    one(text, "distkv_disk_short", Kind::kGauge, "1 while writes stop for lack of disk space.",
         node.room.is_short() ? 1 : 0);
     one(text, "distkv_disk_hangs", Kind::kGauge, "1 while the disk finishes no write.",
         node.probes.says(node.world.node(), control::Excuse::kDiskHangs) ? 1 : 0);
@@ -85,7 +85,7 @@ void write_store(const Running& node, MetricsText& text) {
         engine.cache_bytes);
     one(text, "distkv_keys_cached", Kind::kGauge, "Keys whose latest value is in memory.",
         tier.parts);
-    one(text, "distkv_keys_cached_bytes", Kind::kGauge, "What they take.", tier.bytes);
+    one(text, "distkv_keys_cached_bytes", Kind::kGauge, "Memory used by these keys.", tier.bytes);
     text.family("distkv_key_lookups_total", Kind::kCounter, "Where keys were found.");
     text.sample({{"in", "memory"}}, tier.hits);
     text.sample({{"in", "store"}}, tier.misses);
@@ -124,7 +124,7 @@ world::Task<void> write_disk_use(const Running& node, MetricsText& text) {
                    .value_or(0);
     }
     text.family("distkv_keyspace_disk_bytes", Kind::kGauge,
-                "What a keyspace takes on this node's disk, roughly.");
+                "Approximate disk space of a keyspace on this node.");
     for (const auto& [name, its] : bytes) {
         text.sample({{"keyspace", name}}, its);
     }
@@ -145,13 +145,12 @@ void write_clocks(const Running& node, MetricsText& text) {
     one(text, "distkv_clocks_off", Kind::kGauge, "Nodes whose clock is provably off.",
         node.probes.clocks().off().size());
     text.family("distkv_light_checked_total", Kind::kCounter,
-                "Answers of nodes in other regions, held against the speed of light.");
+                "Answers of nodes in other regions, checked against the speed of light.");
     for (const auto& [other, counts] : node.probes.light().counts()) {
         text.sample({{"node", to_string(other)}}, counts.checked);
     }
     text.family("distkv_sooner_than_light_total", Kind::kCounter,
-                "Of these, how many came too early; proven: no error of clocks that pass for right "
-                "explains it.");
+                "Of these, how many came too early; proven: no tolerated clock error explains it.");
     for (const auto& [other, counts] : node.probes.light().counts()) {
         const std::string name = to_string(other);
         text.sample({{"node", name}, {"proven", "no"}}, counts.early - counts.proven);
@@ -163,17 +162,19 @@ void write_clocks(const Running& node, MetricsText& text) {
 }
 
 // A scrape asks no other node, so the RPO covers only the homes that are led here.
-void write_safety(const Running& node, const Safety& safety, RegionReport own, MetricsText& text) {
-    const RegionReports reports{{node.world.node(), std::move(own)}};
-    std::map<std::string, Rpo> rpos;
+void write_safety(const Running& node, const admin::Safety& safety, admin::RegionReport own,
+                  MetricsText& text) {
+    const admin::RegionReports reports{{node.world.node(), std::move(own)}};
+    const admin::Choices names = choices_of(admin::SafetyState());
+    std::map<std::string, admin::Rpo> rpos;
     text.family("distkv_keyspace_protection", Kind::kGauge,
                 "1 for the state that a keyspace is in, as this node sees it.");
     for (const auto& [id, keyspace] : safety.state.contents().keyspaces) {
-        if (!has_safety(keyspace)) {
+        if (!admin::has_safety(keyspace)) {
             continue;
         }
-        const std::string_view now = kSafetyNames.at(std::to_underlying(safety.state_of(id)));
-        for (const std::string_view name : kSafetyNames) {
+        const std::string_view now = names[std::to_underlying(safety.state_of(id))];
+        for (const std::string_view name : names) {
             text.sample({{"keyspace", keyspace.name}, {"state", name}}, name == now ? 1 : 0);
         }
         std::vector<base::GroupId> homes = safety.state.branches_in(id);
@@ -200,15 +201,15 @@ void write_safety(const Running& node, const Safety& safety, RegionReport own, M
 
 }  // namespace
 
-world::Task<void> write_metrics(const Running& node, RegionWatch& watch, MetricsText& text) {
+world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch, MetricsText& text) {
     const coordinator::CoordinatorCounts& asked = node.coordinator.counts();
-    one(text, "distkv_routed_total", Kind::kCounter, "Requests that this node took to partitions.",
-        asked.requests);
+    one(text, "distkv_routed_total", Kind::kCounter,
+        "Requests that this node routed to partitions.", asked.requests);
     one(text, "distkv_routed_here_total", Kind::kCounter, "Of these, answered here at once.",
         asked.local);
     one(text, "distkv_retries_total", Kind::kCounter, "Attempts after the first.", asked.retries);
-    one(text, "distkv_outcomes_unknown_total", Kind::kCounter,
-        "Writes of which nobody knows whether they happened.", asked.unknown);
+    one(text, "distkv_outcomes_unknown_total", Kind::kCounter, "Writes with an unknown outcome.",
+        asked.unknown);
     write_groups(node, text);
     write_log(node, text);
     write_store(node, text);

@@ -1,13 +1,13 @@
 // Writes the node's metrics, other than those of its gateway, in the format of Prometheus.
 #pragma once
 
+#include "admin/status/region_watch.h"
 #include "metrics/metrics_text.h"
 #include "node/assembly.h"
-#include "admin/status/region_watch.h"
 
 namespace distkv::node {
 
-world::Task<void> write_metrics(const Running& node, RegionWatch& watch,
+world::Task<void> write_metrics(const Running& node, admin::RegionWatch& watch,
                                 metrics::MetricsText& text);
 
 }  // namespace distkv::node

@@ -15,11 +15,11 @@ orphans::Parts orphan_parts(Running& running) {
             .probes = running.probes,
             .coordinator = running.coordinator,
             .plan = [&running](const directory::Keyspace& like) {
-                return planned({.name = like.name,
-                                .partitions = 1,
-                                .replication = like.replication_factor,
-                                .regions = like.regions},
-                               running.clock, running.directory.state(), running.probes);
+                return admin::planned({.name = like.name,
+                                       .partitions = 1,
+                                       .replication = like.replication_factor,
+                                       .regions = like.regions},
+                                      running.clock, running.directory.state(), running.probes);
             }};
 }
 

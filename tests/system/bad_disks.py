@@ -90,7 +90,7 @@ def full(_stack, disk, home, far):
     with open(disk / "filler", "wb") as filler:
         os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(disk).free - (8 << 20))
     wait("the nodes notice", lambda: all(http(node.http, "/health")[0] == 503 for node in home))
-    expect_takeover(home, far, "too little room")
+    expect_takeover(home, far, "too little disk space")
     (disk / "filler").unlink()
     expect_return(home, far)
 

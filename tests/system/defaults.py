@@ -84,7 +84,7 @@ def dev(stack, folder):
         port, "/read/greeting", headers={"X-Region": "asia-pac"})[1])
     expect("a write", Redis(resp).ask(["SET", "greeting", "hello"]) == "+OK")
     plan = says(port, "failover plan us-east")
-    expect("the plan names a successor", "hands over to" in plan and "fails over by itself" in plan)
+    expect("the plan names a successor", "hands over to" in plan and "fails over automatically" in plan)
     expect("/stats begins with the home",
            json.loads(http(port, "/stats")[1])["regions"][0]["region"] == "US-EAST")
     says(port, "planet kill us-east")

@@ -1,13 +1,11 @@
 #include "cli/admin/asker.h"
 
-#include "admin/http_call.h"
 #include "os/node.h"
 
 namespace distkv::cli {
 
 using base::Errc;
 using base::Result;
-using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
 
@@ -17,26 +15,13 @@ constexpr time::Duration kAnswersWithin = 10s;
 
 }  // namespace
 
-Task<Result<Json>> Asker::ask(std::string method, std::string target, std::string body) const {
-    const auto said =
-        co_await node::http_call(world_,
-                                 {.endpoint = at_,
-                                  .method = std::move(method),
-                                  .target = std::move(target),
-                                  .body = std::move(body),
-                                  .is_json = true},
-                                 time::Budget::starting(world_.mono_now(), kAnswersWithin));
-    if (!said) {
-        const bool nobody = said.error().code != Errc::kInvalid;
-        co_return base::fail(
-            said.error().code,
-            said.error().detail +
-                (nobody ? "; is a node there? --at HOST:PORT says where to ask" : ""));
+Task<Result<admin::HttpCallResult>> Asker::send(admin::HttpQuestion question) const {
+    auto said = co_await admin::http_call(
+        world_, std::move(question), time::Budget::starting(world_.mono_now(), kAnswersWithin));
+    if (!said && said.error().code != Errc::kInvalid) {
+        said.error().detail += "; is a node running there? --at HOST:PORT names another";
     }
-    if (said->status != 200) {
-        co_return base::fail(Errc::kInvalid, said->problem());
-    }
-    co_return wire::parse_json(said->body);
+    co_return said;
 }
 
 Exit converse(const std::string& at, const Output& output, const Conversation& talk) {
@@ -47,7 +32,7 @@ Exit converse(const std::string& at, const Output& output, const Conversation& t
     Result<void> outcome;
     (*node)->start([&](world::World& world) -> Task<void> {
         const Asker asker(world, at);
-        outcome = co_await talk(asker);
+        outcome = co_await talk(asker, output);
     });
     (*node)->join();
     return outcome ? Exit::kFine : complain(output, Exit::kRefused, outcome.error().detail);

@@ -1,14 +1,14 @@
-#include "cli/admin/cluster.h"
+// `distkv cluster ...`: shows the cluster, changes its nodes, and waits for slow changes.
+#include "admin/api/cluster.h"
 
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <ostream>
 #include <utility>
-#include <vector>
 
-#include "cli/admin/asker.h"
-#include "cli/json_members.h"
+#include "base/format.h"
+#include "cli/admin/cluster_recover.h"
+#include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/progress.h"
 #include "cli/text/stopwatch.h"
@@ -16,51 +16,52 @@
 
 namespace distkv::cli {
 
+using admin::ClusterInfo;
+using admin::NodeInfo;
 using base::Errc;
 using base::Result;
-using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPatience = 10s;
-constexpr time::Duration kPoll = 300ms;
+constexpr time::Duration kPollClusterEvery = 300ms;
+
+struct ClusterOptions {
+    admin::RemoveNode node;
+    admin::MoveReplica move{.keyspace = "default"};
+    bool dry_run = false;
+    std::string confirm;
+};
 
 // A node that others still hear is not gone; only a link is.
-Cell state_cell(const Json& node) {
-    if (is_yes(node, "disk_hangs")) {
+Cell state_cell(const NodeInfo& node) {
+    if (node.disk_hangs) {
         return {"disk hangs", Tone::kBad};
     }
-    if (!is_yes(node, "up")) {
-        return {items_of(node, "heard_by").empty() ? "silent" : "cut off from here", Tone::kBad};
+    if (!node.up) {
+        return {node.heard_by.empty() ? "silent" : "cut off from here", Tone::kBad};
     }
-    if (is_yes(node, "disk_is_full")) {
+    if (node.disk_is_full) {
         return {"disk full", Tone::kBad};
     }
-    const std::string state = text_of(node, "state");
-    return {state, state == "active" ? Tone::kGood : Tone::kWarn};
+    return {shown(node.state), node.state == "active" ? Tone::kGood : Tone::kWarn};
 }
 
-std::string last_heard(const Json& node) {
-    constexpr time::Duration kNow = 2s;
-    if (node.find("heard_ms_ago") == nullptr) {
-        return is_yes(node, "up") ? "it answers" : "never";
+std::string last_heard(const NodeInfo& node) {
+    if (!node.heard_ms_ago) {
+        return node.up ? "it answers" : "never";
     }
-    const time::Duration ago = std::chrono::milliseconds(number_of(node, "heard_ms_ago"));
-    return ago < kNow ? "now" : short_text(ago / 1s * 1s) + " ago";
+    const time::Duration ago = std::chrono::milliseconds(*node.heard_ms_ago);
+    return ago < 2s ? "now" : short_text(ago / 1s * 1s) + " ago";
 }
 
-Cell disk_cell(const Json& node) {
-    if (node.find("disk_free_bytes") == nullptr) {
-        return "";
-    }
-    return {size_text(number_of(node, "disk_used_bytes")) + ", " +
-                size_text(number_of(node, "disk_free_bytes")) + " free",
-            is_yes(node, "disk_is_short") ? Tone::kBad : Tone::kPlain};
+Cell disk_cell(const admin::DiskInfo& disk) {
+    return {fmt::format("{}, {} free", size_text(disk.used_bytes), size_text(disk.free_bytes)),
+            disk.is_short ? Tone::kBad : Tone::kPlain};
 }
 
-void print_nodes(const Json& status, const Output& output) {
+void print_nodes(const ClusterInfo& status, const Output& output) {
     Table table({{"node", Align::kRight},
                  {"state"},
                  {"region"},
@@ -75,19 +76,18 @@ void print_nodes(const Json& status, const Output& output) {
                  {"rack"},
                  {"directory"},
                  {"clock"}});
-    for (const Json& node : items_of(status, "nodes")) {
-        table.row({text_of(node, "node"), state_cell(node), printable(text_of(node, "region")),
-                   text_of(node, "weight") == "0" ? "no data" : text_of(node, "replicas"),
-                   text_of(node, "coming"), text_of(node, "leaving"), text_of(node, "leads"),
-                   last_heard(node), disk_cell(node), printable(text_of(node, "resp")),
-                   printable(text_of(node, "http")), printable(text_of(node, "rack")),
-                   is_yes(node, "directory_voter") ? "votes" : "",
-                   is_yes(node, "clock_is_off") ? Cell("off", Tone::kBad) : Cell("")});
+    for (const NodeInfo& node : status.nodes) {
+        table.row({shown(node.node), state_cell(node), shown(node.region),
+                   node.weight == 0 ? "no data" : shown(node.replicas), shown(node.coming),
+                   shown(node.leaving), shown(node.leads), last_heard(node),
+                   node.disk ? disk_cell(*node.disk) : Cell(""), shown(node.resp), shown(node.http),
+                   shown(node.rack), node.directory_voter ? "votes" : "",
+                   node.clock_is_off ? Cell("off", Tone::kBad) : Cell("")});
     }
     table.print(output.out, output.out_colours);
 }
 
-void print_keyspaces(const Json& status, const Output& output) {
+void print_keyspace_health(const ClusterInfo& status, const Output& output) {
     Table table({{"keyspace"},
                  {"regions"},
                  {"partitions", Align::kRight},
@@ -96,51 +96,39 @@ void print_keyspaces(const Json& status, const Output& output) {
                  {"moving", Align::kRight},
                  {"short of replicas", Align::kRight},
                  {"without majority", Align::kRight}});
-    for (const Json& keyspace : items_of(status, "keyspaces")) {
-        const auto bad = [&](std::string_view name) {
-            return Cell(text_of(keyspace, name),
-                        number_of(keyspace, name) > 0 ? Tone::kBad : Tone::kPlain);
-        };
-        const bool drops = text_of(keyspace, "state") == "dropping";
-        table.row({printable(text_of(keyspace, "name")) + (drops ? " (being dropped)" : ""),
-                   printable(list_of(keyspace, "regions")), text_of(keyspace, "partitions"),
-                   text_of(keyspace, "replication"), text_of(keyspace, "history"),
-                   text_of(keyspace, "changing"), bad("short_of_replicas"), bad("lost_majority")});
+    const auto bad = [](std::uint64_t count) {
+        return Cell(shown(count), count > 0 ? Tone::kBad : Tone::kPlain);
+    };
+    for (const admin::KeyspaceHealth& each : status.keyspaces) {
+        table.row({shown(each.name) + (each.state == "dropping" ? " (being dropped)" : ""),
+                   shown(each.regions), shown(each.partitions), shown(each.replication),
+                   shown(each.history), shown(each.changing), bad(each.short_of_replicas),
+                   bad(each.lost_majority)});
     }
     table.print(output.out, output.out_colours);
 }
 
-void print_status(const Json& status, const Output& output) {
-    const Json& cluster = *status.find("cluster");
-    output.out << painted(printable(text_of(status, "verdict")),
-                          is_yes(status, "healthy") ? Tone::kGood : Tone::kBad, output.out_colours)
-               << "\n\nCluster " << printable(text_of(cluster, "name")) << ", feature level "
-               << text_of(cluster, "feature_level") << "\n";
-    for (const Json& node : items_of(cluster, "held_back_by")) {
-        output.out << "Node " << node.line() << " knows no higher level, and others do.\n";
+void print_status(const ClusterInfo& status, const Output& output) {
+    output.out << painted(shown(status.verdict), status.healthy ? Tone::kGood : Tone::kBad,
+                          output.out_colours)
+               << fmt::format("\n\nCluster {}, feature level {}\n", shown(status.cluster.name),
+                              status.cluster.feature_level);
+    for (const base::NodeId node : status.cluster.held_back_by) {
+        output.out << fmt::format("Node {} knows no higher level, and others do.\n", node);
     }
     output.out << "\n";
     print_nodes(status, output);
     output.out << "\n";
-    print_keyspaces(status, output);
-    for (const Json& hot : items_of(status, "hot")) {
-        output.out << "\nHot: partition " << text_of(hot, "partition") << " of keyspace "
-                   << text_of(hot, "keyspace") << ", " << text_of(hot, "requests_per_s")
-                   << " requests a second\n";
+    print_keyspace_health(status, output);
+    for (const admin::HotPartition& hot : status.hot) {
+        output.out << fmt::format("\nHot: partition {} of keyspace {}, {} requests a second\n",
+                                  hot.partition, hot.keyspace, hot.requests_per_s);
     }
 }
 
-bool is_at_rest(const Json& status) {
-    return number_of(status, "changes_in_all") == 0;
-}
-
-std::optional<Json> find_node(const Json& status, std::uint64_t number) {
-    for (const Json& node : items_of(status, "nodes")) {
-        if (number_of(node, "node") == number) {
-            return node;
-        }
-    }
-    return std::nullopt;
+const NodeInfo* find_node(const ClusterInfo& status, base::NodeId node) {
+    const auto found = std::ranges::find(status.nodes, node, &NodeInfo::node);
+    return found == status.nodes.end() ? nullptr : &*found;
 }
 
 // Prints what is wrong with the cluster, once it has lasted a while: it may be the reason why the
@@ -149,8 +137,8 @@ class Trouble {
 public:
     explicit Trouble(const Output& output) : output_(output) {}
 
-    void look(const Json& status, time::Duration now) {
-        const std::string verdict = is_yes(status, "healthy") ? "" : text_of(status, "verdict");
+    void look(const ClusterInfo& status, time::Duration now) {
+        const std::string verdict = status.healthy ? "" : status.verdict;
         if (verdict != verdict_) {
             verdict_ = verdict;
             since_ = now;
@@ -173,13 +161,13 @@ private:
 
 // Polls until `left` says 0; its first answer is what the progress counts from.
 Task<Result<void>> wait_until_none(const Asker& asker, const Output& output, std::string what,
-                                   std::function<std::uint64_t(const Json&)> left) {
+                                   std::function<std::uint64_t(const ClusterInfo&)> left) {
     const Stopwatch since;
     std::optional<Progress> progress;
     std::uint64_t most = 0;
     Trouble trouble(output);
-    for (;;) {
-        const Json status = CO_TRY(co_await asker.status());
+    for (;; co_await asker.world().sleep_for(kPollClusterEvery)) {
+        const ClusterInfo status = CO_TRY(co_await asker.ask(admin::kClusterStatus));
         trouble.look(status, since.elapsed());
         const std::uint64_t now = left(status);
         if (now == 0) {
@@ -190,154 +178,103 @@ Task<Result<void>> wait_until_none(const Asker& asker, const Output& output, std
             progress.emplace(output, what, most);
         }
         progress->show(most - now, since.elapsed());
-        co_await asker.world().sleep_for(kPoll);
     }
 }
 
-// Reports what was done, as text or as JSON.
-void tell(const ClusterQuestion& question, const Output& output, const std::string& what) {
-    if (question.json) {
-        output.out << Json(Json::Object{{"done", what}}).line() << "\n";
-    } else {
-        output.out << what << "\n";
+Result<void> report_done(const std::string& sentence, const Output& output) {
+    return report(wire::Json::Object{{"done", sentence}}, sentence, output);
+}
+
+Task<Result<void>> cluster_status(const Asker& asker, const Output& output) {
+    const ClusterInfo status = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+    co_return show(status, print_status, output);
+}
+
+Task<Result<void>> cluster_add(const Asker& asker, const Output& output) {
+    const ClusterInfo before = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+    (output.json ? output.err : output.out)
+        << "On the new machine, write node.toml:\n\n"
+        << "  [node]\n  data = \"/var/lib/distkv\"\n\n"
+        << "  [cluster]\n  join = [\"" << asker.at() << "\"]\n"
+        << "  secret_file = \"...\"   # if the cluster has one\n\n"
+        << "and start it: distkv server --config node.toml\n\n"
+        << "Waiting for it; Control-C only stops the waiting.\n"
+        << std::flush;
+    const auto is_missing = [&before](const ClusterInfo& now) {
+        return now.nodes.size() <= before.nodes.size();
+    };
+    CO_TRY(co_await wait_until_none(asker, output, "waiting for a new node", is_missing));
+    co_await asker.world().sleep_for(2s);  // Until its share has been planned.
+    CO_TRY(co_await wait_until_none(asker, output, "moving partitions to it",
+                                    &ClusterInfo::changes_in_all));
+    co_return report_done("The new node has its share of replicas.", output);
+}
+
+Task<Result<void>> cluster_drain(const Asker& asker, const ClusterOptions& options,
+                                 const Output& output) {
+    const base::NodeId id = options.node.node;
+    CO_TRY(co_await asker.ask(admin::kDrainNode, {id}));
+    std::optional<std::string> stays;
+    const auto replicas_left = [&](const ClusterInfo& status) -> std::uint64_t {
+        const NodeInfo* const node = find_node(status, id);
+        stays = node == nullptr ? std::nullopt : node->stays_because;
+        return node == nullptr || stays ? 0 : node->replicas + node->leaving;
+    };
+    CO_TRY(co_await wait_until_none(asker, output, "moving replicas away", replicas_left));
+    if (stays) {
+        co_return base::fail(Errc::kRetry, *stays);
     }
+    co_return report_done(
+        fmt::format("Node {0} is drained; `distkv cluster remove {0}` removes it.", id), output);
 }
 
-std::string node_path(const ClusterQuestion& question) {
-    return "/v1/cluster/nodes/" + std::to_string(question.node);
+Task<Result<void>> cluster_undrain(const Asker& asker, const ClusterOptions& options,
+                                   const Output& output) {
+    const admin::Changed done =
+        CO_TRY(co_await asker.ask(admin::kUndrainNode, {options.node.node}));
+    co_return report_done(fmt::format("Node {} {}.", options.node.node,
+                                      done.changed ? "stays, and gets its share of replicas again"
+                                                   : "was not being drained"),
+                          output);
 }
 
-}  // namespace
-
-Exit run_cluster_status(const ClusterQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json status = CO_TRY(co_await asker.status());
-        if (question.json) {
-            output.out << status.line() << "\n";
-        } else {
-            print_status(status, output);
+Task<Result<void>> cluster_remove(const Asker& asker, const ClusterOptions& options,
+                                  const Output& output) {
+    // A node that has just died counts as alive for a few seconds, and cannot be removed yet.
+    for (const Stopwatch since; options.node.forced && since.elapsed() < 10s;) {
+        const ClusterInfo status = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+        if (const NodeInfo* node = find_node(status, options.node.node);
+            node == nullptr || !node->up) {
+            break;
         }
-        co_return Result<void>();
-    });
+        co_await asker.world().sleep_for(kPollClusterEvery);
+    }
+    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kRemoveNode, options.node));
+    co_return report_done(fmt::format("Node {} {}.", options.node.node,
+                                      done.changed ? "is removed" : "was already removed"),
+                          output);
 }
 
-Exit run_cluster_add(const ClusterQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json before = CO_TRY(co_await asker.status());
-        const std::size_t nodes = items_of(before, "nodes").size();
-        (question.json ? output.err : output.out)
-            << "On the new machine, write node.toml:\n\n"
-            << "  [node]\n  data = \"/var/lib/distkv\"\n\n"
-            << "  [cluster]\n  join = [\"" << question.at << "\"]\n"
-            << "  secret_file = \"...\"   # if the cluster has one\n\n"
-            << "and start it: distkv server --config node.toml\n\n"
-            << "Waiting for it; Control-C ends only the waiting.\n"
-            << std::flush;
-        CO_TRY(co_await wait_until_none(asker, output, "waiting for a new node",
-                                        [nodes](const Json& status) -> std::uint64_t {
-                                            return items_of(status, "nodes").size() > nodes ? 0 : 1;
-                                        }));
-        co_await asker.world().sleep_for(2s);  // Until its share has been planned.
-        CO_TRY(co_await wait_until_none(
-            asker, output, "partitions move to it",
-            [](const Json& status) { return number_of(status, "changes_in_all"); }));
-        tell(question, output, "It has its share.");
-        co_return Result<void>();
-    });
+Task<Result<void>> cluster_move(const Asker& asker, const ClusterOptions& options,
+                                const Output& output) {
+    const admin::MoveReplica& move = options.move;
+    CO_TRY(co_await asker.ask(admin::kMoveReplica, move));
+    CO_TRY(co_await wait_until_none(asker, output, "moving the replica",
+                                    &ClusterInfo::changes_in_all));
+    co_return report_done(fmt::format("Partition {} has moved from node {} to node {}.",
+                                      move.partition, move.from, move.to),
+                          output);
 }
-
-Exit run_cluster_drain(const ClusterQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        CO_TRY(co_await asker.ask("POST", node_path(question) + "/drain"));
-        std::string stays;
-        CO_TRY(co_await wait_until_none(
-            asker, output, "replicas move away", [&](const Json& status) -> std::uint64_t {
-                const auto node = find_node(status, question.node);
-                stays = node ? text_of(*node, "stays_because") : "";
-                return node && stays.empty()
-                           ? number_of(*node, "replicas") + number_of(*node, "leaving")
-                           : 0;
-            }));
-        if (!stays.empty()) {
-            co_return base::fail(Errc::kRetry, stays);
-        }
-        const std::string node = std::to_string(question.node);
-        tell(question, output,
-             "Node " + node + " holds nothing any more; `distkv cluster remove " + node +
-                 "` takes it out.");
-        co_return Result<void>();
-    });
-}
-
-Exit run_cluster_undrain(const ClusterQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json done = CO_TRY(co_await asker.ask("POST", node_path(question) + "/undrain"));
-        tell(question, output,
-             "Node " + std::to_string(question.node) +
-                 (is_yes(done, "changed") ? " stays, and is given its share again."
-                                          : " was not being drained."));
-        co_return Result<void>();
-    });
-}
-
-Exit run_cluster_remove(const ClusterQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        // A node that has just died counts as alive for a few seconds, and cannot be removed yet.
-        const Stopwatch since;
-        while (question.dead && since.elapsed() < kPatience) {
-            const auto node = find_node(CO_TRY(co_await asker.status()), question.node);
-            if (!node || !is_yes(*node, "up")) {
-                break;
-            }
-            co_await asker.world().sleep_for(kPoll);
-        }
-        const Json done = CO_TRY(co_await asker.ask(
-            "DELETE", node_path(question) + (question.dead ? "?forced=true" : "")));
-        tell(
-            question, output,
-            "Node " + std::to_string(question.node) +
-                (is_yes(done, "changed") ? " is no member any more." : " was no member any more."));
-        co_return Result<void>();
-    });
-}
-
-Exit run_cluster_move(const ClusterQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json body = Json::Object{{"keyspace", question.keyspace},
-                                       {"partition", question.partition},
-                                       {"from", question.from},
-                                       {"to", question.to}};
-        CO_TRY(co_await asker.ask("POST", "/v1/cluster/moves", body.line()));
-        CO_TRY(co_await wait_until_none(asker, output, "the replica moves", [](const Json& status) {
-            return number_of(status, "changes_in_all");
-        }));
-        tell(question, output,
-             "Partition " + std::to_string(question.partition) + " has moved from node " +
-                 std::to_string(question.from) + " to node " + std::to_string(question.to) + ".");
-        co_return Result<void>();
-    });
-}
-
-namespace {
 
 // Groups similar moves: a node that joins a large cluster causes thousands.
-struct Moves {
-    std::string what;
-    std::string from;
-    std::string to;
-    std::string why;
-    auto operator<=>(const Moves&) const = default;
-};
-
-void print_plan(const Json& plan, const Output& output) {
-    std::map<Moves, std::vector<std::string>> kinds;  // And their partitions.
-    for (const char* what : {"replicas", "leaders"}) {
-        for (const Json& move : items_of(plan, what)) {
-            kinds[{.what = what == std::string_view("replicas") ? "replica" : "leader",
-                   .from = text_of(move, "from"),
-                   .to = text_of(move, "to"),
-                   .why = text_of(move, "why")}]
-                .push_back(text_of(move, "partition"));
+void print_moves(const admin::RebalancePlan& plan, const Output& output) {
+    std::map<std::array<std::string, 4>, std::vector<std::uint64_t>>
+        kinds;  // And their partitions.
+    for (const auto& [what, moves] :
+         {std::pair("replica", &plan.replicas), {"leader", &plan.leaders}}) {
+        for (const admin::PlannedMove& move : *moves) {
+            kinds[{what, shown(move.from), shown(move.to), shown(move.why)}].push_back(
+                move.partition);
         }
     }
     if (kinds.empty()) {
@@ -350,48 +287,81 @@ void print_plan(const Json& plan, const Output& output) {
                  {"to", Align::kRight},
                  {"why"},
                  {"partitions"}});
-    for (const auto& [moves, partitions] : kinds) {
+    for (const auto& [kind, partitions] : kinds) {
         constexpr std::size_t kShown = 8;
-        std::string shown;
+        std::string first;
         for (std::size_t i = 0; i < std::min(partitions.size(), kShown); ++i) {
-            shown += (i == 0 ? "" : " ") + partitions[i];
+            first += (i == 0 ? "" : " ") + shown(partitions[i]);
         }
-        table.row({std::to_string(partitions.size()), moves.what, moves.from, moves.to,
-                   printable(moves.why), shown + (partitions.size() > kShown ? " ..." : "")});
+        table.row({shown(partitions.size()), kind[0], kind[1], kind[2], kind[3],
+                   first + (partitions.size() > kShown ? " ..." : "")});
     }
     table.print(output.out, output.out_colours);
 }
 
+// The cluster balances itself: this only shows it, and waits.
+Task<Result<void>> cluster_rebalance(const Asker& asker, const ClusterOptions& options,
+                                     const Output& output) {
+    admin::RebalancePlan plan = CO_TRY(co_await asker.ask(admin::kRebalancePlan));
+    CO_TRY(show(plan, print_moves, output));
+    const auto left = [&plan] { return plan.replicas.size() + plan.leaders.size(); };
+    const std::uint64_t all = left();
+    const Stopwatch since;
+    Progress progress(output, "moving partitions", all);
+    Trouble trouble(output);
+    for (; !options.dry_run; co_await asker.world().sleep_for(kPollClusterEvery)) {
+        const ClusterInfo status = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+        trouble.look(status, since.elapsed());
+        plan = CO_TRY(co_await asker.ask(admin::kRebalancePlan));
+        if (left() == 0 && status.changes_in_all == 0) {
+            break;
+        }
+        progress.show(all - std::min(all, left()), since.elapsed());
+    }
+    co_return Result<void>();
+}
+
 }  // namespace
 
-// The cluster balances itself: this only shows it, and waits.
-Exit run_cluster_rebalance(const ClusterQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const auto left_of = [](const Json& plan) {
-            return items_of(plan, "replicas").size() + items_of(plan, "leaders").size();
-        };
-        Json plan = CO_TRY(co_await asker.ask("GET", "/v1/cluster/plan"));
-        if (question.json) {
-            output.out << plan.line() << "\n";
-        } else {
-            print_plan(plan, output);
-        }
-        const Stopwatch since;
-        Progress progress(output, "partitions move", left_of(plan));
-        const std::uint64_t all = left_of(plan);
-        Trouble trouble(output);
-        while (!question.dry_run) {
-            const Json status = CO_TRY(co_await asker.status());
-            trouble.look(status, since.elapsed());
-            plan = CO_TRY(co_await asker.ask("GET", "/v1/cluster/plan"));
-            if (left_of(plan) == 0 && is_at_rest(status)) {
-                break;
-            }
-            progress.show(all - std::min<std::uint64_t>(all, left_of(plan)), since.elapsed());
-            co_await asker.world().sleep_for(kPoll);
-        }
-        co_return Result<void>();
-    });
+void add_cluster_verbs(AdminVerbs& verbs) {
+    auto& options =
+        verbs.family<ClusterOptions>("cluster", "Show a running cluster, and manage its nodes",
+                                     "Any node answers for the whole cluster. Long operations show "
+                                     "their progress, and continue if you quit the command.",
+                                     R"(Try:
+  distkv cluster status                     is it healthy? If not, what should be done?
+  distkv cluster status --at 10.0.0.1:8009  ask another node, at its HTTP port
+  distkv cluster rebalance --dry-run        what would move, and why
+  distkv cluster drain 3                    then: distkv cluster remove 3, or undrain 3
+  distkv cluster recover                    the majority is lost: what can be saved?
+  distkv cluster remove 2 --dead            node 2 is lost for good)");
+    const auto of_node = [&options](Verb verb) {
+        return verb
+            .option({"node", "NODE"}, options.node.node.value,
+                    "Its id, as `cluster status` shows it")
+            .required();
+    };
+    verbs.add("status", "Show health, nodes, keyspaces and changes in progress", cluster_status);
+    verbs.add("add", "Explain how to add a node, and wait until it has its share", cluster_add);
+    of_node(verbs.add("drain", "Move all replicas off a node", options, cluster_drain));
+    of_node(verbs.add("undrain", "Stop draining a node", options, cluster_undrain));
+    of_node(verbs.add("remove", "Remove a drained or dead node for good", options, cluster_remove))
+        .flag("--dead", options.node.forced, "It will never return: rebuild its replicas");
+    verbs.add("move", "Move a replica of a partition to another node", options, cluster_move)
+        .option({"--partition", "N"}, options.move.partition, "The partition")
+        .required()
+        .option({"--from", "N"}, options.move.from.value, "The node that has it", {.min = 1})
+        .required()
+        .option({"--to", "N"}, options.move.to.value, "The node that gets it", {.min = 1})
+        .required()
+        .option({"--keyspace", "NAME"}, options.move.keyspace, "Its keyspace (default `default`)");
+    verbs.add("rebalance", "Wait until the cluster is balanced", options, cluster_rebalance)
+        .flag("--dry-run", options.dry_run, "Only show what would move, and why");
+    verbs
+        .add("recover", "Recover from the loss of most voters of the directory", options.confirm,
+             cluster_recover)
+        .option({"--confirm", "CODE"}, options.confirm,
+                "The code of the plan; without it, the plan is only shown");
 }
 
 }  // namespace distkv::cli

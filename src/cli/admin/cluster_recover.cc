@@ -1,17 +1,16 @@
-// `distkv cluster recover`: asks all nodes, shows the plan, and hands it to the survivors.
+#include "cli/admin/cluster_recover.h"
+
 #include <algorithm>
 #include <map>
 #include <ostream>
 #include <utility>
 
+#include "admin/http_call.h"
 #include "base/crc32c.h"
-#include "cli/admin/asker.h"
-#include "cli/admin/cluster.h"
-#include "cli/json_members.h"
+#include "cli/admin/verbs.h"
 #include "cli/text/stopwatch.h"
 #include "cli/text/table.h"
 #include "directory/branch.h"
-#include "admin/http_call.h"
 #include "node/recovery/recovery.h"
 #include "world/scope.h"
 
@@ -19,7 +18,6 @@ namespace distkv::cli {
 
 using base::Errc;
 using base::Result;
-using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
 
@@ -34,7 +32,7 @@ using SurvivorStates =
 // POST if there is a body, else GET.
 Task<Result<base::Bytes>> ask_survivor(world::World& world, std::string at, base::Bytes body) {
     const std::string method = body.empty() ? "GET" : "POST";
-    const node::HttpCallResult said = CO_TRY(co_await node::http_call(
+    const admin::HttpCallResult said = CO_TRY(co_await admin::http_call(
         world,
         {.endpoint = at, .method = method, .target = node::kRecoveryPath, .body = std::move(body)},
         time::Budget::starting(world.mono_now(), kSurvivorAnswersWithin)));
@@ -98,8 +96,38 @@ Usable usable_groups(const node::Recovery& recovery, const SurvivorStates& survi
     return usable;
 }
 
-Json keyspace_fate(const directory::Contents& contents, const Usable& usable,
-                   directory::KeyspaceId id) {
+struct NodeFate {
+    base::NodeId node;
+    std::string region;
+    std::string http;
+    bool survives = false;
+    admin::Fields fields() {
+        return {{"node", node}, {"region", region}, {"http", http}, {"survives", survives}};
+    }
+};
+
+// Counts partitions.
+struct KeyspaceFate {
+    std::string name;
+    std::uint64_t stay = 0;
+    std::uint64_t fail_over = 0;
+    std::uint64_t lost = 0;
+    admin::Fields fields() {
+        return {{"name", name}, {"stay", stay}, {"fail_over", fail_over}, {"lost", lost}};
+    }
+};
+
+struct RecoveryPlan {
+    std::vector<NodeFate> nodes;
+    std::vector<KeyspaceFate> keyspaces;
+    std::string confirm;
+    admin::Fields fields() {
+        return {{"nodes", nodes}, {"keyspaces", keyspaces}, {"confirm", confirm}};
+    }
+};
+
+KeyspaceFate keyspace_fate(const directory::Contents& contents, const Usable& usable,
+                           directory::KeyspaceId id) {
     std::uint64_t stay = 0;
     std::set<model::SlotId> living;
     for (const auto& [group, branch] : contents.branches) {
@@ -111,38 +139,32 @@ Json keyspace_fate(const directory::Contents& contents, const Usable& usable,
     const directory::Keyspace& keyspace = contents.keyspaces.at(id);
     const std::uint64_t move = living.size() - stay;
     const std::uint64_t lost = keyspace.partitions - living.size();
-    return Json::Object{
-        {"name", keyspace.name}, {"stay", stay}, {"fail_over", move}, {"lost", lost}};
+    return {.name = keyspace.name, .stay = stay, .fail_over = move, .lost = lost};
 }
 
-Json recovery_json(const node::Recovery& recovery, const Usable& usable) {
+RecoveryPlan plan_of(const node::Recovery& recovery, const Usable& usable) {
     const directory::Contents& contents = recovery.directory;
-    Json::Array nodes;
+    RecoveryPlan plan{.confirm = confirmation_of(recovery)};
     for (const auto& [node, member] : contents.members) {
-        nodes.emplace_back(Json::Object{{"node", node.value},
-                                        {"region", contents.cluster.regions.at(member.region).name},
-                                        {"http", member.info.endpoints.http},
-                                        {"survives", !member.is_removed()}});
+        plan.nodes.push_back({node, contents.cluster.regions.at(member.region).name,
+                              member.info.endpoints.http, !member.is_removed()});
     }
-    Json::Array keyspaces;
     for (const auto& [id, keyspace] : contents.keyspaces) {
         if (keyspace.state == directory::KeyspaceState::kActive) {
-            keyspaces.push_back(keyspace_fate(contents, usable, id));
+            plan.keyspaces.push_back(keyspace_fate(contents, usable, id));
         }
     }
-    return Json::Object{{"nodes", std::move(nodes)},
-                        {"keyspaces", std::move(keyspaces)},
-                        {"confirm", confirmation_of(recovery)}};
+    return plan;
 }
 
-void print_recovery(const Json& plan, const Output& output) {
+void print_recovery(const RecoveryPlan& plan, const Output& output) {
     output.out << "The directory has no majority. The survivors can restart as a cluster of their "
                   "own.\n\n";
     Table nodes({{"node", Align::kRight}, {"region"}, {"HTTP"}, {"fate"}});
-    for (const Json& each : items_of(plan, "nodes")) {
-        nodes.row({text_of(each, "node"), text_of(each, "region"), printable(text_of(each, "http")),
-                   is_yes(each, "survives") ? Cell("survives", Tone::kGood)
-                                            : Cell("shut out for ever", Tone::kBad)});
+    for (const NodeFate& each : plan.nodes) {
+        nodes.row(
+            {shown(each.node), shown(each.region), shown(each.http),
+             each.survives ? Cell("survives", Tone::kGood) : Cell("removed for good", Tone::kBad)});
     }
     nodes.print(output.out, output.out_colours);
     output.out << "\n";
@@ -150,14 +172,14 @@ void print_recovery(const Json& plan, const Output& output) {
                      {"partitions that stay", Align::kRight},
                      {"fail over", Align::kRight},
                      {"are lost", Align::kRight}});
-    for (const Json& each : items_of(plan, "keyspaces")) {
-        keyspaces.row({text_of(each, "name"), text_of(each, "stay"), text_of(each, "fail_over"),
-                       text_of(each, "lost")});
+    for (const KeyspaceFate& each : plan.keyspaces) {
+        keyspaces.row(
+            {shown(each.name), shown(each.stay), shown(each.fail_over), shown(each.lost)});
     }
     keyspaces.print(output.out, output.out_colours);
     output.out << R"(
 Writes and changes of the cluster that no survivor has received are lost, even acknowledged ones.
-Lost partitions have no region with a majority and a whole copy; they cannot be written.
+Lost partitions have no region with a majority and a complete copy; they cannot be written.
 Session tokens become invalid.
 Make sure that the other nodes are off and stay off: they would go on serving their own clients.
 
@@ -228,41 +250,35 @@ Task<Result<void>> await_recovery(world::World& world, const node::Recovery& rec
 
 }  // namespace
 
-Exit run_cluster_recover(const ClusterQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        world::World& world = asker.world();
-        const SurvivorStates found = CO_TRY(co_await find_survivors(world, question.at));
-        std::vector<node::SurvivorState> survivors;
-        for (const auto& [at, survivor] : found) {
-            survivors.insert(at == question.at ? survivors.begin() : survivors.end(), survivor);
-        }
-        const node::Recovery recovery = CO_TRY(node::plan_recovery(
-            std::move(survivors), {world.rng().next() | 1U}, time::Hlc::at(world.wall_now())));
-        const std::string code = confirmation_of(recovery);
-        if (!question.confirm.empty() && question.confirm != code) {
-            co_return base::fail(
-                Errc::kInvalid,
-                "that is not the code of the present plan; read the plan again, without --confirm");
-        }
-        const Usable usable = usable_groups(recovery, found);
-        if (question.json) {
-            output.out << recovery_json(recovery, usable).line() << "\n";
-        } else {
-            print_recovery(recovery_json(recovery, usable), output);
-        }
-        std::ostream& notes = question.json ? output.err : output.out;
-        if (question.confirm.empty()) {
-            notes << "This is only the plan. It cannot be undone once you run:\n"
-                  << "  distkv cluster recover --at " << question.at << " --confirm " << code
-                  << "\n";
-            co_return Result<void>();
-        }
-        CO_TRY(co_await hand_out(world, recovery, found));
-        notes << "The survivors restart. Lost homes fail over after that.\n" << std::flush;
-        CO_TRY(co_await await_recovery(world, recovery, usable, question.at));
-        notes << "The cluster is recovered. `distkv cluster status` says what is left to do.\n";
+Task<Result<void>> cluster_recover(const Asker& asker, const std::string& confirm,
+                                   const Output& output) {
+    world::World& world = asker.world();
+    const SurvivorStates found = CO_TRY(co_await find_survivors(world, asker.at()));
+    std::vector<node::SurvivorState> survivors;
+    for (const auto& [at, survivor] : found) {
+        survivors.insert(at == asker.at() ? survivors.begin() : survivors.end(), survivor);
+    }
+    const node::Recovery recovery = CO_TRY(node::plan_recovery(
+        std::move(survivors), {world.rng().next() | 1U}, time::Hlc::at(world.wall_now())));
+    const std::string code = confirmation_of(recovery);
+    if (!confirm.empty() && confirm != code) {
+        co_return base::fail(
+            Errc::kInvalid,
+            "that is not the code of the present plan; read the plan again, without --confirm");
+    }
+    const Usable usable = usable_groups(recovery, found);
+    CO_TRY(show(plan_of(recovery, usable), print_recovery, output));
+    std::ostream& notes = output.json ? output.err : output.out;
+    if (confirm.empty()) {
+        notes << "This is only the plan. It cannot be undone once you run:\n"
+              << "  distkv cluster recover --at " << asker.at() << " --confirm " << code << "\n";
         co_return Result<void>();
-    });
+    }
+    CO_TRY(co_await hand_out(world, recovery, found));
+    notes << "The survivors restart. Lost homes fail over after that.\n" << std::flush;
+    CO_TRY(co_await await_recovery(world, recovery, usable, asker.at()));
+    notes << "The cluster is recovered. `distkv cluster status` says what is left to do.\n";
+    co_return Result<void>();
 }
 
 }  // namespace distkv::cli

@@ -1,22 +1,23 @@
-#include "cli/admin/failover.h"
-
+// `distkv failover ...`: plans, runs and lists failovers.
 #include <algorithm>
 #include <map>
 #include <ostream>
 #include <utility>
 
-#include "cli/admin/asker.h"
-#include "cli/json_members.h"
+#include "base/format.h"
+#include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
-#include "directory/region_names.h"
-#include "directory/words.h"
 
 namespace distkv::cli {
 
+using admin::FailoverInfo;
+using admin::FailoverPlan;
+using admin::FailoverState;
+using admin::FailoverWay;
+using admin::KeyspaceFailover;
 using base::Errc;
 using base::Result;
-using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
 
@@ -26,86 +27,89 @@ constexpr time::Duration kDecidedWithin = 5s;
 constexpr time::Duration kMovedWithin = 60s;
 constexpr time::Duration kPollEvery = 200ms;
 
-// ---- Words
+// ---- Printing
 
-std::string span_of(const Json& object, std::string_view name) {
-    return text_of(object, name).empty()
-               ? "-"
-               : short_text(std::chrono::milliseconds(number_of(object, name)));
+struct FailoverReport {
+    std::vector<FailoverInfo> failovers;
+    admin::Fields fields() { return {{"failovers", failovers}}; }
+};
+
+std::string span_of(std::optional<std::uint64_t> ms) {
+    return ms ? short_text(std::chrono::milliseconds(*ms)) : "-";
 }
 
-std::string loss_of(const Json& keyspace) {
-    const std::string rpo = rpo_text(keyspace);
-    return rpo == "0" ? "loses nothing" : "may lose acknowledged writes (RPO: " + rpo + ")";
-}
-
-std::string what_run_does(const Json& keyspace) {
-    const std::string way = text_of(keyspace, "way");
-    if (way == "impossible") {
-        const std::string why = printable(text_of(keyspace, "obstacle"));
-        return "cannot move: " + (why.empty() ? "no other region is ready to take over" : why);
+std::string what_run_does(const KeyspaceFailover& keyspace) {
+    if (keyspace.way == FailoverWay::kImpossible) {
+        return "cannot move: " +
+               shown(keyspace.obstacle.value_or("no other region is ready to take over"));
     }
-    if (way == "undecided") {
-        return "must wait: its home does not answer, but was heard lately";
+    if (keyspace.way == FailoverWay::kUndecided) {
+        return "must wait: its home does not answer, but was heard recently";
     }
-    const std::string grows = rpo_cut_off_text(keyspace);
-    return (way == "planned" ? "hands over to " : "fails over to ") +
-           printable(text_of(keyspace, "to")) + " in about " + span_of(keyspace, "takes_ms") +
-           ", and " +
-           (way == "forced"
-                ? "may lose acknowledged writes (RPO: " + rpo_text(keyspace) +
-                      (grows.empty() ? "" : "; if the home is only cut off, up to " + grows) + ")"
-                : "loses nothing");
+    const admin::RpoInfo& rpo = keyspace.rpo;
+    const std::string loss = fmt::format(
+        "may lose acknowledged writes (RPO: {}{})", rpo_text(rpo),
+        rpo.cut_off ? "; if the home is only cut off, up to " + rpo_text(*rpo.cut_off) : "");
+    return fmt::format("{} over to {} in about {}, and {}",
+                       keyspace.way == FailoverWay::kPlanned ? "hands" : "fails",
+                       shown(keyspace.to), span_of(keyspace.takes_ms),
+                       keyspace.way == FailoverWay::kForced ? loss : "loses nothing");
 }
 
-void print_plan(const Json& plan, const Output& output) {
-    const std::string region = printable(text_of(plan, "region"));
-    if (items_of(plan, "keyspaces").empty()) {
+void print_if_region_dies(const std::string& region, const KeyspaceFailover& keyspace,
+                          const Output& output) {
+    const admin::RpoInfo& rpo = keyspace.rpo;
+    output.out << fmt::format(
+        "  If {} dies now, it {}.\n  It then {}; writes stop for {} or more.\n", region,
+        rpo.ms == 0U ? "loses nothing"
+                     : "may lose acknowledged writes (RPO: " + rpo_text(rpo) + ")",
+        keyspace.automatic ? "fails over automatically" : "waits for `failover run`",
+        span_of(keyspace.rto_ms));
+    if (rpo.cut_off) {
+        output.out << fmt::format(
+            "  If {} is cut off, it takes writes for a while: the RPO grows up to {}.\n", region,
+            rpo_text(*rpo.cut_off));
+    }
+}
+
+void print_plan(const FailoverPlan& plan, const Output& output) {
+    const std::string region = shown(plan.region);
+    if (plan.keyspaces.empty()) {
         output.out << "No keyspace has its home in " << region << ".\n";
     }
-    for (const Json& each : items_of(plan, "keyspaces")) {
-        output.out << painted(printable(text_of(each, "keyspace")), Tone::kBold, output.out_colours)
+    for (const KeyspaceFailover& each : plan.keyspaces) {
+        output.out << painted(shown(each.keyspace), Tone::kBold, output.out_colours)
                    << "\n  With `failover run` it " << what_run_does(each) << ".\n";
-        if (const auto way = text_of(each, "way");
-            way != "forced" && way != "lossless" && number_of(each, "rto_ms") > 0) {
-            output.out << "  If " << region << " dies now, it " << loss_of(each) << ".\n  It then "
-                       << (is_yes(each, "automatic") ? "fails over by itself"
-                                                     : "waits for `failover run`")
-                       << "; writes stop for " << span_of(each, "rto_ms") << " or more.\n";
-            if (const std::string grows = rpo_cut_off_text(each); !grows.empty()) {
-                output.out << "  If " << region << " is cut off, it writes on for a while: the RPO "
-                           << "grows up to " << grows << ".\n";
-            }
+        if (each.way != FailoverWay::kForced && each.way != FailoverWay::kLossless && each.rto_ms) {
+            print_if_region_dies(region, each, output);
         }
-        if (is_yes(each, "lacks_standby")) {
+        if (each.lacks_standby.value_or(false)) {
             output.out << "  It is sync and has no third region. Without " << region
                        << " it answers only eventual reads,\n  unless it is set to "
                           "acknowledge=semi-sync.\n";
         }
     }
-    if (const Json* const directory = plan.find("directory")) {
-        output.out << "Without " << region << " the directory has " << number_of(*directory, "left")
-                   << " of " << counted(number_of(*directory, "voters"), "voter")
-                   << (is_yes(*directory, "keeps_majority")
-                           ? ", and keeps its majority.\n"
-                           : ". That is no majority: no failover\ncan be decided while the region "
-                             "is down. Only voters that this node reaches are counted;\nif it is "
-                             "cut off, ask another region with --at.\n");
-    }
+    output.out << "Without " << region << " the directory has " << plan.directory.left << " of "
+               << counted(plan.directory.voters, "voter")
+               << (plan.directory.keeps_majority
+                       ? ", and keeps its majority.\n"
+                       : ". That is no majority: no failover\ncan be decided while the region "
+                         "is down. Only voters that this node reaches are counted;\nif it is "
+                         "cut off, ask another region with --at.\n");
 }
 
-Cell lost_cell(const Json& failover) {
-    const auto word = [&](std::string_view name) { return printable(text_of(failover, name)); };
-    if (number_of(failover, "lossy") > 0) {
-        const std::string since = word("kept_until").empty() ? "its creation" : word("kept_until");
-        const bool is_all = word("cut") == "true" && !word("kept_until").empty();
-        return Cell((is_all ? "all writes after " : "at most writes after ") + since, Tone::kWarn);
+Cell lost_cell(const FailoverInfo& failover) {
+    if (failover.lossy > 0) {
+        return Cell(
+            (failover.cut && failover.kept_until ? "all writes after " : "at most writes after ") +
+                shown(failover.kept_until.value_or("its creation")),
+            Tone::kWarn);
     }
-    if (word("state") != "finished") {
+    if (failover.state != FailoverState::kFinished) {
         return Cell("-");
     }
-    const std::string quorum = word("quorum_kept_until");
-    if (word("unverified") == "true") {
+    const std::string quorum = shown(failover.quorum_kept_until);
+    if (failover.unverified) {
         return Cell("at most writes after " + quorum +
                         ", if at the level quorum or if the standby restarted on an old disk",
                     Tone::kWarn);
@@ -114,22 +118,16 @@ Cell lost_cell(const Json& failover) {
                                : "nothing, unless written at the level quorum after " + quorum);
 }
 
-// Says what a planned failover waits for; empty if nothing is in its way.
-std::string what_stops(const Json& failover) {
-    const auto word = [&](std::string_view name) { return printable(text_of(failover, name)); };
-    return word("obstacle").empty()
-               ? ""
-               : word("keyspace") + " stays in " + word("from") + " while " + word("obstacle") +
-                     ", and moves after that; `distkv failover run " + word("from") +
-                     "` chooses another region";
+// Says what a planned failover with an obstacle waits for.
+std::string what_stops(const FailoverInfo& failover) {
+    return printable(
+        fmt::format("{0} stays in {1} while {2}, and moves after that; `distkv failover run {1}` "
+                    "chooses another region",
+                    failover.keyspace, failover.from, *failover.obstacle));
 }
 
-void print_report(const Json::Array& failovers, bool as_json, const Output& output) {
-    if (as_json) {
-        output.out << Json(Json::Object{{"failovers", failovers}}).line() << "\n";
-        return;
-    }
-    if (failovers.empty()) {
+void print_failovers(const FailoverReport& all, const Output& output) {
+    if (all.failovers.empty()) {
         output.out << "No keyspace has failed over.\n";
         return;
     }
@@ -141,48 +139,36 @@ void print_report(const Json::Array& failovers, bool as_json, const Output& outp
                  {"silent", Align::kRight},
                  {"took", Align::kRight},
                  {"lost"}});
-    for (const Json& each : failovers) {
-        const auto word = [&each](std::string_view name) { return printable(text_of(each, name)); };
-        const bool is_finished = word("state") == "finished";
-        table.row({word("decided").substr(0, word("decided").find('.')), word("keyspace"),
-                   word("cause"), word("from"), word("to"),
-                   number_of(each, "silent_ms") == 0 ? "-" : span_of(each, "silent_ms"),
-                   is_finished
-                       ? span_of(each, "took_ms")
-                       : word("state") + ", " + word("settled") + " of " + word("partitions"),
-                   lost_cell(each)});
+    for (const FailoverInfo& each : all.failovers) {
+        table.row(
+            {shown(each.decided.substr(0, each.decided.find('.'))), shown(each.keyspace),
+             shown(each.cause), shown(each.from), shown(each.to),
+             each.silent_ms == 0 ? "-" : span_of(each.silent_ms),
+             each.state == FailoverState::kFinished
+                 ? span_of(each.took_ms)
+                 : fmt::format("{}, {} of {}", shown(each.state), each.settled, each.partitions),
+             lost_cell(each)});
     }
     table.print(output.out, output.out_colours);
-    for (const Json& each : failovers) {
-        if (const std::string stops = what_stops(each); !stops.empty()) {
-            output.out << "Keyspace " << stops << ".\n";
+    for (const FailoverInfo& each : all.failovers) {
+        if (each.obstacle) {
+            output.out << "Keyspace " << what_stops(each) << ".\n";
         }
     }
 }
 
-// ---- Conversations
+// ---- Asking
 
-Result<std::string> failover_path(const RegionQuestion& question) {
-    const std::string region = directory::region_name(question.region);
-    if (region.empty() || (!question.keyspace.empty() && !directory::is_name(question.keyspace))) {
-        return base::fail(Errc::kInvalid,
-                          "names of regions and keyspaces have 1 to 64 of a-z, 0-9 and '_-.'");
-    }
-    return "/v1/regions/" + region + "/failover" +
-           (question.keyspace.empty() ? "" : "?keyspace=" + question.keyspace);
+bool has_way(const FailoverPlan& plan, FailoverWay way) {
+    return std::ranges::count(plan.keyspaces, way, &KeyspaceFailover::way) > 0;
 }
 
-bool has_way(const Json& plan, std::string_view way) {
-    return std::ranges::any_of(items_of(plan, "keyspaces"),
-                               [way](const Json& each) { return text_of(each, "way") == way; });
-}
-
-// A region that has died a moment ago is neither living nor silent yet.
-Task<Result<Json>> decided_plan(const Asker& asker, std::string path) {
+// A region that died a moment ago is neither up nor silent yet.
+Task<Result<FailoverPlan>> decided_plan(const Asker& asker, const admin::RegionScope& scope) {
     const auto budget = time::Budget::starting(asker.world().mono_now(), kDecidedWithin);
     for (;; co_await asker.world().sleep_for(kPollEvery)) {
-        Json plan = CO_TRY(co_await asker.ask("GET", path));
-        if (!has_way(plan, "undecided") || budget.spent(asker.world().mono_now())) {
+        FailoverPlan plan = CO_TRY(co_await asker.ask(admin::kPlanFailover, scope));
+        if (!has_way(plan, FailoverWay::kUndecided) || budget.spent(asker.world().mono_now())) {
             co_return plan;
         }
     }
@@ -190,129 +176,128 @@ Task<Result<Json>> decided_plan(const Asker& asker, std::string path) {
 
 // Returns, for each keyspace that can move, its failover out of the plan's region: the one under
 // way, or else the latest.
-Json::Array failovers_for(const Json& plan, const Json& report) {
-    std::map<std::string, Json> latest;
-    for (const Json& each : items_of(report, "failovers")) {
-        if (text_of(each, "from") == text_of(plan, "region")) {
-            Json& known = latest[text_of(each, "keyspace")];
-            if (text_of(known, "state") != "under way") {
-                known = each;
-            }
+FailoverReport failovers_for(const FailoverPlan& plan, const admin::FailoverList& list) {
+    std::map<std::string, FailoverInfo> latest;
+    for (const FailoverInfo& each : list.failovers) {
+        const auto known = latest.find(each.keyspace);
+        if (each.from == plan.region &&
+            (known == latest.end() || known->second.state != FailoverState::kUnderWay)) {
+            latest[each.keyspace] = each;
         }
     }
-    Json::Array failovers;
-    for (const Json& each : items_of(plan, "keyspaces")) {
-        const auto found = latest.find(text_of(each, "keyspace"));
-        if (found != latest.end() && text_of(each, "way") != "impossible") {
-            failovers.push_back(found->second);
+    FailoverReport ours;
+    for (const KeyspaceFailover& each : plan.keyspaces) {
+        if (latest.contains(each.keyspace) && each.way != FailoverWay::kImpossible) {
+            ours.failovers.push_back(latest.at(each.keyspace));
         }
     }
-    return failovers;
+    return ours;
 }
 
 // Shows progress, and returns the failovers when none is under way. Fails if one is stopped.
-Task<Result<Json::Array>> await_failovers(const Asker& asker, const Json& plan,
-                                          std::ostream& progress) {
+Task<Result<FailoverReport>> await_failovers(const Asker& asker, const FailoverPlan& plan,
+                                             std::ostream& progress) {
     const auto budget = time::Budget::starting(asker.world().mono_now(), kMovedWithin);
-    for (std::uint64_t shown = 0;; co_await asker.world().sleep_for(kPollEvery)) {
-        const Json report = CO_TRY(co_await asker.ask("GET", "/v1/failovers"));
-        Json::Array failovers = failovers_for(plan, report);
+    for (std::uint64_t before = 0;; co_await asker.world().sleep_for(kPollEvery)) {
+        const admin::FailoverList list = CO_TRY(co_await asker.ask(admin::kListFailovers));
+        FailoverReport ours = failovers_for(plan, list);
         std::uint64_t left = 0;
-        for (const Json& each : failovers) {
-            if (const std::string stops = what_stops(each); !stops.empty()) {
-                co_return base::fail(Errc::kRetry, "keyspace " + stops);
+        for (const FailoverInfo& each : ours.failovers) {
+            if (each.obstacle) {
+                co_return base::fail(Errc::kRetry, "keyspace " + what_stops(each));
             }
-            if (text_of(each, "state") == "under way") {
-                left += number_of(each, "partitions") - number_of(each, "settled");
-            }
+            left += each.state == FailoverState::kUnderWay ? each.partitions - each.settled : 0;
         }
         if (left == 0) {
-            co_return failovers;
+            co_return ours;
         }
-        if (std::exchange(shown, left) != left) {
+        if (std::exchange(before, left) != left) {
             progress << counted(left, "partition") << " to go" << std::endl;
         }
         if (budget.spent(asker.world().mono_now())) {
-            co_return base::fail(
-                Errc::kRetry,
-                "the failover has not ended within " + short_text(kMovedWithin) +
-                    ", and goes on; if the region has died meanwhile, run this again");
+            co_return base::fail(Errc::kRetry,
+                                 fmt::format("the failover has not ended within {}, and continues; "
+                                             "if the region has died meanwhile, run this again",
+                                             short_text(kMovedWithin)));
         }
     }
 }
 
-Task<Result<void>> fail_over(const Asker& asker, const RegionQuestion& question,
-                             const Output& output) {
-    const std::string path = CO_TRY(failover_path(question));
-    const Json plan = CO_TRY(co_await decided_plan(asker, path));
-    std::ostream& words = question.json ? output.err : output.out;
-    if (items_of(plan, "keyspaces").empty() && !question.json) {
-        words << "There is no home to move out of " << printable(text_of(plan, "region")) << ".\n";
+Task<Result<void>> failover_plan(const Asker& asker, const admin::RegionScope& scope,
+                                 const Output& output) {
+    const FailoverPlan plan = CO_TRY(co_await decided_plan(asker, scope));
+    co_return show(plan, print_plan, output);
+}
+
+Task<Result<void>> failover_run(const Asker& asker, const admin::RegionScope& scope,
+                                const Output& output) {
+    const FailoverPlan plan = CO_TRY(co_await decided_plan(asker, scope));
+    std::ostream& notes = output.json ? output.err : output.out;
+    if (plan.keyspaces.empty() && !output.json) {
+        notes << "There is no home to move out of " << shown(plan.region) << ".\n";
         co_return Result<void>();
     }
-    for (const Json& each : items_of(plan, "keyspaces")) {
-        words << "Keyspace " << printable(text_of(each, "keyspace")) << " " << what_run_does(each)
-              << "." << std::endl;
+    for (const KeyspaceFailover& each : plan.keyspaces) {
+        notes << "Keyspace " << shown(each.keyspace) << " " << what_run_does(each) << "."
+              << std::endl;
     }
-    const char* const consent = path.contains('?') ? "&forced=true" : "?forced=true";
-    const std::string target = has_way(plan, "forced") ? path + consent : path;
-    if (const Result<Json> begun = co_await asker.ask("POST", target); !begun) {
-        const Json* const voters = plan.find("directory");
-        const bool lacks = voters != nullptr && !is_yes(*voters, "keeps_majority");
+    const admin::RunFailover request{scope.region, scope.keyspace,
+                                     has_way(plan, FailoverWay::kForced)};
+    if (auto begun = co_await asker.ask(admin::kRunFailover, request); !begun) {
+        if (!plan.directory.keeps_majority) {
+            begun.error().detail +=
+                "; a failover needs a majority of the directory, and this node reaches none in the "
+                "other regions; if it is cut off, ask one of them with --at";
+        }
+        co_return std::unexpected(begun.error());
+    }
+    const FailoverReport done = CO_TRY(co_await await_failovers(asker, plan, output.err));
+    const FailoverPlan left = CO_TRY(co_await asker.ask(admin::kPlanFailover, scope));
+    if (!left.keyspaces.empty()) {
         co_return base::fail(
-            begun.error().code,
-            begun.error().detail + (lacks ? "; a failover needs a majority of the directory, and "
-                                            "this node reaches none in the other regions; if it is "
-                                            "cut off, ask one of them with --at"
-                                          : ""));
+            Errc::kRetry,
+            fmt::format(
+                "keyspace {} still has its home there; see `distkv failover report` and `plan`",
+                left.keyspaces.front().keyspace));
     }
-    const Json::Array failovers = CO_TRY(co_await await_failovers(asker, plan, output.err));
-    const Json::Array left = items_of(CO_TRY(co_await asker.ask("GET", path)), "keyspaces");
-    if (!left.empty()) {
-        co_return base::fail(
-            Errc::kRetry, "keyspace " + text_of(left.front(), "keyspace") +
-                              " still has its home there; see `distkv failover report` and `plan`");
+    co_return show(done, print_failovers, output);
+}
+
+Task<Result<void>> failover_report(const Asker& asker, const Output& output) {
+    // A node that has just started needs a moment to find the directory's leader.
+    const time::MonoTime due = asker.world().mono_now() + 6s;
+    for (; asker.world().mono_now() < due; co_await asker.world().sleep_for(kPollEvery)) {
+        const admin::FailoverList list = CO_TRY(co_await asker.ask(admin::kListFailovers));
+        if (list.current) {
+            co_return show(FailoverReport{list.failovers}, print_failovers, output);
+        }
     }
-    print_report(failovers, question.json, output);
-    co_return Result<void>();
+    co_return base::fail(Errc::kRetry,
+                         "this node reaches no majority of the directory, so it may not know of a "
+                         "failover; ask a node of another region with --at");
 }
 
 }  // namespace
 
-Exit run_failover_plan(const RegionQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const std::string path = CO_TRY(failover_path(question));
-        const Json plan = CO_TRY(co_await decided_plan(asker, path));
-        if (question.json) {
-            output.out << plan.line() << "\n";
-        } else {
-            print_plan(plan, output);
-        }
-        co_return Result<void>();
-    });
-}
-
-Exit run_failover_run(const RegionQuestion& question, const Output& output) {
-    return converse(question.at, output,
-                    [&](const Asker& asker) { return fail_over(asker, question, output); });
-}
-
-Exit run_failover_report(const RegionQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        // A node that has just started needs a moment to find the directory's leader.
-        constexpr time::Duration kRejoinsWithin = std::chrono::seconds(6);
-        const time::MonoTime due = asker.world().mono_now() + kRejoinsWithin;
-        for (; asker.world().mono_now() < due; co_await asker.world().sleep_for(kPollEvery)) {
-            const Json report = CO_TRY(co_await asker.ask("GET", "/v1/failovers"));
-            if (is_yes(report, "current")) {
-                print_report(items_of(report, "failovers"), question.json, output);
-                co_return Result<void>();
-            }
-        }
-        co_return base::fail(base::Errc::kRetry,
-                             "this node reaches no majority of the directory, so it may not know "
-                             "of a failover; ask a node of another region with --at");
-    });
+void add_failover_verbs(AdminVerbs& verbs) {
+    auto& scope = verbs.family<admin::RegionScope>(
+        "failover", "Move all homes out of a region",
+        "A region that is up hands its homes over, and loses nothing. A silent one is replaced, "
+        "and keyspaces without a standby may lose their last writes. Read the plan before you run "
+        "it.",
+        R"(Try:
+  distkv failover plan us-east
+  distkv failover run us-east
+  distkv failover report)");
+    const auto scoped = [&scope](Verb verb) {
+        verb.option({"region", "REGION"}, scope.region, "The region to leave")
+            .required()
+            .option({"--keyspace", "NAME"}, scope.keyspace, "Only this one (default: all)");
+    };
+    scoped(
+        verbs.add("plan", "Show what it would lose, and how long it takes", scope, failover_plan));
+    scoped(verbs.add("run", "Fail over, and wait for the end", scope, failover_run));
+    verbs.add("report", "List past failovers, with their duration and loss", failover_report);
 }
 
 }  // namespace distkv::cli

@@ -1,284 +1,213 @@
-#include "cli/admin/keyspace.h"
-
+// `distkv keyspace ...`: lists, creates, changes and drops keyspaces.
 #include <algorithm>
 #include <istream>
 #include <ostream>
 #include <utility>
 
-#include "base/suggestion.h"
-#include "cli/arguments.h"
-#include "cli/admin/asker.h"
-#include "cli/json_members.h"
+#include "admin/api/keyspaces.h"
+#include "admin/keyspaces/less_protection.h"
+#include "base/format.h"
+#include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "directory/words.h"
-#include "admin/keyspaces/less_protection.h"
 
 namespace distkv::cli {
 
+using admin::SafetyState;
 using base::Errc;
 using base::Result;
-using wire::Json;
 using world::Task;
 
 namespace {
 
-enum class Kind : std::uint8_t { kText, kNumber, kList };
-
-struct Setting {
-    std::string_view name;
-    Kind kind;
-    bool changes;  // It can also be set on an existing keyspace.
-    const char* example;
+struct KeyspaceOptions {
+    std::string name;
+    std::vector<std::string> settings;  // "history=24h"
+    bool yes = false;                   // Really drop it, or lower its protection.
 };
-constexpr Setting kSettings[] = {
-    {"history", Kind::kText, true, "history=24h"},
-    {"level", Kind::kText, true, "level=session"},
-    {"regions", Kind::kList, true, "regions=us-east,eu-west"},
-    {"replication", Kind::kNumber, true, "replication=3"},
-    {"home", Kind::kText, true, "home=us-east"},
-    {"acknowledge", Kind::kText, true, "acknowledge=semi-sync"},
-    {"standby", Kind::kText, true, "standby=nearest"},
-    {"failover", Kind::kText, true, "failover=lossless"},
-    {"failback", Kind::kText, true, "failback=true"},
-    {"orphans", Kind::kText, true, "orphans=review"},
-    {"maxmemory", Kind::kText, true, "maxmemory=1gb"},
-    {"maxmemory-policy", Kind::kText, true, "maxmemory-policy=allkeys-lru"},
-    {"mode", Kind::kText, false, "mode=primary"},
-    {"partitions", Kind::kNumber, false, "partitions=64"}};
 
-Json list_in(const std::string& text) {
-    Json::Array items;
-    for (std::size_t from = 0; from <= text.size();) {
-        const std::size_t end = std::min(text.find(',', from), text.size());
-        items.emplace_back(text.substr(from, end - from));
-        from = end + 1;
+Result<admin::SettingValues> settings_in(const KeyspaceOptions& options, bool is_new_keyspace) {
+    if (!directory::is_name(options.name)) {
+        return base::fail(
+            Errc::kInvalid,
+            in_quotes(options.name) + " is not a keyspace name; use 1 to 64 of a-z, 0-9 and '_-.'");
     }
-    return items;
-}
-
-// Turns "history=24h" into a JSON member. `sets` is true for an existing keyspace.
-Result<Json::Object::value_type> member_of(const std::string& text, bool sets) {
-    const std::size_t end = std::min(text.find('='), text.size());
-    const std::string name = text.substr(0, end);
-    const std::string value = end < text.size() ? text.substr(end + 1) : "";
-    std::vector<std::string> known;
-    std::string examples;
-    for (const Setting& setting : kSettings) {
-        if (sets && !setting.changes) {
-            continue;
-        }
-        known.emplace_back(setting.name);
-        examples += (examples.empty() ? "" : ", ") + std::string(setting.example);
-        if (setting.name != name || value.empty()) {
-            continue;
-        }
-        switch (setting.kind) {
-            case Kind::kText:
-                return std::pair(name, Json(value));
-            case Kind::kList:
-                return std::pair(name, list_in(value));
-            case Kind::kNumber:
-                return std::pair(name, Json(TRY(parse_whole(value, {}))));
-        }
+    admin::SettingValues settings;
+    for (const std::string& word : options.settings) {
+        TRY(settings.take(word, is_new_keyspace));
     }
-    const std::string near = base::suggestion(name, known);
-    return base::fail(Errc::kInvalid, "a keyspace has no " + in_quotes(text) + " that could be " +
-                                          (sets ? "set" : "said") + "; " +
-                                          (near.empty() ? "there are " : near + " There are ") +
-                                          examples);
+    return settings;
 }
 
-Result<Json::Object> members_of(const KeyspaceQuestion& question, bool sets) {
-    if (!directory::is_name(question.name)) {
-        return base::fail(Errc::kInvalid, "no keyspace is called " + in_quotes(question.name) +
-                                              "; names have 1 to 64 of a-z, 0-9 and '_-.'");
+Cell protection_cell(SafetyState state) {
+    const bool is_chosen = state == SafetyState::kAsync || state == SafetyState::kOneRegion;
+    return {shown(state), state == SafetyState::kProtected ? Tone::kGood
+                          : is_chosen                      ? Tone::kPlain
+                                                           : Tone::kWarn};
+}
+
+std::string rpo_cell(const admin::RpoInfo& rpo) {
+    return rpo_text(rpo) + (rpo.cut_off ? "; cut off: up to " + rpo_text(*rpo.cut_off) : "");
+}
+
+void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
+    Table table({{"keyspace"},
+                 {"home"},
+                 {"regions"},
+                 {"paused"},
+                 {"partitions", Align::kRight},
+                 {"replication", Align::kRight},
+                 {"history", Align::kRight},
+                 {"level"},
+                 {"protection"},
+                 {"RPO"}});
+    for (const admin::KeyspaceInfo& each : list.keyspaces) {
+        table.row({shown(each.name) + (each.state == "dropping" ? " (being dropped)" : ""),
+                   shown(each.home), shown(each.regions), Cell(shown(each.paused), Tone::kWarn),
+                   shown(each.partitions), shown(each.policy.text("replication")),
+                   shown(each.policy.text("history")), shown(each.policy.text("level")),
+                   each.safety ? protection_cell(each.safety->state) : Cell(""),
+                   each.safety ? rpo_cell(each.safety->rpo) : ""});
     }
-    Json::Object members;
-    for (const std::string& text : question.settings) {
-        members.push_back(TRY(member_of(text, sets)));
-    }
-    return members;
+    table.print(output.out, output.out_colours);
 }
 
-std::string path_of(const KeyspaceQuestion& question) {
-    return "/v1/keyspaces/" + question.name;
-}
-
-void print_change(const KeyspaceQuestion& question, const Output& output, const Json& json,
-                  const std::string& text) {
-    output.out << (question.json ? json.line() : text) << "\n";
-}
-
-// If the node wants consent, nothing changes, and `lost` gets its reason.
-Exit set_one(const KeyspaceQuestion& question, const Json::Object::value_type& member, bool forced,
-             std::string& lost, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const auto& [name, value] = member;
-        const Json body = Json::Object{member};
-        const std::string path = path_of(question) + "/" + name + (forced ? "?forced=true" : "");
-        const Result<Json> said = co_await asker.ask("PUT", path, body.line());
-        if (!said && !forced && said.error().detail.ends_with(node::kConsentNeeded)) {
-            lost = said.error().detail;
-            lost.resize(lost.size() - node::kConsentNeeded.size());
-            co_return Result<void>();
+// Prints every field, so that a new setting needs nothing here.
+void print_keyspace(const admin::KeyspaceDetails& details, const Output& output) {
+    const admin::KeyspaceInfo& keyspace = details.keyspace;
+    const wire::Json all = to_json(details);
+    for (const auto& [name, value] : *all.members()) {
+        std::string text = shown(value);
+        if (name == "quorums" && keyspace.quorums) {
+            const auto [n, r, w] = *keyspace.quorums;
+            const bool has_standbys = keyspace.safety && !keyspace.safety->standbys.empty();
+            text = fmt::format("N={} R={} W={}{}", n, r, w,
+                               has_standbys ? ", and a majority in each standby" : "");
         }
-        const Json done = CO_TRY(Result<Json>(said));
-        const std::string shown =
-            value.items() == nullptr ? text_of(body, name) : list_of(body, name);
-        print_change(question, output, done,
-                     "Keyspace " + question.name + (is_yes(done, "changed") ? " has " : " had ") +
-                         name + " " + printable(shown) +
-                         (is_yes(done, "changed") ? " now." : " already."));
-        co_return Result<void>();
-    });
+        const char* const if_empty = name.starts_with("rpo_") ? "unknown" : "-";
+        output.out << fmt::format("{:12} {}\n", name, text.empty() ? if_empty : text);
+    }
+}
+
+Task<Result<void>> keyspace_list(const Asker& asker, const Output& output) {
+    const admin::KeyspaceList list = CO_TRY(co_await asker.ask(admin::kListKeyspaces));
+    co_return show(list, print_keyspaces, output);
+}
+
+Task<Result<void>> keyspace_describe(const Asker& asker, const KeyspaceOptions& options,
+                                     const Output& output) {
+    const admin::KeyspaceDetails details =
+        CO_TRY(co_await asker.ask(admin::kDescribeKeyspace, {options.name}));
+    co_return show(details, print_keyspace, output);
+}
+
+Task<Result<void>> keyspace_create(const Asker& asker, const KeyspaceOptions& options,
+                                   const Output& output) {
+    const admin::CreateKeyspace request{options.name, CO_TRY(settings_in(options, true))};
+    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kCreateKeyspace, request));
+    co_return report(to_json(done),
+                     fmt::format("Keyspace {0} is created. Over HTTP its keys are /v1/kv/{0}/KEY.",
+                                 options.name),
+                     output);
 }
 
 // Says what would be lost. Without --yes it asks, if a person is there.
-bool consents(const KeyspaceQuestion& question, const std::string& lost, const Output& output) {
-    if (!question.yes && !(output.in_terminal && output.err_terminal)) {
-        return false;
+Result<void> get_consent(const KeyspaceOptions& options, std::string lost, const Output& output) {
+    lost = lost.substr(0, lost.rfind(admin::kConsentNeeded));
+    std::string answer = options.yes ? "yes" : "";
+    if (options.yes || (output.in_terminal && output.err_terminal)) {
+        output.err << "This lowers the protection: " << printable(lost) << ".\n";
+        if (!options.yes) {
+            output.err << "Continue? [y/N] " << std::flush;
+            std::getline(*output.in, answer);
+        }
     }
-    output.err << "This lowers the protection: " << printable(lost) << ".\n";
-    std::string answer;
-    if (!question.yes) {
-        output.err << "Go on? [y/N] " << std::flush;
-        std::getline(*output.in, answer);
-    }
-    return question.yes || answer == "y" || answer == "Y" || answer == "yes";
+    return answer == "y" || answer == "Y" || answer == "yes"
+               ? Result<void>()
+               : base::fail(Errc::kInvalid, lost + "; add --yes to confirm");
 }
 
-Cell protection_cell(const Json& keyspace) {
-    const std::string state = printable(text_of(keyspace, "protection"));
-    return {state, state == "protected"                        ? Tone::kGood
-                   : state == "async" || state == "one region" ? Tone::kPlain
-                                                               : Tone::kWarn};
+Task<Result<void>> keyspace_set(const Asker& asker, const KeyspaceOptions& options,
+                                const Output& output) {
+    for (const std::string& word : options.settings) {
+        admin::ChangeSetting request{.name = options.name};
+        request.setting = CO_TRY(request.values.take(word, false))->name;
+        const auto send = [&] {
+            return asker.send(question_for(admin::kChangeSetting, request, asker.at()));
+        };
+        admin::HttpCallResult said = CO_TRY(co_await send());
+        if (said.is_problem(gateway::Problem::kLowersProtection)) {
+            CO_TRY(get_consent(options, said.problem(), output));
+            request.forced = true;
+            said = CO_TRY(co_await send());
+        }
+        const admin::Changed done = CO_TRY(answer_in(admin::kChangeSetting, said));
+        CO_TRY(report(
+            to_json(done),
+            fmt::format("Keyspace {} {} {} {} {}.", options.name, done.changed ? "has" : "had",
+                        request.setting, request.values.text(request.setting),
+                        done.changed ? "now" : "already"),
+            output));
+    }
+    co_return Result<void>();
 }
 
-std::string described(const Json& keyspace, const std::string& name) {
-    const Json& value = *keyspace.find(name);
-    if (name == "quorums" && value.members() != nullptr) {
-        return "N=" + text_of(value, "n") + " R=" + text_of(value, "r") +
-               " W=" + text_of(value, "w") +
-               (items_of(keyspace, "standbys").empty() ? "" : ", and a majority in each standby");
+Task<Result<void>> keyspace_drop(const Asker& asker, const KeyspaceOptions& options,
+                                 const Output& output) {
+    const admin::KeyspaceDetails found =
+        CO_TRY(co_await asker.ask(admin::kDescribeKeyspace, {options.name}));
+    if (!options.yes) {
+        co_return base::fail(
+            Errc::kInvalid,
+            fmt::format("this deletes keyspace {} with {} for good; add --yes to confirm",
+                        options.name, found.keys ? counted(*found.keys, "key") : "all its keys"));
     }
-    if (name.starts_with("rpo_") && !value.number()) {
-        return "unknown";
+    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kDropKeyspace, {options.name}));
+    co_return report(to_json(done), fmt::format("Keyspace {} is dropped.", options.name), output);
+}
+
+std::string keyspace_examples() {
+    std::string text = "Settings (* only for create):\n";
+    for (const admin::Setting& each : admin::keyspace_settings()) {
+        text += fmt::format("{} {}={}\n      {}\n", each.is_fixed ? '*' : ' ', each.name,
+                            each.example, each.help);
     }
-    return value.items() == nullptr ? text_of(keyspace, name) : list_of(keyspace, name);
+    return text + R"(
+Try:
+  distkv keyspace list
+  distkv keyspace create shop regions=eu-west,us-east history=24h
+  distkv keyspace set shop history=forever acknowledge=sync
+  distkv keyspace drop shop)";
 }
 
 }  // namespace
 
-Exit run_keyspace_list(const KeyspaceQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json all = CO_TRY(co_await asker.ask("GET", "/v1/keyspaces"));
-        if (question.json) {
-            output.out << all.line() << "\n";
-            co_return Result<void>();
-        }
-        Table table({{"keyspace"},
-                     {"home"},
-                     {"regions"},
-                     {"paused"},
-                     {"partitions", Align::kRight},
-                     {"replication", Align::kRight},
-                     {"history", Align::kRight},
-                     {"level"},
-                     {"protection"},
-                     {"RPO"}});
-        for (const Json& each : items_of(all, "keyspaces")) {
-            const bool drops = text_of(each, "state") == "dropping";
-            const std::string grows = rpo_cut_off_text(each);
-            table.row({printable(text_of(each, "name")) + (drops ? " (being dropped)" : ""),
-                       printable(text_of(each, "home")), printable(list_of(each, "regions")),
-                       Cell(printable(list_of(each, "paused")), Tone::kWarn),
-                       text_of(each, "partitions"), text_of(each, "replication"),
-                       text_of(each, "history"), text_of(each, "level"), protection_cell(each),
-                       rpo_text(each) + (grows.empty() ? "" : "; cut off: up to " + grows)});
-        }
-        table.print(output.out, output.out_colours);
-        co_return Result<void>();
-    });
-}
-
-Exit run_keyspace_describe(const KeyspaceQuestion& question, const Output& output) {
-    const auto named = members_of(question, false);
-    if (!named) {
-        return complain(output, Exit::kBadUsage, named.error().detail);
-    }
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json found = CO_TRY(co_await asker.ask("GET", path_of(question)));
-        if (question.json) {
-            output.out << found.line() << "\n";
-            co_return Result<void>();
-        }
-        constexpr std::size_t kWidth = 13;
-        for (const auto& [name, value] : *found.members()) {
-            const std::string text = described(found, name);
-            output.out << name << std::string(kWidth - std::min(kWidth - 1, name.size()), ' ')
-                       << printable(text.empty() ? "-" : text) << "\n";
-        }
-        co_return Result<void>();
-    });
-}
-
-Exit run_keyspace_create(const KeyspaceQuestion& question, const Output& output) {
-    auto members = members_of(question, false);
-    if (!members) {
-        return complain(output, Exit::kBadUsage, members.error().detail);
-    }
-    members->emplace(members->begin(), "name", question.name);
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json done =
-            CO_TRY(co_await asker.ask("POST", "/v1/keyspaces", Json(*members).line()));
-        print_change(question, output, done,
-                     "Keyspace " + question.name + " is there. Over HTTP its keys are /v1/kv/" +
-                         question.name + "/KEY.");
-        co_return Result<void>();
-    });
-}
-
-Exit run_keyspace_set(const KeyspaceQuestion& question, const Output& output) {
-    const auto members = members_of(question, true);
-    if (!members) {
-        return complain(output, Exit::kBadUsage, members.error().detail);
-    }
-    for (const auto& member : *members) {
-        std::string lost;
-        Exit exit = set_one(question, member, false, lost, output);
-        if (!lost.empty()) {
-            if (!consents(question, lost, output)) {
-                return complain(output, Exit::kRefused, lost + "; add --yes if that is meant");
-            }
-            exit = set_one(question, member, true, lost, output);
-        }
-        if (exit != Exit::kFine) {
-            return exit;
-        }
-    }
-    return Exit::kFine;
-}
-
-Exit run_keyspace_drop(const KeyspaceQuestion& question, const Output& output) {
-    const auto named = members_of(question, false);
-    if (!named) {
-        return complain(output, Exit::kBadUsage, named.error().detail);
-    }
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json found = CO_TRY(co_await asker.ask("GET", path_of(question)));
-        if (!question.yes) {
-            const std::string keys = text_of(found, "keys");
-            co_return base::fail(
-                Errc::kInvalid,
-                "this erases keyspace " + question.name + " with " +
-                    (keys.empty() ? "all its keys" : counted(number_of(found, "keys"), "key")) +
-                    " for ever; add --yes if that is meant");
-        }
-        const Json done = CO_TRY(co_await asker.ask("DELETE", path_of(question)));
-        print_change(question, output, done, "Keyspace " + question.name + " is gone.");
-        co_return Result<void>();
-    });
+void add_keyspace_verbs(AdminVerbs& verbs) {
+    auto& options = verbs.family<KeyspaceOptions>(
+        "keyspace", "Create keyspaces, and change their settings",
+        "Any node answers for the whole cluster. A keyspace has its home in one region, which "
+        "takes the writes and replicates them to its other regions.",
+        keyspace_examples());
+    const auto named = [&options](Verb verb, bool is_new = false) {
+        return verb.option({"name", "NAME"}, options.name, "The keyspace")
+            .required()
+            .check([&options, is_new](const std::string&) -> Result<void> {
+                TRY(settings_in(options, is_new));
+                return {};
+            });
+    };
+    const OptionName settings{"settings", "SETTING=VALUE"};
+    verbs.add("list", "List keyspaces, with their settings and protection", keyspace_list);
+    named(verbs.add("describe", "Show the settings and size of one", options, keyspace_describe));
+    named(verbs.add("create", "Create a keyspace", options, keyspace_create), true)
+        .option(settings, options.settings, "See below");
+    named(verbs.add("set", "Change the settings of a keyspace", options, keyspace_set))
+        .option(settings, options.settings, "See below")
+        .required()
+        .flag("--yes", options.yes, "Even if it lowers the protection");
+    named(verbs.add("drop", "Delete a keyspace with all its keys", options, keyspace_drop))
+        .flag("--yes", options.yes, "Confirm it");
 }
 
 }  // namespace distkv::cli

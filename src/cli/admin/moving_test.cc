@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "cli/servers_test.h"
 #include "admin/http_call.h"
+#include "cli/servers_test.h"
 #include "wire/json.h"
 
 namespace distkv::cli {
@@ -48,17 +48,17 @@ public:
     }
 
     // Asks until the answer is as wanted, for a minute at most.
-    bool says(std::size_t node, const node::HttpQuestion& question,
-              const std::function<bool(const node::HttpCallResult&)>& is_wanted) {
+    bool says(std::size_t node, const admin::HttpQuestion& question,
+              const std::function<bool(const admin::HttpCallResult&)>& is_wanted) {
         bool found = false;
         std::string last = "nothing";
         auto asker = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
         (*asker)->start([&](world::World& world) -> world::Task<void> {
             const time::MonoTime end = world.mono_now() + 60s;
             while (!found && world.mono_now() < end) {
-                node::HttpQuestion asked = question;
+                admin::HttpQuestion asked = question;
                 asked.endpoint = http_.at(node);
-                const auto said = co_await node::http_call(
+                const auto said = co_await admin::http_call(
                     world, asked, time::Budget::starting(world.mono_now(), 5s));
                 found = said && is_wanted(*said);
                 last = said ? said->body : said.error().detail;
@@ -71,12 +71,12 @@ public:
     }
     bool is_ready(std::size_t node) {
         return says(node, {.endpoint = {}, .target = "/health"},
-                    [](const node::HttpCallResult& said) { return said.status == 200; });
+                    [](const admin::HttpCallResult& said) { return said.status == 200; });
     }
     // Each node has a replica of everything, and votes in the directory.
     bool is_whole() {
         return says(0, {.endpoint = {}, .target = "/v1/cluster"},
-                    [](const node::HttpCallResult& said) {
+                    [](const admin::HttpCallResult& said) {
                         const auto status = wire::parse_json(said.body);
                         const wire::Json* const nodes = status ? status->find("nodes") : nullptr;
                         return nodes != nullptr && nodes->items() != nullptr &&
@@ -90,7 +90,7 @@ public:
     }
     bool has_the_key(std::size_t node) {
         return says(node, {.endpoint = {}, .target = "/v1/kv/default/greeting"},
-                    [](const node::HttpCallResult& said) { return said.body == "hello"; });
+                    [](const admin::HttpCallResult& said) { return said.body == "hello"; });
     }
 
 private:
@@ -110,7 +110,7 @@ TEST(MovingLong, NodesFindEachOtherWhereverTheyComeBack) {
     ASSERT_TRUE(cluster.is_whole());
     ASSERT_TRUE(cluster.says(
         0, {.endpoint = {}, .method = "PUT", .target = "/v1/kv/default/greeting", .body = "hello"},
-        [](const node::HttpCallResult& said) { return said.status == 201; }));
+        [](const admin::HttpCallResult& said) { return said.status == 201; }));
 
     // All nodes move at once. The settings tell two of them where the third is.
     for (std::size_t node = 0; node < kNodes; ++node) {

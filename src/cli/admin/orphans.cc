@@ -1,44 +1,28 @@
-#include "cli/admin/orphans.h"
+// `distkv orphans ...`: lists and resolves the writes that a failover has lost.
+#include "admin/api/orphans.h"
 
 #include <ostream>
-#include <utility>
 
-#include "cli/admin/asker.h"
-#include "cli/json_members.h"
+#include "base/format.h"
+#include "cli/admin/verbs.h"
 #include "cli/text/table.h"
-#include "wire/http/http_target.h"
 
 namespace distkv::cli {
 
+using base::Errc;
 using base::Result;
-using wire::Json;
 using world::Task;
 
 namespace {
 
-Json::Object given_in(const OrphansQuestion& question) {
-    Json::Object given{{"keyspace", question.keyspace},
-                       {"id", question.id},
-                       {"rule", question.rule},
-                       {"limit", question.limit},
-                       {"state", question.only_open ? "open" : ""}};
-    std::erase_if(given, [](const auto& member) { return member.second.text()->empty(); });
-    return given;
-}
+struct OrphansOptions {
+    admin::ListOrphans list;
+    bool only_open = false;
+    admin::ResolveOrphans resolve;
+};
 
-Task<Result<Json>> ask_for_orphans(const Asker& asker, const OrphansQuestion& question) {
-    std::string target = "/v1/orphans";
-    for (const auto& [name, value] : given_in(question)) {
-        wire::append_query_parameter(target, name, *value.text());
-    }
-    return asker.ask("GET", target);
-}
-
-std::string beginning_of(const Json& orphan, const std::string& name) {
-    if (orphan.find(name + "_base64") != nullptr) {
-        return "(binary)";
-    }
-    const std::string text = printable(text_of(orphan, name));
+std::string beginning_of(const std::optional<std::string>& whole, bool is_binary = false) {
+    const std::string text = is_binary ? "(binary)" : shown(whole);
     std::size_t end = 32;
     while (end < text.size() && (static_cast<unsigned char>(text[end]) & 0xc0U) == 0x80U) {
         ++end;  // Within a character of UTF-8.
@@ -46,7 +30,11 @@ std::string beginning_of(const Json& orphan, const std::string& name) {
     return end < text.size() ? text.substr(0, end) + "..." : text;
 }
 
-void print_orphans(const Json& answer, const Output& output) {
+void print_orphans(const admin::OrphanList& list, const Output& output) {
+    if (list.open + list.resolved == 0) {
+        output.out << "No orphans are listed. A lost region lists its own when it returns.\n";
+        return;
+    }
     Table table({{"id"},
                  {"keyspace"},
                  {"key"},
@@ -55,91 +43,102 @@ void print_orphans(const Json& answer, const Output& output) {
                  {"client"},
                  {"acknowledged"},
                  {"state"}});
-    const Json::Array all = items_of(answer, "orphans");
-    for (const Json& one : all) {
-        const std::string state = text_of(one, "state");
-        const std::string what = beginning_of(one, one.find("by") == nullptr ? "value" : "by");
-        table.row({text_of(one, "id"), text_of(one, "keyspace"), beginning_of(one, "key"),
-                   text_of(one, "write") + " " + what, text_of(one, "time"),
-                   beginning_of(one, "client"), text_of(one, "acknowledged"),
-                   Cell(state, state == "open" ? Tone::kWarn : Tone::kPlain)});
-    }
-    const std::uint64_t open = number_of(answer, "open");
-    const std::uint64_t resolved = number_of(answer, "resolved");
-    if (open + resolved == 0) {
-        output.out << "No orphans are listed. A lost region lists its own when it returns.\n";
-        return;
+    for (const admin::OrphanInfo& one : list.orphans) {
+        const std::string what =
+            one.by ? shown(one.by) : beginning_of(one.value, one.value_base64.has_value());
+        table.row({shown(one.id), shown(one.keyspace),
+                   beginning_of(one.key, one.key_base64.has_value()), shown(one.write) + " " + what,
+                   shown(one.time), beginning_of(one.client), shown(one.acknowledged),
+                   Cell(shown(one.state), one.state == "open" ? Tone::kWarn : Tone::kPlain)});
     }
     if (!table.empty()) {
         table.print(output.out, output.out_colours);
     }
-    output.out << open << " open, " << resolved << " resolved, " << all.size() << " shown.\n";
+    output.out << fmt::format("{} open, {} resolved, {} shown.\n", list.open, list.resolved,
+                              list.orphans.size());
+}
+
+void print_orphan(const admin::OrphanInfo& orphan, const Output& output) {
+    const wire::Json all = to_json(orphan);
+    for (const auto& [name, value] : *all.members()) {
+        output.out << name << ": " << shown(value) << "\n";
+    }
+}
+
+Task<Result<void>> orphans_list(const Asker& asker, const OrphansOptions& options,
+                                const Output& output) {
+    admin::ListOrphans request = options.list;
+    request.state = options.only_open ? admin::OrphanFilter::kOpen : admin::OrphanFilter::kAll;
+    const admin::OrphanList list = CO_TRY(co_await asker.ask(admin::kListOrphans, request));
+    co_return show(list, print_orphans, output);
+}
+
+Task<Result<void>> orphans_show(const Asker& asker, const admin::ListOrphans& request,
+                                const Output& output) {
+    const admin::OrphanList list = CO_TRY(co_await asker.ask(admin::kListOrphans, request));
+    if (list.orphans.empty()) {
+        co_return base::fail(Errc::kNotFound,
+                             "no orphan has that id; distkv orphans list shows the ids");
+    }
+    co_return show(list.orphans.front(), print_orphan, output);
+}
+
+Task<Result<void>> orphans_resolve(const Asker& asker, const admin::ResolveOrphans& given,
+                                   const Output& output) {
+    admin::ResolveOrphans request = given;
+    admin::ResolvedOrphans all;
+    do {
+        const admin::ResolvedOrphans some =
+            CO_TRY(co_await asker.ask(admin::kResolveOrphans, request));
+        all.applied += some.applied;
+        all.discarded += some.discarded;
+        all.open += some.open;
+        request.from = some.next.value_or(0);
+    } while (request.from > 0);
+    CO_TRY(report(
+        wire::Json::Object{
+            {"applied", all.applied}, {"discarded", all.discarded}, {"open", all.open}},
+        fmt::format("{} applied, {} discarded, {} left open.", all.applied, all.discarded,
+                    all.open),
+        output));
+    if (all.open > 0 && !output.json) {
+        output.out << (request.rule ? "distkv orphans show ID says why.\n"
+                                    : "Name a rule with --rule.\n");
+    }
+    co_return Result<void>();
 }
 
 }  // namespace
 
-Exit run_orphans_list(const OrphansQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json answer = CO_TRY(co_await ask_for_orphans(asker, question));
-        if (question.json) {
-            output.out << answer.line() << "\n";
-        } else {
-            print_orphans(answer, output);
-        }
-        co_return Result<void>();
-    });
-}
-
-Exit run_orphans_show(const OrphansQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json answer = CO_TRY(co_await ask_for_orphans(asker, question));
-        const Json::Array all = items_of(answer, "orphans");
-        if (question.id.empty() || all.empty() || all.front().members() == nullptr) {
-            co_return base::fail(base::Errc::kNotFound,
-                                 "no orphan has that id; distkv orphans list shows the ids");
-        }
-        if (question.json) {
-            output.out << all.front().line() << "\n";
-            co_return Result<void>();
-        }
-        for (const auto& [name, value] : *all.front().members()) {
-            output.out << printable(name + ": " + text_of(all.front(), name)) << "\n";
-        }
-        co_return Result<void>();
-    });
-}
-
-Exit run_orphans_resolve(const OrphansQuestion& question, const Output& output) {
-    if (question.id.empty() == question.keyspace.empty()) {
-        return complain(output, Exit::kBadUsage,
-                        "either the id of one orphan or --keyspace NAME is needed");
-    }
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        Json::Object sums{{"applied", Json()}, {"discarded", Json()}, {"open", Json()}};
-        std::uint64_t from = 0;
-        do {
-            Json::Object body = given_in(question);
-            body.emplace_back("from", from);
-            const Json done =
-                CO_TRY(co_await asker.ask("POST", "/v1/orphans/resolve", Json(body).line()));
-            for (auto& [name, sum] : sums) {
-                sum = sum.number().value_or(0) + number_of(done, name);
-            }
-            from = number_of(done, "next");
-        } while (from > 0);
-        const Json all(std::move(sums));
-        if (question.json) {
-            output.out << all.line() << "\n";
-            co_return Result<void>();
-        }
-        output.out << number_of(all, "applied") << " applied, " << number_of(all, "discarded")
-                   << " discarded, " << number_of(all, "open") << " left open.\n";
-        if (number_of(all, "open") > 0) {
-            output.out << (question.rule.empty() ? "Name a rule with --rule.\n"
-                                                 : "distkv orphans show ID says why.\n");
-        }
-        co_return Result<void>();
-    });
+void add_orphans_verbs(AdminVerbs& verbs) {
+    auto& options = verbs.family<OrphansOptions>(
+        "orphans", "List and resolve the writes that a failover has lost",
+        "A region that returns after a failover lists the writes that its successor never "
+        "received. The keyspace's rule applies or discards them; the rest waits for review.",
+        R"(Try:
+  distkv orphans list --open
+  distkv orphans show 3f9a1c0b7d2e4a65c810
+  distkv orphans resolve --keyspace shop --rule sum
+  distkv orphans resolve 3f9a1c0b7d2e4a65c810 --rule discard)");
+    admin::ResolveOrphans& resolve = options.resolve;
+    verbs.add("list", "List orphans, with key, value, time and client", options, orphans_list)
+        .option({"--keyspace", "NAME"}, options.list.keyspace, "Only those of this keyspace")
+        .option({"--limit", "N"}, options.list.limit, "At most this many (default 1000)")
+        .flag("--open", options.only_open, "Only those that are not resolved");
+    verbs.add("show", "Show one orphan, with its whole value", options.list, orphans_show)
+        .option({"id", "ID"}, options.list.id, "As the list shows it")
+        .required();
+    verbs.add("resolve", "Apply orphans, or discard them", resolve, orphans_resolve)
+        .option({"id", "ID"}, resolve.id, "One orphan")
+        .option({"--keyspace", "NAME"}, resolve.keyspace, "All open ones of this keyspace")
+        .option({"--rule", "RULE"}, resolve.rule,
+                "newest, first-write, sum, minimum, union or discard (default: the keyspace's)")
+        .check([&resolve](const std::string&) {
+            return resolve.id.has_value() != resolve.keyspace.has_value()
+                       ? Result<void>()
+                       : base::fail(Errc::kInvalid,
+                                    "give either the id of one orphan or --keyspace NAME");
+        });
 }
 
 }  // namespace distkv::cli

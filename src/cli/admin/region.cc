@@ -1,85 +1,67 @@
-#include "cli/admin/region.h"
-
+// `distkv region ...`: shows regions and their lag, adds them, and pauses replication to them.
 #include <ostream>
 #include <utility>
 
-#include "cli/admin/asker.h"
-#include "cli/json_members.h"
+#include "base/format.h"
+#include "cli/admin/verbs.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "geo/geography.h"
-#include "wire/http/http_target.h"
 
 namespace distkv::cli {
 
+using admin::LagState;
 using base::Result;
-using wire::Json;
 using world::Task;
 
 namespace {
 
-std::string way_between(const Json& regions, const std::string& here, const std::string& there) {
-    for (const Json& way : items_of(regions, "round_trips")) {
-        const std::string from = text_of(way, "from");
-        const std::string to = text_of(way, "to");
-        if ((from == here && to == there) || (from == there && to == here)) {
-            const std::string ms = text_of(way, "ms");
-            return ms.empty() ? "?" : fixed_decimals(std::stod(ms), 1) + "ms";
+struct RegionOptions {
+    admin::AddRegion add;
+    admin::RegionScope scope;
+};
+
+struct RegionStatus {
+    admin::RegionList list;
+    admin::LagList lag;
+    admin::Fields fields() {
+        return {admin::inlined({"regions", list}), admin::inlined({"keyspaces", lag})};
+    }
+};
+
+std::string round_trip_text(const admin::RegionList& list, const std::string& here,
+                            const std::string& there) {
+    for (const admin::RoundTrip& trip : list.round_trips) {
+        if (std::minmax(trip.from, trip.to) == std::minmax(here, there)) {
+            return trip.ms ? fixed_decimals(*trip.ms, 1) + "ms" : "?";
         }
     }
     return "";
 }
 
 // "Tokyo, Japan", or the coordinates that an operator gave: "50.11,8.68".
-std::string place_of(const Json& region) {
-    const std::string latitude = text_of(region, "latitude");
-    const std::string city = text_of(region, "place");
-    return city.empty() && !latitude.empty() ? latitude + "," + text_of(region, "longitude") : city;
+std::string place_of(const admin::RegionInfo& region) {
+    return !region.place && region.latitude ? shown(region.latitude) + "," + shown(region.longitude)
+                                            : shown(region.place);
 }
 
-void print_regions(const Json& regions, const Output& output) {
-    const Json::Array all = items_of(regions, "regions");
-    std::vector<Column> columns{{"region"}, {"place"}, {"nodes up", Align::kRight}, {"home of"}};
-    for (const Json& region : all) {
-        columns.push_back({"to " + printable(text_of(region, "name")), Align::kRight});
-    }
-    Table table(std::move(columns));
-    for (const Json& region : all) {
-        const std::string name = text_of(region, "name");
-        const bool is_whole = text_of(region, "nodes_up") == text_of(region, "nodes");
-        std::vector<Cell> cells{
-            printable(name), printable(place_of(region)),
-            Cell(text_of(region, "nodes_up") + " of " + text_of(region, "nodes"),
-                 is_whole ? Tone::kPlain : Tone::kBad),
-            printable(list_of(region, "home_of"))};
-        for (const Json& other : all) {
-            cells.emplace_back(way_between(regions, name, text_of(other, "name")));
-        }
-        table.row(std::move(cells));
-    }
-    table.print(output.out, output.out_colours);
-}
-
-void print_lag(const Json& lag, const Output& output) {
+void print_lag(const admin::LagList& lag, const Output& output) {
     Table table({{"keyspace"},
                  {"home"},
                  {"copy in"},
                  {"state"},
-                 {"at most so old", Align::kRight},
+                 {"lag at most", Align::kRight},
                  {"entries behind", Align::kRight}});
-    for (const Json& keyspace : items_of(lag, "keyspaces")) {
-        for (const Json& region : items_of(keyspace, "regions")) {
-            const std::string state = text_of(region, "state");
-            const std::string age = text_of(region, "age_ms");
-            table.row({printable(text_of(keyspace, "keyspace")),
-                       printable(text_of(keyspace, "home")), printable(text_of(region, "region")),
-                       Cell(state, state == "following" ? Tone::kGood
-                                   : state == "silent"  ? Tone::kBad
-                                                        : Tone::kWarn),
-                       age.empty() ? "?"
-                                   : short_text(std::chrono::microseconds(
-                                         static_cast<std::int64_t>(std::stod(age) * 1000))),
-                       text_of(region, "behind").empty() ? "?" : text_of(region, "behind")});
+    for (const admin::KeyspaceLag& keyspace : lag.keyspaces) {
+        for (const admin::RegionLag& region : keyspace.regions) {
+            const Tone tone = region.state == LagState::kFollowing ? Tone::kGood
+                              : region.state == LagState::kSilent  ? Tone::kBad
+                                                                   : Tone::kWarn;
+            const std::chrono::microseconds age(
+                static_cast<std::int64_t>(region.age_ms.value_or(0) * 1000));
+            table.row({shown(keyspace.keyspace), shown(keyspace.home), shown(region.region),
+                       Cell(shown(region.state), tone), region.age_ms ? short_text(age) : "?",
+                       region.behind ? shown(region.behind) : "?"});
         }
     }
     if (!table.empty()) {
@@ -88,81 +70,99 @@ void print_lag(const Json& lag, const Output& output) {
     }
 }
 
-Exit set_paused(const RegionQuestion& question, const Output& output, bool paused) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        std::string target = "/v1/regions";
-        wire::append_path_segment(target, question.region);
-        target += paused ? "/pause" : "/resume";
-        if (!question.keyspace.empty()) {
-            target += "?";
-            wire::append_query_parameter(target, "keyspace", question.keyspace);
+void print_regions(const RegionStatus& status, const Output& output) {
+    std::vector<Column> columns{{"region"}, {"place"}, {"nodes up", Align::kRight}, {"home of"}};
+    for (const admin::RegionInfo& region : status.list.regions) {
+        columns.push_back({"to " + shown(region.name), Align::kRight});
+    }
+    Table table(std::move(columns));
+    for (const admin::RegionInfo& region : status.list.regions) {
+        std::vector<Cell> cells{shown(region.name), place_of(region),
+                                Cell(fmt::format("{} of {}", region.nodes_up, region.nodes),
+                                     region.nodes_up == region.nodes ? Tone::kPlain : Tone::kBad),
+                                shown(region.home_of)};
+        for (const admin::RegionInfo& other : status.list.regions) {
+            cells.emplace_back(round_trip_text(status.list, region.name, other.name));
         }
-        const Json done = CO_TRY(co_await asker.ask("POST", target));
-        if (question.json) {
-            output.out << done.line() << "\n";
-            co_return Result<void>();
-        }
-        const std::string region = printable(question.region);
-        const std::string already = is_yes(done, "changed") ? "" : " already";
-        output.out << (paused ? region + " is sent nothing" + already +
-                                    "; what it has grows old until distkv region resume " + region
-                              : region + " is sent everything" + already +
-                                    "; distkv region status shows how it catches up")
-                   << ".\n";
-        co_return Result<void>();
-    });
+        table.row(std::move(cells));
+    }
+    table.print(output.out, output.out_colours);
+    print_lag(status.lag, output);
+}
+
+Task<Result<void>> region_status(const Asker& asker, const Output& output) {
+    RegionStatus status;
+    status.list = CO_TRY(co_await asker.ask(admin::kListRegions));
+    status.lag = CO_TRY(co_await asker.ask(admin::kReplicationLag));
+    co_return show(status, print_regions, output);
+}
+
+Task<Result<void>> region_add(const Asker& asker, const admin::AddRegion& request,
+                              const Output& output) {
+    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kAddRegion, request));
+    co_return report(
+        to_json(done),
+        done.changed
+            ? fmt::format("{0} is known; nodes with region = \"{0}\" in their settings join it.",
+                          request.name)
+            : request.name + " was known already.",
+        output);
+}
+
+Task<Result<void>> region_pause(const Asker& asker, const admin::RegionScope& scope,
+                                const Output& output) {
+    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kPauseRegion, scope));
+    co_return report(
+        to_json(done),
+        fmt::format(
+            "Replication to {0} {1} paused; its copy goes stale until distkv region resume {0}.",
+            scope.region, done.changed ? "is" : "was already"),
+        output);
+}
+
+Task<Result<void>> region_resume(const Asker& asker, const admin::RegionScope& scope,
+                                 const Output& output) {
+    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kResumeRegion, scope));
+    co_return report(to_json(done),
+                     fmt::format("Replication to {} {}; distkv region status shows its lag.",
+                                 scope.region, done.changed ? "is resumed" : "was not paused"),
+                     output);
+}
+
+Result<void> check_is_no_place(const std::string& at) {
+    return geo::parse_coordinates(at)
+               ? base::fail(base::Errc::kInvalid, "--at names the node to ask; use --place " + at)
+               : Result<void>();
 }
 
 }  // namespace
 
-Exit run_region_status(const RegionQuestion& question, const Output& output) {
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const Json regions = CO_TRY(co_await asker.ask("GET", "/v1/regions"));
-        const Json lag = CO_TRY(co_await asker.ask("GET", "/v1/lag"));
-        if (question.json) {
-            Json::Object both = *regions.members();
-            both.insert(both.end(), lag.members()->begin(), lag.members()->end());
-            output.out << Json(std::move(both)).line() << "\n";
-            co_return Result<void>();
-        }
-        print_regions(regions, output);
-        print_lag(lag, output);
-        co_return Result<void>();
-    });
-}
-
-Exit run_region_add(const RegionQuestion& question, const Output& output) {
-    if (geo::parse_coordinates(question.at)) {
-        return complain(
-            output, Exit::kBadUsage,
-            "--at names the node that is asked; --place " + question.at + " would be right");
-    }
-    return converse(question.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        Json::Object body{{"name", question.region}};
-        if (!question.place.empty()) {
-            body.emplace_back("place", question.place);
-        }
-        const Json done =
-            CO_TRY(co_await asker.ask("POST", "/v1/regions", Json(std::move(body)).line()));
-        if (question.json) {
-            output.out << done.line() << "\n";
-        } else {
-            output.out << printable(question.region)
-                       << (is_yes(done, "changed")
-                               ? " is known; nodes with region = \"" + printable(question.region) +
-                                     "\" in their settings come to it.\n"
-                               : " was known already.\n");
-        }
-        co_return Result<void>();
-    });
-}
-
-Exit run_region_pause(const RegionQuestion& question, const Output& output) {
-    return set_paused(question, output, true);
-}
-
-Exit run_region_resume(const RegionQuestion& question, const Output& output) {
-    return set_paused(question, output, false);
+void add_region_verbs(AdminVerbs& verbs) {
+    auto& options = verbs.family<RegionOptions>(
+        "region", "Show regions and their lag, and pause replication",
+        "Any node answers for the whole cluster. A paused region receives no writes: its copy goes "
+        "stale, and the home answers the reads that need fresher data.",
+        R"(Try:
+  distkv region status
+  distkv region pause asia-pac              then: distkv region resume asia-pac
+  distkv region add fra --place 50.11,8.68)");
+    const auto named = [](Verb verb, std::string& region) {
+        return verb
+            .option({"region", "REGION"}, region, "Any of its names: us-east, us-east-1, ...")
+            .required();
+    };
+    const auto scoped = [&](Verb verb) {
+        named(verb, options.scope.region)
+            .option({"--keyspace", "NAME"}, options.scope.keyspace, "Only this one (default: all)");
+    };
+    verbs.add("status", "Show nodes, round trips and replication lag", region_status);
+    named(verbs.add("add", "Add a region, or change its location", options.add, region_add),
+          options.add.name)
+        .option({"--place", "PLACE"}, options.add.place,
+                "Latitude and longitude, like 50.11,8.68; not needed for known places")
+        .check(check_is_no_place);
+    scoped(verbs.add("pause", "Pause replication to a region", options.scope, region_pause));
+    scoped(verbs.add("resume", "Resume replication to a region", options.scope, region_resume));
 }
 
 }  // namespace distkv::cli

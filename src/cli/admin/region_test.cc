@@ -70,8 +70,8 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("region status --json", R"("region":"asia-pac","state":"following","age_ms":)");
     planet.says("cluster status", "active  asia-pac");
     planet.says("cluster status", "default   us-east, eu-west, asia-pac          64");
-    planet.says("region pause tokyo", "is sent nothing; ");
-    planet.says("region pause ASIA-PAC", "is sent nothing already");
+    planet.says("region pause tokyo", "is paused; ");
+    planet.says("region pause ASIA-PAC", "was already paused");
     planet.says("region status --json", R"("region":"asia-pac","state":"paused")");
     // Other regions must not pass on what the home does not send.
     double age_ms = 0;
@@ -79,11 +79,11 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
         age_ms = planet.age_ms();
     }
     EXPECT_GE(age_ms, 5000) << "it became newer while it was paused";
-    planet.says("region resume asia-pac --keyspace default", "is sent everything; ");
+    planet.says("region resume asia-pac --keyspace default", "is resumed; ");
     planet.says("region status --json", R"("region":"asia-pac","state":"following")");
-    planet.says("region pause us-east", "no keyspace has a home elsewhere and a copy there");
+    planet.says("region pause us-east", "no keyspace has its home elsewhere and a copy there");
     planet.says("region pause eu-wets", "did you mean 'eu-west'?");
-    planet.says("region add mars", "place: nobody knows where 'mars' is");
+    planet.says("region add mars", "place: the location of 'mars' is unknown");
     planet.says("region add mars --place 91,0", "place: 91,0 is no place");
     planet.says("region add mars --place 1.5,2.5", "is known");
     planet.says("region status --json", R"("name":"mars","place":null,"latitude":1.5)");
@@ -96,7 +96,7 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("keyspace describe shop", "regions      eu-west, us-east");
     planet.says("orphans list --keyspace shop", "No orphans are listed");
     planet.says("orphans show 12", "no orphan has that id");
-    planet.says("orphans resolve --keyspace shop --rule most", "union or discard is needed");
+    planet.says("orphans resolve --keyspace shop --rule most", "must be discard, newest");
     planet.says("orphans resolve --keyspace shop --json", R"({"applied":0,"discarded":0,)");
     planet.says("keyspace list", "shop");
     planet.says("keyspace set shop history=24h", "has history 24h now");
@@ -105,15 +105,15 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("keyspace set shop acknowledge=sync", "acknowledge sync");
     planet.says("keyspace set shop regions=ireland", "needs at least two regions");
     planet.says("keyspace set shop acknowledge=async", "acknowledged writes if its home died");
-    planet.says("keyspace set shop failover=manual", "; add --yes if that is meant");
+    planet.says("keyspace set shop failover=manual", "; add --yes to confirm");
     planet.says("keyspace set shop failover=manual --yes", "This lowers the protection: ");
     planet.says("keyspace describe shop", "standbys     us-east");
     planet.says("failover plan ireland", "hands over to us-east");
     planet.says("failover run eu-wets", "did you mean 'eu-west'?");
     planet.says("keyspace create shop", "is there already");
     planet.says("keyspace create town mode=global", "comes later");
-    planet.says("keyspace drop shop", "add --yes if that is meant");
-    planet.says("keyspace drop shop --yes", "shop is gone");
+    planet.says("keyspace drop shop", "add --yes to confirm");
+    planet.says("keyspace drop shop --yes", "shop is dropped");
     planet.says("keyspace describe shpo", "there is no keyspace 'shpo'");
 
     // Only branches lose their leader, so every key can still be written.

@@ -81,7 +81,7 @@ void print_text(const Session& session, const PartitionHistory::Verdict& verdict
                << grouped(operations.definite - session.acknowledged) << " refused, "
                << grouped(operations.unknown) << " with unknown outcome\n"
                << "judged      " << grouped(verdict.judged) << ", and "
-               << counted(verdict.undecided, "key") << " too tangled to judge\n";
+               << counted(verdict.undecided, "key") << " too complex to judge\n";
     for (const std::string& violation : verdict.violations) {
         output.out << "  " << violation << '\n';
     }
@@ -105,8 +105,7 @@ Exit run_check_kv(const CheckKv& options, const Output& output) {
     (*node)->join();
     if (session.acknowledged == 0) {
         return complain(output, Exit::kRefused,
-                        "nobody answered at " + options.endpoints.front() +
-                            "; the --endpoints of nodes that run would be right");
+                        "no node answered at " + options.endpoints.front() + "; check --endpoints");
     }
     const auto verdict = session.users->history().judge(options.skew.count());
     if (options.json) {

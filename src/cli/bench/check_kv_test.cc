@@ -24,7 +24,7 @@ TEST(CheckKv, FindsNothingWrongWithRedis) {
 TEST(CheckKv, SaysWhenNobodyAnswers) {
     const Ran ran = run_line("check kv --for 1s --endpoints 127.0.0.1:" + free_port());
     EXPECT_EQ(ran.code, Exit::kRefused);
-    EXPECT_TRUE(ran.err.contains("nobody answered")) << ran.err;
+    EXPECT_TRUE(ran.err.contains("no node answered")) << ran.err;
 }
 
 }  // namespace

@@ -45,10 +45,9 @@ Result<void> validate(const BenchLoad& options) {
     const std::uint64_t under_way = options.clients * options.pipeline;
     if (options.size.max > kBytesUnderWayMax / under_way) {
         return fail(Errc::kInvalid,
-                    "so many requests of this size do not fit into memory at once; a --size of up "
-                    "to " +
-                        grouped(kBytesUnderWayMax / under_way) +
-                        ", or fewer --clients, would be right");
+                    "this many requests of this size do not fit into memory at once; use a --size "
+                    "of up to " +
+                        grouped(kBytesUnderWayMax / under_way) + ", or fewer --clients");
     }
     return {};
 }

@@ -28,9 +28,8 @@ Result<load::ValueSize> parse_size(const std::string& text, std::uint64_t bytes_
     const std::uint64_t max =
         dash == text.size() ? min : TRY(parse_whole(text.substr(dash + 1), range));
     if (max < min) {
-        return fail(Errc::kInvalid, in_quotes(text) + " begins above its end; " +
-                                        std::to_string(max) + "-" + std::to_string(min) +
-                                        " would be right");
+        return fail(Errc::kInvalid, in_quotes(text) + " begins above its end; use " +
+                                        std::to_string(max) + "-" + std::to_string(min));
     }
     return load::ValueSize{.min = min, .max = max};
 }
@@ -47,8 +46,7 @@ void add_workload(CLI::App& app, BenchLoad& into) {
     add_parsed(app, {.name = "--distribution", .type = "NAME"}, into.distribution,
                load::parse_distribution)
         ->description(
-            "Which keys: uniform, zipfian, latest, sequential (default: what belongs to the "
-            "workload)");
+            "Which keys: uniform, zipfian, latest, sequential (default: the workload's own)");
     add_whole(app, "--keys", into.keys, {1, load::kKeysMax})->description("Keys (default 100000)");
     const std::uint64_t bytes_max =
         into.server == BenchLoad::Server::kEtcd ? load::kEtcdValueBytesMax : kValueBytesMax;
@@ -57,7 +55,7 @@ void add_workload(CLI::App& app, BenchLoad& into) {
         ->description("Bytes of a value, or a range like 10-1000 (default 100)");
     add_flag(app, "--load", into.load, "First write every key once");
     add_whole(app, "--seed", into.seed, {})
-        ->description("Other keys and values in another order (default 1)");
+        ->description("Selects the keys, the values and their order (default 1)");
 }
 
 }  // namespace
@@ -84,7 +82,7 @@ void add_load_options(CLI::App& app, BenchLoad& into) {
         add_flag(app, "--cluster", into.cluster,
                  "Ask the leader of each key, as CLUSTER SLOTS and MOVED name it");
         add_flag(app, "--any-replica", into.any_replica,
-                 "Let any replica answer reads, perhaps late (READONLY)");
+                 "Let any replica answer reads, perhaps stale (READONLY)");
     }
     add_whole(app, "--rate", into.rate, {1, kRateMax})
         ->description(
@@ -93,7 +91,7 @@ void add_load_options(CLI::App& app, BenchLoad& into) {
     add_span(app, "--for", into.length, {std::chrono::seconds(1), std::chrono::hours(24)})
         ->description("How long to measure (default 10s)");
     add_flag(app, "--strict", into.strict, "End at the first error, with exit code 1");
-    add_flag(app, "--json", into.json, "One line of JSON");
+    add_flag(app, "--json", into.json, "Print one line of JSON");
 }
 
 }  // namespace distkv::cli

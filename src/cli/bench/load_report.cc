@@ -123,7 +123,7 @@ void print_troubles(const LoadReport& report, const Output& output) {
              Tone::kWarn);
     }
     if (busy_share(report.outcome) > kBusyShare) {
-        line("the client was busy all the time: the servers may have more to give", Tone::kWarn);
+        line("the client was busy all the time: the servers may be able to do more", Tone::kWarn);
     }
 }
 

@@ -114,13 +114,13 @@ TEST(BenchLoad, MistakesAreExplained) {
         std::string_view why;
     } cases[] = {
         {"kv --workload g", "a, b, c, d, f, get, set or shares"},
-        {"kv --workload e", "a, b, c, d or f would be right"},
+        {"kv --workload e", "a, b, c, d or f"},
         {"kv --distribution zipf", "uniform, zipfian, latest or sequential"},
-        {"kv --endpoints here", "127.0.0.1:7001,127.0.0.1:7002 would be right"},
-        {"kv --endpoints a:1,,b:2", "is no list of endpoints"},
+        {"kv --endpoints here", "127.0.0.1:7001,127.0.0.1:7002"},
+        {"kv --endpoints a:1,,b:2", "is not a list of endpoints"},
         {"kv --keys 0", "1 to 1,000,000,000,000"},
         {"kv --size 0", "1 to 16,777,216"},
-        {"kv --size 10-5", "5-10 would be right"},
+        {"kv --size 10-5", "use 5-10"},
         {"kv --clients 10001", "1 to 10,000"},
         {"kv --clients 1000 --pipeline 100 --size 20000", "--size of up to 10,737"},
         {"kv --rate 0", "--rate"},

@@ -110,16 +110,15 @@ void welcome(const DevPlan& plan, const std::string& data, time::Duration took,
     const std::string read = plan.http + "/read/greeting";
     if (planet) {
         const std::string from = "curl -H 'X-Region: " + far.region + "' ";
-        print_commands(
-            {{redis_cli(near) + " set greeting hello", "a write in " + near.region},
-             {redis_cli(far) + " get greeting", "a read in " + far.region},
-             {"distkv region status --at " + plan.http, "how far each region lags"},
-             {from + "'" + read + "?level=strong'", "what is true everywhere, asked from there"}},
-            output);
+        print_commands({{redis_cli(near) + " set greeting hello", "a write in " + near.region},
+                        {redis_cli(far) + " get greeting", "a read in " + far.region},
+                        {"distkv region status --at " + plan.http, "how far each region lags"},
+                        {from + "'" + read + "?level=strong'", "a strong read from there"}},
+                       output);
     } else {
         print_commands({{redis_cli(near) + " set greeting hello", "a write"},
                         {"curl " + read, "a read"},
-                        {"distkv cluster status --at " + plan.http, "who is there"}},
+                        {"distkv cluster status --at " + plan.http, "which nodes are up"}},
                        output);
     }
     output.out << "\nControl-C ends it.\n" << std::flush;
@@ -157,8 +156,7 @@ base::Result<void> ReadyFile::write(const DevPlan& plan) const {
     if (error) {
         return base::fail(base::Errc::kInvalid, "--ready-file: cannot write " + path_ + ": " +
                                                     error.message() +
-                                                    "; a file in a directory that exists would be "
-                                                    "right");
+                                                    "; use a file in a directory that exists");
     }
     return {};
 }

@@ -12,10 +12,10 @@
 
 #include <gtest/gtest.h>
 
+#include "admin/http_call.h"
 #include "cli/dev/plan.h"
 #include "cli/verb_test.h"
 #include "model/session_token.h"
-#include "admin/http_call.h"
 #include "os/child.h"
 #include "os/endpoint.h"
 #include "os/fd.h"
@@ -85,11 +85,11 @@ TEST(DevPlan, GoesOnWithWhatIsThere) {
         ASSERT_FALSE(settled.has_value()) << why;
         EXPECT_TRUE(settled.error().detail.contains(why)) << settled.error().detail;
     };
-    refused({.nodes = 1, .data = plain.path()}, "has 2 nodes, which do not work without");
+    refused({.nodes = 1, .data = plain.path()}, "has 2 nodes, which need each other");
     refused({.nodes_per_region = 1, .data = planet.path()}, "has 3 nodes a region");
     refused({.nodes_per_region = 1, .data = plain.path()}, "has a cluster in one region");
     refused({.nodes = 3, .data = planet.path()}, "has a cluster in three regions");
-    refused({.nodes = 3, .nodes_per_region = 1}, "one of them would be right");
+    refused({.nodes = 3, .nodes_per_region = 1}, "one of them");
 }
 
 // ---- The process
@@ -104,14 +104,14 @@ Dev free_ports() {
     return options;
 }
 
-node::HttpCallResult ask(const node::HttpQuestion& question) {
-    node::HttpCallResult answer;
+admin::HttpCallResult ask(const admin::HttpQuestion& question) {
+    admin::HttpCallResult answer;
     auto asker = os::Node::make({.node = {1}, .log_level = base::LogLevel::kOff});
     (*asker)->start([&](world::World& world) -> world::Task<void> {
-        auto said = co_await node::http_call(world, question,
-                                             time::Budget::starting(world.mono_now(), 40s));
+        auto said = co_await admin::http_call(world, question,
+                                              time::Budget::starting(world.mono_now(), 40s));
         EXPECT_TRUE(said.has_value()) << question.target << ": " << said.error().detail;
-        answer = std::move(said).value_or(node::HttpCallResult());
+        answer = std::move(said).value_or(admin::HttpCallResult());
     });
     (*asker)->join();
     return answer;
@@ -121,7 +121,7 @@ node::HttpCallResult ask(const node::HttpQuestion& question) {
 time::Hlc written(const std::string& endpoint) {
     const auto done =
         ask({.endpoint = endpoint, .method = "PUT", .target = "/v1/kv/default/a", .body = "x"});
-    const auto field = std::ranges::find(done.fields, "X-DistKV-Time", &node::HttpText::name);
+    const auto field = std::ranges::find(done.fields, "X-DistKV-Time", &admin::HttpText::name);
     const auto at = time::parse_hlc(field == done.fields.end() ? "" : field->value);
     EXPECT_TRUE(at.has_value()) << done.body;
     return at.value_or(time::Hlc{});
@@ -134,7 +134,7 @@ void expect_lag(const std::string& far, base::ClusterId cluster) {
                     .target = "/read/a?certificate=true" + query,
                     .fields = {{"X-DistKV-Session", model::to_token(cluster, {seen})}}});
     };
-    const auto level = [](const node::HttpCallResult& said) {
+    const auto level = [](const admin::HttpCallResult& said) {
         const auto json = wire::parse_json(said.body);
         const wire::Json* const found = json ? json->find("certificate") : nullptr;
         return found == nullptr
@@ -274,7 +274,8 @@ TEST(Dev, IsThreeRegionsAndSaysWhere) {
     }
     EXPECT_EQ(regions, (std::set<std::string>{"asia-pac", "eu-west", "us-east"}));
 
-    EXPECT_EQ(process.fault("cut tokyo us-east"), "us-east and asia-pac do not hear each other.\n");
+    EXPECT_EQ(process.fault("cut tokyo us-east"),
+              "us-east and asia-pac are cut off from each other.\n");
     EXPECT_TRUE(process.fault("cut mars").contains("there is no region 'mars' here"));
     EXPECT_EQ(process.fault("heal"), "There are no faults.\n");
     EXPECT_EQ(process.fault("skew eu-west -100ms"), "eu-west: clocks are 100ms behind.\n");
@@ -308,9 +309,9 @@ TEST(Dev, HoldsDeadlinesAgainstTheDistancesThatItHas) {
     const auto answer_with = [](const char* wan) {
         const Folder folder;
         const Planet planet(folder, {"--wan", wan});
-        const node::HttpQuestion read{.endpoint = planet.node(2, "http"),
-                                      .target = "/read/a?level=strong",
-                                      .fields = {{"X-DistKV-Timeout", "10ms"}}};
+        const admin::HttpQuestion read{.endpoint = planet.node(2, "http"),
+                                       .target = "/read/a?level=strong",
+                                       .fields = {{"X-DistKV-Timeout", "10ms"}}};
         // After this write the node in Tokyo knows where the home is.
         written(read.endpoint);
         return ask(read).body;

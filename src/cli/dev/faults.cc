@@ -6,16 +6,12 @@
 #include <utility>
 
 #include "cli/arguments.h"
-#include "gateway/http_problem.h"
 #include "geo/geography.h"
 
 namespace distkv::cli {
 
 using base::Errc;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
-using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
 
@@ -23,7 +19,6 @@ namespace {
 
 constexpr SpanRange kSlower{.min = 0ms, .max = 10s};
 constexpr SpanRange kSkew{.min = 0ms, .max = 24h};
-constexpr std::size_t kFaultBytesMax = 1024;
 
 // How many regions each fault has, and how it is written.
 struct Kind {
@@ -40,11 +35,6 @@ constexpr Kind kKinds[] = {
     {"revive", 1, 1, R"({"fault":"revive","regions":["us-east"]})"},
     {"heal", 0, 2, R"({"fault":"heal"})"}};
 
-std::string text_in(const Json& object, std::string_view name) {
-    const Json* const found = object.find(name);
-    return found == nullptr || found->text() == nullptr ? "" : *found->text();
-}
-
 std::size_t index_of(std::string_view region) {
     return static_cast<std::size_t>(std::ranges::find(kDevRegions, region) - kDevRegions.begin());
 }
@@ -55,51 +45,54 @@ Result<std::size_t> region_named(const std::string& name) {
     const std::size_t region = place ? index_of(place->name) : kDevRegions.size();
     if (region == kDevRegions.size()) {
         return base::fail(Errc::kInvalid, "there is no region " + in_quotes(name) +
-                                              " here; us-east, eu-west or asia-pac would be right");
+                                              " here; use us-east, eu-west or asia-pac");
     }
     return region;
 }
 
-Json fault(std::string_view name, std::initializer_list<std::size_t> regions, time::Duration by) {
-    Json::Array names;
+Fault fault(std::string name, std::initializer_list<std::size_t> regions, time::Duration by) {
+    Fault made{.fault = std::move(name)};
     for (const std::size_t region : regions) {
-        names.emplace_back(kDevRegions.at(region));
+        made.regions.emplace_back(kDevRegions.at(region));
     }
-    Json::Object members{{"fault", name}, {"regions", std::move(names)}};
     if (by != time::Duration::zero()) {
-        members.emplace_back("by", exact_text(by));
+        made.by = exact_text(by);
     }
-    return members;
+    return made;
+}
+
+Task<Result<FaultList>> list_faults(const DevFaults* faults, admin::NoFields /*request*/,
+                                    admin::Call& call) {
+    if (faults == nullptr) {
+        co_return call.fail(gateway::Problem::kNoSuchPath,
+                            "faults exist only on a planet of distkv dev");
+    }
+    co_return faults->active();
 }
 
 }  // namespace
 
-Result<DevFaults::Wanted> DevFaults::understand(const Json& wanted) {
-    const std::string name = text_in(wanted, "fault");
+Result<DevFaults::Wanted> DevFaults::understand(const Fault& wanted) {
+    const std::string& name = wanted.fault;
     const auto* const kind = std::ranges::find(kKinds, name, &Kind::name);
     if (kind == std::end(kKinds)) {
-        return base::fail(Errc::kInvalid,
-                          "there is no fault " + in_quotes(name) +
-                              "; cut, slow, skew, kill, revive or heal would be right");
+        return base::fail(Errc::kInvalid, "there is no fault " + in_quotes(name) +
+                                              "; use cut, slow, skew, kill, revive or heal");
     }
     Wanted understood{.fault = kind->name, .regions = {}};
-    const Json* const regions = wanted.find("regions");
-    for (const Json& region :
-         regions == nullptr || regions->items() == nullptr ? Json::Array() : *regions->items()) {
-        const std::string called = region.text() == nullptr ? region.line() : *region.text();
+    for (const std::string& called : wanted.regions) {
         if (!understood.regions.insert(TRY(region_named(called))).second) {
-            return base::fail(Errc::kInvalid,
-                              in_quotes(called) + " is named twice; once would be right");
+            return base::fail(Errc::kInvalid, in_quotes(called) + " is named twice");
         }
     }
     const std::size_t count = understood.regions.size();
     if (count < kind->regions_min || count > kind->regions_max) {
-        return base::fail(Errc::kInvalid, name + " does not concern " + std::to_string(count) +
-                                              " regions; " + std::string(kind->example) +
-                                              " would be right");
+        return base::fail(Errc::kInvalid,
+                          name + " does not take " + std::to_string(count) +
+                              " regions; for example: " + std::string(kind->example));
     }
     if (name == "slow" || name == "skew") {
-        const std::string text = text_in(wanted, "by");
+        const std::string text = wanted.by.value_or("");
         const bool is_behind = name == "skew" && text.starts_with('-');
         const auto by =
             parse_span(text.substr(is_behind ? 1 : 0), name == "slow" ? kSlower : kSkew);
@@ -121,9 +114,10 @@ Result<void> DevFaults::kill(Region region, std::string_view asked_in) {
                           name + " is the last living region; revive another one first");
     }
     if (name == asked_in) {
-        return base::fail(Errc::kRedirect, "a node of " + name +
-                                               " cannot answer after its own death; the planet's "
-                                               "port for HTTP (8009 by default) would be right");
+        return base::fail(
+            Errc::kRedirect,
+            "a node of " + name +
+                " cannot kill its own region; use the planet's HTTP port (8009 by default)");
     }
     power_.kill(name);
     dead_.at(region) = true;
@@ -138,7 +132,7 @@ Result<void> DevFaults::revive(Region region) {
     return {};
 }
 
-Result<void> DevFaults::take(const Json& wanted, std::string_view asked_in) {
+Result<void> DevFaults::take(const Fault& wanted, std::string_view asked_in) {
     const auto [fault, regions, by] = TRY(understand(wanted));
     if (fault == "kill") {
         return kill(*regions.begin(), asked_in);
@@ -170,8 +164,8 @@ Result<void> DevFaults::take(const Json& wanted, std::string_view asked_in) {
     return {};
 }
 
-Json DevFaults::json() const {
-    Json::Array faults;
+FaultList DevFaults::active() const {
+    std::vector<Fault> faults;
     for (Region one = 0; one < kDevRegions.size(); ++one) {
         for (Region other = one + 1; other < kDevRegions.size(); ++other) {
             if (link(one, other).cut) {
@@ -190,7 +184,7 @@ Json DevFaults::json() const {
             faults.push_back(fault("kill", {region}, {}));
         }
     }
-    return Json::Object{{"faults", std::move(faults)}};
+    return {std::move(faults)};
 }
 
 std::function<std::optional<time::Duration>(const os::Endpoint&)> DevFaults::ways_from(
@@ -229,33 +223,19 @@ std::function<time::Duration()> DevFaults::clock_of(const node::Settings& node) 
 }
 
 std::vector<gateway::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take) {
-    const auto answer = [faults, take](const HttpTurn& turn) -> Task<HttpReply> {
-        if (faults == nullptr) {
-            co_return gateway::http_problem(gateway::Problem::kNoSuchPath,
-                                            "faults are made only on a planet of distkv dev");
-        }
-        if (turn.request.method == "POST") {
-            const auto wanted = wire::parse_json(turn.request.body);
-            if (!wanted) {
-                co_return gateway::http_problem(wanted.error(), true);
-            }
-            if (const auto taken = co_await take(*wanted); !taken) {
+    const auto inject = [take](const DevFaults* its, const Fault& wanted,
+                               admin::Call& call) -> Task<Result<FaultList>> {
+        if (its != nullptr) {
+            if (const auto taken = co_await take(wanted); !taken) {
                 co_return taken.error().code == Errc::kRedirect
-                    ? gateway::http_problem(gateway::Problem::kWrongNode, taken.error().detail)
-                    : gateway::http_problem(taken.error(), true);
+                    ? call.fail(gateway::Problem::kWrongNode, taken.error().detail)
+                    : std::unexpected(taken.error());
             }
         }
-        co_return gateway::http_json(faults->json().line() + "\n");
+        co_return co_await list_faults(its, {}, call);
     };
-    return {{.method = "GET",
-             .path = "/v1/dev/faults",
-             .what = "Tells which faults people have made on a planet of distkv dev.",
-             .answer = answer},
-            {.method = "POST",
-             .path = "/v1/dev/faults",
-             .what = R"(Makes one there: {"fault":"cut","regions":["us-east","eu-west"]}.)",
-             .answer = answer,
-             .body_bytes_max = kFaultBytesMax}};
+    return {admin::route(kListFaults, faults, list_faults),
+            admin::route(kInjectFault, faults, inject)};
 }
 
 }  // namespace distkv::cli

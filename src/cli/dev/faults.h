@@ -11,14 +11,38 @@
 #include <utility>
 #include <vector>
 
+#include "admin/api/operation.h"
 #include "base/result.h"
 #include "cli/dev/plan.h"
-#include "gateway/http_route.h"
 #include "os/endpoint.h"
 #include "time/instant.h"
-#include "wire/json.h"
 
 namespace distkv::cli {
+
+struct Fault {
+    std::string fault;
+    std::vector<std::string> regions = {};
+    std::optional<std::string> by = {};
+    admin::Fields fields() {
+        return {{"fault", fault, "cut, slow, skew, kill, revive or heal."},
+                admin::maybe({"regions", regions,
+                              "One region means all its links; none, with heal, everything."}),
+                admin::maybe(
+                    {"by", by, "For slow and skew: a duration. A clock may be behind, by -2s."})};
+    }
+};
+
+struct FaultList {
+    std::vector<Fault> faults;
+    admin::Fields fields() { return {{"faults", faults}}; }
+};
+inline constexpr admin::Operation<admin::NoFields, FaultList> kListFaults{
+    {"GET", "/v1/dev/faults", admin::Permission::kMonitor,
+     "Lists the active faults of a planet of distkv dev."}};
+inline constexpr admin::Operation<Fault, FaultList> kInjectFault{
+    {"POST", "/v1/dev/faults", admin::Permission::kClusterAdmin,
+     "Injects a fault into a planet of distkv dev.",
+     R"({"fault":"cut","regions":["us-east","eu-west"]})"}};
 
 class DevFaults {
 public:
@@ -29,17 +53,11 @@ public:
     };
     explicit DevFaults(Power power) : power_(std::move(power)) {}
 
-    // {"fault":"cut","regions":["us-east","eu-west"]}, or of one region from all others;
-    // {"fault":"slow","regions":["us-east","eu-west"],"by":"300ms"}, there and back;
-    // {"fault":"skew","regions":["us-east"],"by":"2s"}, its clocks are ahead; "-2s": behind;
-    // {"fault":"kill","regions":["us-east"]}, and "revive";
-    // {"fault":"heal"}, everything, or what concerns {"regions":[...]}.
-    // Returns kInvalid if it is none of these or would kill the last region, and kRedirect if it
+    // Returns kInvalid if the fault is malformed or would kill the last region, and kRedirect if it
     // would kill the region that answers; nothing changes then. One thread calls this at a time.
-    base::Result<void> take(const wire::Json& wanted, std::string_view asked_in);
+    base::Result<void> take(const Fault& wanted, std::string_view asked_in);
 
-    // {"faults":[...]}: those that are on, as take() understands them.
-    [[nodiscard]] wire::Json json() const;
+    [[nodiscard]] FaultList active() const;
 
     // For os::NetworkOptions and os::NodeOptions of that node. The faults must outlive them.
     [[nodiscard]] std::function<std::optional<time::Duration>(const os::Endpoint&)> ways_from(
@@ -50,14 +68,14 @@ private:
     using Region = std::size_t;  // An index into kDevRegions.
     struct Link {
         std::atomic<bool> cut = false;
-        std::atomic<time::Duration::rep> slower = 0;  // There and back.
+        std::atomic<time::Duration::rep> slower = 0;  // Per round trip.
     };
     struct Wanted {
         std::string_view fault;
         std::set<Region> regions;
         time::Duration by{};
     };
-    static base::Result<Wanted> understand(const wire::Json& wanted);
+    static base::Result<Wanted> understand(const Fault& wanted);
     base::Result<void> kill(Region region, std::string_view asked_in);
     base::Result<void> revive(Region region);
 
@@ -73,7 +91,7 @@ private:
 };
 
 // Calls DevFaults::take() on a thread that may wait.
-using TakeFault = std::function<world::Task<base::Result<void>>(const wire::Json& wanted)>;
+using TakeFault = std::function<world::Task<base::Result<void>>(const Fault& wanted)>;
 
 // GET and POST /v1/dev/faults. With null `faults` they answer that this is no `distkv dev` planet.
 std::vector<gateway::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take);

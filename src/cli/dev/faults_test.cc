@@ -9,16 +9,19 @@ using namespace std::chrono_literals;
 
 class Faults : public testing::Test {
 protected:
+    base::Result<void> inject(std::string_view fault) {
+        return faults_.take(TRY(admin::from_json<Fault>(fault)), "asia-pac");
+    }
     void take(std::string_view fault) {
-        const auto taken = faults_.take(*wire::parse_json(fault), "asia-pac");
+        const auto taken = inject(fault);
         EXPECT_TRUE(taken.has_value()) << fault << ": " << taken.error().detail;
     }
     void refused(std::string_view fault, std::string_view why) {
-        const std::string before = faults_.json().line();
-        const auto taken = faults_.take(*wire::parse_json(fault), "asia-pac");
+        const std::string before = admin::to_json(faults_.active()).line();
+        const auto taken = inject(fault);
         ASSERT_FALSE(taken.has_value()) << fault;
         EXPECT_TRUE(taken.error().detail.contains(why)) << taken.error().detail;
-        EXPECT_EQ(faults_.json().line(), before);
+        EXPECT_EQ(admin::to_json(faults_.active()).line(), before);
     }
     // Returns the delay from one node of the plan to another.
     [[nodiscard]] std::optional<time::Duration> way(std::size_t from, std::size_t to) const {
@@ -42,7 +45,7 @@ TEST_F(Faults, WithoutThemRegionsAreAsFarAsTheyAre) {
     EXPECT_EQ(way(0, 3), 0ms) << "a neighbour in us-east";
     EXPECT_EQ(way(0, 1), 20ms);
     EXPECT_EQ(way(0, 5), 36'250us);
-    EXPECT_EQ(faults_.json().line(), R"({"faults":[]})");
+    EXPECT_EQ(admin::to_json(faults_.active()).line(), R"({"faults":[]})");
     const DevPlan one_region = plan_of(*settle({.nodes = 3}), "/data");
     EXPECT_EQ(faults_.ways_from(one_region, one_region.nodes[0]), nullptr);
     EXPECT_EQ(faults_.clock_of(one_region.nodes[0]), nullptr);
@@ -54,7 +57,7 @@ TEST_F(Faults, LinksAreCutAndHealed) {
     EXPECT_EQ(way(4, 0), std::nullopt);
     EXPECT_EQ(way(0, 3), 0ms);
     EXPECT_EQ(way(0, 2), 36'250us);
-    EXPECT_EQ(faults_.json().line(),
+    EXPECT_EQ(admin::to_json(faults_.active()).line(),
               R"({"faults":[{"fault":"cut","regions":["us-east","eu-west"]}]})");
     take(R"({"fault":"cut","regions":["asia-pac"]})");
     EXPECT_EQ(way(1, 2), std::nullopt);
@@ -63,7 +66,7 @@ TEST_F(Faults, LinksAreCutAndHealed) {
     EXPECT_EQ(way(1, 2), 53ms);
     EXPECT_EQ(way(2, 0), std::nullopt);
     take(R"({"fault":"heal"})");
-    EXPECT_EQ(faults_.json().line(), R"({"faults":[]})");
+    EXPECT_EQ(admin::to_json(faults_.active()).line(), R"({"faults":[]})");
 }
 
 TEST_F(Faults, WaysGrowAndClocksRunAhead) {
@@ -72,7 +75,7 @@ TEST_F(Faults, WaysGrowAndClocksRunAhead) {
     take(R"({"fault":"skew","regions":["eu-west"],"by":"1m30s"})");
     EXPECT_EQ(way(0, 1), 170ms);
     EXPECT_EQ(clock(), 90s);
-    EXPECT_EQ(faults_.json().line(),
+    EXPECT_EQ(admin::to_json(faults_.active()).line(),
               R"({"faults":[{"fault":"slow","regions":["us-east","eu-west"],"by":"300ms"},)"
               R"({"fault":"skew","regions":["eu-west"],"by":"90s"}]})");
     take(R"({"fault":"cut","regions":["eu-west","us-east"]})");
@@ -91,7 +94,7 @@ TEST_F(Faults, ClocksAreSetBack) {
 }
 
 TEST_F(Faults, RegionsDieOnceAndOneStays) {
-    refused(R"({"fault":"kill","regions":["tokyo"]})", "cannot answer after its own death");
+    refused(R"({"fault":"kill","regions":["tokyo"]})", "cannot kill its own region");
     take(R"({"fault":"revive","regions":["us-east"]})");
     take(R"({"fault":"kill","regions":["us-east"]})");
     take(R"({"fault":"kill","regions":["eu-west"]})");
@@ -100,7 +103,8 @@ TEST_F(Faults, RegionsDieOnceAndOneStays) {
     take(R"({"fault":"heal","regions":["us-east","eu-west"]})");
     EXPECT_EQ(switched_, " -us-east -eu-west");
     take(R"({"fault":"revive","regions":["eu-west"]})");
-    EXPECT_EQ(faults_.json().line(), R"({"faults":[{"fault":"kill","regions":["us-east"]}]})");
+    EXPECT_EQ(admin::to_json(faults_.active()).line(),
+              R"({"faults":[{"fault":"kill","regions":["us-east"]}]})");
     take(R"({"fault":"heal"})");
     EXPECT_EQ(switched_, " -us-east -eu-west +eu-west +us-east");
 }
@@ -115,14 +119,14 @@ TEST_F(Faults, WhatIsNoneIsRefusedAndChangesNothing) {
     take(R"({"fault":"cut","regions":["us-east","eu-west"]})");
     refused(R"({"fault":"burn"})",
             "there is no fault 'burn'; cut, slow, skew, kill, revive or heal");
-    refused("[]", "there is no fault ''");
-    refused(R"({"fault":"cut"})", "cut does not concern 0 regions");
+    refused("[]", "must be a JSON object");
+    refused(R"({"fault":"cut"})", "cut does not take 0 regions");
     refused(R"({"fault":"cut","regions":["frankfurt"]})", "there is no region 'frankfurt' here");
-    refused(R"({"fault":"cut","regions":["us-east",7]})", "there is no region '7' here");
+    refused(R"({"fault":"cut","regions":["us-east",7]})", "regions: must be a string");
     refused(R"({"fault":"cut","regions":["us-east","us-east-1"]})", "'us-east-1' is named twice");
     refused(R"({"fault":"slow","regions":["us-east","eu-west"]})", "by: '' is not a duration");
-    refused(R"({"fault":"slow","regions":["us-east","eu-west"],"by":"1h"})", "10s would be");
-    refused(R"({"fault":"skew","regions":["us-east"],"by":2})", "by: ''");
+    refused(R"({"fault":"slow","regions":["us-east","eu-west"],"by":"1h"})", "use 0s to 10s");
+    refused(R"({"fault":"skew","regions":["us-east"],"by":2})", "by: must be a string");
 }
 
 }  // namespace

@@ -6,8 +6,9 @@
 #include <string>
 #include <utility>
 
+#include "admin/api/keyspaces.h"
+#include "base/format.h"
 #include "cli/admin/asker.h"
-#include "cli/json_members.h"
 #include "cli/dev/planet.h"
 #include "cli/text/table.h"
 #include "world/scope.h"
@@ -15,7 +16,6 @@
 namespace distkv::cli {
 
 using base::Result;
-using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
 
@@ -32,60 +32,48 @@ using Facts = std::map<std::string, Fact>;  // By subject, which also orders the
 
 Facts facts_of(const DevFaults& faults) {
     Facts facts;
-    for (const Json& fault : items_of(faults.json(), "faults")) {
-        const std::string kind = text_of(fault, "fault");
-        std::string regions;
-        for (const Json& region : items_of(fault, "regions")) {
-            regions += (regions.empty() ? "" : " and ") + *region.text();
-        }
-        facts[kind + regions] = {fault_text(fault),
-                                 regions + (kind == "kill"   ? " starts again"
-                                            : kind == "cut"  ? " hear each other again"
-                                            : kind == "slow" ? " are as near as usual again"
-                                                             : ": clocks are right again")};
+    for (const Fault& fault : faults.active().faults) {
+        facts[fault.fault + shown(fault.regions)] = {fault_text(fault), healed_text(fault)};
     }
     return facts;
 }
 
-std::string failover_news(const Json& failover) {
-    return "Keyspace " + text_of(failover, "keyspace") + " has failed over from " +
-           text_of(failover, "from") + " to " + text_of(failover, "to") +
-           (number_of(failover, "lossy") > 0 || text_of(failover, "unverified") == "true"
-                ? ", and may have lost writes: see `distkv failover report`"
-            : text_of(failover, "quorum_kept_until").empty()
-                ? ", and lost nothing"
-                : ", and lost nothing, unless written at the level quorum");
+std::string failover_news(const admin::FailoverInfo& failover) {
+    return fmt::format("Keyspace {} has failed over from {} to {}, and {}", failover.keyspace,
+                       failover.from, shown(failover.to),
+                       failover.lossy > 0 || failover.unverified
+                           ? "may have lost writes: see `distkv failover report`"
+                       : failover.quorum_kept_until
+                           ? "lost nothing, unless written at the level quorum"
+                           : "lost nothing");
 }
 
 // Fails if the node reaches no majority of the directory: it would call all the others silent.
 Task<Result<Facts>> facts_at(const Asker& asker) {
-    const Json report = CO_TRY(co_await asker.ask("GET", "/v1/failovers"));
-    if (!is_yes(report, "current")) {
+    const auto failovers = CO_TRY(co_await asker.ask(admin::kListFailovers));
+    if (!failovers.current) {
         co_return base::fail(base::Errc::kRetry, "the node is cut off");
     }
-    const Json keyspaces = CO_TRY(co_await asker.ask("GET", "/v1/keyspaces?rpo=false"));
-    const Json regions = CO_TRY(co_await asker.ask("GET", "/v1/regions"));
+    const auto keyspaces = CO_TRY(co_await asker.ask(admin::kListKeyspaces, {.rpo = false}));
+    const auto regions = CO_TRY(co_await asker.ask(admin::kListRegions));
     Facts facts;
-    for (const Json& region : items_of(regions, "regions")) {
-        const std::string name = text_of(region, "name");
-        if (!is_yes(region, "healthy") && number_of(region, "nodes") > 0) {
-            facts["1 " + name] = {name + " is silent", name + " is back"};
+    for (const admin::RegionInfo& region : regions.regions) {
+        if (!region.healthy && region.nodes > 0) {
+            facts["1 " + region.name] = {region.name + " is silent", region.name + " is back"};
         }
     }
-    for (const Json& each : items_of(keyspaces, "keyspaces")) {
-        const std::string name = text_of(each, "name");
-        const std::string standbys = list_of(each, "standbys");
-        if (each.find("protection") != nullptr) {
-            facts["3 " + name] = {"Keyspace " + name + ": " + text_of(each, "protection") +
-                                      "; home " + text_of(each, "home") +
-                                      (standbys.empty() ? "" : ", standby " + standbys),
-                                  "Keyspace " + name + " is dropped"};
+    for (const admin::KeyspaceInfo& each : keyspaces.keyspaces) {
+        if (each.safety) {
+            const std::string standbys = shown(each.safety->standbys);
+            facts["3 " + each.name] = {
+                fmt::format("Keyspace {}: {}; home {}{}", each.name, shown(each.safety->state),
+                            shown(each.home), standbys.empty() ? "" : ", standby " + standbys),
+                "Keyspace " + each.name + " is dropped"};
         }
     }
-    for (const Json& each : items_of(report, "failovers")) {
-        const std::string name = text_of(each, "keyspace");
-        if (text_of(each, "state") == "finished") {
-            facts["2 " + text_of(each, "id") + " " + name] = {failover_news(each)};
+    for (const admin::FailoverInfo& each : failovers.failovers) {
+        if (each.state == admin::FailoverState::kFinished) {
+            facts[fmt::format("2 {} {}", each.id, each.keyspace)] = {failover_news(each)};
         }
     }
     co_return facts;

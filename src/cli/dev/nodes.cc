@@ -48,7 +48,7 @@ std::future<Result<void>> DevNodes::in_turn(std::function<Result<void>()> change
     return outcome;
 }
 
-Task<Result<void>> DevNodes::take(world::World& world, wire::Json wanted, std::string asked_in) {
+Task<Result<void>> DevNodes::take(world::World& world, Fault wanted, std::string asked_in) {
     auto outcome = in_turn([this, wanted = std::move(wanted), asked_in = std::move(asked_in)] {
         return faults_.take(wanted, asked_in);
     });
@@ -66,7 +66,7 @@ Result<void> DevNodes::start_node(std::size_t number) {
     const node::Settings& settings = plan_.nodes[number];
     const auto routes = [this, &settings](world::World& world) {
         return fault_routes(plan_.is_planet() ? &faults_ : nullptr,
-                            [this, &settings, &world](const wire::Json& wanted) {
+                            [this, &settings, &world](const Fault& wanted) {
                                 return take(world, wanted, settings.region);
                             });
     };

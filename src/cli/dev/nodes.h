@@ -29,8 +29,7 @@ public:
 
 private:
     std::future<base::Result<void>> in_turn(std::function<base::Result<void>()> change);
-    world::Task<base::Result<void>> take(world::World& world, wire::Json wanted,
-                                         std::string asked_in);
+    world::Task<base::Result<void>> take(world::World& world, Fault wanted, std::string asked_in);
 
     // These run in turn.
     base::Result<void> start_node(std::size_t number);

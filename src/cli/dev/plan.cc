@@ -92,7 +92,7 @@ struct Port {
 };
 std::vector<Port> ports_of(const Dev& options) {
     const auto port = [&](std::uint64_t number) { return static_cast<std::uint16_t>(number); };
-    std::vector<Port> ports{{{options.listen, port(options.http)}, "the port for HTTP"}};
+    std::vector<Port> ports{{{options.listen, port(options.http)}, "the HTTP port"}};
     for (std::uint64_t i = 0; i < nodes_in_all(options); ++i) {
         const std::string whose = name_of(is_planet(options), i) + "'s port for ";
         const std::string& listen = options.listen;
@@ -132,14 +132,13 @@ Result<Dev> settle(Dev asked) {
     if (asked.nodes > 0 && asked.nodes_per_region > 0) {
         return base::fail(Errc::kInvalid,
                           "--nodes makes a cluster in one region, --nodes-per-region one in three; "
-                          "one of them would be right");
+                          "use only one of them");
     }
     if ((asked.nodes > 0 && in_three > 0) || (asked.nodes_per_region > 0 && in_one > 0)) {
-        return base::fail(Errc::kInvalid,
-                          asked.data + " has a cluster in " +
-                              (in_one > 0 ? "one region; without --nodes-per-region"
-                                          : "three regions; without --nodes") +
-                              " it starts again, and another --data would be right for a new one");
+        return base::fail(Errc::kInvalid, asked.data + " has a cluster in " +
+                                              (in_one > 0 ? "one region; without --nodes-per-region"
+                                                          : "three regions; without --nodes") +
+                                              " it starts again; use another --data for a new one");
     }
     const bool planet = asked.nodes == 0 && in_one == 0;
     std::uint64_t& said = planet ? asked.nodes_per_region : asked.nodes;
@@ -152,10 +151,10 @@ Result<Dev> settle(Dev asked) {
     }
     // A majority of the existing nodes is needed again, and the user will want all of them.
     if (said < there) {
-        return base::fail(Errc::kInvalid, asked.data + " has " + std::to_string(there) +
-                                              (planet ? " nodes a region" : " nodes") +
-                                              ", which do not work without each other; as many or "
-                                              "more, or another --data, would be right");
+        return base::fail(Errc::kInvalid,
+                          asked.data + " has " + std::to_string(there) +
+                              (planet ? " nodes a region" : " nodes") +
+                              ", which need each other; use as many or more, or another --data");
     }
     return asked;
 }
@@ -187,9 +186,9 @@ time::Duration round_trip(const DevPlan& plan, std::string_view one, std::string
 
 Result<void> check_ports(const Dev& options) {
     if (const auto any = os::listen_at({.host = options.listen, .port = 0}); !any) {
-        return base::fail(Errc::kInvalid, "--listen: " + any.error().detail +
-                                              "; an address of this machine would be right, or "
-                                              "0.0.0.0 for all it has");
+        return base::fail(Errc::kInvalid,
+                          "--listen: " + any.error().detail +
+                              "; use an address of this machine, or 0.0.0.0 for all of them");
     }
     const std::string trouble = trouble_with_ports(options);
     if (trouble.empty()) {
@@ -201,9 +200,9 @@ Result<void> check_ports(const Dev& options) {
         other.resp = (tries == 0 ? Dev().resp : other.resp + kStep);
         other.http = (tries == 0 ? Dev().http : other.http + kStep);
         if (trouble_with_ports(other).empty()) {
-            return base::fail(Errc::kInvalid, trouble + "; --resp " + std::to_string(other.resp) +
-                                                  " --http " + std::to_string(other.http) +
-                                                  " would be right");
+            return base::fail(Errc::kInvalid, trouble + "; use --resp " +
+                                                  std::to_string(other.resp) + " --http " +
+                                                  std::to_string(other.http));
         }
     }
     return base::fail(Errc::kInvalid, trouble + "; --resp and --http choose others");

@@ -1,76 +1,108 @@
 #include "cli/dev/planet.h"
 
 #include <ostream>
-#include <utility>
 
-#include "cli/admin/asker.h"
 #include "cli/text/table.h"
-#include "wire/json.h"
 
 namespace distkv::cli {
 
 using base::Result;
-using wire::Json;
 using world::Task;
 
 namespace {
 
-Json as_json(const PlanetFault& wanted) {
-    Json::Array regions;
-    for (const std::string& region : {wanted.region, wanted.other}) {
-        if (!region.empty()) {
-            regions.emplace_back(region);
-        }
+struct PlanetOptions {
+    std::string region;
+    std::string other;
+    std::optional<std::string> by;
+};
+
+std::string regions_of(const Fault& fault) {
+    std::string regions;
+    for (const std::string& region : fault.regions) {
+        regions += (regions.empty() ? "" : " and ") + printable(region);
     }
-    Json::Object members{{"fault", wanted.fault}, {"regions", std::move(regions)}};
-    if (!wanted.by.empty()) {
-        members.emplace_back("by", wanted.by);
-    }
-    return members;
+    return regions;
 }
 
-void print_planet(const Json& answer, const Output& output) {
-    const Json* const faults = answer.find("faults");
-    if (faults == nullptr || faults->items() == nullptr || faults->items()->empty()) {
-        output.out << "There are no faults.\n";
-        return;
-    }
-    for (const Json& fault : *faults->items()) {
+void print_faults(const FaultList& list, const Output& output) {
+    output.out << (list.faults.empty() ? "There are no faults.\n" : "");
+    for (const Fault& fault : list.faults) {
         output.out << fault_text(fault) << ".\n";
     }
 }
 
-}  // namespace
-
-std::string fault_text(const Json& fault) {
-    const auto text = [](const Json* found) {
-        return found == nullptr || found->text() == nullptr ? "" : printable(*found->text());
-    };
-    const std::string kind = text(fault.find("fault"));
-    const std::string by = text(fault.find("by"));
-    std::string regions;
-    for (const Json& region : *fault.find("regions")->items()) {
-        regions += (regions.empty() ? "" : " and ") + text(&region);
-    }
-    return regions + (kind == "cut"         ? " do not hear each other"
-                      : kind == "kill"      ? " is dead"
-                      : kind == "slow"      ? " are " + by + " farther apart, there and back"
-                      : by.starts_with('-') ? ": clocks are " + by.substr(1) + " behind"
-                                            : ": clocks are " + by + " ahead");
+Task<Result<void>> planet_status(const Asker& asker, const Output& output) {
+    const FaultList list = CO_TRY(co_await asker.ask(kListFaults));
+    co_return show(list, print_faults, output);
 }
 
-Exit run_planet(const PlanetFault& wanted, const Output& output) {
-    return converse(wanted.at, output, [&](const Asker& asker) -> Task<Result<void>> {
-        const bool asks = wanted.fault.empty();
-        const Json answer = CO_TRY(co_await asker.ask(asks ? "GET" : "POST", "/v1/dev/faults",
-                                                      asks ? "" : as_json(wanted).line()));
-        if (wanted.json) {
-            output.out << answer.line() << "\n";
-        } else {
-            print_planet(answer, output);
-        }
-        co_return Result<void>();
-    });
+Task<Result<void>> inject(const Asker& asker, Fault fault, const Output& output) {
+    std::erase(fault.regions, "");
+    const FaultList list = CO_TRY(co_await asker.ask(kInjectFault, fault));
+    co_return show(list, print_faults, output);
+}
+
+}  // namespace
+
+std::string fault_text(const Fault& fault) {
+    const std::string by = shown(fault.by);
+    return regions_of(fault) + (fault.fault == "cut"    ? " are cut off from each other"
+                                : fault.fault == "kill" ? " is dead"
+                                : fault.fault == "slow" ? " have " + by + " more per round trip"
+                                : by.starts_with('-')   ? ": clocks are " + by.substr(1) + " behind"
+                                                        : ": clocks are " + by + " ahead");
+}
+
+std::string healed_text(const Fault& fault) {
+    return regions_of(fault) + (fault.fault == "cut"    ? " are connected again"
+                                : fault.fault == "kill" ? " starts again"
+                                : fault.fault == "slow" ? " have their usual round trip again"
+                                                        : ": clocks are right again");
+}
+
+void add_planet_verbs(AdminVerbs& verbs) {
+    auto& options = verbs.family<PlanetOptions>(
+        "planet", "Inject faults into `distkv dev`, and heal them",
+        "Injects faults into the regions that `distkv dev` runs, like the buttons of its page at "
+        "http://localhost:8009. Each verb then lists the active faults.",
+        R"(Try:
+  distkv planet cut us-east eu-west          cut the link between them
+  distkv planet cut asia-pac                 cut it off from all others
+  distkv planet slow us-east asia-pac 300ms  add 300 ms to their round trip
+  distkv planet skew eu-west 2s              set its clocks 2 s ahead; -2s: behind
+  distkv planet kill us-east                 crash its nodes
+  distkv planet revive us-east               restart them, with their data
+  distkv planet heal)");
+    const auto add = [&](const char* name, const char* one_line) {
+        return verbs
+            .add(name, one_line,
+                 [name, &options](const Asker& asker, const Output& output) {
+                     return inject(asker, {name, {options.region, options.other}, options.by},
+                                   output);
+                 })
+            .option({"region", "REGION"}, options.region, "The region");
+    };
+    const OptionName other{"other", "REGION"};
+    const OptionName by{"by", "TIME"};
+    add("cut", "Cut the link between two regions, or all links of one")
+        .required()
+        .option(other, options.other, "The other end (default: all others)");
+    add("slow", "Add latency between two regions")
+        .required()
+        .option(other, options.other, "The other end")
+        .required()
+        .option(by, options.by, "The time added to a round trip; 0ms: none")
+        .required();
+    add("skew", "Set the clocks of a region ahead or behind")
+        .required()
+        .option(by, options.by, "How far ahead; -2s: behind")
+        .required();
+    add("kill", "Crash the nodes of a region").required();
+    add("revive", "Restart the nodes of a dead region, with their data").required();
+    add("heal", "End all faults, or those of a region or link")
+        .option(other, options.other, "Only the link to this one");
+    verbs.add("status", "List the active faults", planet_status);
 }
 
 }  // namespace distkv::cli

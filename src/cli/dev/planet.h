@@ -3,23 +3,15 @@
 
 #include <string>
 
-#include "cli/output.h"
-#include "wire/json.h"
+#include "cli/admin/verbs.h"
+#include "cli/dev/faults.h"
 
 namespace distkv::cli {
 
-struct PlanetFault {
-    std::string at = "localhost:8009";
-    bool json = false;
-    std::string fault;   // As DevFaults calls it; empty: only asks what is on.
-    std::string region;  // By any of its names.
-    std::string other;
-    std::string by;  // "300ms", for faults that have a size.
-};
+void add_planet_verbs(AdminVerbs& verbs);
 
-// Describes one of the faults that DevFaults lists: "us-east is dead".
-std::string fault_text(const wire::Json& fault);
-
-Exit run_planet(const PlanetFault& wanted, const Output& output);
+// Describe an active fault, "us-east is dead", and its end, "us-east starts again".
+std::string fault_text(const Fault& fault);
+std::string healed_text(const Fault& fault);
 
 }  // namespace distkv::cli

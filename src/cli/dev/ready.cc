@@ -4,15 +4,15 @@
 #include <string>
 #include <utility>
 
-#include "cli/admin/asker.h"
-#include "cli/json_members.h"
+#include "admin/api/cluster.h"
+#include "admin/api/keyspaces.h"
+#include "cli/admin/verbs.h"
 #include "directory/contents.h"
 #include "world/scope.h"
 
 namespace distkv::cli {
 
 using base::Result;
-using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
 
@@ -26,48 +26,50 @@ Result<void> expect_that(bool holds, std::string otherwise) {
     return holds ? Result<void>() : base::fail(base::Errc::kRetry, std::move(otherwise));
 }
 
-Json of_default(const Json& answer, std::string_view name_is_in) {
-    for (const Json& each : items_of(answer, "keyspaces")) {
-        if (text_of(each, name_is_in) == directory::kDefaultKeyspace) {
-            return each;
-        }
-    }
-    return {};
+// Returns the entry of the default keyspace, if there is one.
+template <class Entry>
+std::optional<Entry> of_default(const std::vector<Entry>& all, std::string Entry::* name) {
+    const auto found = std::ranges::find(all, directory::kDefaultKeyspace, name);
+    return found == all.end() ? std::nullopt : std::optional(*found);
 }
 
 // A planet that starts again is as its users left it: async perhaps, paused, or in fewer regions.
 Task<Result<void>> check_planet(const Asker& asker, std::size_t nodes) {
-    const Json::Array members = items_of(CO_TRY(co_await asker.status()), "nodes");
-    const auto has_joined = [](const Json& node) { return text_of(node, "state") != "joining"; };
-    CO_TRY(expect_that(members.size() >= nodes && std::ranges::all_of(members, has_joined),
-                       "not all nodes have joined"));
-    const Json keyspace =
-        of_default(CO_TRY(co_await asker.ask("GET", "/v1/keyspaces?rpo=false")), "name");
-    CO_TRY(expect_that(
-        !is_yes(keyspace, "spreads") || items_of(keyspace, "regions").size() >= kDevRegions.size(),
-        "the keyspace default is not in all regions"));
-    const std::string state = text_of(keyspace, "protection");
-    CO_TRY(expect_that(state == "protected" || state == "async" || state == "one region" ||
-                           (state == "degraded" && !items_of(keyspace, "paused").empty()),
-                       "the keyspace default is " + state));
-    const Json lag = of_default(CO_TRY(co_await asker.ask("GET", "/v1/lag")), "keyspace");
-    for (const Json& region : items_of(lag, "regions")) {
-        const std::string its = text_of(region, "state");
-        CO_TRY(expect_that(
-            its == "paused" || (its == "following" && !text_of(region, "age_ms").empty()),
-            text_of(region, "region") + " does not follow the home"));
+    using enum admin::SafetyState;
+    const auto cluster = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+    CO_TRY(
+        expect_that(cluster.nodes.size() >= nodes &&
+                        std::ranges::count(cluster.nodes, "joining", &admin::NodeInfo::state) == 0,
+                    "not all nodes have joined"));
+    const auto list = CO_TRY(co_await asker.ask(admin::kListKeyspaces, {.rpo = false}));
+    const auto keyspace = of_default(list.keyspaces, &admin::KeyspaceInfo::name);
+    CO_TRY(expect_that(keyspace && keyspace->safety &&
+                           (!keyspace->spreads || keyspace->regions.size() >= kDevRegions.size()),
+                       "the keyspace default is not in all regions"));
+    const admin::SafetyState state = keyspace->safety->state;
+    CO_TRY(expect_that(state == kProtected || state == kAsync || state == kOneRegion ||
+                           (state == kDegraded && !keyspace->paused.empty()),
+                       "the keyspace default is " + shown(state)));
+    const auto lags = CO_TRY(co_await asker.ask(admin::kReplicationLag));
+    const auto lag =
+        of_default(lags.keyspaces, &admin::KeyspaceLag::keyspace).value_or(admin::KeyspaceLag());
+    for (const admin::RegionLag& region : lag.regions) {
+        CO_TRY(expect_that(region.state == admin::LagState::kPaused ||
+                               (region.state == admin::LagState::kFollowing && region.age_ms),
+                           region.region + " does not follow the home"));
     }
-    const std::string path = "/v1/regions/" + text_of(keyspace, "home") + "/failover";
-    const Json plan = CO_TRY(co_await asker.ask("GET", path));
-    CO_TRY(expect_that(is_yes(plan, "voters_settled"), "the directory is choosing its voters"));
-    const bool can_move = text_of(of_default(plan, "keyspace"), "way") == "planned" &&
-                          is_yes(*plan.find("directory"), "keeps_majority");
-    co_return expect_that(can_move || state != "protected", "no region could take over");
+    const auto plan = CO_TRY(co_await asker.ask(admin::kPlanFailover, {shown(keyspace->home)}));
+    CO_TRY(expect_that(plan.voters_settled, "the directory is choosing its voters"));
+    const auto failover = of_default(plan.keyspaces, &admin::KeyspaceFailover::keyspace);
+    const bool can_move =
+        failover && failover->way == admin::FailoverWay::kPlanned && plan.directory.keeps_majority;
+    co_return expect_that(can_move || state != kProtected, "no region could take over");
 }
 
 Task<Result<void>> check_node(const Asker& asker, const Asker& shared, const DevPlan& plan) {
-    static_cast<void>(CO_TRY(co_await asker.ask("GET", "/health")));
-    static_cast<void>(CO_TRY(co_await shared.ask("GET", "/v1/keyspaces?rpo=false")));
+    const auto health = CO_TRY(co_await asker.send({.endpoint = asker.at(), .target = "/health"}));
+    CO_TRY(expect_that(health.status == 200, health.problem()));
+    CO_TRY(co_await shared.ask(admin::kListKeyspaces, {.rpo = false}));
     if (plan.is_planet()) {
         CO_TRY(co_await check_planet(asker, plan.nodes.size()));
     }

@@ -26,8 +26,9 @@ Result<std::string> read_file(const fs::path& path) {
     std::ostringstream bytes;
     bytes << file.rdbuf();
     if (!file) {
-        return base::fail(Errc::kInvalid, "cannot read " + path.string() +
-                                              "; is it yours to read, and no longer written to?");
+        return base::fail(Errc::kInvalid,
+                          "cannot read " + path.string() +
+                              "; check its permissions, and that the node is stopped");
     }
     return std::move(bytes).str();
 }
@@ -44,9 +45,9 @@ Result<std::vector<wal::SegmentBytes>> read_segments(const std::string& director
         }
     }
     if (segments.empty()) {
-        return base::fail(Errc::kInvalid, "there is no log in " + directory +
-                                              "; the data directory of a node, with a folder log "
-                                              "in it, would be right");
+        return base::fail(Errc::kInvalid,
+                          "there is no log in " + directory +
+                              "; use the data directory of a node, which has a folder log");
     }
     std::ranges::sort(segments, {}, &wal::SegmentBytes::number);
     return segments;
@@ -112,7 +113,7 @@ void print_verdict(const Inspection& found, const Output& output) {
     const bool damaged = is_damaged(found);
     output.out << painted(damaged ? "the log has lost records that it had acknowledged; a replica "
                                     "gets them back from its peers"
-                          : found.damage.empty() ? "the log is whole"
+                          : found.damage.empty() ? "the log is intact"
                                                  : "nothing that is still needed is damaged",
                           damaged ? Tone::kBad : Tone::kGood, output.out_colours)
                << '\n';

@@ -52,7 +52,7 @@ TEST_F(LogFiles, AWholeLogIsDescribed) {
     EXPECT_EQ(ran.code, Exit::kFine);
     EXPECT_NE(ran.out.find("    7      1     3     0     0  -"), std::string::npos) << ran.out;
     EXPECT_NE(ran.out.find("1 segments, 3 blocks, 4 records"), std::string::npos) << ran.out;
-    EXPECT_EQ(ran.last_line(), "the log is whole");
+    EXPECT_EQ(ran.last_line(), "the log is intact");
 }
 
 TEST_F(LogFiles, TheFolderOfTheLogItselfWillDo) {
@@ -93,8 +93,8 @@ TEST_F(LogFiles, NoLogIsAnErrorThatSaysWhatWouldBeRight) {
     const Ran ran = run_words({"log", "verify", "/nonexistent"});
     EXPECT_EQ(ran.code, Exit::kBadUsage);
     EXPECT_EQ(ran.err,
-              "distkv: there is no log in /nonexistent; the data directory of a node, with a "
-              "folder log in it, would be right\n");
+              "distkv: there is no log in /nonexistent; use the data directory of a node, which "
+              "has a folder log\n");
 }
 
 }  // namespace

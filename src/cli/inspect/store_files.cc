@@ -28,9 +28,9 @@ bool is_store(const std::string& directory) {
 }
 
 Exit no_store(const StoreQuestion& question, const Output& output) {
-    return complain(output, Exit::kBadUsage,
-                    "there is no store in " + question.directory +
-                        "; a directory with a file CURRENT would be right");
+    return complain(
+        output, Exit::kBadUsage,
+        "there is no store in " + question.directory + "; use a directory with a file CURRENT");
 }
 
 base::Result<storage::Inspection> inspect(const std::string& directory) {
@@ -130,9 +130,9 @@ Exit run_store_verify(const StoreQuestion& question, const Output& output) {
             output.out << painted("damaged: ", Tone::kBad, output.out_colours) << printable(each)
                        << '\n';
         }
-        output.out << painted(wrong.empty() ? "the store is whole"
-                                            : "the store is damaged; a replica is made anew from "
-                                              "its peers",
+        output.out << painted(wrong.empty()
+                                  ? "the store is intact"
+                                  : "the store is damaged; a replica is rebuilt from its peers",
                               wrong.empty() ? Tone::kGood : Tone::kBad, output.out_colours)
                    << '\n';
     }

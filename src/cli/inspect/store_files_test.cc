@@ -80,7 +80,7 @@ TEST_F(StoreFilesWithAForeignRow, TheRowIsNamed) {
 TEST_F(StoreFiles, AWholeStoreIsDescribed) {
     const Ran verified = run_words({"store", "verify", path_.string()});
     EXPECT_EQ(verified.code, Exit::kFine);
-    EXPECT_EQ(verified.last_line(), "the store is whole");
+    EXPECT_EQ(verified.last_line(), "the store is intact");
     const Ran stats = run_words({"store", "stats", path_.string()});
     EXPECT_EQ(stats.code, Exit::kFine);
     EXPECT_NE(stats.out.find(".sst"), std::string::npos) << stats.out;
@@ -110,8 +110,7 @@ TEST(StoreFilesAbsent, NoStoreIsAnErrorThatSaysWhatWouldBeRight) {
     const Ran ran = run_words({"store", "verify", "/nonexistent"});
     EXPECT_EQ(ran.code, Exit::kBadUsage);
     EXPECT_EQ(ran.err,
-              "distkv: there is no store in /nonexistent; a directory with a file CURRENT would be "
-              "right\n");
+              "distkv: there is no store in /nonexistent; use a directory with a file CURRENT\n");
 }
 
 }  // namespace

@@ -3,8 +3,8 @@
 #include <ostream>
 
 #include "cli/physics/budget_file.h"
-#include "cli/text/number_text.h"
 #include "cli/read_file.h"
+#include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "wire/json.h"
 
@@ -55,8 +55,8 @@ void print_table(const geo::ServiceTreeReport& report, const Output& output) {
                    {std::string(geo::name_of(row.compliance)), tone_of(row.compliance)}});
     }
     table.print(output.out, output.out_colours);
-    output.out << "floor: light there and back; required = floor + processing + calls;\n"
-                  "timeout: of whoever calls, * suggested because none was given\n";
+    output.out << "floor: the round trip of light; required = floor + processing + "
+                  "calls;\ntimeout: of the caller, * suggested because none was given\n";
 }
 
 void print_budget_json(const geo::ServiceTreeReport& report, const Output& output) {

@@ -45,8 +45,8 @@ Result<void> check_keys(const toml::table& table, std::span<const std::string> k
                 list += (list.empty() ? "" : ", ") + each;
             }
             const std::string near = base::suggestion(name, known);
-            return fail(Errc::kInvalid, where + "nothing is called " + in_quotes(name) + "; " +
-                                            (near.empty() ? list + " would be right" : near));
+            return fail(Errc::kInvalid, where + "unknown name " + in_quotes(name) + "; " +
+                                            (near.empty() ? "use " + list : near));
         }
     }
     return {};
@@ -62,8 +62,8 @@ Result<void> take(const toml::table& table, std::string_view name, const std::st
     }
     const auto value = node->value<Stored>();
     if (!value || (std::is_same_v<Stored, std::string> && !node->is_string())) {
-        return fail(Errc::kInvalid, where + std::string(name) + " has a value of the wrong kind; " +
-                                        std::string(like) + " would be right");
+        return fail(Errc::kInvalid,
+                    where + std::string(name) + " has the wrong type; use " + std::string(like));
     }
     out = *value;
     return {};
@@ -99,8 +99,8 @@ Result<std::vector<std::string>> take_calls(const toml::table& table, const std:
     }
     const toml::array* array = node->as_array();
     const auto wrong = [&] {
-        return fail(Errc::kInvalid, where + R"(calls is no list of services; ["orders", "users"])" +
-                                        " would be right");
+        return fail(Errc::kInvalid,
+                    where + R"(calls is not a list of services; use ["orders", "users"])");
     };
     if (array == nullptr) {
         return wrong();
@@ -118,9 +118,8 @@ Result<Node> read_service(const std::string& name, const toml::node& value) {
     const std::string where = "service " + in_quotes(name) + ": ";
     const toml::table* table = value.as_table();
     if (table == nullptr || name.empty() || name.size() > kNameBytesMax) {
-        return fail(Errc::kInvalid, where +
-                                        "is not a table with a name of 1 to 64 bytes; "
-                                        "[services.web] would be right");
+        return fail(Errc::kInvalid,
+                    where + "is not a table with a name of 1 to 64 bytes; use [services.web]");
     }
     const std::array<std::string, 5> known{"region", "processing", "timeout", "parallel", "calls"};
     TRY(check_keys(*table, known, where));
@@ -133,7 +132,7 @@ Result<Node> read_service(const std::string& name, const toml::node& value) {
     TRY(take_span(*table, "timeout", where, kTimeout, node.service.timeout));
     TRY(take<bool>(*table, "parallel", where, "true or false", node.service.parallel));
     if (!region) {
-        return fail(Errc::kInvalid, where + R"(has no region; region = "us-east" would be right)");
+        return fail(Errc::kInvalid, where + R"(has no region; use region = "us-east")");
     }
     node.service.region = *region;
     node.service.at = TRY(coordinates_of(*region, where));
@@ -163,8 +162,7 @@ Result<geo::ServiceTreeOptions> read_options(const toml::table& file) {
 Result<Nodes> read_services(const toml::table& file) {
     const toml::table* services = file["services"].as_table();
     if (services == nullptr || services->empty() || services->size() > kServicesMax) {
-        return fail(Errc::kInvalid,
-                    "has no table of 1 to 10000 services; [services.web] would be right");
+        return fail(Errc::kInvalid, "has no table of 1 to 10000 services; use [services.web]");
     }
     Nodes nodes;
     for (const auto& [key, value] : *services) {
@@ -180,10 +178,9 @@ Result<std::string> find_root(const Nodes& nodes) {
     for (const auto& [name, node] : nodes) {
         for (const std::string& callee : node.calls) {
             if (!nodes.contains(callee)) {
-                return fail(Errc::kInvalid, "service " + in_quotes(name) + " calls " +
-                                                in_quotes(callee) +
-                                                ", which is not in the file; the name of a "
-                                                "[services.NAME] would be right");
+                return fail(Errc::kInvalid,
+                            "service " + in_quotes(name) + " calls " + in_quotes(callee) +
+                                ", which is not in the file; add it as [services.NAME]");
             }
             if (!called.insert(callee).second) {
                 return fail(Errc::kInvalid, "service " + in_quotes(callee) +
@@ -198,16 +195,15 @@ Result<std::string> find_root(const Nodes& nodes) {
             continue;
         }
         if (!root.empty()) {
-            return fail(Errc::kInvalid, "nobody calls " + in_quotes(root) + " nor " +
-                                            in_quotes(name) +
-                                            "; one service that starts everything would be right");
+            return fail(Errc::kInvalid, "nothing calls " + in_quotes(root) + " nor " +
+                                            in_quotes(name) + "; there must be only one root");
         }
         root = name;
     }
     if (root.empty()) {
-        return fail(Errc::kInvalid,
-                    "the services call each other in a circle; one that nobody "
-                    "calls would be right");
+        return fail(
+            Errc::kInvalid,
+            "the services call each other in a cycle; there must be a root that nothing calls");
     }
     return root;
 }
@@ -215,8 +211,7 @@ Result<std::string> find_root(const Nodes& nodes) {
 Result<geo::Service> grow(Nodes& nodes, const std::string& name, std::size_t depth) {
     if (depth > kDepthMax) {
         return fail(Errc::kInvalid, "service " + in_quotes(name) +
-                                        " is called deeper than 64; fewer calls in a row would "
-                                        "be right");
+                                        " is called deeper than 64; shorten the chain of calls");
     }
     auto node = nodes.extract(name);
     geo::Service service = std::move(node.mapped().service);
@@ -231,9 +226,9 @@ Result<BudgetFile> read(const toml::table& file) {
     Nodes nodes = TRY(read_services(file));
     budget.root = TRY(grow(nodes, TRY(find_root(nodes)), 0));
     if (!nodes.empty()) {
-        return fail(Errc::kInvalid, "service " + in_quotes(nodes.begin()->first) +
-                                        " and others call each other in a circle; a tree would "
-                                        "be right");
+        return fail(Errc::kInvalid,
+                    "service " + in_quotes(nodes.begin()->first) +
+                        " and others call each other in a cycle; the calls must form a tree");
     }
     return budget;
 }

@@ -14,7 +14,7 @@ struct BudgetFile {
     geo::ServiceTreeOptions options;
 };
 
-// Errors name the line or the service, and say what would be right.
+// Errors name the line or the service, and say what is expected.
 base::Result<BudgetFile> parse_budget(std::string_view toml_text, const std::string& name);
 
 }  // namespace distkv::cli

@@ -13,10 +13,10 @@ using wire::Json;
 namespace {
 
 constexpr std::string_view kAdvice =
-    R"(What can be done, the best first:
+    R"(What can be done, best first:
   run ClockBound's daemon beside chrony: it keeps a bound that is sound
   run chrony (apt install chrony): `chronyc tracking` should show a leap status of Normal
-  answer for a bound yourself: distkv clock --declared 50ms, if you know what disciplines the clock
+  declare a bound yourself: distkv clock --declared 50ms, if you know what disciplines the clock
 Until then commit-wait is off. Everything else goes on: data flows, and leases and bounded reads
 rest on the monotonic clock.
 )";

@@ -28,9 +28,8 @@ struct NamedEvent {
 Result<NamedEvent> parse_event(const std::string& text) {
     const std::size_t at = text.find('@');
     if (at == std::string::npos) {
-        return fail(Errc::kInvalid, in_quotes(text) +
-                                        " is no event; us-east@2026-11-20T10:15:00Z±5ms would be "
-                                        "right");
+        return fail(Errc::kInvalid,
+                    in_quotes(text) + " is not an event; use us-east@2026-11-20T10:15:00Z±5ms");
     }
     const std::string place = text.substr(0, at);
     return NamedEvent{printable(place),

@@ -56,7 +56,7 @@ Result<std::vector<Region>> regions_of(const std::vector<std::string>& places) {
     if (places.size() < 2 || places.size() > kPlacesMax) {
         return fail(Errc::kInvalid, std::to_string(places.size()) +
                                         (places.size() == 1 ? " place" : " places") +
-                                        "; 2 to 64 would be right, like us-east eu-west asia-pac");
+                                        "; name 2 to 64, like us-east eu-west asia-pac");
     }
     std::vector<Region> regions;
     for (const std::string& place : places) {
@@ -66,8 +66,7 @@ Result<std::vector<Region>> regions_of(const std::vector<std::string>& places) {
         Region region = TRY(region_of(place));
         if (std::ranges::find(regions, region.name, &Region::name) != regions.end()) {
             return fail(Errc::kInvalid, in_quotes(place) + " is the place " + region.name +
-                                            ", which is there already; different places would "
-                                            "be right");
+                                            ", which is already listed; name each place once");
         }
         regions.push_back(std::move(region));
     }
@@ -85,8 +84,8 @@ Result<geo::RegionPair> pair_named(std::string_view word, const geo::RouteGraph&
         }
     }
     return fail(Errc::kInvalid, "--cut " + in_quotes(word) +
-                                    " is no link between two of the places; two of them with a "
-                                    "dash between would be right, like us-east-eu-west");
+                                    " is not a link between two of the places; join two of them "
+                                    "with a dash, like us-east-eu-west");
 }
 
 Result<geo::RouteGraph> graph_of(const std::vector<Region>& regions, double route_factor) {

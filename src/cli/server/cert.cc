@@ -41,12 +41,10 @@ Result<void> write_new(const std::string& path, const std::string& text) {
     if (file) {
         ::unlink(path.c_str());
     }
-    return base::fail(Errc::kInvalid,
-                      error == EEXIST
-                          ? path +
-                                " is there already, and is not replaced; another name or "
-                                "folder would be right"
-                          : "cannot write " + path + ": " + std::strerror(error));
+    return base::fail(
+        Errc::kInvalid,
+        error == EEXIST ? path + " exists already, and is not replaced; use another name or folder"
+                        : "cannot write " + path + ": " + std::strerror(error));
 }
 
 // Writes both files or neither.
@@ -82,8 +80,8 @@ Exit run_cert_create(const Cert& options, const Output& output) {
     if (!written) {
         return complain(output, Exit::kBadUsage, written.error().detail);
     }
-    output.out << files.certificate << "   for every node: it knows by this who is one\n"
-               << files.key << "   makes nodes: keep it where no node runs\n\n"
+    output.out << files.certificate << "   for every node: it verifies other nodes with this\n"
+               << files.key << "   signs certificates: keep it off the nodes\n\n"
                << "Next, for each node: distkv cert node --out " << options.out
                << " --name node-1\n";
     return Exit::kFine;
@@ -94,14 +92,14 @@ Exit run_cert_node(const Cert& options, const Output& output) {
         options.name == kAuthority) {
         return complain(output, Exit::kBadUsage,
                         "a node cannot be called '" + options.name +
-                            "'; a name like node-1 (up to 64 of a-z 0-9 _ - .) would be right");
+                            "'; use a name like node-1 (up to 64 of a-z 0-9 _ - .)");
     }
     const Files authority = files_of(options, kAuthority);
     const auto signer = authority_in(authority);
     if (!signer) {
         return complain(output, Exit::kBadUsage,
                         signer.error().detail + "; `distkv cert create --out " + options.out +
-                            "` makes an authority");
+                            "` creates an authority");
     }
     const auto made = os::make_certificate(
         *signer, {.name = options.name, .days = static_cast<unsigned>(options.days)});

@@ -7,9 +7,9 @@
 
 #include "base/limits.h"
 #include "base/version.h"
+#include "cli/read_file.h"
 #include "cli/server/founder.h"
 #include "cli/server/process_facts.h"
-#include "cli/read_file.h"
 #include "node/assembly.h"
 #include "node/joining/identity.h"
 #include "node/joining/joining.h"
@@ -152,9 +152,10 @@ Result<void> check_ports(const Settings& settings) {
     }
     return wrong.empty()
                ? Result<void>()
-               : base::fail(Errc::kInvalid, wrong +
-                                                "; is a node running there already? Else another "
-                                                "port in [listen] would be right");
+               : base::fail(
+                     Errc::kInvalid,
+                     wrong +
+                         "; is a node running there already? If not, use another port in [listen]");
 }
 
 Result<void> run_in_small_world(const ServerOptions& options, os::NodeOptions small,

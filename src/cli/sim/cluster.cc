@@ -83,16 +83,15 @@ Scenario cluster_scenario(const SimCluster& options) {
 
 Exit run_sim_cluster(const SimCluster& options, const Output& output) {
     if (options.regions == 1 ? options.nodes_per_region > 0 : options.nodes > 0) {
-        return complain(
-            output, Exit::kBadUsage,
-            options.regions == 1
-                ? "--nodes-per-region is for --regions 2 and more; --nodes would be right"
-                : "--nodes is for one region; --nodes-per-region would be right");
+        return complain(output, Exit::kBadUsage,
+                        options.regions == 1
+                            ? "--nodes-per-region is for --regions 2 and more; use --nodes"
+                            : "--nodes is for one region; use --nodes-per-region");
     }
     if (options.disasters && options.regions < 3) {
-        return complain(
-            output, Exit::kBadUsage,
-            "--disasters needs a majority that outlives a region; --regions 3 to 5 would be right");
+        return complain(output, Exit::kBadUsage,
+                        "--disasters needs a majority that survives the loss of a region; use "
+                        "--regions 3 to 5");
     }
     return run_swarm(options, cluster_scenario(options), output);
 }

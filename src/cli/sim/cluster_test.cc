@@ -32,16 +32,16 @@ TEST(SimCluster, TheSeedDecidesHowManyNodesUnlessSomebodySays) {
     EXPECT_EQ(cluster_scenario(planet).options, "--regions 5 --nodes-per-region 3");
     const Ran ran = run_line("sim cluster --nodes 10");
     EXPECT_EQ(ran.code, Exit::kBadUsage);
-    EXPECT_TRUE(ran.err.contains("--nodes")) << ran.err;
+    EXPECT_TRUE(ran.err.contains("use --nodes")) << ran.err;
 }
 
 TEST(SimCluster, EachRegionHasAsManyNodes) {
     const Ran many = run_line("sim cluster --nodes 5 --regions 3");
     EXPECT_EQ(many.code, Exit::kBadUsage);
-    EXPECT_TRUE(many.err.contains("--nodes-per-region would be right")) << many.err;
+    EXPECT_TRUE(many.err.contains("use --nodes-per-region")) << many.err;
     const Ran one = run_line("sim cluster --nodes-per-region 3");
     EXPECT_EQ(one.code, Exit::kBadUsage);
-    EXPECT_TRUE(one.err.contains("--nodes would be right")) << one.err;
+    EXPECT_TRUE(one.err.contains("use --nodes")) << one.err;
 }
 
 }  // namespace

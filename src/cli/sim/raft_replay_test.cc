@@ -85,7 +85,7 @@ TEST(RaftReplay, ReadsAFile) {
 TEST(RaftReplay, NoFileIsAnErrorThatSaysWhatWouldBeRight) {
     const Ran ran = run_words({"raft", "replay", "/nonexistent"});
     EXPECT_EQ(ran.code, Exit::kBadUsage);
-    EXPECT_EQ(ran.err, "distkv: cannot read /nonexistent; the name of a file would be right\n");
+    EXPECT_EQ(ran.err, "distkv: cannot read /nonexistent; there is no such file\n");
     EXPECT_EQ(run_words({"raft", "replay"}).code, Exit::kBadUsage);
 }
 

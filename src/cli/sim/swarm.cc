@@ -8,8 +8,8 @@
 
 #include "cli/arguments.h"
 #include "cli/sim/parallel.h"
-#include "cli/text/progress.h"
 #include "cli/sim/report.h"
+#include "cli/text/progress.h"
 #include "cli/text/stopwatch.h"
 
 namespace distkv::cli {
@@ -22,9 +22,8 @@ using base::Result;
 Result<void> validate(const SwarmOptions& options, const Scenario& scenario) {
     if (options.length < scenario.length_min) {
         return fail(Errc::kInvalid, "--for " + exact_text(options.length) + " is too short for " +
-                                        scenario.length_why + "; " +
-                                        exact_text(scenario.length_min) +
-                                        " or more would be right");
+                                        scenario.length_why + "; use " +
+                                        exact_text(scenario.length_min) + " or more");
     }
     if (!options.trace.empty() && options.seeds > 1) {
         return fail(Errc::kInvalid,
@@ -33,8 +32,7 @@ Result<void> validate(const SwarmOptions& options, const Scenario& scenario) {
     }
     if (options.seed > UINT64_MAX - (options.seeds - 1)) {
         return fail(Errc::kInvalid,
-                    "--seed and --seeds together pass 2^64-1; a smaller --seed "
-                    "would be right");
+                    "--seed and --seeds together exceed 2^64-1; use a smaller --seed");
     }
     return {};
 }
@@ -44,7 +42,7 @@ Result<std::ofstream> open_to_write(const std::string& path) {
     std::ofstream file(path, std::ios::trunc);
     if (!file) {
         return fail(Errc::kInvalid,
-                    "cannot write " + path + "; a file in a folder that exists would be right");
+                    "cannot write " + path + "; use a file in a folder that exists");
     }
     return file;
 }

@@ -33,15 +33,15 @@ void add_swarm(CLI::App& app, SwarmOptions& into) {
 }  // namespace
 
 void SimVerbs::add_to(CLI::App& program, Actions& actions) {
-    CLI::App& sim = add_verb(program, "sim", "Run the simulated planet; bare: list its scenarios",
-                             help::kSim, help::kSimExamples);
+    CLI::App& sim =
+        add_verb(program, "sim", "Run a scenario in the simulator", help::kSim, help::kSimExamples);
     add_raft(sim, actions);
     add_cluster(sim, actions);
     add_demo(sim, actions);
 }
 
 void SimVerbs::add_demo(CLI::App& sim, Actions& actions) {
-    CLI::App& app = add_verb(sim, "demo", "Three regions in trouble, told as it happens",
+    CLI::App& app = add_verb(sim, "demo", "Narrate a short run of three regions under faults",
                              help::kDemo, help::kDemoExamples);
     add_whole(app, "--seed", demo_.seed, {})
         ->description("Another run of the same story (default 1)");
@@ -49,14 +49,14 @@ void SimVerbs::add_demo(CLI::App& sim, Actions& actions) {
 }
 
 void SimVerbs::add_raft(CLI::App& sim, Actions& actions) {
-    CLI::App& app = add_verb(sim, "raft", "Replicated groups agree, under faults", help::kRaftSim,
+    CLI::App& app = add_verb(sim, "raft", "Check Raft groups under faults", help::kRaftSim,
                              help::kRaftSimExamples);
     actions[&app] = [this](const Output& output) { return run_sim_raft(raft_, output); };
     add_whole(app, "--voters", raft_.voters, {1, scenario::kVotersMax})
         ->description("Voters of each group at the beginning, 1 to 9 (default 3)");
     add_swarm(app, raft_);
     add_flag(app, "--members-stay", raft_.members_stay,
-             "Nobody joins or leaves, but for those whose disks are lost");
+             "No member joins or leaves, unless its disk is lost");
     app.add_option("--trace", raft_.trace,
                    "Write every message and every change of a replica's state to a file, a JSON "
                    "object a line (one seed)")
@@ -64,7 +64,7 @@ void SimVerbs::add_raft(CLI::App& sim, Actions& actions) {
 }
 
 void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
-    CLI::App& app = add_verb(sim, "cluster", "Whole nodes and their clients, under faults",
+    CLI::App& app = add_verb(sim, "cluster", "Check whole nodes and their clients under faults",
                              help::kClusterSim, help::kClusterSimExamples);
     actions[&app] = [this](const Output& output) { return run_sim_cluster(cluster_, output); };
     add_whole(app, "--nodes", cluster_.nodes, {1, scenario::kClusterNodesMax})
@@ -81,7 +81,7 @@ void SimVerbs::add_cluster(CLI::App& sim, Actions& actions) {
         app, "--disasters", cluster_.disasters,
         "Whole regions die, are cut off and return; others take over (needs --regions 3 or more)");
     add_swarm(app, cluster_);
-    app.add_option("--trace", cluster_.trace, "Write what nodes log to a file (one seed)")
+    app.add_option("--trace", cluster_.trace, "Write the logs of the nodes to a file (one seed)")
         ->type_name("FILE");
 }
 

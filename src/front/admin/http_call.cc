@@ -7,7 +7,7 @@
 #include "wire/json.h"
 #include "world/deadline.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::Errc;
 using base::Result;
@@ -48,10 +48,8 @@ base::Error explain(const base::Bytes& begin, base::Error error) {
         return error;
     }
     const bool redis = std::string_view("-+$*:%").contains(begin.front());
-    return {Errc::kInvalid, redis ? "this is a port for Redis clients; the node's port for HTTP "
-                                    "would be right"
-                                  : "whoever listens there speaks no HTTP; the node's port for "
-                                    "HTTP would be right"};
+    return {Errc::kInvalid, redis ? "this is a port for Redis clients; use the node's HTTP port"
+                                  : "this port does not speak HTTP; use the node's HTTP port"};
 }
 
 Task<Result<HttpCallResult>> exchange(std::unique_ptr<world::Stream> stream, base::Bytes request) {
@@ -76,7 +74,8 @@ Task<Result<HttpCallResult>> exchange(std::unique_ptr<world::Stream> stream, bas
             if (*last) {
                 co_return said_in(**last);
             }
-            co_return base::fail(Errc::kUnknown, "the server hung up before it had answered");
+            co_return base::fail(Errc::kUnknown,
+                                 "the server closed the connection without an answer");
         }
         begin = begin.empty() ? bytes.substr(0, 8) : begin;
         decoder.feed(bytes);
@@ -96,6 +95,13 @@ std::string HttpCallResult::problem() const {
                                                         : "status " + std::to_string(status);
 }
 
+bool HttpCallResult::is_problem(gateway::Problem kind) const {
+    const auto json = wire::parse_json(body);
+    const wire::Json* const type = json ? json->find("type") : nullptr;
+    return type != nullptr && type->text() != nullptr &&
+           type->text()->ends_with(gateway::problem_kinds()[std::to_underlying(kind)].name);
+}
+
 Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
                                        time::Budget budget) {
     base::Bytes request = encode(question);
@@ -113,4 +119,4 @@ Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion questio
     co_return said;
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

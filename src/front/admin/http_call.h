@@ -5,10 +5,11 @@
 #include <vector>
 
 #include "base/result.h"
+#include "gateway/http_problem.h"
 #include "time/budget.h"
 #include "world/world.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 struct HttpText {
     std::string name;
@@ -32,10 +33,11 @@ struct HttpCallResult {
 
     // Returns the error's own description (RFC 9457), or else its status.
     [[nodiscard]] std::string problem() const;
+    [[nodiscard]] bool is_problem(gateway::Problem kind) const;
 };
 
 // Fails with kRetry if the server cannot be reached, kUnknown if it was asked and did not answer.
 world::Task<base::Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
                                                     time::Budget budget);
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -3,7 +3,7 @@
 #include "node/running_node_test.h"
 #include "wire/json.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 namespace {
 
 using wire::Json;
@@ -26,11 +26,13 @@ std::string filled(std::string path, bool is_there) {
 }
 
 TEST(OpenApi, SaysWhatTheServerAnswers) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         const auto ask = [&world](std::string method, std::string target) -> Task<HttpCallResult> {
             const auto said = co_await http_call(
                 world,
-                {.endpoint = test::kHttp, .method = std::move(method), .target = std::move(target)},
+                {.endpoint = node::test::kHttp,
+                 .method = std::move(method),
+                 .target = std::move(target)},
                 time::Budget::starting(world.mono_now(), std::chrono::seconds(10)));
             co_return said.value_or(HttpCallResult());
         };
@@ -50,6 +52,11 @@ TEST(OpenApi, SaysWhatTheServerAnswers) {
                 EXPECT_TRUE(reads ? plain.status == 200 : plain.status >= 200) << where;
                 EXPECT_FALSE(plain.body.contains("no-such-path")) << where;
                 EXPECT_FALSE(plain.body.contains("wrong-method")) << where;
+                const bool is_binary = path.ends_with("/recovery");
+                if (operation.find("x-permission") != nullptr && !is_binary) {
+                    EXPECT_TRUE(operation.find("responses")->find("2XX")->line().contains("schema"))
+                        << where;
+                }
                 const Json* const parameters = operation.find("parameters");
                 for (const Json& each :
                      parameters == nullptr ? Json::Array() : *parameters->items()) {
@@ -73,4 +80,4 @@ TEST(OpenApi, SaysWhatTheServerAnswers) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::admin

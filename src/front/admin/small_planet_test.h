@@ -5,7 +5,7 @@
 
 #include "directory/state.h"
 
-namespace distkv::node::test {
+namespace distkv::admin::test {
 
 inline constexpr directory::KeyspaceId kDefault{1};
 
@@ -62,4 +62,4 @@ inline void protect(directory::State& state, base::GroupId home) {
     test::apply(state, directory::SetStandbys{home, 1, 1, {branch}, {branch}});
 }
 
-}  // namespace distkv::node::test
+}  // namespace distkv::admin::test

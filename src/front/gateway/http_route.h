@@ -23,6 +23,7 @@
 #include "time/budget.h"
 #include "wire/http/http_request.h"
 #include "wire/http/http_target.h"
+#include "wire/json.h"
 #include "world/task.h"
 
 namespace distkv::gateway {
@@ -65,6 +66,15 @@ struct HttpRoute {
     };
     std::vector<Parameter> query = {};
     base::Bytes json = {};  // An example body, if the route takes JSON.
+
+    // For OpenAPI. Each is the JSON Schema of an object; `parameters` covers path and query.
+    struct Schemas {
+        wire::Json parameters;
+        wire::Json body;
+        wire::Json answer;
+    };
+    std::function<Schemas()> schemas = nullptr;
+    base::ByteView permission = {};  // What the caller must be allowed, if anything. A literal.
 
     // Returns `what`, followed by how the body looks.
     [[nodiscard]] base::Bytes line() const;

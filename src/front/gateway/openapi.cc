@@ -32,51 +32,66 @@ std::string operation_of(const HttpRoute& route) {
     return name;
 }
 
-Json::Array parameters_of(const HttpRoute& route) {
-    const Json text = Json::Object{{"type", "string"}};
+Json::Array parameters_of(const HttpRoute& route, const Json& schemas) {
+    const auto schema_of = [known = schemas.find("properties")](base::ByteView name) {
+        const Json* const schema = known == nullptr ? nullptr : known->find(name);
+        return schema == nullptr ? Json(Json::Object{{"type", "string"}}) : *schema;
+    };
     Json::Array all;
     for (const base::Bytes& segment : wire::parse_http_target(route.path)->segments) {
         if (segment.starts_with('{')) {
-            all.emplace_back(Json::Object{{"name", segment.substr(1, segment.size() - 2)},
-                                          {"in", "path"},
-                                          {"required", true},
-                                          {"schema", text}});
+            const base::Bytes name = segment.substr(1, segment.size() - 2);
+            all.emplace_back(Json::Object{
+                {"name", name}, {"in", "path"}, {"required", true}, {"schema", schema_of(name)}});
         }
     }
     for (const HttpRoute::Parameter& each : route.query) {
-        all.emplace_back(Json::Object{
-            {"name", each.name}, {"in", "query"}, {"schema", text}, {"example", each.example}});
+        all.emplace_back(Json::Object{{"name", each.name},
+                                      {"in", "query"},
+                                      {"schema", schema_of(each.name)},
+                                      {"example", each.example}});
     }
     return all;
 }
 
-Json body_of(const HttpRoute& route) {
-    const bool is_json = !route.json.empty();
-    const Json any = Json::Object{};
-    return Json::Object{
-        {"required", true},
-        {"content",
-         Json::Object{
-             {is_json ? "application/json" : "application/octet-stream",
-              is_json ? Json(Json::Object{{"example", *wire::parse_json(route.json)}}) : any}}}};
+// Without a schema or an example, the content is binary.
+Json content_of(const Json& schema, base::ByteView example) {
+    Json::Object media;
+    if (schema.members() != nullptr) {
+        media.emplace_back("schema", schema);
+    }
+    if (!example.empty()) {
+        media.emplace_back("example", *wire::parse_json(example));
+    }
+    const char* const type = media.empty() ? "application/octet-stream" : "application/json";
+    return Json::Object{{type, std::move(media)}};
 }
 
 Json operation(const HttpRoute& route) {
     const Json problem = Json::Object{
-        {"description", "What was wrong, and what would be right."},
+        {"description", "An error, as RFC 9457 describes it."},
         {"content",
          Json::Object{
              {"application/problem+json",
               Json::Object{{"schema", Json::Object{{"$ref", "#/components/schemas/Problem"}}}}}}}};
     Json::Object told{{"operationId", operation_of(route)}, {"summary", route.what}};
-    if (Json::Array parameters = parameters_of(route); !parameters.empty()) {
+    const HttpRoute::Schemas schemas = route.schemas ? route.schemas() : HttpRoute::Schemas();
+    if (!route.permission.empty()) {
+        told.emplace_back("x-permission", route.permission);
+    }
+    if (Json::Array parameters = parameters_of(route, schemas.parameters); !parameters.empty()) {
         told.emplace_back("parameters", std::move(parameters));
     }
     if (route.body_bytes_max > 0) {
-        told.emplace_back("requestBody", body_of(route));
+        told.emplace_back(
+            "requestBody",
+            Json::Object{{"required", true}, {"content", content_of(schemas.body, route.json)}});
     }
-    told.emplace_back("responses", Json::Object{{"2XX", Json::Object{{"description", "Done."}}},
-                                                {"default", problem}});
+    Json::Object success{{"description", "Success."}};
+    if (route.schemas) {
+        success.emplace_back("content", content_of(schemas.answer, ""));
+    }
+    told.emplace_back("responses", Json::Object{{"2XX", std::move(success)}, {"default", problem}});
     return told;
 }
 

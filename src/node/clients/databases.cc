@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
+#include "admin/keyspaces/new_keyspace.h"
 #include "commands/workspace.h"
 #include "gateway/database.h"
-#include "admin/keyspaces/new_keyspace.h"
 #include "world/deadline.h"
 
 namespace distkv::node {
@@ -44,7 +44,7 @@ Task<Result<std::optional<KeyspaceId>>> Databases::find(KeyspaceId chosen, time:
     if (const auto here = known(chosen)) {
         co_return here;
     }
-    Result<void> newest = base::fail(Errc::kRetry, "there was no time to ask it");
+    Result<void> newest = base::fail(Errc::kRetry, "the request timed out");
     while (!newest && !budget.spent(world_.mono_now())) {
         newest = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
                                                directory_.catch_up());
@@ -73,17 +73,17 @@ Task<Result<KeyspaceId>> Databases::find_or_make(KeyspaceId chosen, time::Budget
         }
         const directory::State& state = directory_.state();
         const auto other = state.keyspace_named(directory::kDefaultKeyspace);
-        NewKeyspace wanted{.name = name_of(chosen), .partitions = 1};
+        admin::NewKeyspace wanted{.name = name_of(chosen), .partitions = 1};
         wanted.replication = other ? state.find(*other)->replication_factor : wanted.replication;
-        auto create = CO_TRY(planned(std::move(wanted), clock_, state, probes_));
+        auto create = CO_TRY(admin::planned(std::move(wanted), clock_, state, probes_));
         const auto made = co_await directory_.submit(std::move(create), budget);
         if (made) {
-            co_await await_standbys(world_, state, probes_, name_of(chosen), budget);
+            co_await admin::await_standbys(world_, state, probes_, name_of(chosen), budget);
         }
         last = made ? base::Error{Errc::kRetry, "it was dropped at once"} : made.error();
     }
     co_return base::fail(last.code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,
-                         name_of(chosen) + " cannot be made: " + last.detail);
+                         name_of(chosen) + " cannot be created: " + last.detail);
 }
 
 std::optional<model::Reply> reply_of_nothing(std::span<const model::Op> ops,

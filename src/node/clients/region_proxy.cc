@@ -6,9 +6,9 @@
 #include <optional>
 #include <utility>
 
+#include "admin/http_call.h"
 #include "gateway/http_problem.h"
 #include "gateway/http_session.h"
-#include "admin/http_call.h"
 #include "wire/http/http_request.h"
 #include "wire/http/http_writer.h"
 
@@ -123,7 +123,7 @@ private:
             here = *place;
         }
         const bool writes = request.method != "GET" && request.method != "HEAD";
-        Result<HttpCallResult> said = base::fail(Errc::kRetry, "there are no nodes");
+        Result<admin::HttpCallResult> said = base::fail(Errc::kRetry, "there are no nodes");
         for (const ProxiedNode& node : in_order(nodes_, here)) {
             said = co_await ask(node, request);
             if (said ? said->status != kWrongNodeStatus
@@ -135,7 +135,7 @@ private:
             co_return co_await refuse(gateway::http_problem(said.error(), writes), request.manner);
         }
         std::vector<wire::HttpField> fields;
-        for (const HttpText& field : said->fields) {
+        for (const admin::HttpText& field : said->fields) {
             if (travels(field.name)) {
                 fields.push_back({field.name, field.value});
             }
@@ -148,8 +148,8 @@ private:
         co_return co_await send(std::move(out));
     }
 
-    Task<Result<HttpCallResult>> ask(const ProxiedNode& node, const HttpRequest& request) {
-        HttpQuestion question{
+    Task<Result<admin::HttpCallResult>> ask(const ProxiedNode& node, const HttpRequest& request) {
+        admin::HttpQuestion question{
             .endpoint = node.endpoint,
             // For HEAD, only the length of the body is passed on.
             .method = std::string(request.method == "HEAD" ? "GET" : request.method),
@@ -162,8 +162,9 @@ private:
         }
         question.fields.push_back({"X-Region", node.region});
         question.host = wire::find_field(request.fields, "Host").value_or("");
-        co_return co_await http_call(world_, std::move(question),
-                                     time::Budget::starting(world_.mono_now(), time::kPatience));
+        co_return co_await admin::http_call(
+            world_, std::move(question),
+            time::Budget::starting(world_.mono_now(), time::kPatience));
     }
 
     Task<bool> refuse(const gateway::HttpReply& reply, const wire::HttpManner& manner) {

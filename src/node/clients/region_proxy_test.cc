@@ -73,14 +73,14 @@ public:
     explicit Asker(world::World& world) : world_(world) {}
 
     Task<std::string> ask(std::string method, std::string region = "") {
-        HttpQuestion question{
+        admin::HttpQuestion question{
             .endpoint = kProxy, .method = std::move(method), .target = "/a", .body = "x"};
         question.fields.push_back({"If-Match", "\"7\""});
         if (!region.empty()) {
             question.fields.push_back({"X-Region", std::move(region)});
         }
-        const auto said = co_await http_call(world_, std::move(question),
-                                             time::Budget::starting(world_.mono_now(), 10s));
+        const auto said = co_await admin::http_call(world_, std::move(question),
+                                                    time::Budget::starting(world_.mono_now(), 10s));
         if (!said) {
             co_return said.error().detail;
         }

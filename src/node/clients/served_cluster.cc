@@ -231,7 +231,8 @@ Task<Result<void>> ServedCluster::set_limit(KeyspaceId chosen, gateway::LimitCha
     if (keyspace == nullptr) {
         co_return base::fail(Errc::kNotFound, "the keyspace has been dropped");
     }
-    const directory::SetLimit command{id, keyspace->policy_version, change.of(keyspace->limit)};
+    const auto command =
+        directory::set_policy(id, *keyspace, &directory::Policy::limit, change.of(keyspace->limit));
     CO_TRY(co_await submit(command, budget));
     co_return co_await catch_up(budget);
 }

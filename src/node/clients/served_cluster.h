@@ -5,8 +5,8 @@
 #include "control/probes.h"
 #include "coordinator/coordinator.h"
 #include "gateway/cluster.h"
-#include "node/settings/client_networks.h"
 #include "node/clients/databases.h"
+#include "node/settings/client_networks.h"
 
 namespace distkv::node {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/status/safety.h"
 #include "directory/branch.h"
 #include "model/slot.h"
-#include "admin/status/safety.h"
 #include "orphans/list.h"
 #include "world/scope.h"
 
@@ -119,7 +119,7 @@ Task<PlanetFacts> ServedRegions::facts(time::Budget budget) {
     // The home of `default` comes first, and the others in the order in which they joined.
     const directory::State& state = copy_.state();
     const auto usual = state.keyspace_named(directory::kDefaultKeyspace);
-    const model::RegionId home = usual ? actual_home(state, *usual) : model::RegionId{};
+    const model::RegionId home = usual ? admin::actual_home(state, *usual) : model::RegionId{};
     std::ranges::sort(facts.regions, {}, [&](const RegionFacts& region) {
         const model::RegionId id = state.region_named(region.name).value_or(model::RegionId{});
         return std::pair(id != home, id);

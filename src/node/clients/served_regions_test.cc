@@ -14,7 +14,7 @@ TEST(ServedRegions, ANodeAloneIsARegion) {
     test::beside_a_node("", [](World& world) -> Task<void> {
         const auto ask = [&world](std::string method, std::string target,
                                   std::string body) -> Task<std::string> {
-            const auto said = co_await http_call(
+            const auto said = co_await admin::http_call(
                 world,
                 {.endpoint = test::kHttp,
                  .method = std::move(method),

@@ -107,16 +107,15 @@ Result<void> check(const Identity& identity, const Settings& settings) {
             Errc::kInvalid,
             settings.data + " has been at feature level " + std::to_string(member.feature_level) +
                 ", and this node knows only " + std::to_string(known) +
-                (settings.feature_level_max == 0
-                     ? ": its program is too old; a later one"
-                     : " (cluster.feature_level_max); " + std::to_string(member.feature_level)) +
-                " would be right");
+                (settings.feature_level_max == 0 ? ": its program is too old; use a later one"
+                                                 : " (cluster.feature_level_max); use " +
+                                                       std::to_string(member.feature_level)));
     }
     const auto other = [&settings](const std::string& name, const std::string& is,
                                    const std::string& said) {
         return fail(Errc::kInvalid, settings.data + " belongs to a node of " + name + " " + is +
-                                        ", and the settings say " + said + "; " + is +
-                                        ", or an empty directory for a new node, would be right");
+                                        ", and the settings say " + said + "; use " + is +
+                                        ", or an empty directory for a new node");
     };
     if (!settings.cluster_name.empty() && settings.cluster_name != member.cluster_name) {
         return other("cluster", member.cluster_name, settings.cluster_name);
@@ -136,8 +135,8 @@ Task<Result<Identity>> prepare(world::World& world, const std::string& data) {
         if (std::ranges::find(kIgnoredFiles, name) == kIgnoredFiles.end()) {
             co_return fail(Errc::kInvalid,
                            data + " has files, such as " + base::quoted(name) +
-                               ", and no file `identity`: they are somebody else's, or it is lost. "
-                               "Nothing was changed; an empty directory would be right");
+                               ", and no file `identity`: they belong to another program, or that "
+                               "file is lost. Nothing was changed; use an empty directory");
         }
     }
     Identity identity;
@@ -193,7 +192,7 @@ Result<Identity> decode_identity(base::ByteView text) {
         read_line(take_until(lines, '\n'), identity);
     }
     if (!is_sound(identity) || encode(identity) != text) {
-        return fail(Errc::kCorrupt, "it does not say what an identity says");
+        return fail(Errc::kCorrupt, "it is not an identity file");
     }
     return identity;
 }
@@ -214,7 +213,7 @@ Task<Result<Identity>> open_identity(world::World& world, Settings settings) {
 
 Task<Result<void>> save_identity(world::World& world, Identity identity) {
     if (!is_sound(identity)) {  // Some of it came from other nodes.
-        co_return fail(Errc::kInvalid, "nobody can be such a node: " + encode(identity));
+        co_return fail(Errc::kInvalid, "the identity is not valid: " + encode(identity));
     }
     co_return co_await world.disk().replace(kFile, encode(identity));
 }

@@ -133,10 +133,9 @@ TEST(Identity, OfAnotherClusterOrRegionIsRefused) {
         EXPECT_TRUE(co_await save_identity(world, golden()));
         const auto cluster = co_await open_identity(world, settings_of("eu-west", "store"));
         EXPECT_EQ(cluster.error().code, Errc::kInvalid);
-        EXPECT_EQ(
-            cluster.error().detail,
-            "/data belongs to a node of cluster shop, and the settings say store; shop, or an "
-            "empty directory for a new node, would be right");
+        EXPECT_EQ(cluster.error().detail,
+                  "/data belongs to a node of cluster shop, and the settings say store; use shop, "
+                  "or an empty directory for a new node");
         const auto region = co_await open_identity(world, settings_of("us-east"));
         EXPECT_TRUE(region.error().detail.contains("region eu-west, and the settings say us-east"));
     });
@@ -183,10 +182,10 @@ TEST(Identity, OfAHigherFeatureLevelIsRefusedByWhoKnowsLess) {
         EXPECT_EQ(refused.error().code, Errc::kInvalid);
         EXPECT_EQ(refused.error().detail,
                   "/data has been at feature level 200, and this node knows only 1 "
-                  "(cluster.feature_level_max); 200 would be right");
+                  "(cluster.feature_level_max); use 200");
         EXPECT_TRUE((co_await open_identity(world, settings_of()))
                         .error()
-                        .detail.contains("its program is too old; a later one would be right"));
+                        .detail.contains("its program is too old; use a later one"));
     });
 }
 

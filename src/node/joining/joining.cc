@@ -3,26 +3,21 @@
 #include <charconv>
 #include <utility>
 
+#include "admin/api/operation.h"
 #include "directory/region_names.h"
-#include "gateway/http_problem.h"
-#include "admin/http_call.h"
+#include "node/joining/meeting.h"
 #include "wire/digest.h"
-#include "wire/json.h"
 
 namespace distkv::node {
 
 using base::Errc;
 using base::fail;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
-using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::size_t kAskBytesMax = std::size_t{16} << 10;
 constexpr time::Duration kPatienceOfOne = 5s;
 constexpr time::Duration kAskAgainAfter = 500ms;
 constexpr time::Duration kTellAgainAfter = 30s;
@@ -44,125 +39,77 @@ Result<directory::Incarnation> incarnation_in(std::string_view text) {
         fine = std::from_chars(text.data() + 2 * i, end, incarnation.bytes[i], 16).ptr == end;
     }
     return fine ? Result<directory::Incarnation>(incarnation)
-                : fail(Errc::kInvalid, "incarnation: 32 hexadecimal digits are needed");
+                : fail(Errc::kInvalid, "incarnation: must be 32 hexadecimal digits");
 }
 
-// Reads members of an object; the first that is missing or wrong is the error.
-class Members {
-public:
-    explicit Members(const Json& object) : object_(object) {}
+// A JoinAsk as JSON.
+struct JoinRequest {
+    JoinAsk ask;
+    std::string incarnation = hex(ask.incarnation);
 
-    std::string text(std::string_view name) {
-        const Json* const found = object_.find(name);
-        if (found == nullptr || found->text() == nullptr) {
-            wrong_ = wrong_.empty() ? std::string(name) + ": a text is needed" : wrong_;
-            return {};
-        }
-        return *found->text();
+    admin::Fields fields() {
+        directory::MemberInfo& info = ask.info;
+        return {{"secret", ask.secret},
+                {"incarnation", incarnation},
+                {"region", ask.region},
+                {"rack", info.rack},
+                {"weight", info.weight},
+                {"software", info.software},
+                {"feature_level", info.feature_level},
+                {"peer", info.endpoints.peer},
+                {"resp", info.endpoints.resp},
+                {"http", info.endpoints.http},
+                {"cluster", info.endpoints.cluster},
+                {"tls", ask.peers_speak_tls}};
     }
-    std::uint64_t number(std::string_view name) {
-        const Json* const found = object_.find(name);
-        const auto number = found == nullptr ? std::nullopt : found->number();
-        if (!number) {
-            wrong_ = wrong_.empty() ? std::string(name) + ": a whole number is needed" : wrong_;
-        }
-        return number.value_or(0);
+    [[nodiscard]] Result<JoinAsk> decoded() const {
+        JoinAsk whole = ask;
+        whole.incarnation = TRY(incarnation_in(incarnation));
+        return whole;
     }
-    [[nodiscard]] Result<void> finish() const {
-        return wrong_.empty() ? Result<void>() : fail(Errc::kInvalid, wrong_);
-    }
-
-private:
-    const Json& object_;
-    std::string wrong_;
 };
 
-Result<Json> object_in(std::string_view json) {
-    Json object = TRY(wire::parse_json(json));
-    if (object.members() == nullptr) {
-        return fail(Errc::kInvalid, "a JSON object is needed");
+// A Membership as JSON. The id is a string: many JSON readers keep only 53 bits of a number.
+struct JoinAnswer {
+    Membership membership;
+    std::string cluster = to_string(membership.cluster);
+    std::vector<SeatInfo> seats = seat_infos(membership.seats);
+
+    admin::Fields fields() {
+        return {{"cluster", cluster},
+                {"name", membership.cluster_name},
+                {"node", membership.node},
+                {"region", membership.region},
+                {"seats", seats}};
     }
-    return object;
-}
+    [[nodiscard]] Result<Membership> decoded() const {
+        Membership whole = membership;
+        whole.cluster = TRY(admin::from_json<base::ClusterId>(cluster));
+        whole.seats = TRY(seats_of(seats));
+        return whole;
+    }
+};
+
+constexpr admin::Operation<JoinRequest, JoinAnswer> kJoin{
+    {"POST", "/v1/cluster/join", admin::Permission::kNode,
+     "Admits a new node. Only nodes call this."}};
 
 }  // namespace
 
 std::string encode(const JoinAsk& ask) {
-    const directory::MemberInfo& info = ask.info;
-    return Json(Json::Object{{"secret", ask.secret},
-                             {"incarnation", hex(ask.incarnation)},
-                             {"region", ask.region},
-                             {"rack", info.rack},
-                             {"weight", info.weight},
-                             {"software", info.software},
-                             {"feature_level", info.feature_level},
-                             {"peer", info.endpoints.peer},
-                             {"resp", info.endpoints.resp},
-                             {"http", info.endpoints.http},
-                             {"cluster", info.endpoints.cluster},
-                             {"tls", ask.peers_speak_tls}})
-        .line();
+    return admin::to_json(JoinRequest{ask}).line();
 }
 
 Result<JoinAsk> decode_join_ask(std::string_view json) {
-    const Json object = TRY(object_in(json));
-    Members in(object);
-    JoinAsk ask{.secret = in.text("secret"), .incarnation = {}, .region = in.text("region")};
-    const std::string incarnation = in.text("incarnation");
-    ask.info = {.endpoints = {.peer = in.text("peer"),
-                              .resp = in.text("resp"),
-                              .http = in.text("http"),
-                              .cluster = in.text("cluster")},
-                .rack = in.text("rack"),
-                .weight = in.number("weight"),
-                .software = in.text("software"),
-                .feature_level = in.number("feature_level")};
-    TRY(in.finish());
-    const Json* const tls = object.find("tls");
-    ask.peers_speak_tls = tls != nullptr && tls->yes() == true;
-    ask.incarnation = TRY(incarnation_in(incarnation));
-    return ask;
+    return TRY(admin::from_json<JoinRequest>(json)).decoded();
 }
 
 std::string encode(const Membership& membership) {
-    Json::Array seats;
-    for (const control::Seat& seat : membership.seats) {
-        seats.emplace_back(Json::Object{{"node", seat.node.value},
-                                        {"replica", seat.replica.value},
-                                        {"endpoint", seat.endpoint}});
-    }
-    // The id is a string: many JSON readers keep only 53 bits of a number.
-    return Json(Json::Object{{"cluster", to_string(membership.cluster)},
-                             {"name", membership.cluster_name},
-                             {"node", membership.node.value},
-                             {"region", membership.region},
-                             {"seats", std::move(seats)}})
-        .line();
+    return admin::to_json(JoinAnswer{membership}).line();
 }
 
 Result<Membership> decode_membership(std::string_view json) {
-    const Json object = TRY(object_in(json));
-    Members in(object);
-    const std::string cluster = in.text("cluster");
-    Membership membership{.cluster = {},
-                          .cluster_name = in.text("name"),
-                          .node = {in.number("node")},
-                          .region = in.text("region"),
-                          .seats = {}};
-    TRY(in.finish());
-    std::from_chars(cluster.data(), cluster.data() + cluster.size(), membership.cluster.value);
-    const Json* const seats = object.find("seats");
-    if (seats == nullptr || seats->items() == nullptr) {
-        return fail(Errc::kInvalid, "seats: a list is needed");
-    }
-    for (const Json& each : *seats->items()) {
-        Members seat(each);
-        membership.seats.push_back({.node = {seat.number("node")},
-                                    .replica = {seat.number("replica")},
-                                    .endpoint = seat.text("endpoint")});
-        TRY(seat.finish());
-    }
-    return membership;
+    return TRY(admin::from_json<JoinAnswer>(json)).decoded();
 }
 
 directory::SecretHash hash_of(std::string_view secret) {
@@ -182,8 +129,7 @@ Task<Result<Membership>> let_in(control::DirectoryClient& directory, JoinAsk ask
     }
     if (!is_welcome(directory.state().cluster().join_secret, ask.secret)) {
         co_return fail(Errc::kInvalid,
-                       "the secret is not the one of this cluster: cluster.secret_file of every "
-                       "node must hold the same");
+                       "wrong secret; cluster.secret_file must hold the same secret on every node");
     }
     // Any name of a region will do: a node in us-east-1 joins region us-east.
     const auto region = directory::find_region(directory.state(), ask.region);
@@ -196,62 +142,54 @@ Task<Result<Membership>> let_in(control::DirectoryClient& directory, JoinAsk ask
             .said = time::Hlc{1}},
         budget));
     const directory::Cluster& cluster = directory.state().cluster();
+    std::vector<control::Seat> seats = directory.addresses().seats();
+    for (control::Seat& seat : seats) {
+        seat.said = {};  // An identity does not keep it.
+    }
     co_return Membership{.cluster = cluster.id,
                          .cluster_name = cluster.name,
                          .node = answer.node,
                          .region = ask.region,
-                         .seats = directory.addresses().seats()};
+                         .seats = std::move(seats)};
 }
 
 }  // namespace
 
 gateway::HttpRoute join_route(control::DirectoryClient& directory, bool peers_speak_tls) {
-    const auto answer = [&directory, peers_speak_tls](const HttpTurn& turn) -> Task<HttpReply> {
-        auto ask = decode_join_ask(turn.request.body);
-        if (!ask) {
-            co_return gateway::http_problem(gateway::Problem::kMalformed, ask.error().detail);
+    const auto admit = [peers_speak_tls](control::DirectoryClient* its, const JoinRequest& request,
+                                         admin::Call& call) -> Task<Result<JoinAnswer>> {
+        JoinAsk ask = CO_TRY(request.decoded());
+        if (ask.peers_speak_tls != peers_speak_tls) {
+            co_return fail(
+                Errc::kInvalid,
+                peers_speak_tls
+                    ? "nodes of this cluster speak TLS; add [tls] to the settings, with a "
+                      "certificate of its authority"
+                    : "nodes of this cluster speak no TLS; remove [tls] from the settings");
         }
-        if (ask->peers_speak_tls != peers_speak_tls) {
-            const std::string why = peers_speak_tls
-                                        ? "nodes of this cluster speak TLS; [tls] in the settings, "
-                                          "with a certificate of its authority, would be right"
-                                        : "nodes of this cluster speak no TLS; settings without "
-                                          "[tls] would be right";
-            co_return gateway::http_problem({Errc::kInvalid, why}, false);
-        }
-        const auto membership = co_await let_in(directory, *std::move(ask), turn.budget);
-        co_return membership ? gateway::http_json(encode(*membership) + "\n")
-                             : gateway::http_problem(membership.error(), false);
+        Membership membership = CO_TRY(co_await let_in(*its, std::move(ask), call.turn.budget));
+        co_return JoinAnswer{std::move(membership)};
     };
-    return {.method = "POST",
-            .path = "/v1/cluster/join",
-            .what = "Lets a new node in; nodes ask this by themselves.",
-            .answer = answer,
-            .body_bytes_max = kAskBytesMax};
+    return admin::route(kJoin, &directory, admit);
 }
 
 Task<Result<Membership>> ask_to_join(world::World& world, std::vector<std::string> endpoints,
                                      JoinAsk ask, time::Budget budget) {
-    base::Error last{Errc::kRetry, "nobody was asked"};
+    base::Error last{Errc::kRetry, "no node was asked"};
     std::string why;  // For this round: each endpoint, and what was wrong there.
     std::string told;
     time::MonoTime told_at{};
     for (std::size_t n = 0; !budget.spent(world.mono_now()); ++n) {
         const std::string& endpoint = endpoints[n % endpoints.size()];
         const time::Duration patience = std::min(kPatienceOfOne, budget.left(world.mono_now()));
-        const auto said = co_await http_call(world,
-                                             {.endpoint = endpoint,
-                                              .method = "POST",
-                                              .target = "/v1/cluster/join",
-                                              .body = encode(ask),
-                                              .is_json = true},
-                                             time::Budget::starting(world.mono_now(), patience));
+        const auto said =
+            co_await admin::http_call(world, admin::question_for(kJoin, {ask}, endpoint),
+                                      time::Budget::starting(world.mono_now(), patience));
         if (said && said->status == 200) {
             co_return decode_membership(said->body);
         }
         if (said && said->status >= 400 && said->status < 500) {
-            co_return fail(Errc::kInvalid,
-                           endpoint + " does not let this node in: " + said->problem());
+            co_return fail(Errc::kInvalid, endpoint + " refuses this node: " + said->problem());
         }
         last = said ? base::Error{Errc::kRetry, endpoint + ": " + said->problem()} : said.error();
         why += (why.empty() ? "" : "; ") + last.detail;

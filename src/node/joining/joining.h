@@ -1,14 +1,6 @@
 // How a new node joins a cluster. It cannot speak to peers before it knows its own id and its
-// cluster, so it asks over HTTP. POST /v1/cluster/join takes a JoinAsk and answers with a
-// Membership, both as JSON objects:
-//
-//     {"secret":"...","incarnation":"00010203...","region":"eu-west","rack":"","weight":100,
-//      "software":"0.1.0","feature_level":1,"peer":"10.0.0.4:7400","resp":"...","http":"...",
-//      "cluster":"","tls":false}
-//     {"cluster":"81985529216486895","name":"shop","node":4,"region":"eu-west",
-//      "seats":[{"node":1,"replica":1,"endpoint":"10.0.0.1:7400"}]}
-//
-// A repeated request of the same incarnation gets the same answer.
+// cluster, so it asks over HTTP. A repeated request of the same incarnation gets the same
+// answer.
 #pragma once
 
 #include <string>
@@ -26,7 +18,7 @@ struct JoinAsk {
     directory::Incarnation incarnation;
     std::string region;
     directory::MemberInfo info;
-    bool peers_speak_tls = false;  // Older nodes leave it out, which means false.
+    bool peers_speak_tls = false;
 
     bool operator==(const JoinAsk&) const = default;
 };

@@ -53,13 +53,13 @@ TEST(Joining, WhatIsMissingIsNamed) {
     EXPECT_FALSE(decode_join_ask("[]").has_value());
     std::string bad = whole;
     bad.replace(bad.find("09ab"), 2, "0x");
-    EXPECT_EQ(decode_join_ask(bad).error().detail, "incarnation: 32 hexadecimal digits are needed");
+    EXPECT_EQ(decode_join_ask(bad).error().detail, "incarnation: must be 32 hexadecimal digits");
 }
 
 TEST(Joining, AnIncarnationIsToldTheSameHoweverOftenItAsks) {
     test::beside_a_node("open", [](World& world) -> Task<void> {
         const std::vector<std::string> endpoints{"node-1:1",
-                                                 test::kHttp};  // Nobody is at the first.
+                                                 test::kHttp};  // Nothing listens at the first.
         const auto second =
             co_await ask_to_join(world, endpoints, ask_of(2, "open"), budget(world));
         const auto again = co_await ask_to_join(world, endpoints, ask_of(2, "open"), budget(world));
@@ -72,7 +72,7 @@ TEST(Joining, AnIncarnationIsToldTheSameHoweverOftenItAsks) {
     });
 }
 
-TEST(Joining, WhoDoesNotKnowTheSecretOrSpeaksOtherwiseStaysOutside) {
+TEST(Joining, AWrongSecretOrTlsSettingIsRefused) {
     test::beside_a_node("open", [](World& world) -> Task<void> {
         const time::MonoTime begin = world.mono_now();
         for (const char* secret : {"", "Open", "open "}) {

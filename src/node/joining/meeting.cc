@@ -1,12 +1,10 @@
 #include "node/joining/meeting.h"
 
-#include <charconv>
 #include <utility>
 
-#include "gateway/http_problem.h"
-#include "admin/http_call.h"
+#include "admin/api/operation.h"
+#include "base/format.h"
 #include "wire/digest.h"
-#include "wire/json.h"
 #include "world/endpoint.h"
 
 namespace distkv::node {
@@ -14,129 +12,92 @@ namespace distkv::node {
 using base::Errc;
 using base::fail;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
-using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
 
-constexpr const char* kPath = "/v1/cluster/meet";
-constexpr std::size_t kBodyBytesMax = std::size_t{64} << 10;
-constexpr time::Duration kPatienceOfOne = 2s;
+constexpr time::Duration kMeetTimeout = 2s;
 constexpr time::Duration kMeetAgainAfter = 1s;
 
-// `said` is a string: many JSON readers keep only 53 bits of a number.
-Json seats_json(const std::vector<control::Seat>& seats) {
-    Json::Array all;
-    for (const control::Seat& seat : seats) {
-        all.emplace_back(Json::Object{{"node", seat.node.value},
-                                      {"replica", seat.replica.value},
-                                      {"endpoint", seat.endpoint},
-                                      {"said", std::to_string(seat.said.word)}});
-    }
-    return all;
-}
+struct MeetRequest {
+    std::string cluster;
+    std::string secret;
+    std::vector<SeatInfo> seats;
+    admin::Fields fields() { return {{"cluster", cluster}, {"secret", secret}, {"seats", seats}}; }
+};
+struct MeetAnswer {
+    std::vector<SeatInfo> seats;
+    admin::Fields fields() { return {{"seats", seats}}; }
+};
+constexpr admin::Operation<MeetRequest, MeetAnswer> kMeet{
+    {"POST", "/v1/cluster/meet", admin::Permission::kNode,
+     "Exchanges the addresses of nodes after they have moved. Only nodes call this.", "",
+     std::size_t{64} << 10}};
 
-std::uint64_t number_or_zero(const Json& object, std::string_view name) {
-    const Json* const found = object.find(name);
-    std::uint64_t number = 0;
-    if (found != nullptr && found->text() != nullptr) {
-        const std::string& text = *found->text();
-        std::from_chars(text.data(), text.data() + text.size(), number);
-        return number;
-    }
-    return found == nullptr ? 0 : found->number().value_or(0);
-}
-
-std::string text_or_empty(const Json& object, std::string_view name) {
-    const Json* const found = object.find(name);
-    return found == nullptr || found->text() == nullptr ? "" : *found->text();
-}
-
-Result<std::vector<control::Seat>> seats_in(const Json& body) {
-    const Json* const found = body.find("seats");
-    if (found == nullptr || found->items() == nullptr ||
-        found->items()->size() > control::kSeatsMax) {
-        return fail(Errc::kInvalid, "seats: a list of up to " + std::to_string(control::kSeatsMax) +
-                                        " nodes is needed");
-    }
-    std::vector<control::Seat> seats;
-    for (const Json& each : *found->items()) {
-        seats.push_back({.node = {number_or_zero(each, "node")},
-                         .replica = {number_or_zero(each, "replica")},
-                         .endpoint = text_or_empty(each, "endpoint"),
-                         .said = {number_or_zero(each, "said")}});
-        if (seats.back().node == base::NodeId{} || !world::parse_endpoint(seats.back().endpoint)) {
-            return fail(Errc::kInvalid, "seats: each has a node, and an endpoint like \"host:1\"");
-        }
-    }
-    return seats;
-}
-
-HttpReply meet(const Meeting& meeting, control::DirectoryClient& directory, const Json& body) {
-    if (number_or_zero(body, "cluster") != meeting.cluster.value) {
-        return gateway::http_problem(gateway::Problem::kMalformed,
-                                     "this node belongs to another cluster");
-    }
-    if (!wire::same_digest(wire::digest_of(text_or_empty(body, "secret")),
-                           wire::digest_of(meeting.secret))) {
-        return gateway::http_problem(
-            gateway::Problem::kMalformed,
-            "the secret is not the one of this node: cluster.secret_file of every node must hold "
-            "the same");
-    }
-    const auto seats = seats_in(body);
+Task<Result<void>> meet_at(world::World& world, control::DirectoryClient& directory,
+                           const Meeting& meeting, std::string endpoint) {
+    const MeetRequest request{to_string(meeting.cluster), meeting.secret,
+                              seat_infos(directory.addresses().seats())};
+    const admin::HttpCallResult said =
+        CO_TRY(co_await admin::http_call(world, admin::question_for(kMeet, request, endpoint),
+                                         time::Budget::starting(world.mono_now(), kMeetTimeout)));
+    const auto answer = admin::answer_in(kMeet, said);
+    const auto seats = answer ? seats_of(answer->seats) : std::unexpected(answer.error());
     if (!seats) {
-        return gateway::http_problem(gateway::Problem::kMalformed, seats.error().detail);
+        co_return fail(seats.error().code, endpoint + ": " + seats.error().detail);
     }
     directory.addresses().learn(*seats);
-    return gateway::http_json(
-        Json(Json::Object{{"seats", seats_json(directory.addresses().seats())}}).line() + "\n");
-}
-
-// Returns what went wrong; empty on success.
-Task<std::string> ask(world::World& world, control::DirectoryClient& directory,
-                      const Meeting& meeting, std::string endpoint) {
-    const Json body = Json::Object{{"cluster", to_string(meeting.cluster)},
-                                   {"secret", meeting.secret},
-                                   {"seats", seats_json(directory.addresses().seats())}};
-    const auto said = co_await http_call(world,
-                                         {.endpoint = endpoint,
-                                          .method = "POST",
-                                          .target = kPath,
-                                          .body = body.line(),
-                                          .is_json = true},
-                                         time::Budget::starting(world.mono_now(), kPatienceOfOne));
-    if (!said || said->status != 200) {
-        co_return said ? endpoint + ": " + said->problem() : said.error().detail;
-    }
-    const auto answer = wire::parse_json(said->body);
-    const auto seats = answer ? seats_in(*answer)
-                              : Result<std::vector<control::Seat>>(std::unexpected(answer.error()));
-    if (!seats) {
-        co_return endpoint + ": " + seats.error().detail;
-    }
-    directory.addresses().learn(*seats);
-    co_return "";
+    co_return Result<void>();
 }
 
 }  // namespace
 
+std::vector<SeatInfo> seat_infos(const std::vector<control::Seat>& seats) {
+    std::vector<SeatInfo> infos;
+    for (const control::Seat& seat : seats) {
+        infos.push_back({seat.node, seat.replica, seat.endpoint,
+                         seat.said == time::Hlc{} ? std::nullopt
+                                                  : std::optional(std::to_string(seat.said.word))});
+    }
+    return infos;
+}
+
+Result<std::vector<control::Seat>> seats_of(const std::vector<SeatInfo>& infos) {
+    if (infos.size() > control::kSeatsMax) {
+        return fail(Errc::kInvalid,
+                    fmt::format("seats: at most {} are allowed", control::kSeatsMax));
+    }
+    std::vector<control::Seat> seats;
+    for (const SeatInfo& info : infos) {
+        if (info.node == base::NodeId{} || !world::parse_endpoint(info.endpoint)) {
+            return fail(Errc::kInvalid,
+                        "seats: each needs a node, and an endpoint like \"host:1\"");
+        }
+        seats.push_back({info.node,
+                         info.replica,
+                         info.endpoint,
+                         {TRY(admin::from_json<std::uint64_t>(info.said.value_or("0")))}});
+    }
+    return seats;
+}
+
 gateway::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory) {
-    return {
-        .method = "POST",
-        .path = kPath,
-        .what = "Tells nodes that have moved where the others are; nodes ask this by themselves.",
-        .answer = [meeting = std::move(meeting),
-                   &directory](const HttpTurn& turn) -> Task<HttpReply> {
-            const auto body = wire::parse_json(turn.request.body);
-            co_return body
-                ? meet(meeting, directory, *body)
-                : gateway::http_problem(gateway::Problem::kMalformed, body.error().detail);
-        },
-        .body_bytes_max = kBodyBytesMax};
+    const auto meet = [&directory](const Meeting& ours, const MeetRequest& request,
+                                   admin::Call&) -> Task<Result<MeetAnswer>> {
+        if (request.cluster != to_string(ours.cluster)) {
+            co_return fail(Errc::kInvalid, "this node belongs to another cluster");
+        }
+        if (!wire::same_digest(wire::digest_of(request.secret), wire::digest_of(ours.secret))) {
+            co_return fail(
+                Errc::kInvalid,
+                "wrong secret; cluster.secret_file must hold the same secret on every node");
+        }
+        const std::vector<control::Seat> seats = CO_TRY(seats_of(request.seats));
+        directory.addresses().learn(seats);
+        co_return MeetAnswer{seat_infos(directory.addresses().seats())};
+    };
+    return admin::route(kMeet, std::move(meeting), meet);
 }
 
 Task<void> find_others(world::World& world, control::DirectoryClient& directory, Meeting meeting) {
@@ -144,8 +105,9 @@ Task<void> find_others(world::World& world, control::DirectoryClient& directory,
     while (!directory.is_fresh() && !meeting.endpoints.empty()) {
         std::string why;
         for (const std::string& endpoint : meeting.endpoints) {
-            const std::string wrong = co_await ask(world, directory, meeting, endpoint);
-            why += why.empty() || wrong.empty() ? wrong : "; " + wrong;
+            if (const auto met = co_await meet_at(world, directory, meeting, endpoint); !met) {
+                why += (why.empty() ? "" : "; ") + met.error().detail;
+            }
         }
         if (why != std::exchange(told, why) && !why.empty()) {
             world.log().warn("others_not_found", {{"why", why}});

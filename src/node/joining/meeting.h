@@ -1,22 +1,33 @@
 // How members of a cluster find each other again after they have moved. They use HTTP, because an
 // operator can give a node that knows no peer's address an HTTP endpoint (`join`). The request POST
 // /v1/cluster/meet and its answer both say where nodes are. They do not need the directory, which
-// may have no majority just then:
-//
-//     {"cluster":"81985529216486895","secret":"...","seats":[{"node":3,"replica":7,
-//      "endpoint":"10.0.0.3:7400","said":"7182818284590452353"}]}
-//     {"seats":[...]}
-//
-// `said` is when the node said so itself (time::Hlc).
+// may have no majority just then.
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "admin/api/fields.h"
 #include "control/directory_client.h"
 #include "gateway/http_route.h"
 
 namespace distkv::node {
+
+// A control::Seat as JSON. `said` is a string: many JSON readers keep only 53 bits of a number.
+struct SeatInfo {
+    base::NodeId node;
+    raft::ReplicaId replica;
+    std::string endpoint;
+    std::optional<std::string> said;  // Left out if it is unknown.
+    admin::Fields fields() {
+        return {{"node", node},
+                admin::maybe({"replica", replica}),
+                {"endpoint", endpoint},
+                admin::maybe({"said", said})};
+    }
+};
+std::vector<SeatInfo> seat_infos(const std::vector<control::Seat>& seats);
+base::Result<std::vector<control::Seat>> seats_of(const std::vector<SeatInfo>& infos);
 
 struct Meeting {
     base::ClusterId cluster;

@@ -133,7 +133,7 @@ Result<Recovery> plan_recovery(std::vector<SurvivorState> states, base::ClusterI
 Result<void> check_recovery(const Recovery& recovery, const SurvivorState& here) {
     const std::string name = "node " + to_string(here.node);
     if (recovery.from != here.directory.cluster.id || !recovery.keeps(here.node)) {
-        return fail(Errc::kInvalid, name + " is no member of the cluster to recover: stop it");
+        return fail(Errc::kInvalid, name + " is not a member of the cluster to recover: stop it");
     }
     if (here.taken && here.taken->from == recovery.from) {
         return fail(Errc::kInvalid, name + " has taken another recovery");

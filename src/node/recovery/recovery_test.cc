@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "directory/recover.h"
 #include "admin/http_call.h"
+#include "directory/recover.h"
 #include "node/running_node_test.h"
 
 namespace distkv::node {
@@ -122,15 +122,17 @@ TEST(Recovery, IsReadAsItWasWritten) {
 TEST(Recovery, ANodeWithAMajorityRefusesItAndKeepsItsSecret) {
     test::beside_a_node("secret", [](world::World& world) -> world::Task<void> {
         const auto budget = time::Budget::starting(world.mono_now(), std::chrono::seconds(10));
-        HttpQuestion question{.endpoint = test::kHttp, .target = kRecoveryPath};
-        const HttpCallResult told = (co_await http_call(world, question, budget)).value();
+        admin::HttpQuestion question{.endpoint = test::kHttp, .target = kRecoveryPath};
+        const admin::HttpCallResult told =
+            (co_await admin::http_call(world, question, budget)).value();
         const SurvivorState here = decode_survivor_state(told.body).value();
         EXPECT_EQ(here.directory.cluster.join_secret, directory::SecretHash{});
         question.method = "POST";
         question.body = encode(
             Recovery{here.directory.cluster.id, here.end,
                      directory::recovered(here.directory, {here.node}, kReborn, {}).value()});
-        const HttpCallResult said = (co_await http_call(world, question, budget)).value();
+        const admin::HttpCallResult said =
+            (co_await admin::http_call(world, question, budget)).value();
         EXPECT_TRUE(said.problem().contains("a majority")) << said.body;
     });
 }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/http_problem.h"
+#include "admin/api/operation.h"
 #include "node/recovery/file.h"
 
 namespace distkv::node {
@@ -11,7 +11,6 @@ namespace distkv::node {
 using base::Errc;
 using base::Result;
 using gateway::HttpReply;
-using gateway::HttpTurn;
 using world::Task;
 
 namespace {
@@ -71,17 +70,14 @@ Task<Result<SurvivorState>> survivor_state_of(Running& running) {
     co_return survivor;
 }
 
-Task<HttpReply> tell_survivor_state(Running& running) {
-    Result<SurvivorState> survivor = co_await survivor_state_of(running);
-    if (!survivor) {
-        co_return gateway::http_problem(survivor.error(), false);
-    }
-    survivor->directory.cluster.join_secret = {};
-    if (survivor->taken) {
-        survivor->taken->directory.cluster.join_secret = {};
+Task<Result<HttpReply>> show_survivor_state(Running& running) {
+    SurvivorState survivor = CO_TRY(co_await survivor_state_of(running));
+    survivor.directory.cluster.join_secret = {};
+    if (survivor.taken) {
+        survivor.taken->directory.cluster.join_secret = {};
     }
     co_return HttpReply{.fields = {{"Content-Type", "application/octet-stream"}},
-                        .body = encode(*survivor)};
+                        .body = encode(survivor)};
 }
 
 class RecoveryTaker {
@@ -89,15 +85,14 @@ public:
     RecoveryTaker(Running& running, std::function<void()> start_again)
         : running_(running), start_again_(std::move(start_again)) {}
 
-    Task<HttpReply> operator()(const HttpTurn& turn) {
-        Result<Recovery> recovery = decode_recovery(turn.request.body);
+    Task<Result<HttpReply>> operator()(admin::Call& call) {
+        Result<Recovery> recovery = decode_recovery(call.turn.request.body);
         if (!recovery) {
-            co_return gateway::http_problem(
-                gateway::Problem::kMalformed,
-                "the body is no recovery; `distkv cluster recover` makes one");
+            co_return base::fail(Errc::kInvalid,
+                                 "the body is not a recovery; use `distkv cluster recover`");
         }
-        const Result<void> taken = co_await take(*std::move(recovery));
-        co_return taken ? gateway::http_json("{}\n") : gateway::http_problem(taken.error(), false);
+        CO_TRY(co_await take(*std::move(recovery)));
+        co_return gateway::http_json("{}\n");
     }
 
 private:
@@ -135,15 +130,19 @@ private:
 
 std::vector<gateway::HttpRoute> recovery_routes(Running& running,
                                                 std::function<void()> start_again) {
-    return {{.method = "GET",
-             .path = kRecoveryPath,
-             .what = "Tells `distkv cluster recover` what this node has of the directory; binary.",
-             .answer = [&running](const HttpTurn&) { return tell_survivor_state(running); }},
-            {.method = "POST",
-             .path = kRecoveryPath,
-             .what = "Takes a new directory from `distkv cluster recover`, and restarts the node.",
-             .answer = RecoveryTaker(running, std::move(start_again)),
-             .body_bytes_max = kRecoveryBytesMax}};
+    constexpr admin::Endpoint kShow{
+        "GET", kRecoveryPath, admin::Permission::kClusterAdmin,
+        "Returns this node's copy of the directory to `distkv cluster recover`; binary."};
+    constexpr admin::Endpoint kTake{
+        "POST",
+        kRecoveryPath,
+        admin::Permission::kClusterAdmin,
+        "Takes a new directory from `distkv cluster recover`, and restarts the node.",
+        "",
+        kRecoveryBytesMax};
+    return {
+        admin::raw_route(kShow, [&running](admin::Call&) { return show_survivor_state(running); }),
+        admin::raw_route(kTake, RecoveryTaker(running, std::move(start_again)))};
 }
 
 }  // namespace distkv::node

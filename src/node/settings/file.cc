@@ -61,17 +61,16 @@ base::Result<Settings> parse_settings(std::string_view toml_text, const std::str
                                       const Environment& environment) {
     if (toml_text.size() > kFileBytesMax) {
         return fail(Errc::kInvalid, file + " has " + std::to_string(toml_text.size()) +
-                                        " bytes; at most " + std::to_string(kFileBytesMax) +
-                                        " would be right");
+                                        " bytes; the maximum is " + std::to_string(kFileBytesMax));
     }
     std::vector<Said> said;
     try {
         collect(toml::parse(toml_text), "", said);
     } catch (const toml::parse_error& error) {
-        return fail(Errc::kInvalid, file + ":" + std::to_string(error.source().begin.line) + ": " +
-                                        std::string(error.description()) +
-                                        "; texts stand in quotes, and docs/examples/node.toml "
-                                        "shows the rest");
+        return fail(Errc::kInvalid,
+                    file + ":" + std::to_string(error.source().begin.line) + ": " +
+                        std::string(error.description()) +
+                        "; strings need quotes, and docs/examples/node.toml shows the rest");
     }
     // The parser orders them by name, but errors should follow the order of the file.
     std::ranges::sort(said, {}, [](const Said& each) { return std::tie(each.line, each.name); });

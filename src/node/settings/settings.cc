@@ -91,18 +91,18 @@ bool is_of_kubernetes(const std::string& variable, const std::string& value) {
 }
 
 std::string unknown(const std::string& name, const std::vector<std::string>& known) {
-    const std::string what = "nothing is called " + quoted(name) + "; ";
+    const std::string what = "unknown setting " + quoted(name) + "; ";
     // The name may be right, but in the wrong table.
     const std::string last = name.substr(name.rfind('.') + 1);
     const auto same = std::ranges::find_if(known, [&last](const std::string& each) {
         return each == last || each.ends_with("." + last);
     });
     if (same != known.end()) {
-        return what + (*same == last ? last + " stands above the first [table]"
+        return what + (*same == last ? last + " belongs above the first [table]"
                                      : "did you mean '" + *same + "'?");
     }
     const std::string near = base::suggestion(name, known);
-    return what + (near.empty() ? "docs/examples/node.toml has all there is" : near);
+    return what + (near.empty() ? "docs/examples/node.toml lists all settings" : near);
 }
 
 // ---- Checks across settings
@@ -162,7 +162,7 @@ void Settling::hear(const Said& said) {
     if (setting == table.end()) {
         wrong(where, unknown(said.name, names_of_settings()));
     } else if (places_.contains(said.name)) {  // Once in its table, once as "table.name".
-        wrong(where, said.name + " stands twice; once would be right");
+        wrong(where, said.name + " is set twice");
     } else {
         take(*setting, {said.value}, where);
     }
@@ -195,8 +195,7 @@ void Settling::take(const Setting& setting, const std::vector<Value>& readings,
             return;
         }
     }
-    wrong(where, name + " cannot be " + std::visit(Shown(), readings.front()) + "; " + right +
-                     " would be right");
+    wrong(where, name + " cannot be " + std::visit(Shown(), readings.front()) + "; use " + right);
 }
 
 void Settling::check_tls() {
@@ -212,8 +211,7 @@ void Settling::check_tls() {
     }
     if (!said.empty() && !missing.empty()) {
         wrong(place_of(said.substr(0, said.find(','))),
-              "of [tls] all files are needed, and here stand only " + said + "; " + missing +
-                  " beside that would be right");
+              "[tls] needs all its files, and has only " + said + "; add " + missing);
     }
 }
 
@@ -229,25 +227,24 @@ void Settling::check_listener(const Listener& listener) {
     const bool is_for_nodes = listener.listen == &Settings::listen_peer;
     if (!is_loopback(at->host) && !settings_.insecure &&
         !(is_for_nodes && settings_.peers_speak_tls())) {
-        wrong(place_of(listens),
-              listens + " is " + text + ", which other machines can reach, and " +
-                  (is_for_nodes ? "[tls] does not say who may be a node: "
-                                : "clients have neither users nor TLS yet: ") +
-                  "whoever connects can read and erase everything; \"127.0.0.1:" +
-                  std::to_string(at->port) +
-                  "\" would be right, or insecure = true if only those who may do that can "
-                  "connect" +
-                  (is_for_nodes ? ", or certificates (`distkv cert`)" : ""));
+        wrong(place_of(listens), listens + " is " + text +
+                                     ", which other machines can reach, and " +
+                                     (is_for_nodes ? "[tls] is not set up to authenticate nodes: "
+                                                   : "clients have neither users nor TLS yet: ") +
+                                     "any client can read and erase everything; use \"127.0.0.1:" +
+                                     std::to_string(at->port) +
+                                     "\", or insecure = true if only trusted clients can connect" +
+                                     (is_for_nodes ? ", or certificates (`distkv cert`)" : ""));
     }
     if (at->port == 0 && !(settings_.*listener.advertise).empty()) {
         wrong(place_of(advertises), advertises + " names a port, and " + listens +
-                                        " leaves it open which it will be; a port in " + listens +
-                                        " would be right");
+                                        " lets the system choose one; name a port in " + listens);
     }
     if (is_everywhere(at->host) && (settings_.*listener.advertise).empty()) {
-        wrong(place_of(listens), listens + " is " + text +
-                                     ", where nobody can call; the address of this machine in " +
-                                     advertises + " would be right");
+        wrong(place_of(listens),
+              listens + " is " + text +
+                  ", which other nodes cannot connect to; put the address of this machine in " +
+                  advertises);
     }
 }
 
@@ -257,22 +254,22 @@ void Settling::check_apart(const Listener& one, const Listener& other) {
         const std::string first = "listen." + std::string(one.name);
         const std::string second = "listen." + std::string(other.name);
         wrong(place_of(places_.contains(second) ? second : first),
-              first + " and " + second + " are both " + text + "; a port for each would be right");
+              first + " and " + second + " are both " + text + "; give each its own port");
     }
 }
 
 base::Result<Settings> Settling::finish() {
     if (!places_.contains("node.data")) {
         wrong(file_,
-              "node.data is missing, the directory for all that this node keeps; "
-              "data = \"/var/lib/distkv\" below [node] would be right");
+              "node.data, the data directory, is missing; add data = \"/var/lib/distkv\" below "
+              "[node]");
     }
     if (!std::has_single_bit(settings_.partitions)) {
         const std::uint64_t below = std::bit_floor(settings_.partitions);
         wrong(place_of("cluster.partitions"),
               "cluster.partitions is " + std::to_string(settings_.partitions) +
-                  ", and must be a power of two; " + std::to_string(below) + " or " +
-                  std::to_string(2 * below) + " would be right");
+                  ", and must be a power of two; use " + std::to_string(below) + " or " +
+                  std::to_string(2 * below));
     }
     check_tls();
     for (std::size_t i = 0; i < kListeners.size(); ++i) {

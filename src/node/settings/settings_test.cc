@@ -119,11 +119,11 @@ void expect_errors(const std::vector<Case>& cases) {
 
 TEST(Settings, AnUnknownNameIsToldWhatWasMeant) {
     expect_errors({
-        {"regoin = 'x'", "f:3: nothing is called \"node.regoin\"; did you mean 'node.region'?"},
-        {"resp = 'x'", "f:3: nothing is called \"node.resp\"; did you mean 'listen.resp'?"},
-        {"insecure = true", "\"node.insecure\"; insecure stands above the first [table]"},
-        {"[zebra]\nstripes = 3", "f:4: nothing is called \"zebra.stripes\"; docs/examples/node"},
-        {"[[listen]]\nresp = 'x:1'", "f:3: nothing is called \"listen\"; did you mean 'listen."},
+        {"regoin = 'x'", "f:3: unknown setting \"node.regoin\"; did you mean 'node.region'?"},
+        {"resp = 'x'", "f:3: unknown setting \"node.resp\"; did you mean 'listen.resp'?"},
+        {"insecure = true", "\"node.insecure\"; insecure belongs above the first [table]"},
+        {"[zebra]\nstripes = 3", "f:4: unknown setting \"zebra.stripes\"; docs/examples/node"},
+        {"[[listen]]\nresp = 'x:1'", "f:3: unknown setting \"listen\"; did you mean 'listen."},
     });
 }
 
@@ -131,14 +131,13 @@ TEST(Settings, AWrongValueIsToldWhatWouldBeRight) {
     expect_errors({
         {"region = 3", "f:3: node.region cannot be 3; a name like \"eu-west\" (up to 64 of a-z"},
         {"[client]\nnetworks = ['10.0.0.0/8 a', 'b 10.1.0.0/16']",
-         "f:4: client.networks cannot be [\"10.0.0.0/8 a, b 10.1.0.0/16\"]; a network and a region "
-         "like \"10.1.0.0/16 us-east\" instead of \"b 10.1.0.0/16\" would be right"},
+         "f:4: client.networks cannot be [\"10.0.0.0/8 a, b 10.1.0.0/16\"]; use a network and a "
+         "region like \"10.1.0.0/16 us-east\" instead of \"b 10.1.0.0/16\""},
         {"[client]\nnetworks = '10.0.0.0/8 a'", "; a list like [\"10.1.0.0/16 us-east\", "},
         {"region = 'US/EAST'", "f:3: node.region cannot be \"US/EAST\"; a name like"},
         {"region = ''", "f:3: node.region cannot be \"\"; a name like"},
-        {"rack = '\u00fc'", "; up to 64 visible characters of ASCII would be right"},
-        {"weight = 10001",
-         "f:3: node.weight cannot be 10001; a whole number from 0 to 10000 would be"},
+        {"rack = '\u00fc'", "; use up to 64 printable ASCII characters"},
+        {"weight = 10001", "f:3: node.weight cannot be 10001; use a whole number from 0 to 10000"},
         {"weight = -1", "node.weight cannot be -1; a whole"},
         {"weight = '100'", "node.weight cannot be \"100\"; a whole"},
         {"weight = 1.5", "node.weight cannot be that kind of value; a whole"},
@@ -149,8 +148,8 @@ TEST(Settings, AWrongValueIsToldWhatWouldBeRight) {
         {"[cluster]\njoin = ['10.0.0.1:0']", "cluster.join cannot be"},
         {"[cluster]\njoin = [8009]", "cluster.join cannot be that kind of value"},
         {"[cluster]\nsecret_file = \"a\\u0000b\"", R"(cannot be "a\x00b"; the name of a file)"},
-        {"[cluster]\npartitions = 16384", "a whole number from 1 to 8192 would be right"},
-        {"[cluster]\nreplication = 8", "a whole number from 1 to 7 would be right"},
+        {"[cluster]\npartitions = 16384", "a whole number from 1 to 8192"},
+        {"[cluster]\nreplication = 8", "a whole number from 1 to 7"},
         {"[listen]\nresp = 6379", "listen.resp cannot be 6379; host:port like \"127.0.0.1:6379\""},
         {"[listen]\nresp = '127.0.0.1'", "listen.resp cannot be \"127.0.0.1\"; host:port"},
         {"[listen]\nresp = '::1:6379'", "listen.resp cannot be"},
@@ -159,37 +158,36 @@ TEST(Settings, AWrongValueIsToldWhatWouldBeRight) {
         {"[listen]\nresp = '127.0.0.1:65536'", "listen.resp cannot be"},
         {"[advertise]\npeer = '10.0.0.1:0'", "advertise.peer cannot be \"10.0.0.1:0\"; host"},
         {"[memory]\ncache = '256MB'", "f:4: memory.cache cannot be \"256MB\"; a size like"},
-        {"[memory]\ncache = '47MiB'", "from 48MiB (3 values of 16MiB) to 64TiB, would be right"},
+        {"[memory]\ncache = '47MiB'", "from 48MiB (3 values of 16MiB) to 64TiB"},
         {"[memory]\ncache = '65TiB'", "memory.cache cannot be \"65TiB\"; "},
         {"[memory]\ncache = '99999999999999999999'", "memory.cache cannot be"},
         {"[memory]\ncache = '-256MiB'", "memory.cache cannot be"},
         {"[memory]\ncache = -1", "memory.cache cannot be -1; "},
         {"[memory]\ncache = true", "memory.cache cannot be true; "},
-        {"[memory]\nkeys = '256KiB'", "from 512KiB (8 names of keys of 64KiB)"},
+        {"[memory]\nkeys = '256KiB'", "from 512KiB (8 keys of 64KiB)"},
         {"[disk]\nreserve = 0", "from 64MiB (what is written before the log can be cut)"},
-        {"[log]\nlevel = 'verbose'", R"("debug", "info", "warn" or "error" would be right)"},
-        {"[limits]\nconnections = 10001", "a whole number from 1 to 10000 would be right"},
+        {"[log]\nlevel = 'verbose'", R"("debug", "info", "warn" or "error")"},
+        {"[limits]\nconnections = 10001", "a whole number from 1 to 10000"},
     });
-    EXPECT_EQ(error_of("insecure = 1\n"s + kData),
-              "f:1: insecure cannot be 1; true or false would be right");
+    EXPECT_EQ(error_of("insecure = 1\n"s + kData), "f:1: insecure cannot be 1; use true or false");
 }
 
 TEST(Settings, WhatDoesNotGoTogetherIsTold) {
     expect_errors({
         {"[cluster]\npartitions = 100",
-         "f:4: cluster.partitions is 100, and must be a power of two; 64 or 128 would be right"},
+         "f:4: cluster.partitions is 100, and must be a power of two; use 64 or 128"},
         {"[listen]\nhttp = '127.0.0.1:6379'",
-         "f:4: listen.resp and listen.http are both 127.0.0.1:6379; a port for each would be"},
+         "f:4: listen.resp and listen.http are both 127.0.0.1:6379; give each its own port"},
         {"[listen]\npeer = '127.0.0.1:0'\n[advertise]\npeer = '10.0.0.1:7400'",
-         "f:6: advertise.peer names a port, and listen.peer leaves it open which it will be; "},
+         "f:6: advertise.peer names a port, and listen.peer lets the system choose one; "},
     });
-    EXPECT_EQ(error_of("'node.data' = '/data'\n"s + kData),
-              "f:3: node.data stands twice; once would be right");
-    EXPECT_TRUE(error_of("").starts_with("f: node.data is missing")) << error_of("");
+    EXPECT_EQ(error_of("'node.data' = '/data'\n"s + kData), "f:3: node.data is set twice");
+    EXPECT_TRUE(error_of("").starts_with("f: node.data, the data directory, is missing"))
+        << error_of("");
 }
 
 TEST(Settings, WhatIsNoTomlIsToldWithItsLine) {
-    expect_errors({{"data = '/other'", "f:3: "}, {"region = eu-west", "; texts stand in quotes"}});
+    expect_errors({{"data = '/other'", "f:3: "}, {"region = eu-west", "; strings need quotes"}});
 }
 
 TEST(Settings, OnlyWhoSaysSoListensBeyondThisMachine) {
@@ -201,7 +199,7 @@ TEST(Settings, OnlyWhoSaysSoListensBeyondThisMachine) {
         const std::string toml = kData + "[listen]\npeer = '"s + beyond + "'";
         const std::string error = error_of(toml);
         EXPECT_TRUE(error.starts_with("f:4: listen.peer is " + std::string(beyond))) << error;
-        EXPECT_TRUE(error.contains("[tls] does not say who may be a node")) << error;
+        EXPECT_TRUE(error.contains("[tls] is not set up to authenticate nodes")) << error;
         EXPECT_TRUE(error.contains("insecure = true")) << error;
         EXPECT_EQ(error_of("insecure = true\n" + toml), "no error");
     }
@@ -215,9 +213,9 @@ TEST(Settings, WithCertificatesNodesMayComeFromAnywhereAndClientsMayNot) {
 }
 
 TEST(Settings, OfTheFilesForTlsNoneMayBeMissing) {
-    expect_errors({{"[tls]\nkey = 'a.key'",
-                    "f:4: of [tls] all files are needed, and here stand only tls.key; tls.ca, "
-                    "tls.certificate beside that would be right"}});
+    expect_errors(
+        {{"[tls]\nkey = 'a.key'",
+          "f:4: [tls] needs all its files, and has only tls.key; add tls.ca, tls.certificate"}});
 }
 
 TEST(Settings, WhoListensEverywhereMustSayWhereToCall) {
@@ -225,8 +223,8 @@ TEST(Settings, WhoListensEverywhereMustSayWhereToCall) {
         const std::string toml =
             "insecure = true\n"s + kData + "[listen]\npeer = '"s + everywhere + "'\n";
         EXPECT_TRUE(
-            error_of(toml).contains("where nobody can call; the address of this machine in "
-                                    "advertise.peer would be right"))
+            error_of(toml).contains("which other nodes cannot connect to; put the address of this "
+                                    "machine in advertise.peer"))
             << error_of(toml);
         EXPECT_EQ(error_of(toml + "[advertise]\npeer = '10.0.0.1:1'"), "no error");
     }
@@ -277,14 +275,14 @@ TEST(Settings, MistakesOfTheEnvironmentNameTheVariable) {
     const auto says = [](const std::string& variable, const std::string& text) {
         return error_of(kData, {{variable, text}});
     };
-    EXPECT_EQ(says("DISTKV_NODE_WEIGHT", "heavy"),
-              "DISTKV_NODE_WEIGHT: node.weight cannot be \"heavy\"; a whole number from 0 to 10000 "
-              "would be right");
+    EXPECT_EQ(
+        says("DISTKV_NODE_WEIGHT", "heavy"),
+        "DISTKV_NODE_WEIGHT: node.weight cannot be \"heavy\"; use a whole number from 0 to 10000");
     EXPECT_EQ(says("DISTKV_LISTEN_RSP", "x:1"),
-              "DISTKV_LISTEN_RSP: nothing is called \"DISTKV_LISTEN_RSP\"; did you mean "
+              "DISTKV_LISTEN_RSP: unknown setting \"DISTKV_LISTEN_RSP\"; did you mean "
               "'DISTKV_LISTEN_RESP'?");
     EXPECT_TRUE(says("DISTKV_LISTEN_PEER", "0.0.0.0:1").starts_with("DISTKV_LISTEN_PEER: listen."));
-    EXPECT_TRUE(says("DISTKV_HTTP_PORT", "80").starts_with("DISTKV_HTTP_PORT: nothing is called"));
+    EXPECT_TRUE(says("DISTKV_HTTP_PORT", "80").starts_with("DISTKV_HTTP_PORT: unknown setting"));
 }
 
 TEST(Settings, KubernetesMayHaveAServiceCalledDistkv) {

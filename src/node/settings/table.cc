@@ -75,7 +75,7 @@ constexpr auto kSettings = std::to_array<Setting>({
     {"node.place", When::kAfterRestart,
      Text{&S::place, is_nothing_or<is_place>, R"(latitude and longitude like "50.11,8.68")"}},
     {"node.rack", When::kAfterRestart,
-     Text{&S::rack, directory::is_label, "up to 64 visible characters of ASCII"}},
+     Text{&S::rack, directory::is_label, "up to 64 printable ASCII characters"}},
     {"node.weight", When::kAfterRestart, Whole{&S::weight, 0, directory::kWeightMax}},
 
     {"cluster.join", When::kAfterRestart, Addresses{&S::join}},
@@ -109,8 +109,7 @@ constexpr auto kSettings = std::to_array<Setting>({
 
     {"memory.cache", When::kAfterRestart,
      Size{&S::cache_bytes, limits::kBlockCacheBytesMin, "3 values of 16MiB"}},
-    {"memory.keys", When::kAfterRestart,
-     Size{&S::keys_bytes, kTierBytesMin, "8 names of keys of 64KiB"}},
+    {"memory.keys", When::kAfterRestart, Size{&S::keys_bytes, kTierBytesMin, "8 keys of 64KiB"}},
     {"disk.reserve", When::kAtOnce,
      Size{&S::reserve_bytes, kReserveBytesMin, "what is written before the log can be cut"}},
     {"log.level", When::kAtOnce, Level{&S::log_level}},

@@ -17,7 +17,7 @@ namespace distkv::node {
 struct OtherValue {};  // A date, a fraction or a table. No setting takes one.
 using Value = std::variant<OtherValue, std::string, std::int64_t, bool, std::vector<std::string>>;
 
-// Each kind's take() stores a value and returns "", or returns what would be right.
+// Each kind's take() stores a value and returns "", or returns what is expected.
 struct Text {
     std::string Settings::* at;
     bool (*fits)(std::string_view);

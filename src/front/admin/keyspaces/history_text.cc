@@ -6,7 +6,7 @@
 
 #include "directory/contents.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 namespace {
 
 constexpr std::string_view kForEverText = "forever";
@@ -31,8 +31,7 @@ base::Result<std::uint64_t> parse_history(std::string_view text) {
     if (error != std::errc() || unit == kUnits.end() || number > directory::kForEver / unit->ms) {
         return base::fail(base::Errc::kInvalid,
                           base::quoted(text.substr(0, 40)) +
-                              " is no time to keep a history; one like 90s, 15m, 24h or 30d, or "
-                              "forever, would be right");
+                              " is not a duration; use 90s, 15m, 24h or 30d, or forever");
     }
     return number * unit->ms;
 }
@@ -49,4 +48,4 @@ std::string history_text(std::uint64_t history_ms) {
     return std::to_string(history_ms / unit->ms).append(unit->name);
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

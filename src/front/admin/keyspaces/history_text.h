@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 // Returns milliseconds, or directory::kForEver.
 base::Result<std::uint64_t> parse_history(std::string_view text);
@@ -15,4 +15,4 @@ base::Result<std::uint64_t> parse_history(std::string_view text);
 // Uses the largest unit that leaves no remainder.
 std::string history_text(std::uint64_t history_ms);
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -4,7 +4,7 @@
 
 #include "directory/contents.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 namespace {
 
 TEST(HistoryText, IsReadAndWritten) {
@@ -34,4 +34,4 @@ TEST(HistoryText, IsReadAndWritten) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -3,24 +3,30 @@
 #include <algorithm>
 #include <variant>
 
-namespace distkv::node {
+#include "base/format.h"
+
+namespace distkv::admin {
 
 namespace {
 
-std::string lost_by(const directory::State& state, const directory::SetProtection& command) {
+std::string lost_by(const directory::State& state, const directory::SetPolicy& command) {
     using directory::Acknowledge;
     using directory::FailoverRule;
     const directory::Keyspace& keyspace = *state.find(command.keyspace);
     const directory::Protection& before = keyspace.protection;
-    const directory::Protection& after = command.protection;
+    const directory::Protection& after = command.policy.protection;
     const std::string name = "'" + keyspace.name + "'";
+    if (command.policy.replication_factor < keyspace.replication_factor) {
+        return fmt::format("{} would have fewer replicas in each region, {} instead of {}", name,
+                           command.policy.replication_factor, keyspace.replication_factor);
+    }
     if (keyspace.regions.size() < 2) {
         return "";
     }
     if (after.acknowledge == Acknowledge::kAsync && before.acknowledge != Acknowledge::kAsync) {
         return name + " would lose its last acknowledged writes if its home died" +
                (after.failover == FailoverRule::kLossless
-                    ? ", and would no longer fail over by itself"
+                    ? ", and would no longer fail over automatically"
                     : "");
     }
     if (after.acknowledge < before.acknowledge) {
@@ -31,7 +37,7 @@ std::string lost_by(const directory::State& state, const directory::SetProtectio
     }
     return name + (after.failover == FailoverRule::kManual
                        ? " would take no writes after its home died, until `failover run`"
-                       : " would fail over by itself even if that loses acknowledged writes");
+                       : " would fail over automatically even if that loses acknowledged writes");
 }
 
 std::string lost_by(const directory::State& state, const directory::SetRegions& command) {
@@ -49,17 +55,6 @@ std::string lost_by(const directory::State& state, const directory::SetRegions& 
            (command.regions.size() == 1 ? ", and would not survive the loss of its home" : "");
 }
 
-std::string lost_by(const directory::State& state, const directory::SetPolicy& command) {
-    const directory::Keyspace& keyspace = *state.find(command.keyspace);
-    if (command.replication_factor == 0 ||  // The directory refuses that.
-        command.replication_factor >= keyspace.replication_factor) {
-        return "";
-    }
-    return "'" + keyspace.name + "' would have fewer replicas in each region, " +
-           std::to_string(command.replication_factor) + " instead of " +
-           std::to_string(keyspace.replication_factor);
-}
-
 std::string lost_by(const directory::State& /*state*/, const auto& /*command*/) {
     return "";
 }
@@ -70,4 +65,4 @@ std::string protection_lost_by(const directory::State& state, const directory::C
     return std::visit([&state](const auto& which) { return lost_by(state, which); }, command);
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

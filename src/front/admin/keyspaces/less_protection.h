@@ -6,12 +6,12 @@
 
 #include "directory/state.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 // Says what the keyspace could lose after this command; empty if it is as safe as before.
 std::string protection_lost_by(const directory::State& state, const directory::Command& command);
 
 // The end of the problem's detail, after that sentence.
-inline constexpr std::string_view kConsentNeeded = "; add ?forced=true if that is meant";
+inline constexpr std::string_view kConsentNeeded = "; add ?forced=true to confirm";
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

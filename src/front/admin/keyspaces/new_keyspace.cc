@@ -1,17 +1,16 @@
 #include "admin/keyspaces/new_keyspace.h"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
+#include "admin/status/safety.h"
 #include "control/cluster_view.h"
 #include "control/failover/succession.h"
 #include "directory/spread.h"
 #include "directory/weight.h"
-#include "admin/status/safety.h"
 #include "placement/planner.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 namespace {
 
@@ -74,33 +73,20 @@ bool may_get_standbys(const directory::State& directory, const control::Probes& 
 base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
                                                 const directory::State& directory,
                                                 const control::Probes& probes) {
-    if (!std::has_single_bit(wanted.partitions) || wanted.partitions > directory::kPartitionsMax) {
-        return base::fail(base::Errc::kInvalid,
-                          "partitions: a power of two up to " +
-                              std::to_string(std::bit_floor(directory::kPartitionsMax)) +
-                              " is needed");
-    }
-    if (wanted.replication < 1 || wanted.replication > directory::kReplicationFactorMax) {
-        return base::fail(base::Errc::kInvalid,
-                          "replication: 1 to " + std::to_string(directory::kReplicationFactorMax) +
-                              " are possible");
-    }
     const bool spreads = wanted.regions.empty();
     if (spreads) {
         wanted.regions = every_region(directory, probes, wanted.home);
     }
     const directory::RegionId home =
         wanted.regions.empty() ? directory::RegionId{} : wanted.regions.front();
-    const model::Level level = directory::default_level(wanted.regions.size());
-    directory::CreateKeyspace create{.name = std::move(wanted.name),
-                                     .replication_factor = wanted.replication,
-                                     .created = TRY(clock.stamp_now()),
-                                     .placement = {},
-                                     .history_ms = wanted.history_ms,
-                                     .regions = std::move(wanted.regions),
-                                     .level = wanted.level.value_or(level),
-                                     .spreads = spreads && home != directory::RegionId{},
-                                     .level_is_named = wanted.level.has_value()};
+    directory::CreateKeyspace create{
+        .name = std::move(wanted.name),
+        .policy = {.replication_factor = wanted.replication,
+                   .level = directory::default_level(wanted.regions.size())},
+        .created = TRY(clock.stamp_now()),
+        .placement = {},
+        .regions = std::move(wanted.regions),
+        .spreads = spreads && home != directory::RegionId{}};
     placement::Keyspace empty{.id = directory.cluster().next_keyspace,
                               .replicas_wanted = wanted.replication,
                               .partitions = {}};
@@ -130,4 +116,4 @@ world::Task<void> await_standbys(world::World& world, const directory::State& di
     }
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

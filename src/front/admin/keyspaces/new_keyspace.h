@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,17 +11,14 @@
 #include "time/budget.h"
 #include "world/world.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 struct NewKeyspace {
     std::string name;
     std::uint64_t partitions = 64;
     std::uint64_t replication = 3;
-    std::uint64_t history_ms = 0;
     std::vector<directory::RegionId> regions;  // Its home first. Empty: all, also future ones.
     directory::RegionId home = {};             // Only without `regions`. 0: the home of `default`.
-    std::optional<model::Level>
-        level;  // Default: session if there are several regions, else strong.
 };
 
 base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
@@ -35,4 +31,4 @@ world::Task<void> await_standbys(world::World& world, const directory::State& di
                                  const control::Probes& probes, std::string name,
                                  time::Budget budget);
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -1,85 +1,291 @@
 #include "admin/keyspaces/settings.h"
 
-#include <span>
-#include <string_view>
+#include <algorithm>
+#include <bit>
+#include <ranges>
 #include <utility>
 
+#include "admin/keyspaces/history_text.h"
+#include "base/check.h"
+#include "base/format.h"
 #include "directory/region_names.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::Errc;
+using base::fail;
 using base::Result;
-using directory::Protection;
+using directory::Policy;
+using directory::State;
 using wire::Json;
 
 namespace {
 
 // Each list has the order of its enum.
 constexpr std::string_view kAcknowledge[] = {"async", "semi-sync", "sync"};
-constexpr std::string_view kFailover[] = {"lossless", "always", "manual"};
-constexpr std::string_view kOrphans[] = {"review", "newest",  "first-write",
-                                         "sum",    "minimum", "union"};
-constexpr std::string_view kFailback[] = {"false", "true"};
+constexpr std::string_view kFailoverRules[] = {"lossless", "always", "manual"};
+constexpr std::string_view kOrphanRules[] = {"review", "newest",  "first-write",
+                                             "sum",    "minimum", "union"};
+constexpr std::string_view kFlagValues[] = {"false", "true"};
 constexpr std::string_view kNearest = "nearest";
 
-std::string word_of(const Json& value) {
-    return value.text() == nullptr ? value.line() : *value.text();
+template <class T>
+Result<void> store(Result<T> parsed, T& into) {
+    into = TRY(std::move(parsed));
+    return {};
 }
 
-template <class Choice>
-Result<void> choose(const Json& body, const std::string& name,
-                    std::span<const std::string_view> words, Choice& choice) {
-    const Json* const said = body.find(name);
-    if (said == nullptr) {
-        return {};
-    }
-    std::string all;
-    for (std::size_t i = 0; i < words.size(); ++i) {
-        if (words[i] == word_of(*said)) {
-            choice = static_cast<Choice>(i);
-            return {};
-        }
-        all += i == 0 ? "" : i + 1 < words.size() ? ", " : " or ";
-        all += words[i];
-    }
-    return base::fail(Errc::kInvalid,
-                      name + ": '" + word_of(*said).substr(0, 64) + "' is not known; say " + all);
+template <class T>
+Result<void> choose(const Json& value, Choices choices, T& into) {
+    into = static_cast<T>(TRY(read_choice(value, choices)));
+    return {};
 }
+
+Result<void> require(bool holds, std::string otherwise) {
+    return holds ? Result<void>() : fail(Errc::kInvalid, std::move(otherwise));
+}
+
+Result<void> parse_mode(const Json& value, KeyspaceDraft& /*draft*/) {
+    const std::string mode = value.text()->substr(0, 64);
+    if (std::ranges::count(kAcknowledge, mode) > 0) {
+        return fail(Errc::kInvalid, fmt::format("'{}' is a value of 'acknowledge'", mode));
+    }
+    const bool is_planned = mode == "global" || mode == "active" || mode == "pinned";
+    return require(mode == "primary", fmt::format("'{}' is {}; the only mode is 'primary'", mode,
+                                                  is_planned ? "not supported yet" : "unknown"));
+}
+
+Result<void> parse_regions(const Json& value, KeyspaceDraft& draft) {
+    for (const Json& name : *value.items()) {
+        draft.regions.push_back(TRY(directory::find_region(draft.state, *name.text())));
+    }
+    return require(!draft.regions.empty(), "must name at least the home");
+}
+
+using enum Setting::Type;
+
+// clang-format off
+constexpr Setting kKeyspaceSettings[] = {
+    {.name = "regions", .type = kList, .example = "us-east,eu-west",
+     .by_default = "all, also those that join later",
+     .help = "The regions that have a copy, the home first.",
+     .parse = parse_regions},
+    {.name = "home", .example = "eu-west",
+     .by_default = "the first of `regions`, or else the home of `default`",
+     .help = "The region that takes the writes. Moving it loses nothing.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return store(directory::find_region(draft.state, *value.text()), draft.home);
+     }},
+    {.name = "mode", .example = "primary", .by_default = "`primary`",
+     .help = "How regions share the writes. With primary, only the home takes them.",
+     .is_fixed = true, .parse = parse_mode},
+    {.name = "partitions", .type = kNumber, .example = "64", .by_default = "`64`",
+     .help = "The number of partitions, a power of two.", .is_fixed = true,
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         constexpr std::uint64_t kMax = std::bit_floor(directory::kPartitionsMax);
+         draft.partitions = value.number();
+         return require(std::has_single_bit(*draft.partitions) && *draft.partitions <= kMax,
+                        fmt::format("must be a power of two up to {}", kMax));
+     }},
+    {.name = "replication", .type = kNumber, .example = "3", .by_default = "`3`",
+     .help = "The replicas of a partition in each region, 1 to 7.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         const std::uint64_t factor = draft.policy.replication_factor = *value.number();
+         return require(factor >= 1 && factor <= directory::kReplicationFactorMax,
+                        fmt::format("must be 1 to {}", directory::kReplicationFactorMax));
+     },
+     .show = [](const Policy& policy, const State&) { return Json(policy.replication_factor); }},
+    {.name = "history", .example = "24h", .by_default = "`0s`",
+     .help = "How long old versions are kept: 90s, 15m, 24h, 30d or forever.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return store(parse_history(*value.text()), draft.policy.history_ms);
+     },
+     .show = [](const Policy& policy, const State&) {
+         return Json(history_text(policy.history_ms));
+     }},
+    {.name = "level", .example = "session",
+     .by_default = "`session` with several regions, else `strong`",
+     .help = "The default consistency level of reads: strong, session or eventual.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         draft.policy.level_is_named = true;
+         return store(model::parse_level(*value.text()), draft.policy.level);
+     },
+     .show = [](const Policy& policy, const State&) { return Json(name_of(policy.level)); }},
+    {.name = "maxmemory", .type = kSize, .example = "1gb", .by_default = "`0`",
+     .help = "The limit on the bytes of keys and values; 0 means no limit.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         const auto bytes = model::parse_memory(plain_text(value));
+         draft.policy.limit.bytes = bytes.value_or(0);
+         return require(bytes.has_value(), "must be a size like 100mb or 2gb, or 0");
+     },
+     .show = [](const Policy& policy, const State&) { return Json(policy.limit.bytes); }},
+    {.name = "maxmemory-policy", .example = "allkeys-lru", .by_default = "`noeviction`",
+     .help = "Which keys are evicted at that limit, as in Redis.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return store(model::parse_eviction(*value.text()), draft.policy.limit.eviction);
+     },
+     .show = [](const Policy& policy, const State&) {
+         return Json(name_of(policy.limit.eviction));
+     }},
+    {.name = "acknowledge", .example = "semi-sync", .by_default = "`semi-sync`",
+     .help = "Which other regions a write waits for: async, semi-sync or sync.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return choose(value, kAcknowledge, draft.policy.protection.acknowledge);
+     },
+     .show = [](const Policy& policy, const State&) {
+         return Json(kAcknowledge[std::to_underlying(policy.protection.acknowledge)]);
+     }},
+    {.name = "standby", .example = "nearest", .by_default = "`nearest`",
+     .help = "The region that semi-sync prefers as its standby, or nearest.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return store(*value.text() == kNearest
+                          ? Result<directory::RegionId>()
+                          : directory::find_region(draft.state, *value.text()),
+                      draft.policy.protection.standby);
+     },
+     .show = [](const Policy& policy, const State& state) {
+         const directory::RegionId standby = policy.protection.standby;
+         return standby == directory::RegionId{} ? Json(kNearest)
+                                                 : Json(state.cluster().regions.at(standby).name);
+     }},
+    {.name = "failover", .example = "lossless", .by_default = "`lossless`",
+     .help = "When a silent home is replaced automatically: lossless, always or manual.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return choose(value, kFailoverRules, draft.policy.protection.failover);
+     },
+     .show = [](const Policy& policy, const State&) {
+         return Json(kFailoverRules[std::to_underlying(policy.protection.failover)]);
+     }},
+    {.name = "failback", .type = kFlag, .example = "true", .by_default = "`false`",
+     .help = "Whether a former home takes over again when it returns.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return choose(value, kFlagValues, draft.policy.protection.fails_back);
+     },
+     .show = [](const Policy& policy, const State&) { return Json(policy.protection.fails_back); }},
+    {.name = "orphans", .example = "review", .by_default = "`review`",
+     .help = "How lost writes are resolved: review, newest, first-write, sum, minimum or union.",
+     .parse = [](const Json& value, KeyspaceDraft& draft) {
+         return choose(value, kOrphanRules, draft.policy.protection.orphans);
+     },
+     .show = [](const Policy& policy, const State&) {
+         return Json(kOrphanRules[std::to_underlying(policy.protection.orphans)]);
+     }},
+};
+// clang-format on
+
+// Keeps a value as JSON once it has proved to be a T, or a string if `kOrText`.
+template <class T, bool kOrText = false>
+constexpr Shape kCheckedJson{
+    .write =
+        [](const void* value) {
+            return static_cast<const std::optional<Json>*>(value)->value_or(Json());
+        },
+    .read =
+        [](const Json& json, void* value) {
+            *static_cast<std::optional<Json>*>(value) = json;
+            T checked{};
+            return kOrText && json.text() != nullptr ? Result<void>() : read_json(json, checked);
+        },
+    .schema =
+        [] {
+            return kOrText ? either_schema(schema_of<T>(), type_schema("string")) : schema_of<T>();
+        },
+    .is_absent =
+        [](const void* value) {
+            return !static_cast<const std::optional<Json>*>(value)->has_value();
+        }};
+
+// In the order of Setting::Type.
+constexpr const Shape* kSettingShapes[] = {
+    &kCheckedJson<std::string>, &kCheckedJson<std::uint64_t>, &kCheckedJson<bool, true>,
+    &kCheckedJson<std::uint64_t, true>, &kCheckedJson<std::vector<std::string>>};
 
 }  // namespace
 
-Result<Protection> protection_in(const directory::State& state, const Json& body,
-                                 Protection protection) {
-    TRY(choose(body, "acknowledge", kAcknowledge, protection.acknowledge));
-    TRY(choose(body, "failover", kFailover, protection.failover));
-    TRY(choose(body, "failback", kFailback, protection.fails_back));
-    TRY(choose(body, "orphans", kOrphans, protection.orphans));
-    if (const Json* const said = body.find("standby")) {
-        const std::string name = word_of(*said);
-        protection.standby =
-            name == kNearest ? directory::RegionId{} : TRY(directory::find_region(state, name));
-    }
-    return protection;
+std::span<const Setting> keyspace_settings() {
+    return kKeyspaceSettings;
 }
 
-Result<void> check_sync(const Protection& protection, std::size_t regions) {
-    if (protection.acknowledge == directory::Acknowledge::kSync && regions < 2) {
-        return base::fail(Errc::kInvalid,
-                          "a sync keyspace needs at least two regions; name them in 'regions', or "
-                          "choose another 'acknowledge'");
+const Setting& setting_named(std::string_view name) {
+    const auto* const found = std::ranges::find(kKeyspaceSettings, name, &Setting::name);
+    CHECK(found != std::end(kKeyspaceSettings), name);
+    return *found;
+}
+
+Result<Json> Setting::json_of(const std::string& text) const {
+    if (type == kList) {
+        Json::Array items;
+        for (const auto item : std::views::split(text, ',')) {
+            items.emplace_back(std::string(item.begin(), item.end()));
+        }
+        return Json(std::move(items));
+    }
+    if (type != kNumber) {
+        return type == kFlag && std::ranges::count(kFlagValues, text) > 0 ? Json(text == "true")
+                                                                          : Json(text);
+    }
+    const auto number = from_json<std::uint64_t>(text);
+    TRY(require(number.has_value(),
+                fmt::format("{}: '{}' is not a whole number", name, text.substr(0, 64))));
+    return Json(*number);
+}
+
+SettingValues SettingValues::of(const Policy& policy, const State& state) {
+    SettingValues all;
+    for (const Setting& setting : kKeyspaceSettings) {
+        if (setting.show != nullptr) {
+            all.values[setting.name] = setting.show(policy, state);
+        }
+    }
+    return all;
+}
+
+Result<const Setting*> SettingValues::take(const std::string& word, bool is_new_keyspace) {
+    const std::string name = word.substr(0, word.find('='));
+    std::vector<std::string> known;
+    for (const Setting& setting : kKeyspaceSettings) {
+        known.emplace_back(setting.name);
+        if (setting.name == name) {
+            TRY(require(
+                is_new_keyspace || !setting.is_fixed,
+                fmt::format("setting '{}' cannot be changed after a keyspace is created", name)));
+            TRY(require(
+                word.size() > name.size() + 1,
+                fmt::format("setting '{0}' needs a value, like {0}={1}", name, setting.example)));
+            values[setting.name] = TRY(setting.json_of(word.substr(name.size() + 1)));
+            return &setting;
+        }
+    }
+    return std::unexpected(unknown_name("setting", name, known));
+}
+
+std::string SettingValues::text(std::string_view name) const {
+    return plain_text(*values.at(name));
+}
+
+Result<void> SettingValues::apply_to(KeyspaceDraft& draft) const {
+    for (const auto& [name, value] : values) {
+        if (const auto parsed = value ? setting_named(name).parse(*value, draft) : Result<void>();
+            !parsed) {
+            return fail(parsed.error().code, fmt::format("{}: {}", name, parsed.error().detail));
+        }
     }
     return {};
 }
 
-Json::Object protection_json(const directory::State& state, const Protection& protection) {
-    return {{"acknowledge", kAcknowledge[std::to_underlying(protection.acknowledge)]},
-            {"standby", protection.standby == directory::RegionId{}
-                            ? Json(kNearest)
-                            : Json(state.cluster().regions.at(protection.standby).name)},
-            {"failover", kFailover[std::to_underlying(protection.failover)]},
-            {"failback", protection.fails_back},
-            {"orphans", kOrphans[std::to_underlying(protection.orphans)]}};
+Field SettingValues::field(const Setting& setting) {
+    return {setting.name, &values[setting.name], *kSettingShapes[std::to_underlying(setting.type)],
+            setting.help};
 }
 
-}  // namespace distkv::node
+Fields SettingValues::fields() {
+    Fields all;
+    for (const Setting& setting : kKeyspaceSettings) {
+        if (setting.show != nullptr) {
+            all.push_back(field(setting));
+        }
+    }
+    return all;
+}
+
+}  // namespace distkv::admin

@@ -1,39 +1,63 @@
-// The settings of directory::Protection as operators write and read them.
+// The settings of a keyspace. One table (settings.cc) gives their parsing and checks, the JSON, the
+// routes, the program's NAME=VALUE words and help, and docs/reference/keyspace-settings.md.
 #pragma once
 
-#include <array>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
 
+#include "admin/api/fields.h"
 #include "directory/state.h"
-#include "wire/json.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
-struct ProtectionSetting {
-    const char* name;
-    const char* what;
-    const char* example;  // JSON.
+// What the settings of one request are applied to. Only `policy` starts with present values.
+struct KeyspaceDraft {
+    const directory::State& state;
+    directory::Policy policy;
+    std::vector<directory::RegionId> regions = {};
+    directory::RegionId home = {};
+    std::optional<std::uint64_t> partitions = {};
 };
-inline constexpr auto kProtectionSettings = std::to_array<ProtectionSetting>(
-    {{"acknowledge", "Says which other regions must have a write: async, semi-sync or sync.",
-      R"("semi-sync")"},
-     {"standby", "Names the region that semi-sync prefers, or nearest.", R"("nearest")"},
-     {"failover", "Says when a silent home is replaced: lossless, always or manual.",
-      R"("lossless")"},
-     {"failback", "Says whether a region that returns becomes the home again.", "true"},
-     {"orphans",
-      "Says what becomes of lost writes: review, newest, first-write, sum, minimum or union.",
-      R"("review")"}});
 
-// Returns `protection` with those of the settings above that the body names.
-base::Result<directory::Protection> protection_in(const directory::State& state,
-                                                  const wire::Json& body,
-                                                  directory::Protection protection);
+struct Setting {
+    // In JSON. A flag may also be "true" or "false", and a size a number or a string like "1gb".
+    enum class Type : std::uint8_t { kText, kNumber, kFlag, kSize, kList };
 
-// Refuses sync for a keyspace with fewer than two regions: it could not keep its promise.
-base::Result<void> check_sync(const directory::Protection& protection, std::size_t regions);
+    std::string_view name;
+    Type type = Type::kText;
+    std::string_view example;  // As on the command line.
+    std::string_view by_default;
+    std::string_view help;
+    bool is_fixed = false;  // Only a new keyspace can be given it.
 
-// Returns all settings, as protection_in() reads them.
-wire::Json::Object protection_json(const directory::State& state,
-                                   const directory::Protection& protection);
+    // Checks a value of that type, and stores it.
+    base::Result<void> (*parse)(const wire::Json& value, KeyspaceDraft& draft);
+    // Null unless it is a part of the policy.
+    wire::Json (*show)(const directory::Policy& policy, const directory::State& state) = nullptr;
 
-}  // namespace distkv::node
+    // Returns the JSON for a value on the command line.
+    [[nodiscard]] base::Result<wire::Json> json_of(const std::string& text) const;
+};
+
+std::span<const Setting> keyspace_settings();
+const Setting& setting_named(std::string_view name);  // It must exist.
+
+struct SettingValues {
+    static SettingValues of(const directory::Policy& policy, const directory::State& state);
+
+    // Takes "history=24h", and returns its row.
+    base::Result<const Setting*> take(const std::string& word, bool is_new_keyspace);
+    [[nodiscard]] std::string text(std::string_view name) const;
+    base::Result<void> apply_to(KeyspaceDraft& draft) const;
+
+    Field field(const Setting& setting);
+    Fields fields();  // Those of the policy.
+
+    std::map<std::string_view, std::optional<wire::Json>> values;  // By the name in the table.
+};
+
+}  // namespace distkv::admin

@@ -1,147 +1,131 @@
-#include "admin/routes/routes.h"
-
-#include <charconv>
+// Answers the operations of api/cluster.h.
+#include <map>
 #include <utility>
 
+#include "admin/routes/handlers.h"
+#include "admin/status/cluster_info.h"
+#include "base/format.h"
 #include "directory/branch.h"
-#include "gateway/http_problem.h"
-#include "admin/status/cluster_view.h"
+#include "world/scope.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::Errc;
 using base::fail;
-using base::NodeId;
 using base::Result;
-using directory::Command;
-using directory::State;
-using gateway::HttpReply;
-using gateway::HttpRoute;
-using gateway::HttpTurn;
-using wire::Json;
 using world::Task;
 
 namespace {
 
-constexpr std::size_t kNodeSegment = 3;  // /v1/cluster/nodes/{node}
-
-Result<NodeId> node_in(const HttpTurn& turn) {
-    const base::Bytes& text = turn.target.segments.at(kNodeSegment);
-    NodeId node;
-    if (text.empty() || std::from_chars(text.data(), text.data() + text.size(), node.value).ptr !=
-                            text.data() + text.size()) {
-        return fail(Errc::kInvalid, "'" + text.substr(0, 40) +
-                                        "' is no number of a node; GET /v1/cluster has them");
-    }
-    return node;
+Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/, Call& call) {
+    CO_TRY(check_ready(parts, call));
+    co_return cluster_info(parts.state(), parts.probes);
 }
 
-// {"keyspace":"default","partition":7,"from":1,"to":4}
-Result<Command> move(const State& state, const Json& body) {
-    const std::string name = TRY(text_in(body, "keyspace"));
-    const std::uint64_t partition = TRY(number_in(body, "partition", std::nullopt));
-    const NodeId from{TRY(number_in(body, "from", std::nullopt))};
-    const NodeId to{TRY(number_in(body, "to", std::nullopt))};
-    const auto groups = state.branches_in(TRY(find_keyspace(state, name)));
-    if (partition >= groups.size()) {
-        return fail(Errc::kInvalid,
-                    "'" + name + "' has partitions 0 to " + std::to_string(groups.size() - 1));
-    }
-    const directory::Branch& found = *state.find(groups[partition]);
-    const raft::ReplicaId leaves = directory::wanted_on(found, from);
-    if (leaves == raft::kNobody) {
-        return fail(Errc::kInvalid, "node " + to_string(from) + " has no replica of partition " +
-                                        std::to_string(partition));
-    }
-    return directory::Place{
-        .group = groups[partition], .expected_change = found.change, .add = to, .remove = leaves};
+Task<Result<RebalancePlan>> show_rebalancing(const Parts& parts, NoFields /*request*/, Call& call) {
+    CO_TRY(check_ready(parts, call));
+    co_return rebalance_plan(parts.state(), parts.probes);
 }
 
-// Removes a node only if no data is lost by it; ?forced=true gives up a dead node.
-Result<Command> remove(const State& state, const control::Probes& probes, const HttpTurn& turn) {
-    const NodeId node = TRY(node_in(turn));
-    const bool forced = turn.target.find("forced") == "true";
-    const std::string name = "node " + to_string(node);
-    if (forced && probes.is_up(node)) {
+Result<Commands> drain_node(const Parts& /*parts*/, const NodeRequest& request) {
+    return Commands{directory::Drain{request.node}};
+}
+
+Result<Commands> undrain_node(const Parts& /*parts*/, const NodeRequest& request) {
+    return Commands{directory::Undrain{request.node}};
+}
+
+Result<Commands> remove_node(const Parts& parts, const RemoveNode& request) {
+    const auto [node, forced] = request;
+    if (forced && parts.probes.is_up(node)) {
         return fail(Errc::kInvalid,
-                    name +
-                        " is alive: only what is dead can be given up; drain it, or stop it "
-                        "first");
+                    fmt::format("node {} is alive; drain it, or stop it first", node));
     }
-    const directory::Member* const member = state.find(node);
-    const std::size_t holds = state.branches_on(node).size();
+    const directory::Member* const member = parts.state().find(node);
+    const std::size_t holds = parts.state().branches_on(node).size();
     if (!forced && holds > 0 && member != nullptr &&
         member->state == directory::MemberState::kActive) {
-        return fail(Errc::kInvalid,
-                    name + " has replicas of " + std::to_string(holds) +
-                        " partitions: distkv cluster drain " + to_string(node) +
-                        " moves them away first; if it is dead for ever, distkv cluster remove " +
-                        to_string(node) + " --dead");
+        return fail(
+            Errc::kInvalid,
+            fmt::format("node {0} has replicas of {1} partitions: distkv cluster drain {0} moves "
+                        "them away first; if it is lost for good, distkv cluster remove {0} --dead",
+                        node, holds));
     }
-    return directory::Remove{.node = node, .forced = forced};
+    return Commands{directory::Remove{.node = node, .forced = forced}};
 }
 
-HttpRoute told(base::Bytes path, base::Bytes what, const control::DirectoryClient& directory,
-               const control::Probes& probes, Json (*tell)(const State&, const control::Probes&)) {
-    return {.method = "GET",
-            .path = std::move(path),
-            .what = std::move(what),
-            .answer = [&directory, &probes, tell](const HttpTurn&) -> Task<HttpReply> {
-                if (!directory.state().exists()) {
-                    co_return gateway::http_problem(gateway::Problem::kNotReady,
-                                                    "this node does not know its cluster yet");
-                }
-                co_return gateway::http_json(tell(directory.state(), probes).line() + "\n");
-            }};
+Result<Commands> move_replica(const Parts& parts, const MoveReplica& request) {
+    const auto groups =
+        parts.state().branches_in(TRY(find_keyspace(parts.state(), request.keyspace)));
+    if (request.partition >= groups.size()) {
+        return fail(Errc::kInvalid, fmt::format("'{}' has partitions 0 to {}", request.keyspace,
+                                                groups.size() - 1));
+    }
+    const base::GroupId group = groups[request.partition];
+    const directory::Branch& branch = *parts.state().find(group);
+    const raft::ReplicaId leaves = directory::wanted_on(branch, request.from);
+    if (leaves == raft::kNobody) {
+        return fail(Errc::kInvalid, fmt::format("node {} has no replica of partition {}",
+                                                request.from, request.partition));
+    }
+    return Commands{directory::Place{
+        .group = group, .expected_change = branch.change, .add = request.to, .remove = leaves}};
 }
 
-// One command about the node that the path names.
-template <class Make>
-std::function<Task<HttpReply>(const HttpTurn&)> about_node(const ClusterChange& change, Make make) {
-    return change.as_named([make](const HttpTurn& turn) -> Result<ClusterChange::Commands> {
-        return ClusterChange::Commands{TRY(make(turn))};
-    });
+std::uint64_t requests_in(const metrics::Histogram& times) {
+    std::uint64_t all = 0;
+    for (std::size_t bucket = 0; bucket < metrics::Histogram::kBuckets; ++bucket) {
+        all += times.count_in(bucket);
+    }
+    return all;
+}
+
+// Leaves `traffic` as it is unless the node answers in time.
+Task<void> ask_for_traffic(world::World& world, std::string at, NodeTraffic& traffic) {
+    constexpr time::Duration kTimeout = std::chrono::milliseconds(500);
+    const auto said =
+        co_await http_call(world, question_for(kTraffic, {.here = true}, std::move(at)),
+                           time::Budget::starting(world.mono_now(), kTimeout));
+    if (const auto its = answer_in(kTraffic, said.value_or(HttpCallResult()));
+        its && its->nodes.size() == 1) {
+        traffic = its->nodes.front();
+    }
+}
+
+Task<Result<Traffic>> show_traffic(const Parts& parts, TrafficRequest request, Call& /*call*/) {
+    const gateway::Counters& resp = parts.service.counters();
+    const gateway::Counters& http = parts.service.http_counters();
+    std::map<base::NodeId, NodeTraffic> nodes;
+    nodes[parts.world.node()] = {.reads = requests_in(resp.reads) + requests_in(http.reads),
+                                 .writes = requests_in(resp.writes) + requests_in(http.writes)};
+    world::Scope asking(parts.world.scheduler());
+    for (const auto& [node, member] : parts.state().contents().members) {
+        const std::string& at = member.info.endpoints.http;
+        if (!request.here && !member.is_removed() && !nodes.contains(node) && !at.empty()) {
+            asking.spawn("ask", ask_for_traffic(parts.world, at, nodes[node]));
+        }
+    }
+    co_await asking.join();
+    Traffic traffic;
+    for (const auto& [node, its] : nodes) {
+        traffic.nodes.push_back({.node = node, .reads = its.reads, .writes = its.writes});
+        if (const directory::Member* const member = parts.state().find(node)) {
+            traffic.nodes.back().region = parts.state().cluster().regions.at(member->region).name;
+        }
+    }
+    co_return traffic;
 }
 
 }  // namespace
 
-std::vector<HttpRoute> cluster_routes(const ClusterChange& change,
-                                      control::DirectoryClient& directory,
-                                      const control::Probes& probes) {
-    const auto drain = [](const HttpTurn& turn) -> Result<Command> {
-        return directory::Drain{TRY(node_in(turn))};
-    };
-    const auto undrain = [](const HttpTurn& turn) -> Result<Command> {
-        return directory::Undrain{TRY(node_in(turn))};
-    };
-    return {told("/v1/cluster", "Tells how the cluster is: nodes, keyspaces, what is under way.",
-                 directory, probes, cluster_json),
-            told("/v1/cluster/plan", "Tells what the cluster would move, and why.", directory,
-                 probes, plan_json),
-            {.method = "POST",
-             .path = "/v1/cluster/nodes/{node}/drain",
-             .what = "Moves everything away from a node, so that it can be removed.",
-             .answer = about_node(change, drain)},
-            {.method = "POST",
-             .path = "/v1/cluster/nodes/{node}/undrain",
-             .what = "Lets a node that drains stay.",
-             .answer = about_node(change, undrain)},
-            {.method = "DELETE",
-             .path = "/v1/cluster/nodes/{node}",
-             .what = "Removes a drained node; ?forced=true one that is dead, for ever.",
-             .answer = about_node(change,
-                                  [change, &probes](const HttpTurn& turn) {
-                                      return remove(change.state(), probes, turn);
-                                  }),
-             .query = {{"forced", "true"}}},
-            {.method = "POST",
-             .path = "/v1/cluster/moves",
-             .what = "Moves a replica.",
-             .answer = change.as_told([change](const HttpTurn&, const Json& body) {
-                 return move(change.state(), body);
-             }),
-             .body_bytes_max = kChangeBytesMax,
-             .json = R"({"keyspace":"default","partition":7,"from":1,"to":4})"}};
+Routes cluster_routes(const Parts& parts) {
+    return {route(kClusterStatus, parts, show_cluster),
+            route(kRebalancePlan, parts, show_rebalancing),
+            change_route(kDrainNode, parts, drain_node),
+            change_route(kUndrainNode, parts, undrain_node),
+            change_route(kRemoveNode, parts, remove_node),
+            change_route(kMoveReplica, parts, move_replica),
+            route(kTraffic, parts, show_traffic)};
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

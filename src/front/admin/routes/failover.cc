@@ -1,23 +1,18 @@
-#include "node/failover_routes.h"
-
+// Answers the operations of api/failover.h.
 #include <algorithm>
 #include <utility>
 
-#include "directory/region_names.h"
-#include "gateway/http_problem.h"
+#include "admin/routes/handlers.h"
 #include "admin/status/failover_plan.h"
+#include "directory/region_names.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::Errc;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
 using world::Task;
 
 namespace {
-
-constexpr const char* kFailoverPath = "/v1/regions/{region}/failover";
 
 struct RegionPlan {
     directory::RegionId region;
@@ -38,13 +33,13 @@ std::string obstacle_of(const Safety& safety, const control::Probes& probes, bas
             return disk + " hangs";
         }
         if (probes.says(replica.node, control::Excuse::kNoRoom)) {
-            return disk + " has too little room";
+            return disk + " is full";
         }
     }
     return region + " has lost its replicas";
 }
 
-std::string obstacle_in(const FailoverRouteParts& parts, directory::KeyspaceId keyspace,
+std::string obstacle_in(const Parts& parts, directory::KeyspaceId keyspace,
                         directory::RegionId region) {
     const Safety safety = parts.watch.safety();
     for (const base::GroupId group : safety.state.branches_in(keyspace, region)) {
@@ -55,13 +50,13 @@ std::string obstacle_in(const FailoverRouteParts& parts, directory::KeyspaceId k
     return "";
 }
 
-Result<RegionPlan> plan_for(const FailoverRouteParts& parts, const HttpTurn& turn,
+Result<RegionPlan> plan_for(const Parts& parts, const RegionScope& scope,
                             const control::Survivors& survivors) {
     const Safety safety = parts.watch.safety();
-    const auto region = TRY(directory::find_region(safety.state, turn.target.segments.at(2)));
+    const auto region = TRY(directory::find_region(safety.state, scope.region));
     RegionPlan plan{region, plan_failover(safety, region, survivors)};
-    if (const auto name = turn.target.find("keyspace")) {
-        const directory::KeyspaceId only = TRY(find_keyspace(safety.state, *name));
+    if (scope.keyspace) {
+        const directory::KeyspaceId only = TRY(find_keyspace(safety.state, *scope.keyspace));
         std::erase_if(plan.keyspaces, [only](const auto& each) { return each.keyspace != only; });
     }
     for (KeyspacePlan& each : plan.keyspaces) {
@@ -75,40 +70,36 @@ Result<RegionPlan> plan_for(const FailoverRouteParts& parts, const HttpTurn& tur
     return plan;
 }
 
-Task<HttpReply> tell_plan(const FailoverRouteParts& parts, const HttpTurn& turn) {
+Task<Result<FailoverPlan>> show_failover_plan(const Parts& parts, const RegionScope& scope,
+                                              Call& call) {
     const control::Survivors survivors = co_await parts.failovers.ask_survivors();
-    const RegionReports reports = co_await parts.watch.ask_for_rpo(turn.budget);
-    const Safety safety = parts.watch.safety();
-    const auto plan = plan_for(parts, turn, survivors);
-    if (!plan) {
-        co_return gateway::http_problem(plan.error(), false);
-    }
-    const wire::Json told =
-        plan_json(safety, plan->region, plan->keyspaces, reports, parts.probes.directory_group());
-    wire::Json::Object all = *told.members();
-    all.emplace_back("voters_settled", parts.watch.are_voters_settled());
-    co_return gateway::http_json(wire::Json(std::move(all)).line() + "\n");
+    const RegionReports reports = co_await parts.watch.ask_for_rpo(call.turn.budget);
+    const RegionPlan plan = CO_TRY(plan_for(parts, scope, survivors));
+    FailoverPlan info = plan_info(parts.watch.safety(), plan.region, plan.keyspaces, reports,
+                                  parts.probes.directory_group());
+    info.voters_settled = parts.watch.are_voters_settled();
+    co_return info;
 }
 
 // A region that is cut off, or has just returned, does not know of its own failover.
-Task<HttpReply> tell_failovers(const FailoverRouteParts& parts) {
+Task<Result<FailoverList>> list_failovers(const Parts& parts, NoFields /*request*/,
+                                          Call& /*call*/) {
     constexpr time::Duration kCurrentWithin = std::chrono::seconds(1);
-    const bool is_current = co_await parts.change.catch_up(kCurrentWithin);
-    const wire::Json report = failovers_json(
-        parts.change.state(), [&](directory::KeyspaceId keyspace, directory::RegionId region) {
-            return obstacle_in(parts, keyspace, region);
-        });
-    const wire::Json::Object all{{"failovers", *report.find("failovers")}, {"current", is_current}};
-    co_return gateway::http_json(wire::Json(all).line() + "\n");
+    const Result<void> current = co_await parts.directory.catch_up(
+        time::Budget::starting(parts.world.mono_now(), kCurrentWithin));
+    co_return FailoverList{
+        failover_infos(parts.state(), std::bind_front(obstacle_in, std::cref(parts))),
+        current.has_value()};
 }
 
 // Loss needs consent: the region may have died since the operator saw a plan that lost nothing.
 Result<void> check_may_run(const directory::State& state, const KeyspacePlan& plan, bool forced) {
     const std::string name = "'" + state.find(plan.keyspace)->name + "'";
     if (plan.way == FailoverWay::kUndecided) {
-        return base::fail(Errc::kRetry, "the home of " + name +
-                                            " does not answer this node, but it was heard lately; "
-                                            "try again, or ask a node in another region");
+        return base::fail(Errc::kRetry,
+                          "the home of " + name +
+                              " does not answer this node, but it was heard recently; "
+                              "try again, or ask a node in another region");
     }
     if (plan.way == FailoverWay::kForced && !forced) {
         return base::fail(Errc::kInvalid, name +
@@ -118,15 +109,14 @@ Result<void> check_may_run(const directory::State& state, const KeyspacePlan& pl
     return {};
 }
 
-Result<ClusterChange::Commands> decide_failover(const FailoverRouteParts& parts,
-                                                const HttpTurn& turn,
-                                                const control::Survivors& survivors) {
-    const directory::State& state = parts.change.state();
-    const RegionPlan plan = TRY(plan_for(parts, turn, survivors));
+Result<Commands> decide_failover(const Parts& parts, const RunFailover& request,
+                                 const control::Survivors& survivors) {
+    const directory::State& state = parts.state();
+    const RegionPlan plan = TRY(plan_for(parts, {request.region, request.keyspace}, survivors));
     for (const KeyspacePlan& each : plan.keyspaces) {
-        TRY(check_may_run(state, each, turn.target.find("forced") == "true"));
+        TRY(check_may_run(state, each, request.forced));
     }
-    ClusterChange::Commands commands;
+    Commands commands;
     for (directory::FailOver& command : commands_for(state, plan.keyspaces)) {
         command.at = time::Hlc::at(parts.clock.stamping_wall());
         if (command.cause != directory::FailoverCause::kPlanned) {
@@ -141,35 +131,23 @@ Result<ClusterChange::Commands> decide_failover(const FailoverRouteParts& parts,
         return base::fail(
             Errc::kInvalid,
             "no other region can take over" +
-                (why.empty() ? "; one must answer, have a whole copy, and not be paused"
+                (why.empty() ? "; one must answer, have a complete copy, and not be paused"
                              : ": " + why));
     }
     return commands;
 }
 
-Task<HttpReply> begin_failover(const FailoverRouteParts& parts, const HttpTurn& turn) {
+Task<Result<Changed>> run_failover(const Parts& parts, const RunFailover& request, Call& call) {
     const control::Survivors survivors = co_await parts.failovers.ask_survivors();
-    co_return co_await parts.change.make(
-        turn, [&](const HttpTurn&) { return decide_failover(parts, turn, survivors); });
+    co_return co_await submit(parts, call,
+                              [&] { return decide_failover(parts, request, survivors); });
 }
 
 }  // namespace
 
-std::vector<gateway::HttpRoute> failover_routes(const FailoverRouteParts& parts) {
-    return {{.method = "GET",
-             .path = kFailoverPath,
-             .what = "Tells what a failover of the region would lose, and how long it would take.",
-             .answer = [parts](const HttpTurn& turn) { return tell_plan(parts, turn); },
-             .query = {{"keyspace", "default"}}},
-            {.method = "POST",
-             .path = kFailoverPath,
-             .what = "Begins to move all homes out of the region; ?forced=true accepts loss.",
-             .answer = [parts](const HttpTurn& turn) { return begin_failover(parts, turn); },
-             .query = {{"keyspace", "default"}, {"forced", "true"}}},
-            {.method = "GET",
-             .path = "/v1/failovers",
-             .what = "Lists the latest failovers, oldest first.",
-             .answer = [parts](const HttpTurn&) { return tell_failovers(parts); }}};
+Routes failover_routes(const Parts& parts) {
+    return {route(kPlanFailover, parts, show_failover_plan),
+            route(kRunFailover, parts, run_failover), route(kListFailovers, parts, list_failovers)};
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -5,47 +5,36 @@
 #include <string>
 #include <utility>
 
-#include "gateway/http_problem.h"
-#include "gateway/words.h"
 #include "admin/status/availability.h"
-#include "wire/json.h"
+#include "gateway/words.h"
 #include "world/endpoint.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::Errc;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
-using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::size_t kUidSegment = 2;  // /v1/bdbs/{uid}/availability
 constexpr auto kReportsKeptFor = 250ms;
 // A healthy region seems to lag until it has heard from a new home, and one 503 drives its clients
 // away. node-redis waits 3 s for an answer.
 constexpr auto kCatchesUpWithin = 2s;
-constexpr auto kToleratedDefault = 5000ms;  // As in node-redis.
+constexpr std::uint64_t kToleratedMsDefault = 5000;  // As in node-redis.
 constexpr const char* kNoClusterYet = "this node does not know its cluster yet";
 
-// The lag that the query tolerates; nullopt if it does not ask about lag.
-Result<std::optional<std::chrono::milliseconds>> tolerated_in(const wire::HttpTarget& target) {
-    auto tolerated = kToleratedDefault;
-    for (const auto& [name, value] : target.query) {
-        const auto number = gateway::integer_in(value);
-        if (name == "availability_lag_tolerance_ms" && number && *number >= 0) {
-            tolerated = std::chrono::milliseconds(*number);
-        } else if (name != "extend_check" || value != "lag") {
-            return base::fail(
-                Errc::kInvalid,
-                "the query is not understood; ?extend_check=lag&availability_lag_tolerance_ms=5000 "
-                "would be right");
-        }
+// Returns nullopt if the request does not ask about lag.
+Result<std::optional<std::chrono::milliseconds>> tolerated_by(const AvailabilityRequest& request) {
+    if (request.extend_check.value_or("lag") != "lag") {
+        return base::fail(Errc::kInvalid, "extend_check: must be lag");
     }
-    return target.query.empty() ? std::nullopt : std::optional(tolerated);
+    const auto ms =
+        std::min<std::uint64_t>(request.tolerance_ms.value_or(kToleratedMsDefault), INT64_MAX);
+    return request.extend_check || request.tolerance_ms
+               ? std::optional(std::chrono::milliseconds(ms))
+               : std::nullopt;
 }
 
 }  // namespace
@@ -55,32 +44,29 @@ std::string disk_trouble(const control::Probes& probes) {
         return "the disk of this node hangs; it serves again when the disk finishes its writes";
     }
     return probes.says(probes.here(), control::Excuse::kNoRoom)
-               ? "the disk of this node has too little room for writes; make room, and they go on"
+               ? "this node has too little disk space for writes; they resume when space is freed"
                : "";
 }
 
-HttpReply HealthChecks::list() const {
+Task<Result<std::vector<Bdb>>> HealthChecks::list(Call& call) const {
     const directory::Member* const self = copy_.state().find(world_.node());
     if (self == nullptr) {
-        return gateway::http_problem(gateway::Problem::kNotReady, kNoClusterYet);
+        co_return call.fail(gateway::Problem::kNotReady, kNoClusterYet);
     }
-    Json::Array endpoints;
+    std::vector<BdbEndpoint> endpoints;
     for (const auto& [node, member] : copy_.state().contents().members) {
         const auto at = world::parse_endpoint(member.info.endpoints.resp);
         if (at && member.region == self->region && !member.is_removed()) {
-            endpoints.emplace_back(Json::Object{{"dns_name", at->host},
-                                                {"addr", Json::Array(1, Json(at->host))},
-                                                {"port", std::uint64_t{at->port}}});
+            endpoints.push_back({.dns_name = at->host, .addr = {at->host}, .port = at->port});
         }
     }
-    Json::Array keyspaces;
+    std::vector<Bdb> keyspaces;
     for (const auto& [id, keyspace] : copy_.state().contents().keyspaces) {
         if (keyspace.state == directory::KeyspaceState::kActive) {
-            keyspaces.emplace_back(
-                Json::Object{{"uid", id.value}, {"name", keyspace.name}, {"endpoints", endpoints}});
+            keyspaces.push_back({.uid = id.value, .name = keyspace.name, .endpoints = endpoints});
         }
     }
-    return gateway::http_json(Json(std::move(keyspaces)).line() + "\n");
+    co_return keyspaces;
 }
 
 Task<void> HealthChecks::ask_nodes() {
@@ -88,8 +74,8 @@ Task<void> HealthChecks::ask_nodes() {
     reported_ = world_.mono_now();
 }
 
-Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
-    const auto tolerated = CO_TRY(tolerated_in(target));
+Task<Result<void>> HealthChecks::check(const AvailabilityRequest& request) {
+    const auto tolerated = CO_TRY(tolerated_by(request));
     if (tolerated && (reports_.empty() || world_.mono_now() - reported_ >= kReportsKeptFor)) {
         if (asking_.size() == 0) {
             asking_.spawn("ask_nodes", ask_nodes());
@@ -101,7 +87,7 @@ Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
     if (self == nullptr) {
         co_return base::fail(Errc::kRetry, kNoClusterYet);
     }
-    const std::int64_t uid = gateway::integer_in(target.segments.at(kUidSegment)).value_or(0);
+    const std::int64_t uid = gateway::integer_in(request.uid).value_or(0);
     const KeyspaceInRegion asked{.keyspace = {static_cast<std::uint64_t>(uid)},
                                  .region = self->region};
     const directory::Keyspace* const keyspace = directory.find(asked.keyspace);
@@ -128,26 +114,24 @@ Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
     co_return tolerated ? check_lag(directory, group, asked, reports_, *tolerated) : Result<void>();
 }
 
-std::vector<gateway::HttpRoute> HealthChecks::routes() {
-    const auto tell_availability = [this](const HttpTurn& turn) -> Task<HttpReply> {
-        const time::MonoTime due = world_.mono_now() + kCatchesUpWithin;
-        auto available = co_await check(turn.target);
-        while (!available && available.error().code == Errc::kRedirect && world_.mono_now() < due) {
-            co_await world_.sleep_for(kReportsKeptFor);
-            available = co_await check(turn.target);
-        }
-        co_return available ? gateway::http_json("{\"available\":true}\n")
-                            : gateway::http_problem(available.error(), false);
-    };
-    return {{.method = "GET",
-             .path = "/v1/bdbs",
-             .what = "Lists keyspaces as Redis Enterprise lists databases, for Redis clients.",
-             .answer = [this](const HttpTurn&) -> Task<HttpReply> { co_return list(); }},
-            {.method = "GET",
-             .path = "/v1/bdbs/{uid}/availability",
-             .what = "Says whether clients should use this node's region, or why not (503).",
-             .answer = tell_availability,
-             .query = {{"extend_check", "lag"}, {"availability_lag_tolerance_ms", "5000"}}}};
+Task<Result<Availability>> HealthChecks::await_available(const AvailabilityRequest& request) {
+    const time::MonoTime due = world_.mono_now() + kCatchesUpWithin;
+    auto available = co_await check(request);
+    while (!available && available.error().code == Errc::kRedirect && world_.mono_now() < due) {
+        co_await world_.sleep_for(kReportsKeptFor);
+        available = co_await check(request);
+    }
+    CO_TRY(std::move(available));
+    co_return Availability{.available = true};
 }
 
-}  // namespace distkv::node
+std::vector<gateway::HttpRoute> HealthChecks::routes() {
+    return {route(kListBdbs, this,
+                  [](HealthChecks* checks, NoFields, Call& call) { return checks->list(call); }),
+            route(kCheckAvailability, this,
+                  [](HealthChecks* checks, const AvailabilityRequest& request, Call&) {
+                      return checks->await_available(request);
+                  })};
+}
+
+}  // namespace distkv::admin

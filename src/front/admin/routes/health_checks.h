@@ -1,15 +1,14 @@
-// GET /v1/bdbs and /v1/bdbs/{uid}/availability: the part of Redis Enterprise's REST API by which
-// Redis clients choose a region. A "bdb" is a keyspace, and its uid is the keyspace's id.
+// Answers the health checks by which Redis clients choose a region (api/regions.h).
 #pragma once
 
 #include <string>
 #include <vector>
 
-#include "gateway/http_route.h"
+#include "admin/api/regions.h"
 #include "admin/status/region_watch.h"
 #include "world/scope.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 // Says why this node cannot write; empty if its disk is in order.
 std::string disk_trouble(const control::Probes& probes);
@@ -24,8 +23,9 @@ public:
     std::vector<gateway::HttpRoute> routes();
 
 private:
-    [[nodiscard]] gateway::HttpReply list() const;
-    world::Task<base::Result<void>> check(const wire::HttpTarget& target);
+    world::Task<base::Result<std::vector<Bdb>>> list(Call& call) const;
+    world::Task<base::Result<Availability>> await_available(const AvailabilityRequest& request);
+    world::Task<base::Result<void>> check(const AvailabilityRequest& request);
     world::Task<void> ask_nodes();
 
     world::World& world_;
@@ -39,4 +39,4 @@ private:
     world::Scope asking_;
 };
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -1,203 +1,154 @@
-#include "node/orphan_routes.h"
+// Answers the operations of api/orphans.h.
+#include "admin/api/orphans.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "crdt/counted.h"
-#include "gateway/http_past.h"
-#include "gateway/http_problem.h"
-#include "admin/routes/parts.h"
+#include "admin/routes/handlers.h"
+#include "base/format.h"
 #include "orphans/resolve.h"
+#include "wire/base64.h"
+#include "wire/json_string.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::Errc;
 using base::fail;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
-using orphans::List;
-using orphans::Listed;
-using wire::Json;
 using world::Task;
 
 namespace {
 
-constexpr time::Duration kResolveFor = std::chrono::seconds(4);  // Then the answer has "next".
+void show_bytes(base::ByteView bytes, std::optional<std::string>& text,
+                std::optional<std::string>& base64) {
+    if (wire::is_text(bytes)) {
+        text = bytes;
+    } else {
+        base64 = wire::to_base64(bytes);
+    }
+}
 
-Json orphan_json(const directory::State& state, const Listed& one) {
+OrphanInfo orphan_info(const directory::State& state, const orphans::Listed& one) {
     constexpr const char* kWrites[] = {"set",   "delete", "increment", "expire",
                                        "flush", "gap",    "elements"};
     constexpr const char* kStates[] = {"open", "resolving", "applied", "discarded"};
-    const directory::Keyspace* const keyspace = state.find(one.keyspace);
-    Json::Object json{{"id", one.id()},
-                      {"keyspace", keyspace == nullptr ? Json() : Json(keyspace->name)},
-                      {"write", kWrites[std::to_underlying(one.kind)]}};
+    OrphanInfo info{
+        .id = one.id(),
+        .write = kWrites[std::to_underlying(one.kind)],
+        .time = time::to_string(one.write.at.physical()),
+        .cutoff = time::to_string(one.write.cutoff.physical()),
+        .client = one.client.name.empty() ? std::nullopt : std::optional(one.client.name),
+        .acknowledged = one.never_acknowledged ? "never" : "maybe",
+        .retried = one.unsure ? "maybe" : "no",
+        .state = kStates[std::to_underlying(one.state)],
+        .note = one.note};
+    if (const directory::Keyspace* const keyspace = state.find(one.keyspace)) {
+        info.keyspace = keyspace->name;
+    }
     if (one.has_key()) {
-        gateway::add_bytes(json, "key", one.key);
+        show_bytes(one.key, info.key, info.key_base64);
     } else {
-        json.emplace_back("first_slot", one.slot.value);
+        info.first_slot = one.slot.value;
     }
     if (one.kind == orphans::Kind::kSet || !one.value.empty()) {
-        gateway::add_bytes(json, "value", one.value);
-        json.emplace_back("value_bytes", one.value_bytes);
+        show_bytes(one.value, info.value, info.value_base64);
+        info.value_bytes = one.value_bytes;
     }
     if (one.kind == orphans::Kind::kIncrement) {
-        json.emplace_back("by", one.has_request() ? Json(one.by) : Json());
+        info.by.emplace(one.has_request() ? std::optional(one.by) : std::nullopt);
     }
     if (one.lifetime.kind == model::Lifetime::Kind::kUntil) {
-        json.emplace_back("expires_ms", one.lifetime.ms);
+        info.expires_ms = one.lifetime.ms;
     }
-    const model::ProposalId& id = one.write.request;
-    const std::string request = std::to_string(id.coordinator) + "-" +
-                                std::to_string(id.incarnation) + "-" + std::to_string(id.sequence);
-    json.insert(json.end(), {{"time", time::to_string(one.write.at.physical())},
-                             {"cutoff", time::to_string(one.write.cutoff.physical())},
-                             {"client", one.client.name.empty() ? Json() : Json(one.client.name)},
-                             {"request", one.has_request() ? Json(request) : Json()},
-                             {"acknowledged", one.never_acknowledged ? "never" : "maybe"},
-                             {"retried", one.unsure ? "maybe" : "no"},
-                             {"state", kStates[std::to_underlying(one.state)]},
-                             {"note", one.note}});
-    return json;
+    if (const model::ProposalId& id = one.write.request; one.has_request()) {
+        info.request = fmt::format("{}-{}-{}", id.coordinator, id.incarnation, id.sequence);
+    }
+    return info;
 }
 
 // Returns the list of the named keyspace, or all lists.
-Task<Result<std::vector<List>>> lists_named(const orphans::Parts& parts, const Json& asked) {
-    CO_TRY(co_await parts.directory.catch_up(parts.budget()));
-    std::vector<List> lists = List::all(parts);
-    if (asked.find("keyspace") != nullptr) {
-        const std::string name = CO_TRY(text_in(asked, "keyspace"));
-        const auto id = CO_TRY(find_keyspace(parts.directory.state(), name));
-        std::erase_if(lists, [id](const List& list) { return list.keyspace() != id; });
+Task<Result<std::vector<orphans::List>>> lists_of(const Parts& parts,
+                                                  const std::optional<std::string>& keyspace) {
+    CO_TRY(co_await parts.directory.catch_up(parts.orphans.budget()));
+    std::vector<orphans::List> lists = orphans::List::all(parts.orphans);
+    if (keyspace) {
+        const auto id = CO_TRY(find_keyspace(parts.state(), *keyspace));
+        std::erase_if(lists, [id](const orphans::List& list) { return list.keyspace() != id; });
     }
     co_return lists;
 }
 
-Task<Result<Json>> list_orphans(const orphans::Parts& parts, const wire::HttpTarget& target) {
-    Json::Object query;
-    for (const auto& [name, value] : target.query) {
-        query.emplace_back(name, value);
-    }
-    const Json asked(std::move(query));
-    CO_TRY(check_names(asked, {"keyspace", "id", "state", "limit"}));
-    const auto id = target.find("id");
-    const auto limit = crdt::parse_integer(target.find("limit").value_or("1000"));
-    const base::ByteView state = target.find("state").value_or("all");
-    if (limit.value_or(-1) < 0) {
-        co_return fail(Errc::kInvalid, "limit: a whole number is needed, like 100");
-    }
-    if (state != "all" && state != "open") {
-        co_return fail(Errc::kInvalid, "state: 'open' or 'all' is needed");
-    }
-    Json::Array shown;
-    std::uint64_t open = 0;
-    std::uint64_t resolved = 0;
-    const std::vector<List> lists = CO_TRY(co_await lists_named(parts, asked));
-    for (const List& list : lists) {
-        std::vector<Listed> all = CO_TRY(co_await list.read());
-        for (Listed& one : all) {
-            if (id && *id != one.id()) {
+Task<Result<OrphanList>> list_orphans(const Parts& parts, const ListOrphans& request,
+                                      Call& /*call*/) {
+    const std::vector<orphans::List> lists = CO_TRY(co_await lists_of(parts, request.keyspace));
+    OrphanList shown;
+    for (const orphans::List& list : lists) {
+        std::vector<orphans::Listed> all = CO_TRY(co_await list.read());
+        for (orphans::Listed& one : all) {
+            if (request.id && *request.id != one.id()) {
                 continue;
             }
-            if (id) {
+            if (request.id) {
                 one.value = CO_TRY(co_await list.whole_value(one));
             }
-            ++(one.is_resolved() ? resolved : open);
-            if (std::ssize(shown) < *limit && (state == "all" || !one.is_resolved())) {
-                shown.push_back(orphan_json(parts.directory.state(), one));
+            ++(one.is_resolved() ? shown.resolved : shown.open);
+            if (shown.orphans.size() < request.limit &&
+                (request.state == OrphanFilter::kAll || !one.is_resolved())) {
+                shown.orphans.push_back(orphan_info(parts.state(), one));
             }
         }
     }
-    co_return Json::Object{{"open", open}, {"resolved", resolved}, {"orphans", std::move(shown)}};
+    co_return shown;
 }
 
-Result<orphans::Order> order_in(const Json& body) {
-    TRY(check_names(body, {"keyspace", "id", "rule", "from"}));
-    orphans::Order order{.from = TRY(number_in(body, "from", 0))};
-    if (body.find("id") != nullptr) {
-        order.id = TRY(text_in(body, "id"));
+Result<orphans::Order> order_for(const ResolveOrphans& request) {
+    // In the order of directory::OrphanRule, where the first is kReview.
+    constexpr std::string_view kRules[] = {"discard", "newest",  "first-write",
+                                           "sum",     "minimum", "union"};
+    orphans::Order order{.id = request.id.value_or(""), .from = request.from};
+    if (order.id.empty() != request.keyspace.has_value()) {
+        return fail(Errc::kInvalid, "give either the id of one orphan or a keyspace");
     }
-    if (order.id.empty() == (body.find("keyspace") == nullptr)) {
-        return fail(Errc::kInvalid, "either the id of one orphan or a keyspace is needed");
-    }
-    if (body.find("rule") == nullptr) {
-        return order;
-    }
-    using directory::OrphanRule;
-    const std::map<std::string, OrphanRule> rules{{"newest", OrphanRule::kNewest},
-                                                  {"first-write", OrphanRule::kFirstWrite},
-                                                  {"sum", OrphanRule::kSum},
-                                                  {"minimum", OrphanRule::kMinimum},
-                                                  {"union", OrphanRule::kUnion}};
-    const std::string name = TRY(text_in(body, "rule"));
-    order.discards = name == "discard";
-    if (rules.contains(name)) {
-        order.rule = rules.at(name);
-    } else if (!order.discards) {
-        return fail(Errc::kInvalid,
-                    "rule: newest, first-write, sum, minimum, union or discard is needed");
+    if (request.rule) {
+        const auto rule = read_choice(*request.rule, kRules);
+        if (!rule) {
+            return fail(Errc::kInvalid, "rule: " + rule.error().detail);
+        }
+        order.discards = *rule == 0;
+        order.rule = order.discards ? std::nullopt
+                                    : std::optional(static_cast<directory::OrphanRule>(*rule));
     }
     return order;
 }
 
-Task<Result<Json>> resolve_orphans(const orphans::Parts& parts, base::ByteView text) {
-    const Json body = CO_TRY(wire::parse_json(text));
-    orphans::Order order = CO_TRY(order_in(body));
+Task<Result<ResolvedOrphans>> resolve_orphans(const Parts& parts, const ResolveOrphans& request,
+                                              Call& call) {
+    constexpr time::Duration kResolveFor = std::chrono::seconds(4);  // Then the answer has `next`.
+    orphans::Order order = CO_TRY(order_for(request));
     order.until = parts.world.mono_now() + kResolveFor;
-    const std::vector<List> lists = CO_TRY(co_await lists_named(parts, body));
+    const std::vector<orphans::List> lists = CO_TRY(co_await lists_of(parts, request.keyspace));
     orphans::Resolved done;
-    bool found = false;
-    for (auto list = lists.begin(); list != lists.end() && !found; ++list) {
-        const auto some = co_await orphans::resolve(parts, *list, order);
+    const auto has_found = [&done] { return done.applied + done.discarded + done.open > 0; };
+    for (auto list = lists.begin(); list != lists.end() && !has_found(); ++list) {
+        const auto some = co_await orphans::resolve(parts.orphans, *list, order);
         if (!some) {
-            co_return fail(Errc::kUnknown,
-                           "some orphans may be resolved, and it is safe to ask "
-                           "again: " +
-                               some.error().detail);
+            co_return call.fail(
+                gateway::Problem::kUnknownOutcome,
+                "some orphans may be resolved, and it is safe to retry: " + some.error().detail);
         }
         done = *some;
-        found = done.applied + done.discarded + done.open > 0;
     }
-    if (!found && !order.id.empty()) {
+    if (!has_found() && !order.id.empty()) {
         co_return fail(Errc::kInvalid,
                        "no open orphan has that id; distkv orphans list shows ids and states");
     }
-    co_return Json::Object{{"applied", done.applied},
-                           {"discarded", done.discarded},
-                           {"open", done.open},
-                           {"next", done.next ? Json(*done.next) : Json()}};
-}
-
-Task<HttpReply> reply_with(Task<Result<Json>> task, bool writes) {
-    const Result<Json> json = co_await std::move(task);
-    co_return json ? gateway::http_json(json->line() + "\n")
-                   : gateway::http_problem(json.error(), writes);
+    co_return ResolvedOrphans{done.applied, done.discarded, done.open, done.next};
 }
 
 }  // namespace
 
-std::vector<gateway::HttpRoute> orphan_routes(const orphans::Parts& parts) {
-    return {{.method = "GET",
-             .path = "/v1/orphans",
-             .what = "Lists the writes that failovers have lost, and what has become of them.",
-             .answer =
-                 [parts](const HttpTurn& turn) {
-                     return reply_with(list_orphans(parts, turn.target), false);
-                 },
-             .query = {{"keyspace", "default"},
-                       {"state", "open"},
-                       {"limit", "100"},
-                       {"id", "3f9a1c0b7d2e4a65c810"}}},
-            {.method = "POST",
-             .path = "/v1/orphans/resolve",
-             .what = "Resolves the orphans of a keyspace, or the one with an id, by a rule.",
-             .answer =
-                 [parts](const HttpTurn& turn) {
-                     return reply_with(resolve_orphans(parts, turn.request.body), true);
-                 },
-             .body_bytes_max = kChangeBytesMax,
-             .json = R"({"keyspace":"default","rule":"sum"})"}};
+Routes orphan_routes(const Parts& parts) {
+    return {route(kListOrphans, parts, list_orphans),
+            route(kResolveOrphans, parts, resolve_orphans)};
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -1,17 +1,30 @@
-// HTTP routes for operators, at any node: they show the cluster and manage its nodes.
+// The HTTP routes for operators. Any node answers them for the whole cluster.
 #pragma once
 
 #include <vector>
 
-#include "control/probes.h"
+#include "admin/status/region_watch.h"
 #include "gateway/http_route.h"
-#include "admin/routes/parts.h"
+#include "gateway/service.h"
+#include "orphans/parts.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
-// The arguments must outlive the routes.
-std::vector<gateway::HttpRoute> cluster_routes(const ClusterChange& change,
-                                               control::DirectoryClient& directory,
-                                               const control::Probes& probes);
+// The parts of a node that the routes use. They must outlive the routes.
+struct Parts {
+    world::World& world;
+    clock::DurableClock& clock;
+    control::DirectoryClient& directory;
+    const control::Probes& probes;
+    control::Failovers& failovers;
+    coordinator::Coordinator& coordinator;
+    gateway::Service& service;
+    RegionWatch& watch;
+    orphans::Parts orphans;
 
-}  // namespace distkv::node
+    [[nodiscard]] const directory::State& state() const { return directory.state(); }
+};
+
+std::vector<gateway::HttpRoute> routes(const Parts& parts);
+
+}  // namespace distkv::admin

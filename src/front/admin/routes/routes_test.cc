@@ -1,10 +1,10 @@
-// Tests the answers to operators: what was done, or what was wrong and what would be right.
+// Tests the answers to operators: what was done, or what was wrong.
 #include "admin/routes/routes.h"
 
 #include "admin/http_call.h"
 #include "node/running_node_test.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 namespace {
 
 using world::Task;
@@ -22,7 +22,7 @@ struct Asked {
 Task<void> ask_all(World& world, std::vector<Asked> all) {
     for (const Asked& one : all) {
         const auto said = co_await http_call(world,
-                                             {.endpoint = test::kHttp,
+                                             {.endpoint = node::test::kHttp,
                                               .method = one.method,
                                               .target = one.target,
                                               .body = one.body,
@@ -38,24 +38,26 @@ Task<void> ask_all(World& world, std::vector<Asked> all) {
 }
 
 TEST(ClusterRoutes, KeyspacesComeAndGo) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         constexpr const char* kKeyspaces = "/v1/keyspaces";
         co_await ask_all(
             world,
             {{"GET", "/v1/cluster", "", 200, "\"small\""},
              {"POST", kKeyspaces, R"({"name":"shop","partitions":2,"replication":1})", 200, "true"},
              {"GET", "/v1/cluster", "", 200, "\"shop\""},
-             {"POST", kKeyspaces, R"({"partitions":2})", 400, "name: a text is needed"},
+             {"POST", kKeyspaces, R"({"partitions":2})", 400, "name: is required"},
              {"POST", kKeyspaces, R"({"name":"x","partitions":0})", 400,
-              "partitions: a power of two up to 8192 is needed"},
+              "partitions: must be a power of two up to 8192"},
              {"POST", kKeyspaces, R"({"name":"x","partitions":"two"})", 400,
-              "partitions: a whole number is needed"},
+              "partitions: must be a whole number"},
              {"POST", kKeyspaces, "{", 400, ""},
-             {"POST", kKeyspaces, R"({"name":"x","replication":0})", 400, "replication: 1 to 7"},
+             {"POST", kKeyspaces, R"({"name":"x","histroy":"1h"})", 400, "did you mean 'history'?"},
+             {"POST", kKeyspaces, R"({"name":"x","replication":0})", 400,
+              "replication: must be 1 to 7"},
              {"POST", kKeyspaces,
               R"({"name":"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"})",
               400, "at most 64"},
-             {"DELETE", "/v1/keyspaces/shop?dry_run=true", "", 400, "?dry_run="},
+             {"DELETE", "/v1/keyspaces/shop?dry_run=true", "", 400, "unknown parameter 'dry_run'"},
              {"DELETE", "/v1/keyspaces/shop", "", 200, "true"},
              {"DELETE", "/v1/keyspaces/none", "", 404, "there is no keyspace 'none'"}});
     });
@@ -63,7 +65,7 @@ TEST(ClusterRoutes, KeyspacesComeAndGo) {
 
 // Reads a key's past through a whole node, including a past that is no longer kept.
 TEST(ClusterRoutes, ThePastOfAKeyCanBeRead) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         constexpr const char* kKey = "/v1/kv/default/a";
         co_await ask_all(
             world, {{"PUT", "/v1/keyspaces/default/history", R"({"history":"1m"})", 200, "true"},
@@ -85,7 +87,7 @@ TEST(ClusterRoutes, ThePastOfAKeyCanBeRead) {
 }
 
 TEST(ClusterRoutes, AKeyspaceHasAHistory) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         constexpr const char* kHistory = "/v1/keyspaces/default/history";
         co_await ask_all(
             world,
@@ -102,7 +104,7 @@ TEST(ClusterRoutes, AKeyspaceHasAHistory) {
              {"GET", "/v1/keyspaces/default", "", 200,
               R"("maxmemory":2048,"maxmemory-policy":"volatile-ttl")"},
              {"PUT", kHistory, R"({"history":"a day"})", 400, "24h or 30d"},
-             {"PUT", kHistory, R"({"history":24})", 400, "history: a text is needed"},
+             {"PUT", kHistory, R"({"history":24})", 400, "history: must be a string"},
              {"PUT", kHistory, "24h", 400, ""},
              {"PUT", "/v1/keyspaces/none/history", R"({"history":"1h"})", 404, "'none'"},
              {"POST", "/v1/keyspaces",
@@ -113,7 +115,7 @@ TEST(ClusterRoutes, AKeyspaceHasAHistory) {
 
 // The first write creates a Redis database, even over HTTP. It always has one partition.
 TEST(ClusterRoutes, DatabasesAreKeyspacesToo) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         constexpr const char* kKeyspaces = "/v1/keyspaces";
         co_await ask_all(
             world,
@@ -130,7 +132,7 @@ TEST(ClusterRoutes, DatabasesAreKeyspacesToo) {
 }
 
 TEST(ClusterRoutes, WhatCannotBeMovedOrRemovedStays) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         constexpr const char* kMoves = "/v1/cluster/moves";
         co_await ask_all(
             world,
@@ -141,8 +143,8 @@ TEST(ClusterRoutes, WhatCannotBeMovedOrRemovedStays) {
              {"POST", kMoves, R"({"keyspace":"default","partition":0,"from":2,"to":1})", 400,
               "node 2 has no replica of partition 0"},
              {"POST", kMoves, R"({"keyspace":"default","partition":0,"from":1})", 400,
-              "to: a whole number is needed"},
-             {"POST", "/v1/cluster/nodes/one/drain", "", 400, "'one' is no number of a node"},
+              "to: is required"},
+             {"POST", "/v1/cluster/nodes/one/drain", "", 400, "node: must be a whole number"},
              {"POST", "/v1/cluster/nodes/9/drain", "", 404, ""},
              {"DELETE", "/v1/cluster/nodes/1?forced=true", "", 400, "node 1 is alive"},
              {"DELETE", "/v1/cluster/nodes/1", "", 400,
@@ -156,7 +158,7 @@ TEST(ClusterRoutes, WhatCannotBeMovedOrRemovedStays) {
 }
 
 TEST(ClusterRoutes, NodesThatHaveMovedAreToldWhereTheOthersAre) {
-    test::beside_a_node("open", [](World& world) -> Task<void> {
+    node::test::beside_a_node("open", [](World& world) -> Task<void> {
         constexpr const char* kMeet = "/v1/cluster/meet";
         co_await ask_all(
             world,
@@ -165,8 +167,8 @@ TEST(ClusterRoutes, NodesThatHaveMovedAreToldWhereTheOthersAre) {
               400, "another cluster"},
              {"POST", kMeet, R"({"cluster":"7","secret":"x","seats":[]})", 400, "secret_file"},
              {"POST", kMeet, R"({"cluster":"7","secret":"open","seats":[{"node":2}]})", 400,
-              "an endpoint"},
-             {"POST", kMeet, R"({"cluster":"7","secret":"open"})", 400, "a list of up to"},
+              "endpoint: is required"},
+             {"POST", kMeet, R"({"cluster":"7","secret":"open"})", 400, "seats: is required"},
              {"POST", kMeet,
               R"({"cluster":"7","secret":"open","seats":[{"node":2,"endpoint":"b:1","said":"5"}]})",
               200, R"("endpoint":"node-1:7400")"},
@@ -179,10 +181,11 @@ TEST(ClusterRoutes, NodesThatHaveMovedAreToldWhereTheOthersAre) {
     });
 }
 
-TEST(ClusterRoutes, WhoAsksAPortForRedisClientsIsToldSo) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
-        const auto said = co_await http_call(world, {.endpoint = test::kResp, .target = "/health"},
-                                             time::Budget::starting(world.mono_now(), 10s));
+TEST(ClusterRoutes, ARespPortIsRecognised) {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
+        const auto said =
+            co_await http_call(world, {.endpoint = node::test::kResp, .target = "/health"},
+                               time::Budget::starting(world.mono_now(), 10s));
         EXPECT_FALSE(said.has_value());
         EXPECT_TRUE(!said && said.error().detail.contains("this is a port for Redis clients"))
             << said.error().detail;
@@ -190,4 +193,4 @@ TEST(ClusterRoutes, WhoAsksAPortForRedisClientsIsToldSo) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -1,9 +1,7 @@
-#include "node/traffic.h"
-
 #include "admin/http_call.h"
 #include "node/running_node_test.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 namespace {
 
 using world::Task;
@@ -11,13 +9,13 @@ using world::World;
 using namespace std::chrono_literals;
 
 TEST(Traffic, IsWhatClientsAskAndNothingElse) {
-    test::beside_a_node("", [](World& world) -> Task<void> {
+    node::test::beside_a_node("", [](World& world) -> Task<void> {
         std::string said;
         for (const char* method : {"PUT", "GET", "GET", "traffic"}) {
             const bool asks = method == std::string_view("traffic");
             const auto answer =
                 co_await http_call(world,
-                                   {.endpoint = test::kHttp,
+                                   {.endpoint = node::test::kHttp,
                                     .method = asks ? "GET" : method,
                                     .target = asks ? "/v1/traffic" : "/v1/kv/default/a",
                                     .body = method == std::string_view("PUT") ? "x" : ""},
@@ -30,4 +28,4 @@ TEST(Traffic, IsWhatClientsAskAndNothingElse) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::admin

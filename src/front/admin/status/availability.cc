@@ -6,7 +6,7 @@
 
 #include "directory/voters.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::Errc;
 using base::GroupId;
@@ -126,4 +126,4 @@ Result<void> check_lag(const State& directory, const raft::Membership& group,
     return {};
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -6,10 +6,10 @@
 
 #include <functional>
 
+#include "admin/status/region_report.h"
 #include "directory/state.h"
-#include "admin/status/region_watch.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 struct KeyspaceInRegion {
     directory::KeyspaceId keyspace;
@@ -35,4 +35,4 @@ base::Result<void> check_lag(const directory::State& directory, const raft::Memb
                              KeyspaceInRegion asked, const RegionReports& reports,
                              std::chrono::milliseconds tolerated);
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -4,7 +4,7 @@
 
 #include "admin/small_planet_test.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 namespace {
 
 using namespace std::chrono_literals;
@@ -72,4 +72,4 @@ TEST_F(Availability, EndsInARegionThatIsCutOff) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -1,17 +1,15 @@
-// The cluster as JSON: GET /v1/cluster, GET /v1/cluster/plan.
+// The answers about the cluster, as this node sees it.
 #pragma once
 
+#include "admin/api/cluster.h"
 #include "control/probes.h"
 #include "directory/state.h"
-#include "wire/json.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
-// {"healthy":true,"verdict":"...",
-//  "cluster":{...},"nodes":[...],"keyspaces":[...],"hot":[...],"changes":[...],"changes_in_all":0}
-wire::Json cluster_json(const directory::State& directory, const control::Probes& probes);
+ClusterInfo cluster_info(const directory::State& directory, const control::Probes& probes);
 
-// What would be moved, and why: {"replicas":[...],"leaders":[...]}. Empty lists: all is balanced.
-wire::Json plan_json(const directory::State& directory, const control::Probes& probes);
+// Both lists are empty if the cluster is balanced.
+RebalancePlan rebalance_plan(const directory::State& directory, const control::Probes& probes);
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -4,12 +4,12 @@
 #include <utility>
 #include <vector>
 
+#include "admin/status/failover_advice.h"
 #include "directory/branch.h"
 #include "directory/voters.h"
 #include "directory/weight.h"
-#include "admin/status/failover_advice.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::NodeId;
 
@@ -50,8 +50,8 @@ std::string hanging_disks(const ClusterStatus& status) {
     const auto hung = those(status, [&](NodeId node) { return status.nodes.at(node).disk_hangs; });
     return hung.empty() ? ""
                         : "The disk of " + names_of(hung) +
-                              " hangs, and other nodes take over where they can. Look at the "
-                              "device, and at `distkv keyspace list` on another node.";
+                              " hangs, and other nodes take over where they can. Check the device, "
+                              "and `distkv keyspace list` on another node.";
 }
 
 std::string stuck_directory(const ClusterStatus& status) {
@@ -67,7 +67,7 @@ std::string stuck_directory(const ClusterStatus& status) {
     }
     const auto silent = those(status, [&](NodeId node) { return !is_up(node); });
     return "The disk of " + names_of(full) +
-           " is full, so the directory cannot commit, and no failover can end. Make room" +
+           " is full, so the directory cannot commit, and no failover can finish. Free some space" +
            (silent.empty() ? "." : ", or start " + names_of(silent) + " again.");
 }
 
@@ -78,7 +78,7 @@ std::string short_disks(const ClusterStatus& status) {
     });
     return full.empty() ? ""
                         : capital(names_of(full)) + (full.size() == 1 ? " has" : " have") +
-                              " too little room on the disk for writes: make room, and they go on.";
+                              " too little disk space for writes; they resume when space is freed.";
 }
 
 std::string silent_nodes(const ClusterStatus& status) {
@@ -96,7 +96,7 @@ std::string silent_nodes(const ClusterStatus& status) {
         status.directory, status.directory_group, [&](NodeId node) { return status.is_up(node); });
     const std::string otherwise =
         has_majority
-            ? "if a disk is lost for ever: distkv cluster remove " + to_string(silent.front()) +
+            ? "if a disk is lost for good: distkv cluster remove " + to_string(silent.front()) +
                   " --dead."
             : "the directory has no majority until then. The last resort: distkv cluster recover.";
     if (const std::string advice = failover_advice(status); has_majority && !advice.empty()) {
@@ -125,7 +125,7 @@ std::string replaced_nodes(const ClusterStatus& status) {
         if (!heirs.empty()) {
             return "Node " + to_string(heirs.front()) +
                    " has joined with an empty disk at the address of node " + to_string(old) +
-                   ", which is silent. If the old disk is lost for ever: distkv cluster remove " +
+                   ", which is silent. If the old disk is lost for good: distkv cluster remove " +
                    to_string(old) + " --dead. Its replicas are then rebuilt.";
         }
     }
@@ -142,7 +142,7 @@ std::string cut_links(const ClusterStatus& status) {
                 std::min(seen.hears_for, seen_too.hears_for) >= kSettled &&
                 (!seen.hears.contains(other) || !seen_too.hears.contains(one))) {
                 return capital(names_of({one, other})) +
-                       " do not hear each other, though both are up: look at the network between "
+                       " do not hear each other, though both are up: check the network between "
                        "them.";
             }
         }
@@ -189,8 +189,8 @@ std::string lost_partitions(const directory::Overview& overview) {
     for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {
         if (keyspace.lost_majority > 0) {
             return many(keyspace.lost_majority, "partition") + " of keyspace '" + keyspace.name +
-                   "' lost most replicas for ever, so that keys there cannot be written. What "
-                   "can be read, read with level=eventual; then drop the keyspace.";
+                   "' lost most replicas for good, so keys there cannot be written. Read what is "
+                   "left with level=eventual, then drop the keyspace.";
         }
     }
     return "";
@@ -256,7 +256,7 @@ std::string missing_replicas(const ClusterStatus& status, const directory::Overv
     const std::size_t nodes = takers(status);
     for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {
         if (keyspace.short_of > 0 && keyspace.replication_factor > nodes) {
-            return "Keyspace '" + keyspace.name + "' is to have " +
+            return "Keyspace '" + keyspace.name + "' needs " +
                    std::to_string(keyspace.replication_factor) + " replicas, and there " +
                    (nodes == 1 ? "is " : "are ") + many(nodes, "node") +
                    ": one more failure may stop writes. Add a node: distkv cluster add.";
@@ -318,10 +318,10 @@ std::string why_it_stays(const ClusterStatus& status, NodeId node) {
         const std::uint64_t wanted = status.directory.replicas_wanted(branch);
         if (wanted > others) {
             return "node " + to_string(node) + " cannot be drained: keyspace '" + keyspace.name +
-                   "' is to have " + many(wanted, "replica") + ", and without it only " +
+                   "' needs " + many(wanted, "replica") + ", and without it only " +
                    many(others, "node") +
-                   " could hold them. Add a node (distkv cluster add), and it goes on by itself; "
-                   "or let it stay: distkv cluster undrain " +
+                   " could hold them. Add a node (distkv cluster add), and draining continues; or "
+                   "let it stay: distkv cluster undrain " +
                    to_string(node);
         }
     }
@@ -343,12 +343,12 @@ Verdict judge(const ClusterStatus& status) {
         return {.healthy = false,
                 .text = many(status.leaderless, "partition") +
                         (status.leaderless == 1 ? " has" : " have") +
-                        " no leader just now: an election takes a second or two."};
+                        " no leader right now: an election takes a second or two."};
     }
     if (status.leaderless_branches > 0) {
         return {.healthy = false,
                 .text =
-                    "Some copies in other regions have no leader just now: an election takes a "
+                    "Some copies in other regions have no leader right now: an election takes a "
                     "second or two."};
     }
     std::size_t changing = 0;
@@ -362,4 +362,4 @@ Verdict judge(const ClusterStatus& status) {
             .text = "Healthy: " + many(status.nodes.size(), "node") + " up" + moving + "."};
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

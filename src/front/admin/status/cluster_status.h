@@ -9,7 +9,7 @@
 #include "control/probes.h"
 #include "directory/overview.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 struct NodeStatus {
     std::set<base::NodeId> hears;             // The nodes that it last said it hears.
@@ -44,4 +44,4 @@ Verdict judge(const ClusterStatus& status);
 // Says why a draining node cannot give its replicas away, and what would help; empty if it can.
 std::string why_it_stays(const ClusterStatus& status, base::NodeId node);
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -5,7 +5,7 @@
 
 #include "admin/small_planet_test.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 namespace {
 
 using base::NodeId;
@@ -45,8 +45,10 @@ State cluster_of(std::uint64_t nodes, std::uint64_t replication, std::uint64_t o
     for (std::uint64_t node = 1; node <= on; ++node) {
         placed.push_back({node});
     }
-    apply(directory::CreateKeyspace{
-        .name = "shop", .replication_factor = replication, .created = {2}, .placement = {placed}});
+    apply(directory::CreateKeyspace{.name = "shop",
+                                    .policy = {.replication_factor = replication},
+                                    .created = {2},
+                                    .placement = {placed}});
     return state;
 }
 
@@ -92,7 +94,7 @@ TEST(ClusterStatus, WhoIsSilentIsNamedWithWhatToDo) {
     ClusterStatus status = status_of(state);
     silence(status, {2});
     EXPECT_EQ(judge(status).text,
-              "Node 2 is silent. Start it again; if a disk is lost for ever: distkv cluster remove "
+              "Node 2 is silent. Start it again; if a disk is lost for good: distkv cluster remove "
               "2 --dead.");
     silence(status, {3});
     status.leaderless = 2;
@@ -139,9 +141,9 @@ TEST(ClusterStatus, ASilentHomeIsFailedOverAndNotRemoved) {
 
 TEST(ClusterStatus, ASyncKeyspaceWithoutAStandbyIsNotHealthy) {
     State state = test::planet();
-    test::apply(state, directory::SetProtection{test::kDefault,
-                                                state.find(test::kDefault)->policy_version,
-                                                {.acknowledge = directory::Acknowledge::kSync}});
+    test::apply(state, directory::set_policy(test::kDefault, *state.find(test::kDefault),
+                                             &directory::Policy::protection,
+                                             {.acknowledge = directory::Acknowledge::kSync}));
     for (const base::GroupId home : state.branches_in(test::kDefault)) {
         EXPECT_TRUE(judge(status_of(state)).text.contains("until another region has caught up"));
         test::protect(state, home);
@@ -194,14 +196,13 @@ TEST(ClusterStatus, WhatANodeSuffersFromIsSaid) {
     status.nodes.at({2}).clock_is_off = true;
     EXPECT_TRUE(judge(status).text.starts_with("The clock of node 2 disagrees"));
     status.nodes.at({3}).disk = control::DiskUse{.is_short = true};
-    EXPECT_TRUE(judge(status).text.starts_with("Node 3 has too little room"));
+    EXPECT_TRUE(judge(status).text.starts_with("Node 3 has too little disk space"));
 }
 
 TEST(ClusterStatus, TooFewNodesForTheReplicasIsSaidWhileItMatters) {
     const State state = cluster_of(2, 3, 2);
-    EXPECT_TRUE(
-        judge(status_of(state))
-            .text.starts_with("Keyspace 'shop' is to have 3 replicas, and there are 2 nodes"))
+    EXPECT_TRUE(judge(status_of(state))
+                    .text.starts_with("Keyspace 'shop' needs 3 replicas, and there are 2 nodes"))
         << judge(status_of(state)).text;
 }
 
@@ -211,8 +212,8 @@ TEST(ClusterStatus, WhoCannotBeDrainedIsToldWhyAndWhatHelps) {
     ASSERT_TRUE(state.apply(directory::Drain{{3}}));
     const std::string why = why_it_stays(status_of(state), {3});
     EXPECT_TRUE(
-        why.starts_with("node 3 cannot be drained: keyspace 'shop' is to have 3 replicas, "
-                        "and without it only 2 nodes could hold them"))
+        why.starts_with("node 3 cannot be drained: keyspace 'shop' needs 3 replicas, and without "
+                        "it only 2 nodes could hold them"))
         << why;
     EXPECT_TRUE(why.ends_with("distkv cluster undrain 3")) << why;
 
@@ -222,4 +223,4 @@ TEST(ClusterStatus, WhoCannotBeDrainedIsToldWhyAndWhatHelps) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "directory/branch.h"
 #include "admin/status/safety.h"
+#include "directory/branch.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 namespace {
 
@@ -92,4 +92,4 @@ std::string failover_advice(const ClusterStatus& status) {
     return worst.text;
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

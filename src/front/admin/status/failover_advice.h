@@ -5,10 +5,10 @@
 
 #include "admin/status/cluster_status.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 // Says that a failover has happened, is about to, or waits for the operator; empty if none of
 // these. The directory must have its majority.
 std::string failover_advice(const ClusterStatus& status);
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

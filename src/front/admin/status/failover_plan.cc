@@ -6,18 +6,16 @@
 #include "control/directory_copy.h"
 #include "control/failover/standbys.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::GroupId;
 using directory::FailoverCause;
 using directory::KeyspaceId;
 using directory::RegionId;
 using directory::State;
-using wire::Json;
 
 namespace {
 
-constexpr const char* kWayNames[] = {"planned", "lossless", "forced", "undecided", "impossible"};
 constexpr const char* kCauseNames[] = {"silence", "forced", "planned", "old disk", "cannot write"};
 
 // Two commands of the directory, and about two round trips between the branches.
@@ -63,8 +61,9 @@ std::pair<FailoverWay, RegionId> plan_home(const Safety& safety, GroupId home,
               standby != others.end() ? standby : std::ranges::find_if(others, safety.can_write));
 }
 
-Json region_named(const State& state, RegionId region) {
-    return region == RegionId{} ? Json() : Json(state.cluster().regions.at(region).name);
+std::optional<std::string> region_named(const State& state, RegionId region) {
+    return region == RegionId{} ? std::nullopt
+                                : std::optional(state.cluster().regions.at(region).name);
 }
 
 // Estimates the time from the decision to the new home.
@@ -80,8 +79,8 @@ std::uint64_t takes_ms(bool is_forced, const RegionReports& reports) {
     return (is_forced ? kPermissionMs + kCutTakesMs : 0) + kFailoverRoundTrips * longest_us / 1000;
 }
 
-Json keyspace_plan_json(const Safety& safety, const KeyspacePlan& plan,
-                        const RegionReports& reports) {
+KeyspaceFailover keyspace_failover(const Safety& safety, const KeyspacePlan& plan,
+                                   const RegionReports& reports) {
     const directory::Keyspace& keyspace = *safety.state.find(plan.keyspace);
     std::vector<GroupId> homes;
     bool is_exposed = false;
@@ -96,29 +95,31 @@ Json keyspace_plan_json(const Safety& safety, const KeyspacePlan& plan,
     const Rpo rpo = safety.rpo_of(homes, reports);
     const bool can = plan.way != FailoverWay::kImpossible || rpo.us.has_value();
     constexpr std::uint64_t kSilenceMs = control::kFailoverSilence / std::chrono::milliseconds(1);
-    Json::Object json{{"keyspace", keyspace.name},
-                      {"partitions", homes.size()},
-                      {"way", kWayNames[std::to_underlying(plan.way)]},
-                      {"to", region_named(safety.state, plan.to)},
-                      {"takes_ms", plan.way < FailoverWay::kUndecided
-                                       ? Json(takes_ms(plan.way == FailoverWay::kForced, reports))
-                                       : Json()},
-                      {"automatic", can && is_automatic},
-                      {"rto_ms", can ? Json(kSilenceMs + takes_ms(is_exposed, reports)) : Json()}};
+    KeyspaceFailover info{.keyspace = keyspace.name,
+                          .partitions = homes.size(),
+                          .way = plan.way,
+                          .to = region_named(safety.state, plan.to),
+                          .automatic = can && is_automatic,
+                          .rpo = rpo.info()};
+    if (plan.way < FailoverWay::kUndecided) {
+        info.takes_ms = takes_ms(plan.way == FailoverWay::kForced, reports);
+    }
+    if (can) {
+        info.rto_ms = kSilenceMs + takes_ms(is_exposed, reports);
+    }
     if (keyspace.protection.acknowledge == directory::Acknowledge::kSync &&
         keyspace.regions.size() == 2) {
-        json.emplace_back("lacks_standby", true);
+        info.lacks_standby = true;
     }
     if (!plan.obstacle.empty()) {
-        json.emplace_back("obstacle", plan.obstacle);
+        info.obstacle = plan.obstacle;
     }
-    rpo.add_to(json);
-    return json;
+    return info;
 }
 
 // Only voters that have just answered count as left.
-Json majority_json(const State& state, RegionId region, const RegionReports& reports,
-                   const raft::Membership& group) {
+DirectoryVoters voters_left(const State& state, RegionId region, const RegionReports& reports,
+                            const raft::Membership& group) {
     std::uint64_t voters = 0;
     std::uint64_t left = 0;
     for (const auto& [node, member] : state.contents().members) {
@@ -127,7 +128,7 @@ Json majority_json(const State& state, RegionId region, const RegionReports& rep
             left += member.region != region && reports.contains(node) ? 1 : 0;
         }
     }
-    return Json::Object{{"voters", voters}, {"left", left}, {"keeps_majority", left > voters / 2}};
+    return {.voters = voters, .left = left, .keeps_majority = left > voters / 2};
 }
 
 // The partitions of a region fall silent at slightly different times, and the first may have moved
@@ -168,7 +169,7 @@ std::vector<directory::Failover> joined_failovers(const directory::Keyspace& key
     return all;
 }
 
-Json failover_json(const State& state, KeyspaceId id, const directory::Failover& one) {
+FailoverInfo failover_info(const State& state, KeyspaceId id, const directory::Failover& one) {
     // A planned failover gives up the homes that are deposed meanwhile, perhaps all of them.
     const bool is_finished = one.is_finished() && one.settled > 0;
     const std::uint64_t took_us =
@@ -177,25 +178,25 @@ Json failover_json(const State& state, KeyspaceId id, const directory::Failover&
     const bool has_stamp = one.lossy > 0 && one.kept_until != time::Hlc{};
     const auto quorum = one.quorum_kept_until.transform(
         [&](time::Hlc kept) { return std::max(kept, state.find(id)->created); });
-    return Json::Object{
-        {"id", one.id},
-        {"keyspace", state.find(id)->name},
-        {"cause", kCauseNames[std::to_underlying(one.cause)]},
-        {"from", region_named(state, one.from)},
-        {"to", one.settled == 0 ? Json() : region_named(state, one.to)},
-        {"state", is_finished                    ? "finished"
-                  : is_under_way(state, id, one) ? "under way"
-                                                 : "overtaken"},
-        {"decided", time::to_string(one.decided.physical())},
-        {"silent_ms", one.silent_ms},
-        {"took_ms", is_finished ? Json(took_us / 1000) : Json()},
-        {"partitions", one.partitions},
-        {"settled", one.settled},
-        {"lossy", one.lossy},
-        {"cut", one.is_cut},
-        {"unverified", one.is_unverified},
-        {"kept_until", has_stamp ? Json(time::to_string(one.kept_until.physical())) : Json()},
-        {"quorum_kept_until", quorum ? Json(time::to_string(quorum->physical())) : Json()}};
+    const auto text_of = [](time::Hlc stamp) { return time::to_string(stamp.physical()); };
+    return {.id = one.id,
+            .keyspace = state.find(id)->name,
+            .cause = kCauseNames[std::to_underlying(one.cause)],
+            .from = region_named(state, one.from).value_or(""),
+            .to = one.settled == 0 ? std::nullopt : region_named(state, one.to),
+            .state = is_finished                    ? FailoverState::kFinished
+                     : is_under_way(state, id, one) ? FailoverState::kUnderWay
+                                                    : FailoverState::kOvertaken,
+            .decided = text_of(one.decided),
+            .silent_ms = one.silent_ms,
+            .took_ms = is_finished ? std::optional(took_us / 1000) : std::nullopt,
+            .partitions = one.partitions,
+            .settled = one.settled,
+            .lossy = one.lossy,
+            .cut = one.is_cut,
+            .unverified = one.is_unverified,
+            .kept_until = has_stamp ? std::optional(text_of(one.kept_until)) : std::nullopt,
+            .quorum_kept_until = quorum.transform(text_of)};
 }
 
 }  // namespace
@@ -244,36 +245,32 @@ std::vector<directory::FailOver> commands_for(const State& state,
     return commands;
 }
 
-Json plan_json(const Safety& safety, RegionId region, const std::vector<KeyspacePlan>& plans,
-               const RegionReports& reports, const raft::Membership& directory_group) {
-    Json::Array keyspaces;
+FailoverPlan plan_info(const Safety& safety, RegionId region,
+                       const std::vector<KeyspacePlan>& plans, const RegionReports& reports,
+                       const raft::Membership& directory_group) {
+    FailoverPlan info{.region = safety.state.cluster().regions.at(region).name,
+                      .directory = voters_left(safety.state, region, reports, directory_group)};
     for (const KeyspacePlan& plan : plans) {
-        keyspaces.push_back(keyspace_plan_json(safety, plan, reports));
+        info.keyspaces.push_back(keyspace_failover(safety, plan, reports));
     }
-    return Json::Object{
-        {"region", region_named(safety.state, region)},
-        {"directory", majority_json(safety.state, region, reports, directory_group)},
-        {"keyspaces", std::move(keyspaces)}};
+    return info;
 }
 
-Json failovers_json(const State& state, const Obstacle& obstacle) {
-    std::multimap<std::uint64_t, Json> by_id;
+std::vector<FailoverInfo> failover_infos(const State& state, const Obstacle& obstacle) {
+    std::vector<FailoverInfo> all;
     for (const auto& [id, keyspace] : state.contents().keyspaces) {
         for (const directory::Failover& one : joined_failovers(keyspace)) {
-            Json::Object json = *failover_json(state, id, one).members();
+            FailoverInfo info = failover_info(state, id, one);
             if (obstacle && one.cause == FailoverCause::kPlanned && is_under_way(state, id, one)) {
                 if (std::string why = obstacle(id, keyspace.regions.front()); !why.empty()) {
-                    json.emplace_back("obstacle", std::move(why));
+                    info.obstacle = std::move(why);
                 }
             }
-            by_id.emplace(one.id, std::move(json));
+            all.insert(std::ranges::upper_bound(all, one.id, {}, &FailoverInfo::id),
+                       std::move(info));
         }
     }
-    Json::Array all;
-    for (auto& [id, json] : by_id) {
-        all.push_back(std::move(json));
-    }
-    return Json::Object{{"failovers", std::move(all)}};
+    return all;
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -6,19 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "control/failover/succession.h"
 #include "admin/status/safety.h"
+#include "control/failover/succession.h"
 
-namespace distkv::node {
-
-// From best to worst. A keyspace shows the way of its worst partition.
-enum class FailoverWay : std::uint8_t {
-    kPlanned,     // The home lives, and hands over.
-    kLossless,    // It is silent, and a confirmed standby answers.
-    kForced,      // It is silent, and only other branches answer.
-    kUndecided,   // It does not answer, but has not been silent for long enough.
-    kImpossible,  // No other branch could take over.
-};
+namespace distkv::admin {
 
 struct KeyspacePlan {
     directory::KeyspaceId keyspace;
@@ -40,10 +31,10 @@ std::vector<KeyspacePlan> plan_failover(const Safety& safety, directory::RegionI
 std::vector<directory::FailOver> commands_for(const directory::State& state,
                                               const std::vector<KeyspacePlan>& plans);
 
-// docs/operate/failover.md explains the members of both.
-wire::Json plan_json(const Safety& safety, directory::RegionId region,
-                     const std::vector<KeyspacePlan>& plans, const RegionReports& reports,
-                     const raft::Membership& directory_group);
-wire::Json failovers_json(const directory::State& state, const Obstacle& obstacle = {});
+FailoverPlan plan_info(const Safety& safety, directory::RegionId region,
+                       const std::vector<KeyspacePlan>& plans, const RegionReports& reports,
+                       const raft::Membership& directory_group);
+std::vector<FailoverInfo> failover_infos(const directory::State& state,
+                                         const Obstacle& obstacle = {});
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -3,7 +3,7 @@
 
 #include "admin/small_planet_test.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 namespace {
 
 class FailoverPlanTest : public testing::Test {
@@ -48,7 +48,7 @@ TEST_F(FailoverPlanTest, OnlyHomesWithoutAnAnsweringStandbyAreForced) {
     }
     EXPECT_EQ(state.find(homes[0])->deposed, directory::Deposed::kLossless);
     EXPECT_EQ(state.find(homes[1])->deposed, directory::Deposed::kAtAnyCost);
-    const std::string report = failovers_json(state).line();
+    const std::string report = to_json(failover_infos(state)).line();
     EXPECT_TRUE(report.contains(R"("forced","from":"us-east","to":null,"state":"under way")"))
         << report;
 }
@@ -59,7 +59,7 @@ TEST_F(FailoverPlanTest, ASuccessorThatHasNothingKeepsUntilNoTime) {
                                            .to = state.branches_in(test::kDefault, {2}).at(0),
                                            .epoch = state.find(homes[0])->epoch,
                                            .lossy = true});
-    const std::string report = failovers_json(state).line();
+    const std::string report = to_json(failover_infos(state)).line();
     EXPECT_TRUE(report.contains(R"("lossy":1,"cut":false,"unverified":false,"kept_until":null)"))
         << report;
 }
@@ -78,10 +78,10 @@ TEST_F(FailoverPlanTest, OneSilenceIsOneRowOfTheReport) {
                 directory::MoveHome{
                     .group = home, .to = *state.followers_of(home).begin(), .epoch = 2, .at = now});
         }
-        return *failovers_json(after).find("failovers")->items();
+        return failover_infos(after);
     };
     ASSERT_EQ(rows(4000).size(), 1);
-    const std::string row = rows(4000).front().line();
+    const std::string row = to_json(rows(4000).front()).line();
     EXPECT_TRUE(row.contains(R"("took_ms":3000,"partitions":2,"settled":2)")) << row;
     EXPECT_EQ(rows(2000).size(), 2) << "the second home was heard after the first had moved";
 }
@@ -89,12 +89,14 @@ TEST_F(FailoverPlanTest, OneSilenceIsOneRowOfTheReport) {
 TEST_F(FailoverPlanTest, ASilentVoterDoesNotCountForTheMajority) {
     const raft::Membership group = test::first_voters(state, 3);
     RegionReports reports{{{1}, {}}, {{2}, {}}};
-    EXPECT_TRUE(
-        plan_json({state, {}}, {1}, {}, reports, group).line().contains(R"(majority":false)"));
+    EXPECT_TRUE(to_json(plan_info({state, {}}, {1}, {}, reports, group))
+                    .line()
+                    .contains(R"(majority":false)"));
     reports[{3}] = {};
-    EXPECT_TRUE(
-        plan_json({state, {}}, {1}, {}, reports, group).line().contains(R"(majority":true)"));
+    EXPECT_TRUE(to_json(plan_info({state, {}}, {1}, {}, reports, group))
+                    .line()
+                    .contains(R"(majority":true)"));
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::admin

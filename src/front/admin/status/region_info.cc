@@ -3,58 +3,56 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/status/safety.h"
 #include "directory/region_names.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::GroupId;
 using base::NodeId;
 using directory::RegionId;
-using wire::Json;
 
 namespace {
 
 constexpr double kMicrosPerMilli = 1000;
 
-Json millis(std::optional<std::uint64_t> micros) {
-    return micros ? Json(static_cast<double>(*micros) / kMicrosPerMilli) : Json();
+double millis(std::uint64_t micros) {
+    return static_cast<double>(micros) / kMicrosPerMilli;
 }
 
-Json region_json(const directory::State& directory, RegionId id,
-                 const std::function<bool(NodeId)>& is_up) {
+RegionInfo region_info(const directory::State& directory, RegionId id,
+                       const std::function<bool(NodeId)>& is_up) {
     const directory::Region& region = directory.cluster().regions.at(id);
-    std::uint64_t nodes = 0;
-    std::uint64_t up = 0;
+    const directory::RegionPlace place = directory::place_of(region);
+    RegionInfo info{.name = region.name, .aliases = {place.aliases.begin(), place.aliases.end()}};
+    if (!place.city.empty()) {
+        info.place = place.city;
+    }
+    if (place.at) {
+        info.latitude = place.at->latitude;
+        info.longitude = place.at->longitude;
+    }
     for (const auto& [node, member] : directory.contents().members) {
         if (member.region == id && !member.is_removed()) {
-            ++nodes;
-            up += is_up(node) ? 1 : 0;
+            ++info.nodes;
+            info.nodes_up += is_up(node) ? 1 : 0;
         }
     }
-    Json::Array home_of;
+    info.healthy = info.nodes_up > 0;
     for (const auto& [keyspace, its] : directory.contents().keyspaces) {
         if (actual_home(directory, keyspace) == id &&
             its.state == directory::KeyspaceState::kActive) {
-            home_of.emplace_back(its.name);
+            info.home_of.push_back(its.name);
         }
     }
-    const directory::RegionPlace place = directory::place_of(region);
-    return Json::Object{{"name", region.name},
-                        {"place", place.city.empty() ? Json() : Json(place.city)},
-                        {"latitude", place.at ? Json(place.at->latitude) : Json()},
-                        {"longitude", place.at ? Json(place.at->longitude) : Json()},
-                        {"aliases", Json::Array(place.aliases.begin(), place.aliases.end())},
-                        {"nodes", nodes},
-                        {"nodes_up", up},
-                        {"healthy", up > 0},
-                        {"home_of", std::move(home_of)}};
+    return info;
 }
 
 using Pair = std::pair<RegionId, RegionId>;
 
 // Returns the shortest round trip between any two nodes of each pair of regions.
-std::map<Pair, std::uint64_t> shortest_ways(const directory::State& directory,
-                                            const RegionReports& reports) {
+std::map<Pair, std::uint64_t> shortest_round_trips(const directory::State& directory,
+                                                   const RegionReports& reports) {
     std::map<Pair, std::uint64_t> shortest;
     for (const auto& [from, report] : reports) {
         for (const auto& [to, micros] : report.round_trips_us) {
@@ -106,68 +104,71 @@ Lag lag_of(const directory::State& directory, const std::vector<GroupId>& branch
     return lag;
 }
 
-Json lag_json(const directory::State& directory, directory::KeyspaceId keyspace, RegionId region,
-              const RegionReports& reports) {
+RegionLag region_lag(const directory::State& directory, directory::KeyspaceId keyspace,
+                     RegionId region, const RegionReports& reports) {
     const Lag lag = lag_of(directory, directory.branches_in(keyspace, region), reports);
     const bool answers = std::ranges::any_of(reports, [&](const auto& report) {
         const directory::Member* const member = directory.find(report.first);
         return member != nullptr && member->region == region;
     });
     const bool is_paused = std::ranges::binary_search(directory.find(keyspace)->paused, region);
-    return Json::Object{{"region", directory.cluster().regions.at(region).name},
-                        {"state", is_paused                   ? "paused"
-                                  : !answers || !lag.is_heard ? "silent"
-                                  : lag.begins                ? "copying"
-                                                              : "following"},
-                        {"age_ms", millis(lag.age_us)},
-                        {"behind", lag.behind ? Json(*lag.behind) : Json()}};
+    return {.region = directory.cluster().regions.at(region).name,
+            .state = is_paused                   ? LagState::kPaused
+                     : !answers || !lag.is_heard ? LagState::kSilent
+                     : lag.begins                ? LagState::kCopying
+                                                 : LagState::kFollowing,
+            .age_ms = lag.age_us.transform(millis),
+            .behind = lag.behind};
 }
 
 }  // namespace
 
-Json regions_json(const directory::State& directory, const RegionReports& reports,
-                  const std::function<bool(NodeId)>& is_up) {
+RegionList region_list(const directory::State& directory, const RegionReports& reports,
+                       const std::function<bool(NodeId)>& is_up) {
     const std::map<RegionId, directory::Region>& all = directory.cluster().regions;
-    const auto measured = shortest_ways(directory, reports);
-    Json::Array regions;
-    Json::Array round_trips;
+    const auto measured = shortest_round_trips(directory, reports);
+    RegionList list;
     for (auto from = all.begin(); from != all.end(); ++from) {
-        regions.push_back(region_json(directory, from->first, is_up));
+        list.regions.push_back(region_info(directory, from->first, is_up));
         for (auto to = std::next(from); to != all.end(); ++to) {
-            const auto way = measured.find({from->first, to->first});
-            const auto way_of_light = directory::light_floor(from->second, to->second);
-            const auto floor =
-                way_of_light
-                    ? std::optional<std::uint64_t>(2 * *way_of_light / std::chrono::microseconds(1))
-                    : std::nullopt;
-            round_trips.emplace_back(Json::Object{
-                {"from", from->second.name},
-                {"to", to->second.name},
-                {"ms", millis(way == measured.end() ? std::nullopt : std::optional(way->second))},
-                {"floor_ms", millis(floor)}});
+            RoundTrip trip{.from = from->second.name, .to = to->second.name};
+            if (const auto us = measured.find({from->first, to->first}); us != measured.end()) {
+                trip.ms = millis(us->second);
+            }
+            if (const auto one_way = directory::light_floor(from->second, to->second)) {
+                trip.floor_ms = millis(2 * *one_way / std::chrono::microseconds(1));
+            }
+            list.round_trips.push_back(std::move(trip));
         }
     }
-    return Json::Object{{"regions", std::move(regions)}, {"round_trips", std::move(round_trips)}};
+    return list;
 }
 
-Json lag_json(const directory::State& directory, const RegionReports& reports) {
-    Json::Array keyspaces;
+LagList lag_list(const directory::State& directory, const RegionReports& reports) {
+    LagList list;
     for (const auto& [id, keyspace] : directory.contents().keyspaces) {
-        if (keyspace.regions.empty() || keyspace.state != directory::KeyspaceState::kActive) {
-            continue;  // Nothing is sent.
+        if (!has_safety(keyspace)) {
+            continue;  // Nothing is replicated.
         }
         const RegionId home = actual_home(directory, id);
-        Json::Array regions;
+        list.keyspaces.push_back(
+            {.keyspace = keyspace.name, .home = directory.cluster().regions.at(home).name});
         for (const RegionId region : keyspace.regions) {
             if (region != home) {
-                regions.push_back(lag_json(directory, id, region, reports));
+                list.keyspaces.back().regions.push_back(region_lag(directory, id, region, reports));
             }
         }
-        keyspaces.emplace_back(Json::Object{{"keyspace", keyspace.name},
-                                            {"home", directory.cluster().regions.at(home).name},
-                                            {"regions", std::move(regions)}});
     }
-    return Json::Object{{"keyspaces", std::move(keyspaces)}};
+    return list;
 }
 
-}  // namespace distkv::node
+std::vector<std::string> region_names(const directory::State& directory,
+                                      const std::vector<RegionId>& regions) {
+    std::vector<std::string> names;
+    for (const RegionId region : regions) {
+        names.push_back(directory.cluster().regions.at(region).name);
+    }
+    return names;
+}
+
+}  // namespace distkv::admin

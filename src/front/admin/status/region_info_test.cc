@@ -5,7 +5,7 @@
 
 #include "admin/small_planet_test.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 namespace {
 
 using base::GroupId;
@@ -28,11 +28,11 @@ RegionReports reports_of(const State& state) {
     return reports;
 }
 
-TEST(RegionJson, TellsWhereRegionsAreAndHowFarApart) {
+TEST(RegionInfo, TellsWhereRegionsAreAndHowFarApart) {
     const State state = planet();
-    const std::string told = regions_json(state, reports_of(state), [](NodeId node) {
+    const std::string told = to_json(region_list(state, reports_of(state), [](NodeId node) {
                                  return node != NodeId{2};
-                             }).line();
+                             })).line();
     EXPECT_TRUE(told.contains(
         R"({"name":"us-east","place":"Ashburn, Virginia","latitude":39.04,"longitude":-77.49,)"
         R"("aliases":["us-east-1","virginia","ashburn"],"nodes":1,"nodes_up":1,"healthy":true,)"
@@ -48,21 +48,20 @@ TEST(RegionJson, TellsWhereRegionsAreAndHowFarApart) {
         << told;
 }
 
-TEST(RegionJson, APlaceThatWasSaidCountsMore) {
+TEST(RegionInfo, APlaceThatWasSaidCountsMore) {
     State state = planet();
     apply(state, directory::AddRegion{"mars", "50.1,8.7"});
-    const std::string told = regions_json(state, {}, [](NodeId) { return false; }).line();
+    const std::string told = to_json(region_list(state, {}, [](NodeId) { return false; })).line();
     EXPECT_TRUE(told.contains(R"("mars","place":null,"latitude":50.1,"longitude":8.7,)")) << told;
 }
 
 std::string lag_in(const State& state, const RegionReports& reports, std::size_t region) {
-    const wire::Json told = lag_json(state, reports);
-    const wire::Json& keyspace = told.find("keyspaces")->items()->at(0);
-    EXPECT_EQ(*keyspace.find("home")->text(), "us-east");
-    return keyspace.find("regions")->items()->at(region).line();
+    const KeyspaceLag keyspace = lag_list(state, reports).keyspaces.at(0);
+    EXPECT_EQ(keyspace.home, "us-east");
+    return to_json(keyspace.regions.at(region)).line();
 }
 
-TEST(RegionJson, TellsHowFarEachRegionIsBehind) {
+TEST(RegionInfo, TellsHowFarEachRegionIsBehind) {
     const State state = planet();
     const GroupId worst = state.branches_in(kDefault, {2}).back();
     const std::string age = std::to_string(worst.value);
@@ -78,7 +77,7 @@ TEST(RegionJson, TellsHowFarEachRegionIsBehind) {
               R"({"region":"eu-west","state":"copying","age_ms":null,"behind":null})");
 }
 
-TEST(RegionJson, WhoIsNotHeardIsSilentAndNothingIsMadeUp) {
+TEST(RegionInfo, ARegionThatIsNotHeardIsSilentAndNothingIsMadeUp) {
     const State state = planet();
     RegionReports no_branch = reports_of(state);
     no_branch.erase({3});
@@ -91,7 +90,7 @@ TEST(RegionJson, WhoIsNotHeardIsSilentAndNothingIsMadeUp) {
               R"({"region":"eu-west","state":"silent","age_ms":null,"behind":null})");
 }
 
-TEST(RegionJson, ANewBranchIsNotSilentBeforeSomebodyLeadsIt) {
+TEST(RegionInfo, ANewBranchIsNotSilentBeforeItHasALeader) {
     State state = planet();
     RegionReports reports = reports_of(state);
     reports[{2}].branches.clear();
@@ -103,7 +102,7 @@ TEST(RegionJson, ANewBranchIsNotSilentBeforeSomebodyLeadsIt) {
     EXPECT_TRUE(lag_in(state, reports, 0).contains("silent"));
 }
 
-TEST(RegionJson, WhatIsPausedSaysSoAndKeepsItsAge) {
+TEST(RegionInfo, WhatIsPausedSaysSoAndKeepsItsAge) {
     State state = planet();
     apply(state, directory::PauseRegion{kDefault, {2}, true});
     EXPECT_TRUE(lag_in(state, reports_of(state), 0)
@@ -112,4 +111,4 @@ TEST(RegionJson, WhatIsPausedSaysSoAndKeepsItsAge) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::admin

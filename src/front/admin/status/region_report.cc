@@ -3,7 +3,7 @@
 #include "base/fields.h"
 #include "directory/contents.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 // A varint: 0 for nullopt, else the number plus 1.
 void optional_number(auto& f, auto& optional) {
@@ -36,4 +36,4 @@ base::Result<RegionReport> decode_region_report(base::ByteView bytes) {
     return base::from_bytes<RegionReport>(bytes);
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -22,7 +22,7 @@
 #include "base/id.h"
 #include "base/result.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 struct RegionReport {
     struct Branch {
@@ -51,4 +51,4 @@ using RegionReports = std::map<base::NodeId, RegionReport>;
 base::Bytes encode(const RegionReport& report);
 base::Result<RegionReport> decode_region_report(base::ByteView bytes);
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace distkv::node {
+namespace distkv::admin {
 namespace {
 
 using base::Bytes;
@@ -39,4 +39,4 @@ TEST(RegionReport, WhatIsWrongIsNamed) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::admin

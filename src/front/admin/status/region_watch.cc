@@ -8,7 +8,7 @@
 #include "partition/entry.h"
 #include "world/scope.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::NodeId;
 using base::Result;
@@ -264,4 +264,4 @@ Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* questio
     co_return reports;
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

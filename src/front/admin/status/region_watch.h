@@ -3,13 +3,13 @@
 
 #include <set>
 
-#include "control/failover/failovers.h"
-#include "control/probes.h"
 #include "admin/status/region_report.h"
 #include "admin/status/safety.h"
+#include "control/failover/failovers.h"
+#include "control/probes.h"
 #include "replication/streams.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 class RegionWatch {
 public:
@@ -53,4 +53,4 @@ private:
     Parts parts_;
 };
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

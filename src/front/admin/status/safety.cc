@@ -5,13 +5,12 @@
 
 #include "control/directory_copy.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 
 using base::GroupId;
 using directory::KeyspaceId;
 using directory::RegionId;
 using directory::State;
-using wire::Json;
 
 namespace {
 
@@ -64,17 +63,17 @@ Rpo rpo_of_home(const State& state, GroupId home, const RegionReports& reports) 
 
 }  // namespace
 
-void Rpo::add_to(Json::Object& json) const {
-    json.emplace_back("rpo_ms", us ? Json((*us + 999) / 1000) : Json());
-    json.emplace_back("rpo_writes", writes ? Json(*writes) : Json());
-    if (!grows || !us) {
-        return;
+RpoInfo Rpo::info() const {
+    const auto ms_of = [](std::uint64_t micros) { return (micros + 999) / 1000; };
+    RpoInfo info{.ms = us.transform(ms_of), .writes = writes};
+    if (grows && us) {
+        const std::uint64_t at_last_us =
+            *us + control::kDirectoryPermission / std::chrono::microseconds(1);
+        const bool has_rate = *us > 0 && writes > 0U;
+        info.cut_off = CutOffRpo{
+            ms_of(at_last_us), has_rate ? std::optional(*writes * at_last_us / *us) : std::nullopt};
     }
-    const std::uint64_t at_last_us =
-        *us + control::kDirectoryPermission / std::chrono::microseconds(1);
-    const bool has_rate = *us > 0 && writes > 0U;
-    json.emplace_back("rpo_cut_off_ms", (at_last_us + 999) / 1000);
-    json.emplace_back("rpo_cut_off_writes", has_rate ? Json(*writes * at_last_us / *us) : Json());
+    return info;
 }
 
 RegionId actual_home(const State& state, KeyspaceId id) {
@@ -164,4 +163,4 @@ Rpo Safety::rpo_of(std::span<const GroupId> homes, const RegionReports& reports)
     return all;
 }
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -1,33 +1,16 @@
 // How well a keyspace would survive the loss of its home, and what it would lose. Pure.
 #pragma once
 
-#include <array>
 #include <functional>
 #include <optional>
 #include <span>
-#include <string_view>
 #include <vector>
 
-#include "directory/state.h"
+#include "admin/api/keyspaces.h"
 #include "admin/status/region_report.h"
-#include "wire/json.h"
+#include "directory/state.h"
 
-namespace distkv::node {
-
-// From best to worst. A keyspace has the state of its worst partition.
-enum class SafetyState : std::uint8_t {
-    kProtected,   // A living standby has every acknowledged write.
-    kAsync,       // The keyspace wants no standby.
-    kOneRegion,   // It has no other region.
-    kCatchingUp,  // It lacks one, but a living region may become one.
-    kDegraded,    // It lacks one, and the regions that could become one are silent or paused.
-    kHomeSilent,  // No failover has been decided yet.
-    kFailingOver,
-    kNoMajority,  // One of the last two, and the directory can neither begin nor end a failover.
-};
-inline constexpr auto kSafetyNames =
-    std::to_array<std::string_view>({"protected", "async", "one region", "catching up", "degraded",
-                                     "home silent", "failing over", "no majority"});
+namespace distkv::admin {
 
 // Upper bounds on the acknowledged writes that a failover loses: those of the last `us`
 // microseconds, and at most `writes` of them. nullopt means that no bound is known.
@@ -38,9 +21,7 @@ struct Rpo {
     // its permission ends.
     bool grows = false;
 
-    // Adds rpo_ms, rounded up, and rpo_writes. If it grows, also the bound after a cut,
-    // rpo_cut_off_ms, and an estimate from the present rate, rpo_cut_off_writes.
-    void add_to(wire::Json::Object& json) const;
+    [[nodiscard]] RpoInfo info() const;  // Rounds up to milliseconds.
     bool operator==(const Rpo&) const = default;
 };
 
@@ -78,4 +59,4 @@ struct Safety {
                              const RegionReports& reports) const;
 };
 
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -5,7 +5,7 @@
 
 #include "admin/small_planet_test.h"
 
-namespace distkv::node {
+namespace distkv::admin {
 namespace {
 
 class SafetyTest : public testing::Test {
@@ -21,9 +21,9 @@ protected:
 TEST_F(SafetyTest, TheWorstPartitionGivesTheState) {
     const auto now = [this] { return safety.state_of(test::kDefault); };
     const auto set = [this](directory::Acknowledge acknowledge) {
-        test::apply(state, directory::SetProtection{test::kDefault,
-                                                    state.find(test::kDefault)->policy_version,
-                                                    {.acknowledge = acknowledge}});
+        test::apply(state, directory::set_policy(test::kDefault, *state.find(test::kDefault),
+                                                 &directory::Policy::protection,
+                                                 {.acknowledge = acknowledge}));
     };
     set(directory::Acknowledge::kAsync);
     EXPECT_EQ(now(), SafetyState::kAsync);
@@ -63,9 +63,7 @@ TEST_F(SafetyTest, TheRpoIsABoundOrUnknown) {
 
 TEST_F(SafetyTest, TheRpoSaysWhatItGrowsToIfTheHomeIsCutOff) {
     const auto told = [this](const RegionReports& reports) {
-        wire::Json::Object json;
-        safety.rpo_of(homes, reports).add_to(json);
-        return wire::Json(json).line();
+        return to_json(safety.rpo_of(homes, reports).info()).line();
     };
     RegionReports reports;
     reports[{1}].exposed = {{homes[0], {200'000, 10}}, {homes[1], {100'000, 5}}};
@@ -94,4 +92,4 @@ TEST_F(SafetyTest, AHomeThatIsOnlyWantedIsNotShown) {
 }
 
 }  // namespace
-}  // namespace distkv::node
+}  // namespace distkv::admin

@@ -1,0 +1,14 @@
+// `distkv cluster recover`: asks all nodes, shows the plan, and hands it to the survivors.
+#pragma once
+
+#include <string>
+
+#include "cli/admin/asker.h"
+
+namespace distkv::cli {
+
+// Only shows the plan, unless `confirm` is its code.
+world::Task<base::Result<void>> cluster_recover(const Asker& asker, const std::string& confirm,
+                                                const Output& output);
+
+}  // namespace distkv::cli

@@ -1,0 +1,111 @@
+// The verbs that ask a running node. Each family has one file, which declares its verbs with their
+// help and options, and prints the answers. Every such verb takes --at and --json.
+#pragma once
+
+#include <any>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/api/failover.h"
+#include "cli/admin/asker.h"
+#include "cli/options.h"
+
+namespace distkv::cli {
+
+// Adds options to a verb. A name without "--" is a positional argument.
+class Verb {
+public:
+    using Check = std::function<base::Result<void>(const std::string& at)>;
+    Verb(CLI::App& app, Check& check) : app_(app), check_(check) {}
+
+    Verb& option(const OptionName& name, std::string& into, const char* help);
+    Verb& option(const OptionName& name, std::optional<std::string>& into, const char* help);
+    Verb& option(const OptionName& name, std::vector<std::string>& into, const char* help);
+    Verb& option(const OptionName& name, std::uint64_t& into, const char* help,
+                 WholeRange range = {});
+    Verb& required();  // The last option.
+    Verb& flag(const char* name, bool& into, const char* help);
+
+    // Runs before the node is asked. Its error is a mistake in the command line.
+    Verb& check(Check check);
+
+private:
+    CLI::App& app_;
+    Check& check_;
+    CLI::Option* last_ = nullptr;
+};
+
+class AdminVerbs {
+public:
+    AdminVerbs(CLI::App& program, Actions& actions) : program_(program), actions_(actions) {}
+
+    // The verbs that are added next belong to this family. Returns the place for their options.
+    template <class Options>
+    Options& family(const char* name, const char* one_line, std::string_view text,
+                    std::string examples) {
+        begin_family(name, one_line, text, std::move(examples));
+        return options_.emplace_back().emplace<Options>();
+    }
+
+    template <class Options>
+    Verb add(const char* name, const char* one_line, const Options& options,
+             world::Task<base::Result<void>> (*run)(const Asker&, const Options&, const Output&)) {
+        return add(name, one_line, [&options, run](const Asker& asker, const Output& output) {
+            return run(asker, options, output);
+        });
+    }
+    Verb add(const char* name, const char* one_line, Conversation talk);
+
+private:
+    void begin_family(const char* name, const char* one_line, std::string_view text,
+                      std::string examples);
+
+    CLI::App& program_;
+    Actions& actions_;
+    CLI::App* family_ = nullptr;
+    std::string_view text_;
+    std::string examples_;
+    std::deque<std::any> options_;
+    std::deque<Verb::Check> checks_;
+    std::string at_ = "localhost:8009";
+    bool json_ = false;  // Verbs read Output::json.
+};
+
+void add_cluster_verbs(AdminVerbs& verbs);
+void add_keyspace_verbs(AdminVerbs& verbs);
+void add_region_verbs(AdminVerbs& verbs);
+void add_failover_verbs(AdminVerbs& verbs);
+void add_orphans_verbs(AdminVerbs& verbs);
+
+// ---- Printing
+
+// Prints a sentence or, with --json, the answer.
+base::Result<void> report(const wire::Json& answer, const std::string& sentence,
+                          const Output& output);
+
+// Prints an answer by `print` or, with --json, as it is.
+template <class Answer>
+base::Result<void> show(const Answer& answer, void (*print)(const Answer&, const Output&),
+                        const Output& output) {
+    if (output.json) {
+        return report(admin::to_json(answer), "", output);
+    }
+    print(answer, output);
+    return {};
+}
+
+// Any field as text that is safe for a terminal: "7", "us-east, eu-west", and "" for null.
+std::string shown(const wire::Json& value);
+std::string shown(const auto& value) {
+    return shown(admin::to_json(value));
+}
+
+// "0", "130 ms, 4 writes", "unknown".
+std::string rpo_text(const admin::RpoInfo& rpo);
+// "8,130 ms, about 250 writes".
+std::string rpo_text(const admin::CutOffRpo& rpo);
+
+}  // namespace distkv::cli

@@ -1,0 +1,1 @@
+distkv_module(admin TEST_DEPS node sim memory_engine)

@@ -1,0 +1,247 @@
+// The operations on the cluster and its nodes.
+#pragma once
+
+#include "admin/api/operation.h"
+#include "model/key_name.h"
+
+namespace distkv::admin {
+
+struct DiskInfo {
+    std::uint64_t used_bytes = 0;
+    std::uint64_t free_bytes = 0;
+    bool is_short = false;
+    Fields fields() {
+        return {{"disk_used_bytes", used_bytes},
+                {"disk_free_bytes", free_bytes},
+                {"disk_is_short", is_short}};
+    }
+};
+
+struct NodeInfo {
+    base::NodeId node;
+    std::string state;
+    bool up = false;
+    std::string peer;
+    std::string resp;
+    std::string http;
+    std::string region;
+    std::string rack;
+    std::uint64_t weight = 0;
+    std::string software;
+    std::uint64_t feature_level = 0;
+    std::uint64_t replicas = 0;
+    std::uint64_t coming = 0;
+    std::uint64_t leaving = 0;
+    std::uint64_t leads = 0;
+    bool directory_voter = false;
+    bool disk_is_full = false;
+    bool disk_hangs = false;
+    bool clock_is_off = false;
+    std::optional<std::vector<std::int64_t>> clock_ahead_us = {};
+    std::vector<base::NodeId> heard_by;
+    std::optional<std::uint64_t> heard_ms_ago = {};
+    std::optional<DiskInfo> disk;
+    std::optional<std::string> stays_because = {};
+    Fields fields() {
+        return {{"node", node},
+                {"state", state, "joining, active or draining."},
+                {"up", up, "The answering node hears it."},
+                {"peer", peer},
+                {"resp", resp},
+                {"http", http},
+                {"region", region},
+                {"rack", rack},
+                {"weight", weight},
+                {"software", software},
+                {"feature_level", feature_level},
+                {"replicas", replicas},
+                {"coming", coming},
+                {"leaving", leaving},
+                {"leads", leads},
+                {"directory_voter", directory_voter},
+                {"disk_is_full", disk_is_full},
+                {"disk_hangs", disk_hangs},
+                {"clock_is_off", clock_is_off},
+                maybe({"clock_ahead_us", clock_ahead_us, "The lower and upper bound."}),
+                {"heard_by", heard_by},
+                maybe({"heard_ms_ago", heard_ms_ago}),
+                inlined({"disk_used_bytes", disk}),
+                maybe({"stays_because", stays_because, "Why it cannot be drained."})};
+    }
+};
+
+struct KeyspaceHealth {
+    model::KeyspaceId keyspace;
+    std::string name;
+    std::string state;
+    std::uint64_t partitions = 0;
+    std::uint64_t replication = 0;
+    std::string history;
+    std::string level;
+    std::vector<std::string> regions;
+    std::uint64_t changing = 0;
+    std::uint64_t short_of_replicas = 0;
+    std::uint64_t lost_majority = 0;
+    Fields fields() {
+        return {{"keyspace", keyspace},
+                {"name", name},
+                {"state", state},
+                {"partitions", partitions},
+                {"replication", replication},
+                {"history", history},
+                {"level", level},
+                {"regions", regions},
+                {"changing", changing},
+                {"short_of_replicas", short_of_replicas},
+                {"lost_majority", lost_majority}};
+    }
+};
+
+struct HotPartition {
+    model::KeyspaceId keyspace;
+    std::uint64_t partition = 0;
+    std::uint64_t requests_per_s = 0;
+    Fields fields() {
+        return {
+            {"keyspace", keyspace}, {"partition", partition}, {"requests_per_s", requests_per_s}};
+    }
+};
+
+struct ReplicaChange {
+    base::GroupId group;
+    model::KeyspaceId keyspace;
+    std::uint64_t slots_from = 0;
+    std::uint64_t coming = 0;
+    std::uint64_t leaving = 0;
+    bool lost_majority = false;
+    Fields fields() {
+        return {{"group", group},   {"keyspace", keyspace}, {"slots_from", slots_from},
+                {"coming", coming}, {"leaving", leaving},   {"lost_majority", lost_majority}};
+    }
+};
+
+struct ClusterSummary {
+    std::string id;
+    std::string name;
+    std::uint64_t feature_level = 0;
+    std::vector<base::NodeId> held_back_by;
+    std::uint64_t revision = 0;
+    std::uint64_t leaderless = 0;
+    Fields fields() {
+        return {{"id", id},
+                {"name", name},
+                {"feature_level", feature_level},
+                {"held_back_by", held_back_by, "The nodes that know no higher feature level."},
+                {"revision", revision},
+                {"leaderless", leaderless}};
+    }
+};
+
+struct ClusterInfo {
+    bool healthy = false;
+    std::string verdict;
+    ClusterSummary cluster;
+    std::vector<NodeInfo> nodes;
+    std::vector<KeyspaceHealth> keyspaces;
+    std::vector<HotPartition> hot;
+    std::vector<ReplicaChange> changes;
+    std::uint64_t changes_in_all = 0;
+    Fields fields() {
+        return {{"healthy", healthy},
+                {"verdict", verdict, "What is wrong, and what to do."},
+                {"cluster", cluster},
+                {"nodes", nodes},
+                {"keyspaces", keyspaces},
+                {"hot", hot},
+                {"changes", changes, "The first few."},
+                {"changes_in_all", changes_in_all}};
+    }
+};
+inline constexpr Operation<NoFields, ClusterInfo> kClusterStatus{
+    {"GET", "/v1/cluster", Permission::kMonitor,
+     "Shows the health of the cluster, its nodes and keyspaces, and changes in progress."}};
+
+struct PlannedMove {
+    model::KeyspaceId keyspace;
+    std::uint64_t partition = 0;
+    std::optional<base::NodeId> from;
+    std::optional<base::NodeId> to;
+    std::optional<std::string> why = {};
+    Fields fields() {
+        return {{"keyspace", keyspace},
+                {"partition", partition},
+                {"from", from},
+                {"to", to},
+                maybe({"why", why})};
+    }
+};
+
+struct RebalancePlan {
+    std::vector<PlannedMove> replicas;
+    std::vector<PlannedMove> leaders;
+    Fields fields() { return {{"replicas", replicas}, {"leaders", leaders}}; }
+};
+inline constexpr Operation<NoFields, RebalancePlan> kRebalancePlan{
+    {"GET", "/v1/cluster/plan", Permission::kMonitor,
+     "Shows which replicas and leaders the cluster would move, and why."}};
+
+struct NodeRequest {
+    base::NodeId node;
+    Fields fields() { return {{"node", node}}; }
+};
+inline constexpr Operation<NodeRequest, Changed> kDrainNode{
+    {"POST", "/v1/cluster/nodes/{node}/drain", Permission::kClusterAdmin,
+     "Moves all replicas off a node, so that it can be removed."}};
+inline constexpr Operation<NodeRequest, Changed> kUndrainNode{
+    {"POST", "/v1/cluster/nodes/{node}/undrain", Permission::kClusterAdmin,
+     "Stops draining a node."}};
+
+struct RemoveNode {
+    base::NodeId node;
+    bool forced = false;
+    Fields fields() { return {{"node", node}, in_query({"forced", forced}, "true")}; }
+};
+inline constexpr Operation<RemoveNode, Changed> kRemoveNode{
+    {"DELETE", "/v1/cluster/nodes/{node}", Permission::kClusterAdmin,
+     "Removes a drained node, or with ?forced=true a dead one."}};
+
+struct MoveReplica {
+    std::string keyspace;
+    std::uint64_t partition = 0;
+    base::NodeId from;
+    base::NodeId to;
+    Fields fields() {
+        return {{"keyspace", keyspace}, {"partition", partition}, {"from", from}, {"to", to}};
+    }
+};
+inline constexpr Operation<MoveReplica, Changed> kMoveReplica{
+    {"POST", "/v1/cluster/moves", Permission::kClusterAdmin, "Moves a replica.",
+     R"({"keyspace":"default","partition":7,"from":1,"to":4})"}};
+
+struct TrafficRequest {
+    bool here = false;
+    Fields fields() { return {in_query({"here", here, "Ask no other node."}, "true")}; }
+};
+
+struct NodeTraffic {
+    base::NodeId node;
+    std::optional<std::string> region;
+    std::optional<std::uint64_t> reads;
+    std::optional<std::uint64_t> writes;
+    Fields fields() {
+        return {{"node", node},
+                {"region", region},
+                {"reads", reads, "Since the node started. Null if it did not answer."},
+                {"writes", writes}};
+    }
+};
+
+struct Traffic {
+    std::vector<NodeTraffic> nodes;
+    Fields fields() { return {{"nodes", nodes}}; }
+};
+inline constexpr Operation<TrafficRequest, Traffic> kTraffic{
+    {"GET", "/v1/traffic", Permission::kMonitor,
+     "Counts the reads and writes that each node has served."}};
+
+}  // namespace distkv::admin

@@ -1,0 +1,202 @@
+#include "admin/api/fields.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/format.h"
+#include "base/suggestion.h"
+
+namespace distkv::admin {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using wire::Json;
+
+namespace {
+
+// wire::Json has no accessor for signed and fractional numbers.
+template <class Number>
+Result<void> read_number(const Json& json, Number& value, const char* otherwise) {
+    const std::string text = json.line();
+    const char* const end = text.data() + text.size();
+    const auto [stop, error] = std::from_chars(text.data(), end, value);
+    return error == std::errc() && stop == end ? Result<void>() : fail(Errc::kInvalid, otherwise);
+}
+
+// "a, b or c"
+std::string alternatives(const auto& names) {
+    std::string all;
+    for (std::size_t i = 0; i < names.size(); ++i) {
+        all.append(i == 0 ? "" : i + 1 < names.size() ? ", " : " or ").append(names[i]);
+    }
+    return all;
+}
+
+// The schema of T, given that of std::optional<T>; any other is returned as it is.
+Json without_null(const Json& schema) {
+    const Json* const either = schema.find("anyOf");
+    return either != nullptr && either->items()->back().line() == type_schema("null").line()
+               ? either->items()->front()
+               : schema;
+}
+
+}  // namespace
+
+Field maybe(Field field) {
+    field.kind = Field::Kind::kOptional;
+    return field;
+}
+
+Field in_query(Field field, std::string_view example) {
+    field.kind = Field::Kind::kQuery;
+    field.example = example;
+    return field;
+}
+
+Field inlined(Field field) {
+    field.kind = Field::Kind::kInlined;
+    return field;
+}
+
+Json write_object(const Fields& fields) {
+    Json::Object members;
+    for (const Field& field : fields) {
+        if (field.kind != Field::Kind::kRequired && field.shape->is_absent(field.value)) {
+            continue;
+        }
+        Json value = field.shape->write(field.value);
+        if (field.kind == Field::Kind::kInlined) {
+            members.insert(members.end(), value.members()->begin(), value.members()->end());
+        } else {
+            members.emplace_back(field.name, std::move(value));
+        }
+    }
+    return members;
+}
+
+Result<void> read_object(const Json& json, const Fields& fields) {
+    if (json.members() == nullptr) {
+        return fail(Errc::kInvalid, "must be a JSON object");
+    }
+    for (const Field& field : fields) {
+        const Json* const member = json.find(field.name);
+        if (field.kind == Field::Kind::kInlined) {
+            if (member != nullptr || !field.shape->is_absent(field.value)) {
+                TRY(field.shape->read(json, field.value));
+            }
+        } else if (member != nullptr) {
+            if (const auto read = field.shape->read(*member, field.value); !read) {
+                return fail(Errc::kInvalid, fmt::format("{}: {}", field.name, read.error().detail));
+            }
+        } else if (field.kind == Field::Kind::kRequired) {
+            return fail(Errc::kInvalid, fmt::format("{}: is required", field.name));
+        }
+    }
+    return {};
+}
+
+Json object_schema(const Fields& fields) {
+    Json::Object properties;
+    Json::Array required;
+    for (const Field& field : fields) {
+        const bool is_required = field.kind == Field::Kind::kRequired;
+        const Json schema =
+            is_required ? field.shape->schema() : without_null(field.shape->schema());
+        if (field.kind == Field::Kind::kInlined) {
+            std::ranges::copy(*schema.find("properties")->members(),
+                              std::back_inserter(properties));
+            if (!field.shape->is_absent(field.value)) {
+                std::ranges::copy(*schema.find("required")->items(), std::back_inserter(required));
+            }
+            continue;
+        }
+        Json::Object property = *schema.members();
+        if (!field.help.empty()) {
+            property.emplace_back("description", field.help);
+        }
+        properties.emplace_back(field.name, std::move(property));
+        if (is_required) {
+            required.emplace_back(field.name);
+        }
+    }
+    return Json::Object{{"type", "object"},
+                        {"required", std::move(required)},
+                        {"properties", std::move(properties)}};
+}
+
+Result<std::size_t> read_choice(const Json& json, Choices choices) {
+    const auto found = std::ranges::find(choices, plain_text(json));
+    if (found == choices.end()) {
+        return fail(Errc::kInvalid, fmt::format("must be {}, not '{}'", alternatives(choices),
+                                                plain_text(json).substr(0, 64)));
+    }
+    return static_cast<std::size_t>(found - choices.begin());
+}
+
+Json choice_schema(Choices choices) {
+    return Json::Object{{"type", "string"}, {"enum", Json::Array(choices.begin(), choices.end())}};
+}
+
+Result<void> read_plain(const Json& json, bool& value) {
+    value = json.yes().value_or(false);
+    return json.yes() ? Result<void>() : fail(Errc::kInvalid, "must be true or false");
+}
+
+Result<void> read_plain(const Json& json, std::uint64_t& value) {
+    return read_number(json, value, "must be a whole number");
+}
+
+Result<void> read_plain(const Json& json, std::int64_t& value) {
+    return read_number(json, value, "must be an integer");
+}
+
+Result<void> read_plain(const Json& json, double& value) {
+    return read_number(json, value, "must be a number");
+}
+
+Result<void> read_plain(const Json& json, std::string& value) {
+    if (json.text() == nullptr) {
+        return fail(Errc::kInvalid, "must be a string");
+    }
+    value = *json.text();
+    return {};
+}
+
+Json type_schema(std::string_view type) {
+    return Json::Object{{"type", type}};
+}
+
+Json list_schema(Json item) {
+    return Json::Object{{"type", "array"}, {"items", std::move(item)}};
+}
+
+Json either_schema(Json one, Json other) {
+    return Json::Object{{"anyOf", Json::Array{std::move(one), std::move(other)}}};
+}
+
+bool is_null(const Json& json) {
+    return json.members() == nullptr && json.items() == nullptr && json.line() == "null";
+}
+
+std::string plain_text(const Json& json) {
+    if (json.items() == nullptr) {
+        return json.text() != nullptr ? *json.text() : is_null(json) ? "" : json.line();
+    }
+    std::string list;
+    for (const Json& item : *json.items()) {
+        list += (list.empty() ? "" : ", ") + plain_text(item);
+    }
+    return list;
+}
+
+base::Error unknown_name(std::string_view kind, std::string_view name,
+                         const std::vector<std::string>& known) {
+    const std::string near = base::suggestion(name, known);
+    const std::string advice = !near.empty()   ? near
+                               : known.empty() ? "there are none"
+                                               : "use " + alternatives(known);
+    return {Errc::kInvalid, fmt::format("unknown {} '{}'; {}", kind, name.substr(0, 64), advice)};
+}
+
+}  // namespace distkv::admin

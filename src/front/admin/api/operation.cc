@@ -1,0 +1,181 @@
+#include "admin/api/operation.h"
+
+#include <algorithm>
+
+#include "base/format.h"
+
+namespace distkv::admin {
+
+using base::Errc;
+using base::Result;
+using gateway::HttpReply;
+using gateway::HttpRoute;
+using gateway::HttpTurn;
+using wire::Json;
+using world::Task;
+
+namespace {
+
+constexpr std::string_view kPermissionNames[] = {"monitor", "keyspace-admin", "cluster-admin",
+                                                 "node"};
+
+// Every admin request passes here before anything is done for it. There are no users yet, so every
+// caller has every permission.
+Result<void> authorize(Permission /*needed*/, Call& /*call*/) {
+    return {};
+}
+
+// The fields of a request, by where they travel.
+struct RequestParts {
+    RequestParts(const Endpoint& endpoint, const Fields& request) {
+        for (const Field& field : request) {
+            const bool is_in_path = endpoint.path.contains(fmt::format("{{{}}}", field.name));
+            (is_in_path || field.kind == Field::Kind::kQuery ? parameters : body).push_back(field);
+        }
+    }
+
+    Fields parameters;
+    Fields body;
+};
+
+std::vector<base::Bytes> segments_of(const Endpoint& endpoint) {
+    return wire::parse_http_target(endpoint.path)->segments;
+}
+
+std::string_view name_in_braces(std::string_view segment) {
+    return segment.starts_with('{') ? segment.substr(1, segment.size() - 2) : "";
+}
+
+std::vector<std::string> field_names(const Fields& fields) {
+    std::vector<std::string> names;
+    for (const Field& field : fields) {
+        names.emplace_back(field.name);
+    }
+    return names;
+}
+
+// A URL has only text: "7" and "true" are strings if the field takes one, else JSON.
+Result<void> read_parameter(const Field& field, const std::string& text) {
+    if (field.shape->read(Json(text), field.value)) {
+        return {};
+    }
+    const auto parsed = wire::parse_json(text);
+    return read_object(Json::Object{{std::string(field.name), parsed ? *parsed : Json(text)}},
+                       {field});
+}
+
+}  // namespace
+
+HttpRoute raw_route(const Endpoint& endpoint, Respond respond) {
+    const auto answer = [permission = endpoint.permission,
+                         respond = std::move(respond)](const HttpTurn& turn) -> Task<HttpReply> {
+        Call call{turn};
+        const Result<void> allowed = authorize(permission, call);
+        if (!allowed) {
+            co_return call.refusal(allowed.error());
+        }
+        Result<HttpReply> reply = co_await respond(call);
+        co_return reply ? *std::move(reply) : call.refusal(reply.error());
+    };
+    return {.method = std::string(endpoint.method),
+            .path = std::string(endpoint.path),
+            .what = std::string(endpoint.help),
+            .answer = answer,
+            .body_bytes_max = endpoint.method == "GET" ? 0 : endpoint.body_bytes_max,
+            .json = std::string(endpoint.example),
+            .permission = kPermissionNames[std::to_underlying(endpoint.permission)]};
+}
+
+HttpReply Call::refusal(const base::Error& error) const {
+    return problem ? gateway::http_problem(*problem, error.detail)
+                   : gateway::http_problem(error, false);
+}
+
+HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> request,
+                     Json (*answer_schema)(), Respond respond) {
+    HttpRoute route = raw_route(endpoint, std::move(respond));
+    const RequestParts parts(endpoint, request());
+    route.body_bytes_max = parts.body.empty() ? 0 : route.body_bytes_max;
+    for (const Field& field : parts.parameters) {
+        if (field.kind == Field::Kind::kQuery) {
+            route.query.push_back({std::string(field.name), std::string(field.example)});
+        }
+    }
+    route.schemas = [endpoint, request = std::move(request), answer_schema] {
+        const RequestParts now(endpoint, request());
+        return HttpRoute::Schemas{object_schema(now.parameters), object_schema(now.body),
+                                  answer_schema()};
+    };
+    return route;
+}
+
+Result<void> read_request(const Endpoint& endpoint, const HttpTurn& turn, const Fields& request) {
+    RequestParts parts(endpoint, request);
+    const std::vector<base::Bytes> segments = segments_of(endpoint);
+    for (std::size_t i = 0; i < segments.size(); ++i) {
+        const auto field =
+            std::ranges::find(parts.parameters, name_in_braces(segments[i]), &Field::name);
+        if (field != parts.parameters.end()) {
+            TRY(read_parameter(*field, turn.target.segments.at(i)));
+            parts.parameters.erase(field);
+        }
+    }
+    for (const auto& [name, value] : turn.target.query) {
+        const auto field = std::ranges::find(parts.parameters, name, &Field::name);
+        if (field == parts.parameters.end()) {
+            return std::unexpected(unknown_name("parameter", name, field_names(parts.parameters)));
+        }
+        TRY(read_parameter(*field, value));
+    }
+    if (parts.body.empty()) {
+        return {};
+    }
+    const Json body = TRY(wire::parse_json(turn.request.body));
+    if (body.members() == nullptr) {
+        return base::fail(Errc::kInvalid, "the body must be a JSON object");
+    }
+    const std::vector<std::string> known = field_names(parts.body);
+    for (const auto& [name, value] : *body.members()) {
+        // A newer node may say more.
+        if (endpoint.permission != Permission::kNode && std::ranges::count(known, name) == 0) {
+            return std::unexpected(unknown_name("member", name, known));
+        }
+    }
+    return read_object(body, parts.body);
+}
+
+HttpQuestion write_request(const Endpoint& endpoint, const Fields& request, std::string at) {
+    const RequestParts parts(endpoint, request);
+    const Json parameters = write_object(parts.parameters);
+    std::string target;
+    for (const base::Bytes& segment : segments_of(endpoint)) {
+        const Json* const value = parameters.find(name_in_braces(segment));
+        wire::append_path_segment(target, value == nullptr ? segment : plain_text(*value));
+    }
+    for (const Field& field : parts.parameters) {
+        const Json* const value = parameters.find(field.name);
+        if (field.kind == Field::Kind::kQuery && value != nullptr) {
+            wire::append_query_parameter(target, field.name, plain_text(*value));
+        }
+    }
+    return {.endpoint = std::move(at),
+            .method = std::string(endpoint.method),
+            .target = std::move(target),
+            .body = parts.body.empty() ? "" : write_object(parts.body).line(),
+            .is_json = !parts.body.empty()};
+}
+
+Result<void> read_answer(const Endpoint& endpoint, const HttpCallResult& said, const Shape& shape,
+                         void* answer) {
+    if (said.status != 200) {
+        return base::fail(said.status / 100 == 4 ? Errc::kInvalid : Errc::kRetry, said.problem());
+    }
+    const Result<Json> json = wire::parse_json(said.body);
+    const Result<void> read = json ? shape.read(*json, answer) : std::unexpected(json.error());
+    return read ? read
+                : base::fail(Errc::kInvalid,
+                             fmt::format("unexpected answer to {} {}: {}", endpoint.method,
+                                         endpoint.path, read.error().detail));
+}
+
+}  // namespace distkv::admin

@@ -1,0 +1,156 @@
+// The operations on regions, and the health checks by which Redis clients choose one.
+#pragma once
+
+#include "admin/api/operation.h"
+
+namespace distkv::admin {
+
+struct RegionInfo {
+    std::string name;
+    std::optional<std::string> place;
+    std::optional<double> latitude;
+    std::optional<double> longitude;
+    std::vector<std::string> aliases;
+    std::uint64_t nodes = 0;
+    std::uint64_t nodes_up = 0;
+    bool healthy = false;
+    std::vector<std::string> home_of;
+    Fields fields() {
+        return {{"name", name},           {"place", place},     {"latitude", latitude},
+                {"longitude", longitude}, {"aliases", aliases}, {"nodes", nodes},
+                {"nodes_up", nodes_up},   {"healthy", healthy}, {"home_of", home_of}};
+    }
+};
+
+struct RoundTrip {
+    std::string from;
+    std::string to;
+    std::optional<double> ms;
+    std::optional<double> floor_ms;
+    Fields fields() {
+        return {{"from", from},
+                {"to", to},
+                {"ms", ms, "Null if unknown."},
+                {"floor_ms", floor_ms, "The time that light needs in fibre."}};
+    }
+};
+
+struct RegionList {
+    std::vector<RegionInfo> regions;
+    std::vector<RoundTrip> round_trips;
+    Fields fields() {
+        return {{"regions", regions},
+                {"round_trips", round_trips, "One for each pair of regions."}};
+    }
+};
+inline constexpr Operation<NoFields, RegionList> kListRegions{
+    {"GET", "/v1/regions", Permission::kMonitor,
+     "Lists the regions, their health, and the round trips between them."}};
+
+struct AddRegion {
+    std::string name;
+    std::optional<std::string> place = {};
+    Fields fields() {
+        return {{"name", name},
+                maybe({"place", place, "Latitude and longitude. Not needed for a known place."})};
+    }
+};
+inline constexpr Operation<AddRegion, Changed> kAddRegion{
+    {"POST", "/v1/regions", Permission::kClusterAdmin, "Adds a region, or changes its location.",
+     R"({"name":"fra","place":"50.11,8.68"})"}};
+
+struct RegionScope {
+    std::string region;
+    std::optional<std::string> keyspace = {};
+    Fields fields() {
+        return {{"region", region},
+                in_query({"keyspace", keyspace, "Default: all keyspaces."}, "default")};
+    }
+};
+inline constexpr Operation<RegionScope, Changed> kPauseRegion{{"POST", "/v1/regions/{region}/pause",
+                                                               Permission::kClusterAdmin,
+                                                               "Pauses replication to a region."}};
+inline constexpr Operation<RegionScope, Changed> kResumeRegion{
+    {"POST", "/v1/regions/{region}/resume", Permission::kClusterAdmin,
+     "Resumes replication to a region, which then catches up."}};
+
+enum class LagState : std::uint8_t {
+    kFollowing,
+    kCopying,  // Its first copy is not complete.
+    kPaused,
+    kSilent,  // The leader of a branch there was not heard.
+};
+inline Choices choices_of(LagState /*any*/) {
+    static constexpr std::string_view kNames[] = {"following", "copying", "paused", "silent"};
+    return kNames;
+}
+
+struct RegionLag {
+    std::string region;
+    LagState state = {};
+    std::optional<double> age_ms;
+    std::optional<std::uint64_t> behind;
+    Fields fields() {
+        return {{"region", region},
+                {"state", state},
+                {"age_ms", age_ms, "Of the oldest partition."},
+                {"behind", behind, "In log entries."}};
+    }
+};
+
+struct KeyspaceLag {
+    std::string keyspace;
+    std::string home;
+    std::vector<RegionLag> regions;
+    Fields fields() { return {{"keyspace", keyspace}, {"home", home}, {"regions", regions}}; }
+};
+
+struct LagList {
+    std::vector<KeyspaceLag> keyspaces;
+    Fields fields() { return {{"keyspaces", keyspaces}}; }
+};
+inline constexpr Operation<NoFields, LagList> kReplicationLag{
+    {"GET", "/v1/lag", Permission::kMonitor,
+     "Shows how far each region lags behind the home of each keyspace."}};
+
+// ---- The part of Redis Enterprise's REST API that Redis clients use. A "bdb" is a keyspace.
+
+struct BdbEndpoint {
+    std::string dns_name;
+    std::vector<std::string> addr;
+    std::uint64_t port = 0;
+    Fields fields() { return {{"dns_name", dns_name}, {"addr", addr}, {"port", port}}; }
+};
+
+struct Bdb {
+    std::uint64_t uid = 0;
+    std::string name;
+    std::vector<BdbEndpoint> endpoints;
+    Fields fields() {
+        return {{"uid", uid, "The id of the keyspace."}, {"name", name}, {"endpoints", endpoints}};
+    }
+};
+inline constexpr Operation<NoFields, std::vector<Bdb>> kListBdbs{
+    {"GET", "/v1/bdbs", Permission::kMonitor,
+     "Lists keyspaces as Redis Enterprise lists databases, for Redis clients."}};
+
+struct AvailabilityRequest {
+    std::string uid;
+    std::optional<std::string> extend_check = {};
+    std::optional<std::uint64_t> tolerance_ms = {};
+    Fields fields() {
+        return {{"uid", uid},
+                in_query({"extend_check", extend_check}, "lag"),
+                in_query({"availability_lag_tolerance_ms", tolerance_ms}, "5000")};
+    }
+};
+
+struct Availability {
+    bool available = false;
+    Fields fields() { return {{"available", available}}; }
+};
+inline constexpr Operation<AvailabilityRequest, Availability> kCheckAvailability{
+    {"GET", "/v1/bdbs/{uid}/availability", Permission::kMonitor,
+     "Says whether clients should use this node's region, or why not (503)."}};
+
+}  // namespace distkv::admin

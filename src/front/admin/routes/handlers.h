@@ -1,0 +1,42 @@
+// What the handlers of admin operations share.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "admin/api/operation.h"
+#include "admin/routes/routes.h"
+
+namespace distkv::admin {
+
+using Routes = std::vector<gateway::HttpRoute>;
+Routes cluster_routes(const Parts& parts);
+Routes keyspace_routes(const Parts& parts);
+Routes region_routes(const Parts& parts);
+Routes failover_routes(const Parts& parts);
+Routes orphan_routes(const Parts& parts);
+
+// Catches up with the directory, and then submits the commands that `decide` returns.
+using Commands = std::vector<directory::Command>;
+world::Task<base::Result<Changed>> submit(const Parts& parts, Call& call,
+                                          std::function<base::Result<Commands>()> decide);
+
+// The route of an operation that does nothing else.
+template <class Request>
+gateway::HttpRoute change_route(const Operation<Request, Changed>& operation, const Parts& parts,
+                                base::Result<Commands> (*decide)(const Parts&, const Request&)) {
+    return route(operation, parts, [decide](const Parts& its, const Request& request, Call& call) {
+        return submit(its, call, [decide, &its, &request] { return decide(its, request); });
+    });
+}
+
+// Fails until this node has a copy of the directory.
+base::Result<void> check_ready(const Parts& parts, Call& call);
+
+// Returns kNotFound, with a suggestion, if there is no such keyspace.
+base::Result<directory::KeyspaceId> find_keyspace(const directory::State& state,
+                                                  std::string_view name);
+
+}  // namespace distkv::admin

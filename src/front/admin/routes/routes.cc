@@ -1,0 +1,64 @@
+#include "admin/routes/routes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "admin/routes/handlers.h"
+#include "base/suggestion.h"
+
+namespace distkv::admin {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using world::Task;
+
+Routes routes(const Parts& parts) {
+    Routes all;
+    for (const auto family :
+         {cluster_routes, keyspace_routes, region_routes, failover_routes, orphan_routes}) {
+        std::ranges::move(family(parts), std::back_inserter(all));
+    }
+    return all;
+}
+
+Task<Result<Changed>> submit(const Parts& parts, Call& call,
+                             std::function<Result<Commands>()> decide) {
+    // It outlasts an election between continents, and the program's verbs wait longer.
+    constexpr time::Duration kTimeout = std::chrono::seconds(8);
+    const time::MonoTime now = parts.world.mono_now();
+    const auto budget = time::Budget::starting(now, std::min(kTimeout, call.turn.budget.left(now)));
+    // Another node may have changed the directory a moment ago.
+    CO_TRY(co_await parts.directory.catch_up(budget));
+    Commands commands = CO_TRY(decide());
+    Changed done;
+    for (directory::Command& command : commands) {
+        const directory::Answer answer =
+            CO_TRY(co_await parts.directory.submit(std::move(command), budget));
+        done.changed = done.changed || answer.changed;
+    }
+    co_return done;
+}
+
+Result<void> check_ready(const Parts& parts, Call& call) {
+    return parts.state().exists()
+               ? Result<void>()
+               : call.fail(gateway::Problem::kNotReady, "this node does not know its cluster yet");
+}
+
+Result<directory::KeyspaceId> find_keyspace(const directory::State& state, std::string_view name) {
+    if (const auto found = state.keyspace_named(name)) {
+        return *found;
+    }
+    std::vector<std::string> names;
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        if (keyspace.state == directory::KeyspaceState::kActive) {
+            names.push_back(keyspace.name);
+        }
+    }
+    const std::string near = base::suggestion(name, names);
+    return fail(Errc::kNotFound, "there is no keyspace '" + std::string(name.substr(0, 64)) + "'" +
+                                     (near.empty() ? "" : "; " + near));
+}
+
+}  // namespace distkv::admin
