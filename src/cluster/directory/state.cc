@@ -22,7 +22,7 @@ base::Result<Answer> State::apply(const Command& command) {
     }
     TRY(check_feature_level(*this, command));
     const Answer answer =
-        TRY(std::visit([this](const auto& which) { return run(which); }, command));
+        TRY(std::visit([&](const auto& which) { return run(which); }, command));
     if (answer.changed) {
         ++contents_.cluster.revision;
     }

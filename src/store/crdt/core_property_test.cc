@@ -9,7 +9,7 @@
 namespace distkv::crdt::test {
 namespace {
 
-constexpr std::uint64_t kSeeds = base::seeds_here(200);
+constexpr std::uint64_t kCoreSeeds = base::seeds_here(200);
 
 constexpr Tag kTags[] = {Tag::kFlag,      Tag::kCount,        Tag::kRegister,
                          Tag::kMember,    Tag::kStrictMember, Tag::kMapField,
@@ -59,19 +59,19 @@ void run(Regions::Options options, int steps) {
 }
 
 TEST(CoreProperty, WithoutCollection) {
-    for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+    for (std::uint64_t seed = 0; seed < kCoreSeeds; ++seed) {
         ASSERT_NO_FATAL_FAILURE(run({.seed = seed, .collects = false}, 300));
     }
 }
 
 TEST(CoreProperty, WithCollection) {
-    for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+    for (std::uint64_t seed = 0; seed < kCoreSeeds; ++seed) {
         ASSERT_NO_FATAL_FAILURE(run({.seed = seed}, 1000));
     }
 }
 
 TEST(CoreProperty, RegionsDieAndComeBack) {
-    for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+    for (std::uint64_t seed = 0; seed < kCoreSeeds; ++seed) {
         ASSERT_NO_FATAL_FAILURE(run({.seed = seed, .regions = 4, .dies = true}, 1000));
     }
 }

@@ -32,12 +32,13 @@ inline Elements elements_of(const KeyState& state, Tag tag, time::Hlc now) {
 // `write` adds the effects. The reply says whether the element showed before.
 auto on_element(Tag tag, const base::Bytes& element, auto write) {
     return [=](const KeyState& state, const Writer& writer) {
-        return on_typed(state, writer, type_of(tag),
-                        [&](const KeyState& visible) -> base::Result<Outcome<bool>> {
-                            Outcome<bool> done{shows(visible, tag, element, header_of(visible))};
-                            TRY(write(visible, writer, done.effects));
-                            return done;
-                        });
+        return on_typed(
+            state, writer, type_of(tag),
+            [&](const KeyState& visible) -> base::Result<Outcome<bool>> {
+                Outcome<bool> done{.reply = shows(visible, tag, element, header_of(visible))};
+                TRY(write(visible, writer, done.effects));
+                return done;
+            });
     };
 }
 

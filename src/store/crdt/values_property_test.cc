@@ -11,7 +11,7 @@
 namespace distkv::crdt::test {
 namespace {
 
-constexpr std::uint64_t kSeeds = base::seeds_here(250);
+constexpr std::uint64_t kValueSeeds = base::seeds_here(250);
 
 std::string short_error(const std::string& reply) {
     return reply.starts_with("error") ? "error" : reply;
@@ -46,13 +46,13 @@ void run_in_turn(std::uint64_t seed, std::size_t type, std::size_t region_count,
 }
 
 TEST(ValuesProperty, OneRegionIsThePlainModel) {
-    for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+    for (std::uint64_t seed = 0; seed < kValueSeeds; ++seed) {
         ASSERT_NO_FATAL_FAILURE(run_in_turn(seed, seed % all_subjects().size(), 1, 250));
     }
 }
 
 TEST(ValuesProperty, RegionsInTurnAreThePlainModel) {
-    for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+    for (std::uint64_t seed = 0; seed < kValueSeeds; ++seed) {
         ASSERT_NO_FATAL_FAILURE(run_in_turn(seed, seed % all_subjects().size(), 3, 250));
     }
 }
@@ -103,7 +103,7 @@ std::uint64_t run_at_random(Regions::Options options, int steps) {
 
 void run_seeds(Regions::Options options) {
     std::uint64_t writes = 0;
-    for (std::uint64_t seed = 0; seed < kSeeds && !testing::Test::HasFailure(); ++seed) {
+    for (std::uint64_t seed = 0; seed < kValueSeeds && !testing::Test::HasFailure(); ++seed) {
         options.seed = seed;
         options.regions = 3 + seed % 2;
         writes += run_at_random(options, 2500);
