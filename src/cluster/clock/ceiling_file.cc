@@ -55,11 +55,10 @@ Task<Result<time::Hlc>> CeilingFile::load() {
     if (a.error().code == Errc::kNotFound && b.error().code == Errc::kNotFound) {
         co_return time::Hlc{};
     }
-    co_return base::fail(Errc::kCorrupt,
-                         "both copies of the clock ceiling are unreadable (" + a.error().detail +
-                             "; " + b.error().detail +
-                             "): without it this node could stamp below what it stamped before. "
-                             "Give it a new identity, or restore the file");
+    co_return base::fail(Errc::kCorrupt, "both copies of the clock ceiling are unreadable (" +
+                                             a.error().detail + "; " + b.error().detail +
+                                             "): without it this node's clock could go back. "
+                                             "Restore the file, or join as a new node");
 }
 
 Task<Result<time::Hlc>> CeilingFile::load_copy(std::string path) {

@@ -58,8 +58,7 @@ bool State::is_paused(const Branch& branch) const {
 base::Result<RegionId> State::add_region(const std::string& name) {
     std::map<RegionId, Region>& regions = contents_.cluster.regions;
     if (!is_name(name) || regions.size() >= kRegionsMax) {
-        return fail(Errc::kInvalid, "there is no region '" + name +
-                                        "', and there cannot be another; '" +
+        return fail(Errc::kInvalid, "there is no region '" + name + "', and it cannot be added; '" +
                                         regions.begin()->second.name + "' would be right");
     }
     const RegionId next{regions.rbegin()->first.value + 1};
@@ -103,7 +102,7 @@ base::Result<Answer> State::run(const PauseRegion& command) {
         has_home_in(command.keyspace, command.region)) {
         return fail(Errc::kInvalid, "'" + keyspace.name + "' has its home in " +
                                         cluster().regions.at(command.region).name +
-                                        ", which sends and is sent nothing: pause another region");
+                                        ". The home cannot be paused; pause another region");
     }
     keyspace.paused.insert(place, command.region);
     return Answer{.changed = true};
@@ -168,7 +167,7 @@ base::Result<Answer> State::run(const SetRegions& command) {
     TRY(check_version(keyspace, command.expected_version));
     if (command.spreads && !keyspace.spreads) {
         return fail(Errc::kInvalid,
-                    "the regions of '" + keyspace.name + "' have been named: look at it again");
+                    "the regions of '" + keyspace.name + "' were set meanwhile: try again");
     }
     TRY(check_regions(command, keyspace));
     const bool had_none = keyspace.regions.empty();
@@ -213,8 +212,8 @@ base::Result<Answer> State::run(const OpenBranches& command) {
         return Answer{};
     }
     if (std::ranges::find(keyspace.regions, command.region) == keyspace.regions.end()) {
-        return fail(Errc::kInvalid,
-                    "'" + keyspace.name + "' is not to be in region " + to_string(command.region));
+        return fail(Errc::kInvalid, "'" + keyspace.name + "' is not configured for region " +
+                                        to_string(command.region));
     }
     const std::vector<GroupId> homes = branches_in(command.keyspace);
     if (command.placement.size() != homes.size()) {

@@ -28,8 +28,8 @@ base::Result<void> check_factor(std::uint64_t factor) {
 base::Result<void> check_level(model::Level level) {
     if (level == model::Level::kBounded) {
         return fail(Errc::kInvalid,
-                    "bounded says how old an answer may be, which only a request can: a keyspace "
-                    "is strong, session or eventual");
+                    "bounded needs a staleness limit, which only a request can give; a keyspace's "
+                    "level is strong, session or eventual");
     }
     return {};
 }
@@ -62,7 +62,7 @@ base::Result<void> State::check_new(const CreateKeyspace& command) const {
     }
     TRY(check_room(partitions * std::max<std::size_t>(1, command.regions.size())));
     if (cluster().next_keyspace.value > model::kKeyspaceIdMax) {
-        return fail(Errc::kInvalid, "there have been too many keyspaces");
+        return fail(Errc::kInvalid, "the cluster has run out of keyspace ids");
     }
     if (command.regions.empty()) {
         return check_placement(command.placement, command.replication_factor, {});
@@ -105,7 +105,7 @@ base::Result<Answer> State::run(const CreateKeyspace& command) {
             return Answer{.keyspace = *there};
         }
         if (keyspace.state == KeyspaceState::kActive) {
-            return fail(Errc::kInvalid, "keyspace '" + command.name + "' is there already");
+            return fail(Errc::kInvalid, "keyspace '" + command.name + "' already exists");
         }
         // A dead node may keep its replicas for ever, so the name is free at once. But a late retry
         // must not bring the keyspace back.
@@ -247,7 +247,7 @@ base::Result<void> State::check_version(const Keyspace& keyspace, std::uint64_t 
     }
     return fail(Errc::kInvalid, "the policy of '" + keyspace.name + "' is at version " +
                                     std::to_string(keyspace.policy_version) + ", not " +
-                                    std::to_string(expected) + ": look at it again");
+                                    std::to_string(expected) + ": read it again, then retry");
 }
 
 template <class T>

@@ -22,7 +22,7 @@ base::Result<void> check_bootstrap(const Bootstrap& command) {
                     "cluster and region need names of 1 to 64 letters a-z, digits, '_-.'");
     }
     if (const std::string wrong = check_info(command.info); !wrong.empty()) {
-        return fail(Errc::kInvalid, "the first node cannot be as it says: " + wrong);
+        return fail(Errc::kInvalid, "the first node is invalid: " + wrong);
     }
     if (command.info.weight == 0) {
         return fail(Errc::kInvalid,
@@ -52,7 +52,7 @@ base::Result<Answer> State::run(const Bootstrap& command) {
             return Answer{.node = NodeId{1}, .keyspace = KeyspaceId{1}};
         }
         return fail(Errc::kInvalid, "cluster '" + cluster().name +
-                                        "' is here already: join it, or start from empty "
+                                        "' already exists: join it, or start from empty "
                                         "data directories");
     }
     TRY(check_bootstrap(command));
@@ -101,7 +101,7 @@ base::Result<void> State::check_joiner(const Join& command) const {
         return fail(Errc::kInvalid, "a data directory needs an id that is not zero");
     }
     if (const std::string wrong = check_info(command.info); !wrong.empty()) {
-        return fail(Errc::kInvalid, "the node cannot be as it says: " + wrong);
+        return fail(Errc::kInvalid, "the node is invalid: " + wrong);
     }
     if (command.info.feature_level < cluster().feature_level) {
         return fail(Errc::kInvalid,
@@ -162,15 +162,16 @@ base::Result<Member*> State::member_at(NodeId node) {
 base::Result<Answer> State::run(const UpdateMember& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.incarnation != command.incarnation) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " has another data directory: whoever lost his must join "
-                                        "as a new node");
+        return fail(
+            Errc::kInvalid,
+            "node " + to_string(command.node) +
+                " has another data directory: a node that lost its data must join as a new node");
     }
     if (command.said <= member.said) {
         return Answer{.node = command.node};
     }
     if (const std::string wrong = check_info(command.info); !wrong.empty()) {
-        return fail(Errc::kInvalid, "the node cannot be as it says: " + wrong);
+        return fail(Errc::kInvalid, "the node is invalid: " + wrong);
     }
     if (command.info.feature_level < cluster().feature_level) {
         return fail(Errc::kInvalid, "the cluster is at feature level " +
@@ -190,8 +191,8 @@ base::Result<Answer> State::run(const UpdateMember& command) {
 base::Result<Answer> State::run(const Activate& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.state == MemberState::kDraining) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " is draining: undrain it if it shall stay");
+        return fail(Errc::kInvalid,
+                    "node " + to_string(command.node) + " is draining: undrain it to keep it");
     }
     const MemberState before = std::exchange(member.state, MemberState::kActive);
     return Answer{.changed = before != member.state};
@@ -200,8 +201,8 @@ base::Result<Answer> State::run(const Activate& command) {
 base::Result<Answer> State::run(const Drain& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.state == MemberState::kJoining) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " holds nothing yet: remove it if it shall not stay");
+        return fail(Errc::kInvalid,
+                    "node " + to_string(command.node) + " holds no data yet: remove it instead");
     }
     const MemberState before = std::exchange(member.state, MemberState::kDraining);
     return Answer{.changed = before != member.state};

@@ -60,9 +60,9 @@ base::Result<void> check_numbers(const Place& command, const Branch& branch, std
         return fail(Errc::kInvalid, has + ": remove one together with the addition");
     }
     if (command.add != kNoNode && branch.replicas.size() >= kReplicasMax) {
-        return fail(Errc::kRetry, name_of_branch(command.group) + " has " +
-                                      std::to_string(kReplicasMax) +
-                                      " replicas that come or go: wait for some to be gone");
+        return fail(Errc::kRetry,
+                    name_of_branch(command.group) + " has " + std::to_string(kReplicasMax) +
+                        " replicas that are being added or removed: wait until some are done");
     }
     return {};
 }
@@ -92,9 +92,8 @@ base::Result<void> State::check_place(const Place& command, const Branch& branch
         return fail(Errc::kInvalid, "nothing to add and nothing to remove");
     }
     if (has_lost_majority(branch)) {
-        return fail(Errc::kInvalid, name +
-                                        " has lost its majority and can agree to no change; "
-                                        "what is left to do is to drop its keyspace");
+        return fail(Errc::kInvalid,
+                    name + " has lost its majority and cannot be changed; drop its keyspace");
     }
     if (is_changing(branch) && !is_repair(command, branch, factor)) {
         return fail(Errc::kRetry, name +
@@ -128,7 +127,7 @@ base::Result<void> State::check_place(const Place& command, const Branch& branch
         const auto found = branch.replicas.find(command.remove);
         if (found == branch.replicas.end() || !found->second.is_wanted()) {
             return fail(Errc::kInvalid, "replica " + to_string(command.remove) + " of " + name +
-                                            " is not there to be removed");
+                                            " does not exist, so it cannot be removed");
         }
     }
     return check_numbers(command, branch, factor);
@@ -158,7 +157,8 @@ base::Result<Answer> State::run(const PreferLeader& command) {
     if (command.replica != raft::kNobody &&
         (found == branch.replicas.end() || !found->second.is_wanted())) {
         return fail(Errc::kInvalid, "replica " + to_string(command.replica) + " of " +
-                                        name_of_branch(command.group) + " is not there to lead");
+                                        name_of_branch(command.group) +
+                                        " does not exist, so it cannot lead");
     }
     const bool changed = std::exchange(branch.preferred_leader, command.replica) != command.replica;
     return Answer{.changed = changed};

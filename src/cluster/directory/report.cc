@@ -35,7 +35,7 @@ std::string name_of_replica(ReplicaId replica, GroupId group) {
 template <class Tag>
 base::Result<Answer> absent(base::Id<Tag> id, base::Id<Tag> next, const std::string& name) {
     if (id.value == 0 || id >= next) {
-        return fail(Errc::kNotFound, name + " has never been");
+        return fail(Errc::kNotFound, name + " never existed");
     }
     return Answer{};
 }
@@ -67,7 +67,7 @@ base::Result<void> State::check_report(const ReportMembers& command, const Branc
     }
     if (command.index == branch.reported_index && !same_roles(command, branch)) {
         return fail(Errc::kInvalid, name + " says of index " + std::to_string(command.index) +
-                                        " what was said otherwise before");
+                                        " something other than an earlier report");
     }
     return {};
 }
@@ -111,7 +111,7 @@ base::Result<Answer> State::run(const ReplicaGone& command) {
     }
     if (replica.is_wanted()) {
         return fail(Errc::kInvalid,
-                    name + " is wanted: if it is destroyed, then say that it is lost");
+                    name + " is still wanted: if it was destroyed, report it as lost");
     }
     if (replica.destroyed) {
         return Answer{};
@@ -150,9 +150,10 @@ base::Result<Answer> State::run(const ReplicaLost& command) {
         return Answer{.replica = wanted_on(branch, command.node), .number = branch.change};
     }
     if (branch.replicas.size() >= kReplicasMax) {
-        return fail(Errc::kRetry, "partition " + to_string(command.group) + " has " +
-                                      std::to_string(kReplicasMax) +
-                                      " replicas that come or go: wait for some to be gone");
+        return fail(Errc::kRetry,
+                    "partition " + to_string(command.group) + " has " +
+                        std::to_string(kReplicasMax) +
+                        " replicas that are being added or removed: wait until some are done");
     }
     replica.lost = true;
     Answer answer{.changed = true};

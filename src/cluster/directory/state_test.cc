@@ -62,7 +62,7 @@ TEST(DirectoryState, SharedSettingsChangeTogetherAndOnce) {
     const ChangeSettings first{1, {{"a", "x", kIfAbsent}, {"b", "y"}}};
     done(state, first);
     refused(state, ChangeSettings{2, {{"b", {}}, {"a", "z", kIfAbsent}}}, Errc::kNotFound,
-            "'a' is there already");
+            "'a' already exists");
     refused(state, ChangeSettings{2, {{"c", {}, kIfPresent}}}, Errc::kNotFound, "'c' is not there");
     refused(state, ChangeSettings{2, {{"c", std::string(model::kSharedBytesMax - 4, 'v')}}},
             Errc::kInvalid, "bytes in all");

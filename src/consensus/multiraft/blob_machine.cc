@@ -42,7 +42,7 @@ Result<void> BlobMachine::decode_whole(base::ByteView file, const Mark* said) {
         return base::fail(Errc::kCorrupt, "the checksum of the state does not match");
     }
     if (said != nullptr && mark != *said) {
-        return base::fail(Errc::kCorrupt, "a snapshot is not of the moment it is said to be");
+        return base::fail(Errc::kCorrupt, "a snapshot does not match its log position");
     }
     clear();
     mark_ = {};
@@ -97,7 +97,7 @@ Task<Result<void>> BlobMachine::load(Source& source, const Mark& mark) {
         }
         whole.append(piece);
         if (whole.size() > 2 * kBlobBytesMax) {
-            co_return base::fail(Errc::kInvalid, "a snapshot is larger than this machine takes");
+            co_return base::fail(Errc::kInvalid, "a snapshot is too large for this state machine");
         }
     }
     CO_TRY(decode_whole(whole, &mark));

@@ -14,7 +14,7 @@ void pulse_fields(auto& f, auto& pulse) {
     constexpr time::Duration kLeaseMax = std::chrono::minutes(1);
     f(pulse.number);
     f.fixed(pulse.sent_at);
-    f.check(pulse.sent_at >= time::MonoTime{}, "a moment before the beginning of time");
+    f.check(pulse.sent_at >= time::MonoTime{}, "a negative time");
     time::Duration lease = std::max(pulse.lease, time::Duration{});
     f.number(lease, kLeaseMax.count(), "lease");
     f.derive(pulse.lease, lease);

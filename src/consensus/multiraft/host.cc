@@ -142,7 +142,7 @@ Result<Position> Host::append(GroupId id, raft::Body body) {
                                               " are allowed");
     }
     if (!parts_->has_room && !parts_->services.is_essential(id, body.view())) {
-        return base::fail(Errc::kRetry, "the disk of the node that leads here is full");
+        return base::fail(Errc::kRetry, "the leader's disk is full");
     }
     return parts_->loop.propose(*group, std::move(body));
 }

@@ -24,8 +24,7 @@ void PendingProposals::applied(raft::Position at, std::vector<Settled>& settled)
         // The other entry is usually of a later term. But a later leader whose log never held our
         // entry may commit one of an earlier term here.
         settled.push_back(
-            {first.call,
-             base::fail(Errc::kRetry, "another leader's entry took the place of this one")});
+            {first.call, base::fail(Errc::kRetry, "another leader has replaced this entry")});
     }
     // Proposals of earlier terms at later indices have failed too: no log can hold both them and
     // the entry committed here.
@@ -35,8 +34,7 @@ void PendingProposals::applied(raft::Position at, std::vector<Settled>& settled)
                 return false;
             }
             settled.push_back(
-                {waiting.call,
-                 base::fail(Errc::kRetry, "another leader's log took the place of this one's")});
+                {waiting.call, base::fail(Errc::kRetry, "another leader has replaced this log")});
             return true;
         });
     }
@@ -52,12 +50,10 @@ void PendingProposals::skipped(raft::Position at, std::vector<Settled>& settled)
             settled.push_back({waiting.call, at});
         } else if (waiting.at.index >= at.index) {
             settled.push_back(
-                {waiting.call,
-                 base::fail(Errc::kRetry, "another leader's log took the place of this one's")});
+                {waiting.call, base::fail(Errc::kRetry, "another leader has replaced this log")});
         } else {
             settled.push_back(
-                {waiting.call,
-                 base::fail(Errc::kUnknown, "a snapshot has skipped the place of this entry")});
+                {waiting.call, base::fail(Errc::kUnknown, "a snapshot has replaced this entry")});
         }
         return true;
     });

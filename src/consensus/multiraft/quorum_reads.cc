@@ -43,7 +43,8 @@ Task<Result<std::uint64_t>> QuorumReads::read(Group& asking) {
             if (group != nullptr) {
                 group->calls.remove_read_at(index, reply.number());
             }
-            co_return base::fail(Errc::kRetry, "what somebody holds is not committed, or not here");
+            co_return base::fail(
+                Errc::kRetry, "a replica has an entry that is not committed, or not applied here");
         }
         static_cast<void>(CO_TRY(std::move(*reply.outcome)));
     }

@@ -157,7 +157,7 @@ Task<Result<void>> Snapshots::pull(Group& group, std::string path) {
     while (incoming.have < offer.size) {
         if (host_.world.mono_now() - incoming.offered >
             kPatience * sleep_.timeouts_to(incoming.from).election_max) {
-            co_return base::fail(Errc::kRetry, "the sender is not heard any more");
+            co_return base::fail(Errc::kRetry, "the sender has gone silent");
         }
         incoming.arrived.erase(incoming.arrived.begin(),
                                incoming.arrived.lower_bound(incoming.have));

@@ -40,7 +40,7 @@ Task<Result<void>> Replicas::start_all() {
     const bool unnamed = host_.log->recovery().anyone_may_have_lost();
     for (const GroupId id : host_.log->groups()) {
         if (unnamed) {
-            lose(id, "the log is damaged where nobody can tell what was lost");
+            lose(id, "the log is damaged, and it is unknown what was lost");
             continue;
         }
         CO_TRY(co_await start(id));
@@ -124,12 +124,12 @@ Task<Result<Replicas::Found>> Replicas::find_state(GroupId id) {
     const wal::GroupLog* log = host_.log->find(id);
     CHECK(log != nullptr);
     if (log->promises_lost()) {
-        co_return base::fail(Errc::kCorrupt, "what it has promised is damaged");
+        co_return base::fail(Errc::kCorrupt, "its term and vote are damaged");
     }
     const auto identity = log->note(static_cast<std::uint64_t>(Note::kIdentity));
     const auto membership = log->note(static_cast<std::uint64_t>(Note::kMembership));
     if (!identity) {
-        co_return base::fail(Errc::kCorrupt, "nothing says which replica this was");
+        co_return base::fail(Errc::kCorrupt, "its identity is missing");
     }
     found.identity = CO_TRY(decode_identity(*identity));
     found.start.membership = CO_TRY(decode_members(membership.value_or(base::Bytes())));
@@ -162,7 +162,7 @@ Task<Result<Replicas::Found>> Replicas::find_state(GroupId id) {
         found.mark.membership = found.start.membership;
     }
     if (found.mark.at.index < found.start.cut.index) {
-        co_return base::fail(Errc::kCorrupt, "its state is older than its log begins");
+        co_return base::fail(Errc::kCorrupt, "its log begins after its state ends");
     }
     CO_TRY(co_await close_holes(found));
     CO_TRY(co_await load_entries(found));
@@ -194,7 +194,7 @@ Task<Result<void>> Replicas::finish_intent(GroupId id, Found& found) {
     if (found.mark.at.index < staged.mark.at.index) {
         const auto file = co_await host_.world.disk().open(staged.path, world::OpenMode::kExisting);
         if (!file && file.error().code == Errc::kNotFound) {
-            co_return base::fail(Errc::kCorrupt, "the snapshot that it was to be is gone");
+            co_return base::fail(Errc::kCorrupt, "the snapshot that it was installing is missing");
         }
         if (!file) {
             co_return std::unexpected(file.error());
@@ -335,7 +335,7 @@ Task<void> Replicas::reopen(GroupId id, std::uint64_t life) {
 Task<Result<void>> Replicas::create(GroupSpec spec) {
     if (host_.groups.size() + in_transition_.size() >= kGroupsMax) {
         co_return base::fail(Errc::kInvalid, "this host has " + std::to_string(kGroupsMax) +
-                                                 " groups, and no list of them may be longer");
+                                                 " groups, which is the limit");
     }
     if (host_.log->find(spec.group) != nullptr || host_.groups.contains(spec.group) ||
         !in_transition_.insert(spec.group).second) {
@@ -361,7 +361,7 @@ Task<Result<void>> Replicas::create(GroupSpec spec) {
 Task<Result<void>> Replicas::destroy(GroupId id) {
     if (in_transition_.contains(id)) {
         co_return base::fail(Errc::kRetry,
-                             "group " + to_string(id) + " is coming or going just now");
+                             "group " + to_string(id) + " is being created or destroyed");
     }
     // Ask the log: only it knows a replica whose destruction failed half-way.
     if (host_.log->find(id) == nullptr) {

@@ -26,7 +26,7 @@ base::Error retry(std::string why) {
 std::optional<base::Error> Core::refusal() const {
     if (role_ != Role::kLeader) {
         return base::Error{base::Errc::kRedirect, leader_ == kNobody
-                                                      ? "no leader is known at present"
+                                                      ? "no leader is known"
                                                       : "replica " + to_string(leader_) + " leads"};
     }
     if (transfer_) {
@@ -50,7 +50,7 @@ base::Result<Position> Core::propose(std::vector<Body> bodies) {
         return std::unexpected(*why);
     }
     if (membership_.find(options_.id) == nullptr) {
-        return base::fail(base::Errc::kRetry, "this replica is no member any more");
+        return base::fail(base::Errc::kRetry, "this replica is no longer a member");
     }
     if (bodies.empty()) {
         return base::fail(base::Errc::kInvalid, "a proposal has at least one entry");
@@ -61,7 +61,7 @@ base::Result<Position> Core::propose(std::vector<Body> bodies) {
     }
     // Always admit one proposal, or a very large one would never fit.
     if (uncommitted_bytes_ > 0 && uncommitted_bytes_ + bytes > options_.uncommitted_bytes_max) {
-        return base::fail(base::Errc::kRetry, "too much waits to be committed: " +
+        return base::fail(base::Errc::kRetry, "too much is uncommitted: " +
                                                   std::to_string(uncommitted_bytes_) + " bytes");
     }
     if (asleep_) {
@@ -106,9 +106,7 @@ base::Result<Position> Core::change(const Change& change) {
         if (asleep_) {
             wake();
         }
-        return std::unexpected(
-            retry("the present members have not all heard how far time is "
-                  "promised"));
+        return std::unexpected(retry("not all members have the clock ceiling yet"));
     }
     const Membership next = TRY(apply(change, membership_));
     if (!keeps_the_state(next)) {

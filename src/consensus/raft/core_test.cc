@@ -225,7 +225,7 @@ TEST(CoreLimits, TooMuchUncommittedIsRefusedForNowButOneProposalNever) {
     ASSERT_EQ(one.proposed.size(), 2U);
     EXPECT_EQ(one.proposed[0].at.value(), (Position{2, 1}));
     EXPECT_EQ(one.proposed[1].at.error(),
-              (base::Error{Errc::kRetry, "too much waits to be committed: 1032 bytes"}));
+              (base::Error{Errc::kRetry, "too much is uncommitted: 1032 bytes"}));
     Message m = message_to_one(MessageKind::kAppendAnswer, kTwo, 1);
     m.at.index = 2;
     one.step(m);
@@ -258,8 +258,7 @@ TEST(CoreLimits, WhoDoesNotLeadNamesWhoDoes) {
     one.step(ProposeChange{.ticket = 3, .change = {.remove = {kTwo}}});
     one.step(Transfer{.ticket = 4, .to = kTwo});
     ASSERT_EQ(one.proposed.size(), 4U);
-    EXPECT_EQ(one.proposed[0].at.error(),
-              (base::Error{Errc::kRedirect, "no leader is known at present"}));
+    EXPECT_EQ(one.proposed[0].at.error(), (base::Error{Errc::kRedirect, "no leader is known"}));
     for (std::size_t i = 1; i < 4; ++i) {
         EXPECT_EQ(one.proposed[i].at.error(), (base::Error{Errc::kRedirect, "replica 3 leads"}));
     }
@@ -271,8 +270,7 @@ TEST(CoreLimits, SoManyReadsWaitAndNoMore) {
     OneReplica one(fresh(), options);
     one.step(Read{.ticket = 1});
     ASSERT_EQ(one.reads.size(), 1U);
-    EXPECT_EQ(one.reads[0].index.error(),
-              (base::Error{Errc::kRetry, "no leader is known at present"}));
+    EXPECT_EQ(one.reads[0].index.error(), (base::Error{Errc::kRetry, "no leader is known"}));
     one.step(message_to_one(MessageKind::kHeartbeat, kThree, 4));
     for (std::uint64_t ticket = 2; ticket <= 4; ++ticket) {
         one.step(Read{.ticket = ticket});

@@ -76,7 +76,7 @@ void fields(auto& f, base::Like<Message> auto& m) {
     f.version(1);
     f.choice(m.kind, MessageKind::kPreVote, MessageKind{kMessageKindMax}, "kind");
     f(m.from, m.to);
-    f.check(m.from != kNobody && m.to != kNobody, "it is from or to nobody");
+    f.check(m.from != kNobody && m.to != kNobody, "it has no sender or no receiver");
     kIndexOrTerm(f, m.term);
     f.sparse([&](auto part) {
         part(m.at, kIndexAndTerm);

@@ -26,7 +26,7 @@ void Core::on(const Read& read) {
         effects_.reads.push_back({read.ticket, base::fail(code, std::move(why))});
     };
     if (leader_ == kNobody) {
-        return refuse(base::Errc::kRetry, "no leader is known at present");
+        return refuse(base::Errc::kRetry, "no leader is known");
     }
     if (follower_reads_.size() >= options_.reads_max) {
         return refuse(base::Errc::kRetry, "too many reads wait for the leader already");

@@ -146,7 +146,7 @@ base::Result<Place> find_place(std::string_view name) {
             return place;
         }
     }
-    return base::fail(base::Errc::kNotFound, "no place is called '" + wanted + "'; did you mean '" +
+    return base::fail(base::Errc::kNotFound, "unknown place '" + wanted + "'; did you mean '" +
                                                  std::string(nearest_spelling(wanted)) +
                                                  "'? Coordinates like 50.11,8.68 work too");
 }

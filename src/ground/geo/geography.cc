@@ -36,9 +36,10 @@ base::Result<void> validate(Coordinates at) {
     const bool latitude_fits = std::fabs(at.latitude) <= kLatitudeMax;
     const bool longitude_fits = std::fabs(at.longitude) <= kLongitudeMax;
     if (!latitude_fits || !longitude_fits) {
-        return fail(Errc::kInvalid, to_string(at) +
-                                        " is no place: latitude goes from -90 to 90, longitude "
-                                        "from -180 to 180");
+        return fail(Errc::kInvalid,
+                    to_string(at) +
+                        " is not a valid place: latitude goes from -90 to 90, longitude "
+                        "from -180 to 180");
     }
     return {};
 }

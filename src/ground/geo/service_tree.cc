@@ -56,7 +56,7 @@ time::Duration combined(bool parallel, time::Duration a, time::Duration b) {
 }
 
 std::string sum_text(const ServiceRow& row) {
-    return time::to_text(row.floor) + " light there and back + " + time::to_text(row.processing) +
+    return time::to_text(row.floor) + " round trip of light + " + time::to_text(row.processing) +
            " processing + " + time::to_text(row.children) +
            " for what it calls = " + time::to_text(row.required);
 }
@@ -119,7 +119,7 @@ void Checker::judge(ServiceRow& row, time::Duration children_timeouts) const {
     if (row.timeout < row.required) {
         row.compliance = Compliance::kImpossible;
         row.why = "a timeout of " + time::to_text(row.timeout) +
-                  " can never be kept: " + sum_text(row) + "; suggested is " +
+                  " can never be met: " + sum_text(row) + "; suggested is " +
                   time::to_text(row.suggested);
     } else if (row.timeout < time::saturating_add(row.required, row.buffer)) {
         row.compliance = Compliance::kTight;

@@ -64,8 +64,8 @@ TEST(ServiceTree, ImpossibleIsRefusedWithTheArithmetic) {
     const base::Error error = time::error_of(refuse_impossible(report));
     EXPECT_EQ(error.code, base::Errc::kInvalid);
     EXPECT_EQ(error.detail,
-              "service 'stock': a timeout of 15ms can never be kept: 11.131ms light there and back "
-              "+ 5ms processing + 0s for what it calls = 16.131ms; suggested is 32.263ms");
+              "service 'stock': a timeout of 15ms can never be met: 11.131ms round trip of light + "
+              "5ms processing + 0s for what it calls = 16.131ms; suggested is 32.263ms");
 }
 
 TEST(ServiceTree, TightIsToldButNotRefused) {

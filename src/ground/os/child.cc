@@ -96,7 +96,7 @@ Result<std::string> Child::hear(time::Duration patience) {
             return line;
         }
         if (last_look) {
-            return fail(Errc::kRetry, "a child process says nothing");
+            return fail(Errc::kRetry, "a child process does not answer");
         }
         const time::Duration left = end - mono_now();
         last_look = left <= time::Duration{};
@@ -106,7 +106,7 @@ Result<std::string> Child::hear(time::Duration patience) {
         std::array<char, 4096> buffer{};
         const ssize_t got = ::read(output_.get(), buffer.data(), buffer.size());
         if (got <= 0) {
-            return fail(Errc::kNotFound, "a child process has gone");
+            return fail(Errc::kNotFound, "a child process has exited");
         }
         heard_.append(buffer.data(), static_cast<std::size_t>(got));
     }

@@ -97,7 +97,7 @@ base::Result<std::string> run_program(const Program& program) {
         CHECK(errno == EINTR);
     }
     if (!ended) {
-        return base::fail(Errc::kRetry, program.words[0] + " gave no answer within its limit");
+        return base::fail(Errc::kRetry, program.words[0] + " timed out");
     }
     if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
         return base::fail(Errc::kNotFound,

@@ -66,7 +66,7 @@ Result<WallTime> parse_wall(std::string_view text) {
         date.ok() && year >= 1970 && year <= 2200 && hour < 24 && minute < 60 && second < 60;
     if (!shaped || !fits) {
         return fail(Errc::kInvalid, "'" + std::string(text.substr(0, 64)) +
-                                        "' is no moment of the years 1970 to 2200; " +
+                                        "' is not a time between 1970 and 2200; " +
                                         std::string(kShape) + " would be right");
     }
     const auto since_epoch = std::chrono::sys_days(date).time_since_epoch();
@@ -97,8 +97,8 @@ Result<Hlc> parse_past(std::string_view text, WallTime now) {
     if (!moment) {
         return fail(Errc::kInvalid,
                     "'" + std::string(text.substr(0, 64)) +
-                        "' is no moment; right would be -10m, 2026-11-20T10:15:00Z, seconds or "
-                        "milliseconds since 1970, or what X-DistKV-Time said");
+                        "' is not a time; use -10m, 2026-11-20T10:15:00Z, seconds or "
+                        "milliseconds since 1970, or a value of X-DistKV-Time");
     }
     return whole(*moment);
 }

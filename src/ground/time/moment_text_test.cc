@@ -37,8 +37,8 @@ TEST(MomentText, SaysWhatWouldBeRight) {
         EXPECT_FALSE(parse_past(text, kNow).has_value()) << text;
     }
     EXPECT_EQ(parse_past("yesterday", kNow).error().detail,
-              "'yesterday' is no moment; right would be -10m, 2026-11-20T10:15:00Z, seconds or "
-              "milliseconds since 1970, or what X-DistKV-Time said");
+              "'yesterday' is not a time; use -10m, 2026-11-20T10:15:00Z, seconds or "
+              "milliseconds since 1970, or a value of X-DistKV-Time");
 }
 
 }  // namespace

@@ -58,7 +58,7 @@ base::Result<void> SimNetwork::introduce(world::Address peer, std::string endpoi
 
 base::Result<void> SimNetwork::send(world::Address to, base::Bytes payload) {
     if (stage_.peers_are_strangers && to.node != self_.node && !introduced_.contains(to.node)) {
-        return base::fail(base::Errc::kRetry, "nobody has said yet where " + to_string(to) + " is");
+        return base::fail(base::Errc::kRetry, "it is not known yet where " + to_string(to) + " is");
     }
     auto sent = fabric_.send(self_, to, std::move(payload));
     if (!sent && sent.error().code == base::Errc::kRetry) {

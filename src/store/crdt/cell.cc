@@ -66,7 +66,7 @@ void fields(auto& f, base::Like<Cell> auto& cell) {
         });
     }
     if (f.is_reading()) {
-        f.check(bits == bits_of(cell), "it announces what it does not have");
+        f.check(bits == bits_of(cell), "it lacks a part that its flags announce");
     }
     if (kind == Kind::kValue) {
         f.rest(cell.value);

@@ -71,7 +71,7 @@ base::Result<void> check_cell(const Field& field, const Cell& cell) {
         return bad("it has no elements");
     }
     if (field.owner != (is_shared(field.tag) ? model::Origin{} : cell.dot.origin)) {
-        return bad("written by another than its owner");
+        return bad("not written by its owner");
     }
     if (cell.dot.hlc == time::Hlc{}) {
         return bad("without a stamp");

@@ -91,7 +91,7 @@ Result<Step> take_step(base::Decoder& in, Gap gap) {
     const std::int64_t incarnation = TRY(take_number(in));
     if (region < 0 || region > std::int64_t{model::kRegionIdMax} || incarnation < 0 ||
         incarnation > std::int64_t{model::kIncarnationMax}) {
-        return fail(Errc::kCorrupt, "a position with an origin that cannot be");
+        return fail(Errc::kCorrupt, "a position has an invalid origin");
     }
     step.run.origin = {model::RegionId{static_cast<std::uint64_t>(region)},
                        static_cast<std::uint64_t>(incarnation)};

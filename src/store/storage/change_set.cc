@@ -27,7 +27,7 @@ void row_name_fields(auto& f, auto& field, auto& dot) {
     if (f.is_reading()) {
         f.check(crdt::is_known(field.tag) && field.tag != crdt::Tag::kSummary &&
                     (crdt::has_element(field.tag) || field.element.empty()),
-                "a change of a cell that cannot be");
+                "a change names an invalid cell");
     }
     f.derive(field.owner, crdt::is_shared(field.tag) ? model::Origin() : dot.origin);
 }
@@ -51,7 +51,7 @@ void summary_fields(auto& f, auto& summary) {
     if (change == SummaryChange::kPut) {
         f.nested(f.present(summary), limits::kFrameBytesMax, crdt::decode_summary,
                  crdt::encode_summary);
-        f.check(summary != crdt::Summary{}, "an empty summary is written as one that goes");
+        f.check(summary != crdt::Summary{}, "an empty summary must be written as a removal");
     } else if (change == SummaryChange::kGone) {
         f.derive(summary, crdt::Summary{});
     }

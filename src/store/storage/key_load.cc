@@ -26,9 +26,9 @@ Result<bool> add_range(VersionWalk& walk, ByteView from, ByteView until, Load& l
     while (place != Place::kEnd && place != Place::kWouldBlock && walk.raw_key() < until) {
         if (load.state->all().size() >= cells_max) {
             return base::fail(base::Errc::kInvalid,
-                              "the past of collections can be read up to " +
+                              "a read of the past may load up to " +
                                   std::to_string(base::limits::kPastElementsMax) +
-                                  " elements in a request; those removed lately count too");
+                                  " elements; recently removed ones count too");
         }
         if (place == Place::kAtSummary) {
             load.state->summary = TRY(crdt::decode_summary(walk.raw_value()));

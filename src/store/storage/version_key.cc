@@ -122,7 +122,7 @@ public:
     [[nodiscard]] std::size_t left() const { return left_.size(); }
 
     static std::unexpected<base::Error> bad() {
-        return fail(Errc::kCorrupt, "a name in the store that is no version's");
+        return fail(Errc::kCorrupt, "a key in the store is not a version");
     }
 
 private:

@@ -26,7 +26,7 @@ Inbound::Inbound(Peering& peering, Owner& owner, std::unique_ptr<Transport> tran
       transport_(std::move(transport)),
       alarm_(peering.alarms, [this] {
           ++peering_.counters.hellos_late;
-          fail({base::Errc::kRetry, "no hello within the limit"});
+          fail({base::Errc::kRetry, "the hello timed out"});
       }) {
     alarm_.set(peering_.world.mono_now() + peering_.options.hello_limit);
 }

@@ -131,7 +131,7 @@ base::Result<void> Network::send_by(Outbound* outbound, world::Address to, base:
         return send_to_self(std::move(payload));
     }
     if (outbound == nullptr) {
-        return base::fail(base::Errc::kRetry, "nobody has said yet where " + to_string(to) + " is");
+        return base::fail(base::Errc::kRetry, "it is not known yet where " + to_string(to) + " is");
     }
     if (!outbound->flush_wanted()) {
         to_flush_.push_back(outbound);

@@ -22,8 +22,8 @@ Outbound::Outbound(Peering& peering, const world::Address& peer, Endpoint endpoi
                      drop_stale(peering_.world.mono_now());
                      begin();
                  } else {
-                     fail({base::Errc::kRetry, state_ == State::kHello ? "no hello within the limit"
-                                                                       : "nobody answers"});
+                     fail({base::Errc::kRetry,
+                           state_ == State::kHello ? "the hello timed out" : "nobody answers"});
                  }
              }),
       room_signal_(peering.world.scheduler()) {}

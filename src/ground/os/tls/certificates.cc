@@ -111,7 +111,7 @@ base::Result<Credentials> make_certificate(const Credentials& authority,
     if (::X509_check_ca(issuer.get()) == 0 ||
         ::X509_check_private_key(issuer.get(), issuer_key.get()) != 1) {
         return base::fail(base::Errc::kInvalid,
-                          "the certificate is no authority's, or the key is not its own");
+                          "the certificate is not a CA certificate, or the key does not match it");
     }
     const Key key(EVP_EC_gen("P-256"));
     CHECK(key != nullptr, complaint("a new key"));

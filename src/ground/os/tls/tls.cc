@@ -145,8 +145,7 @@ private:
                    ::X509_verify_cert_error_string(::SSL_get_verify_result(session_.get()));
         }
         return reason == SSL_R_WRONG_VERSION_NUMBER
-                   ? "the peer speaks no TLS; the same [tls] in the settings of all nodes, or of "
-                     "none, would be right"
+                   ? "the peer does not use TLS; set [tls] on all nodes, or on none"
                    : complaint("TLS");
     }
 
