@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "base/format.h"
 #include "directory/branch.h"
 #include "directory/spread.h"
 #include "directory/state.h"
@@ -95,8 +96,8 @@ base::Result<Answer> State::run(const PauseRegion& command) {
         return Answer{.changed = true};
     }
     if (std::ranges::find(keyspace.regions, command.region) == keyspace.regions.end()) {
-        return fail(Errc::kInvalid,
-                    "'" + keyspace.name + "' is not in region " + to_string(command.region));
+        return fail(Errc::kInvalid, fmt::format("'{}' is not in region {}", keyspace.name,
+                                                to_string(command.region)));
     }
     if (keyspace.regions.front() == command.region ||
         has_home_in(command.keyspace, command.region)) {
@@ -212,14 +213,13 @@ base::Result<Answer> State::run(const OpenBranches& command) {
         return Answer{};
     }
     if (std::ranges::find(keyspace.regions, command.region) == keyspace.regions.end()) {
-        return fail(Errc::kInvalid, "'" + keyspace.name + "' is not configured for region " +
-                                        to_string(command.region));
+        return fail(Errc::kInvalid, fmt::format("'{}' is not configured for region {}",
+                                                keyspace.name, to_string(command.region)));
     }
     const std::vector<GroupId> homes = branches_in(command.keyspace);
     if (command.placement.size() != homes.size()) {
-        return fail(Errc::kInvalid, "'" + keyspace.name + "' has " + std::to_string(homes.size()) +
-                                        " partitions, not " +
-                                        std::to_string(command.placement.size()));
+        return fail(Errc::kInvalid, fmt::format("'{}' has {} partitions, not {}", keyspace.name,
+                                                homes.size(), command.placement.size()));
     }
     TRY(check_room(homes.size() - old.size()));
     TRY(check_placement(command.placement, keyspace.replication_factor, command.region));

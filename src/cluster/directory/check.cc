@@ -4,6 +4,7 @@
 #include <bit>
 #include <set>
 
+#include "base/format.h"
 #include "directory/branch.h"
 #include "directory/words.h"
 #include "geo/geography.h"
@@ -42,7 +43,7 @@ private:
         require(id != raft::kNobody && id < contents_.cluster.next_replica,
                 owner + " has a replica that was never given, " + to_string(id));
         require(replicas_.insert(id).second,
-                owner + " has replica " + to_string(id) + ", which somebody else has");
+                fmt::format("{} has replica {}, which somebody else has", owner, id));
     }
 
     void check_cluster() {
@@ -235,8 +236,7 @@ private:
         for (const auto& [of, slots] : begins) {
             const Keyspace& keyspace = contents_.keyspaces.at(of.first);
             require(keyspace.state != KeyspaceState::kActive || slots.size() == keyspace.partitions,
-                    "keyspace " + to_string(of.first) + " has " + std::to_string(slots.size()) +
-                        " partitions");
+                    fmt::format("keyspace {} has {} partitions", of.first, slots.size()));
         }
         for (const auto& [id, keyspace] : contents_.keyspaces) {
             const auto first = begins.lower_bound({id, RegionId{}});
@@ -294,8 +294,7 @@ std::string check_info(const MemberInfo& info) {
         return "rack and software are at most 64 visible characters";
     }
     if (info.weight > kWeightMax) {
-        return "its weight must be 0 to " + std::to_string(kWeightMax) + ", not " +
-               std::to_string(info.weight);
+        return fmt::format("its weight must be 0 to {}, not {}", kWeightMax, info.weight);
     }
     return {};
 }

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "directory/fields.h"
 
 namespace distkv::directory {
@@ -221,9 +222,9 @@ base::Result<Command> decode_command(base::ByteView bytes, std::uint64_t level_k
     const std::uint64_t format = TRY(format_level(bytes, level_known));
     Command command = TRY(base::from_bytes<Command>(bytes, {}, base::fields_with(format)));
     if (format != feature_level_of(command)) {
-        return base::fail(base::Errc::kCorrupt, "'" + std::string(name_of(command)) +
-                                                    "' is not written in the format of level " +
-                                                    std::to_string(format));
+        return base::fail(
+            base::Errc::kCorrupt,
+            fmt::format("'{}' is not written in the format of level {}", name_of(command), format));
     }
     return command;
 }

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/format.h"
 #include "directory/check.h"
 #include "directory/contents.h"
 #include "directory/fields.h"
@@ -104,10 +105,10 @@ base::Result<Contents> Contents::decode(base::ByteView bytes, std::uint64_t leve
     const std::uint64_t format = TRY(format_level(bytes, level_known));
     Contents contents = TRY(base::from_bytes<Contents>(bytes, {}, base::fields_with(format)));
     if (format != format_of(contents.cluster)) {
-        return base::fail(base::Errc::kCorrupt, "a directory at feature level " +
-                                                    std::to_string(contents.cluster.feature_level) +
-                                                    " is written in the format of level " +
-                                                    std::to_string(format));
+        return base::fail(
+            base::Errc::kCorrupt,
+            fmt::format("a directory at feature level {} is written in the format of level {}",
+                        contents.cluster.feature_level, format));
     }
     const std::vector<std::string> wrong = check(contents);
     if (!wrong.empty()) {

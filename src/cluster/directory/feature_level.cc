@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/format.h"
+
 namespace distkv::directory {
 
 std::uint64_t feature_level_possible(const State& state) {
@@ -38,10 +40,9 @@ base::Result<void> check_feature_level(const State& state, const Command& comman
     for (const NodeId node : holding_back(state)) {
         who += (who.empty() ? "; upgrade these nodes first: " : ", ") + to_string(node);
     }
-    return base::fail(base::Errc::kInvalid, "'" + std::string(name_of(command)) +
-                                                "' needs feature level " + std::to_string(needed) +
-                                                ", and the cluster is at " + std::to_string(now) +
-                                                who);
+    return base::fail(base::Errc::kInvalid,
+                      fmt::format("'{}' needs feature level {}, and the cluster is at {}{}",
+                                  name_of(command), needed, now, who));
 }
 
 }  // namespace distkv::directory

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "directory/state.h"
 
@@ -90,10 +91,9 @@ bool State::may_lose(const Branch& home) const {
 base::Result<Branch*> State::home_at(GroupId group, std::uint64_t epoch) {
     Branch* const home = TRY(active_branch(group));
     if (!home->is_home() || home->epoch != epoch) {
-        return fail(Errc::kInvalid, "partition " + to_string(group) + " is at epoch " +
-                                        std::to_string(home->epoch) +
-                                        (home->is_home() ? "" : ", and not the home") +
-                                        ": plan again");
+        return fail(Errc::kInvalid,
+                    fmt::format("partition {} is at epoch {}{}: plan again", group, home->epoch,
+                                home->is_home() ? "" : ", and not the home"));
     }
     return home;
 }
@@ -104,9 +104,9 @@ base::Result<void> State::check_branches(GroupId home, GroupId but,
     for (const GroupId group : named) {
         if (group == but || std::ranges::count(named, group) > 1 ||
             (group != home && !followers_of(home).contains(group))) {
-            return fail(Errc::kInvalid, "partition " + to_string(group) +
-                                            " does not follow partition " + to_string(home) +
-                                            ", or is named twice");
+            return fail(Errc::kInvalid,
+                        fmt::format("partition {} does not follow partition {}, or is named twice",
+                                    group, home));
         }
     }
     return {};

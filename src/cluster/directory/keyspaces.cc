@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "directory/state.h"
 #include "directory/weight.h"
 #include "directory/words.h"
@@ -39,9 +40,11 @@ base::Result<void> check_level(model::Level level) {
 base::Result<void> State::check_room(std::size_t partitions) const {
     const std::size_t others = contents_.branches.size();
     if (others + partitions > kPartitionsMax) {
-        return fail(Errc::kInvalid, "a cluster has at most " + std::to_string(kPartitionsMax) +
-                                        " partitions, counted in each region, and there are " +
-                                        std::to_string(others));
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "a cluster has at most {} partitions, counted in each region, and there are {}",
+                kPartitionsMax, others));
     }
     return {};
 }
@@ -89,7 +92,7 @@ base::Result<void> State::check_placement(const std::vector<std::vector<NodeId>>
             }
             if (region != RegionId{} && member->region != region) {
                 return fail(Errc::kInvalid,
-                            "node " + to_string(node) + " is not in region " + to_string(region));
+                            fmt::format("node {} is not in region {}", node, to_string(region)));
             }
         }
     }
@@ -245,9 +248,10 @@ base::Result<void> State::check_version(const Keyspace& keyspace, std::uint64_t 
     if (keyspace.policy_version == expected) {
         return {};
     }
-    return fail(Errc::kInvalid, "the policy of '" + keyspace.name + "' is at version " +
-                                    std::to_string(keyspace.policy_version) + ", not " +
-                                    std::to_string(expected) + ": read it again, then retry");
+    return fail(
+        Errc::kInvalid,
+        fmt::format("the policy of '{}' is at version {}, not {}: read it again, then retry",
+                    keyspace.name, keyspace.policy_version, expected));
 }
 
 template <class T>

@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "directory/check.h"
 #include "directory/state.h"
 #include "directory/words.h"
@@ -29,9 +30,10 @@ base::Result<void> check_bootstrap(const Bootstrap& command) {
                     "the first node holds the first keyspace: its weight cannot be 0");
     }
     if (command.feature_level > command.info.feature_level) {
-        return fail(Errc::kInvalid, "feature level " + std::to_string(command.feature_level) +
-                                        " is more than the first node's software knows (" +
-                                        std::to_string(command.info.feature_level) + ")");
+        return fail(
+            Errc::kInvalid,
+            fmt::format("feature level {} is more than the first node's software knows ({})",
+                        command.feature_level, command.info.feature_level));
     }
     if (!std::has_single_bit(command.partitions) || command.partitions > kPartitionsMax) {
         return fail(Errc::kInvalid, "a number of partitions must be a power of two up to 8192");
@@ -86,9 +88,9 @@ base::Result<Answer> State::run(const SetFeatureLevel& command) {
     }
     for (const auto& [node, member] : contents_.members) {
         if (!member.is_removed() && member.info.feature_level < command.level) {
-            return fail(Errc::kInvalid, "node " + to_string(node) + " knows only feature level " +
-                                            std::to_string(member.info.feature_level) +
-                                            ": upgrade it first");
+            return fail(Errc::kInvalid,
+                        fmt::format("node {} knows only feature level {}: upgrade it first", node,
+                                    member.info.feature_level));
         }
     }
     const bool changed =
@@ -104,10 +106,11 @@ base::Result<void> State::check_joiner(const Join& command) const {
         return fail(Errc::kInvalid, "the node is invalid: " + wrong);
     }
     if (command.info.feature_level < cluster().feature_level) {
-        return fail(Errc::kInvalid,
-                    "the cluster is at feature level " + std::to_string(cluster().feature_level) +
-                        ", the node's software knows only " +
-                        std::to_string(command.info.feature_level) + ": upgrade it");
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "the cluster is at feature level {}, the node's software knows only {}: upgrade it",
+                cluster().feature_level, command.info.feature_level));
     }
     const auto nodes = std::ranges::count_if(
         contents_.members, [](const auto& at) { return !at.second.is_removed(); });
@@ -174,9 +177,11 @@ base::Result<Answer> State::run(const UpdateMember& command) {
         return fail(Errc::kInvalid, "the node is invalid: " + wrong);
     }
     if (command.info.feature_level < cluster().feature_level) {
-        return fail(Errc::kInvalid, "the cluster is at feature level " +
-                                        std::to_string(cluster().feature_level) + ": start node " +
-                                        to_string(command.node) + " with software that knows it");
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "the cluster is at feature level {}: start node {} with software that knows it",
+                cluster().feature_level, command.node));
     }
     if (command.info.weight == 0 && !branches_on(command.node).empty()) {
         return fail(Errc::kInvalid, "node " + to_string(command.node) +

@@ -1,4 +1,5 @@
 // Where replicas shall be.
+#include "base/format.h"
 #include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/state.h"
@@ -51,8 +52,8 @@ base::Result<void> check_numbers(const Place& command, const Branch& branch, std
     const std::size_t before = wanted_voters(branch);
     const std::size_t after =
         before + (command.add == kNoNode ? 0 : 1) - (command.remove == raft::kNobody ? 0 : 1);
-    const std::string has = name_of_branch(command.group) + " would have " + std::to_string(after) +
-                            " voters, its replication factor is " + std::to_string(factor);
+    const std::string has = fmt::format("{} would have {} voters, its replication factor is {}",
+                                        name_of_branch(command.group), after, factor);
     if (after < before && after < factor) {
         return fail(Errc::kInvalid, has + ": add one together with the removal");
     }
@@ -60,9 +61,11 @@ base::Result<void> check_numbers(const Place& command, const Branch& branch, std
         return fail(Errc::kInvalid, has + ": remove one together with the addition");
     }
     if (command.add != kNoNode && branch.replicas.size() >= kReplicasMax) {
-        return fail(Errc::kRetry,
-                    name_of_branch(command.group) + " has " + std::to_string(kReplicasMax) +
-                        " replicas that are being added or removed: wait until some are done");
+        return fail(
+            Errc::kRetry,
+            fmt::format(
+                "{} has {} replicas that are being added or removed: wait until some are done",
+                name_of_branch(command.group), kReplicasMax));
     }
     return {};
 }
@@ -84,9 +87,8 @@ base::Result<void> State::check_place(const Place& command, const Branch& branch
     const std::string name = name_of_branch(command.group);
     const std::uint64_t factor = replicas_wanted(branch);
     if (branch.change != command.expected_change) {
-        return fail(Errc::kInvalid, name + " is at change " + std::to_string(branch.change) +
-                                        ", not " + std::to_string(command.expected_change) +
-                                        ": plan again");
+        return fail(Errc::kInvalid, fmt::format("{} is at change {}, not {}: plan again", name,
+                                                branch.change, command.expected_change));
     }
     if (command.add == kNoNode && command.remove == raft::kNobody) {
         return fail(Errc::kInvalid, "nothing to add and nothing to remove");
@@ -112,22 +114,25 @@ base::Result<void> State::check_place(const Place& command, const Branch& branch
                                             " has weight 0 and holds no data: choose another one");
         }
         if (branch.region != RegionId{} && member->region != branch.region) {
-            return fail(Errc::kInvalid, "node " + to_string(command.add) + " is not in " +
-                                            cluster().regions.at(branch.region).name + ", where " +
-                                            name + " shall stand");
+            return fail(
+                Errc::kInvalid,
+                fmt::format("node {} is not in {}, where {} shall stand", to_string(command.add),
+                            cluster().regions.at(branch.region).name, name));
         }
         if (holds_any(branch, command.add) && !MUTANT(directory_places_twice_on_a_node)) {
             const bool wanted = wanted_on(branch, command.add) != raft::kNobody;
-            return fail(wanted ? Errc::kInvalid : Errc::kRetry,
-                        "node " + to_string(command.add) + " has a replica of " + name +
-                            (wanted ? ": choose another one" : " that is not destroyed yet"));
+            return fail(
+                wanted ? Errc::kInvalid : Errc::kRetry,
+                fmt::format("node {} has a replica of {}{}", to_string(command.add), name,
+                            wanted ? ": choose another one" : " that is not destroyed yet"));
         }
     }
     if (command.remove != raft::kNobody) {
         const auto found = branch.replicas.find(command.remove);
         if (found == branch.replicas.end() || !found->second.is_wanted()) {
-            return fail(Errc::kInvalid, "replica " + to_string(command.remove) + " of " + name +
-                                            " does not exist, so it cannot be removed");
+            return fail(Errc::kInvalid,
+                        fmt::format("replica {} of {} does not exist, so it cannot be removed",
+                                    to_string(command.remove), name));
         }
     }
     return check_numbers(command, branch, factor);
@@ -156,9 +161,9 @@ base::Result<Answer> State::run(const PreferLeader& command) {
     const auto found = branch.replicas.find(command.replica);
     if (command.replica != raft::kNobody &&
         (found == branch.replicas.end() || !found->second.is_wanted())) {
-        return fail(Errc::kInvalid, "replica " + to_string(command.replica) + " of " +
-                                        name_of_branch(command.group) +
-                                        " does not exist, so it cannot lead");
+        return fail(Errc::kInvalid,
+                    fmt::format("replica {} of {} does not exist, so it cannot lead",
+                                command.replica, name_of_branch(command.group)));
     }
     const bool changed = std::exchange(branch.preferred_leader, command.replica) != command.replica;
     return Answer{.changed = changed};

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "directory/state.h"
 
 namespace distkv::directory {
@@ -23,9 +24,9 @@ base::Result<Answer> State::run(const Remove& command) {
     }
     const std::size_t held = branches_on(command.node).size();
     if (held > 0 && !command.forced) {
-        return fail(Errc::kRetry, "node " + to_string(command.node) + " still has replicas of " +
-                                      std::to_string(held) +
-                                      " partitions: drain it and wait, or force it if it is dead");
+        return fail(Errc::kRetry, fmt::format("node {} still has replicas of {} partitions: drain "
+                                              "it and wait, or force it if it is dead",
+                                              command.node, held));
     }
     const auto voters = std::ranges::count_if(
         contents_.members, [](const auto& at) { return at.second.directory_voter; });

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "directory/branch.h"
 #include "directory/state.h"
@@ -28,7 +29,7 @@ bool is_older(const ReportMembers& command, const Branch& branch) {
 }
 
 std::string name_of_replica(ReplicaId replica, GroupId group) {
-    return "replica " + to_string(replica) + " of partition " + to_string(group);
+    return fmt::format("replica {} of partition {}", replica, group);
 }
 
 // Answers a report about an id that is not in the directory: erased long ago, or never issued.
@@ -45,14 +46,15 @@ base::Result<Answer> absent(base::Id<Tag> id, base::Id<Tag> next, const std::str
 base::Result<void> State::check_report(const ReportMembers& command, const Branch& branch) const {
     const std::string name = "the report of partition " + to_string(command.group);
     if (command.change > branch.change) {
-        return fail(Errc::kInvalid, name + " knows change " + std::to_string(command.change) +
-                                        ", and there have been only " +
-                                        std::to_string(branch.change));
+        return fail(Errc::kInvalid, fmt::format("{} knows change {}, and there have been only {}",
+                                                name, command.change, branch.change));
     }
     if (command.change < branch.reported_change && !MUTANT(directory_report_goes_back)) {
-        return fail(Errc::kInvalid, name + " knows changes up to " +
-                                        std::to_string(command.change) +
-                                        ", the one before it knew more: read the directory first");
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "{} knows changes up to {}, the one before it knew more: read the directory first",
+                name, command.change));
     }
     if (std::ranges::none_of(command.roles, [](const auto& at) {
             return at.second == Role::kVoter || at.second == Role::kIncoming;
@@ -61,13 +63,16 @@ base::Result<void> State::check_report(const ReportMembers& command, const Branc
     }
     for (const auto& [id, role] : command.roles) {
         if (!branch.replicas.contains(id)) {
-            return fail(Errc::kInvalid, name + " has replica " + to_string(id) +
-                                            ", which is not one of its own: remove that first");
+            return fail(
+                Errc::kInvalid,
+                fmt::format("{} has replica {}, which is not one of its own: remove that first",
+                            name, id));
         }
     }
     if (command.index == branch.reported_index && !same_roles(command, branch)) {
-        return fail(Errc::kInvalid, name + " says of index " + std::to_string(command.index) +
-                                        " something other than an earlier report");
+        return fail(Errc::kInvalid,
+                    fmt::format("{} says of index {} something other than an earlier report", name,
+                                command.index));
     }
     return {};
 }
@@ -106,8 +111,8 @@ base::Result<Answer> State::run(const ReplicaGone& command) {
     }
     Replica& replica = there->second;
     if (replica.node != command.node) {
-        return fail(Errc::kInvalid, name + " is on node " + to_string(replica.node) + ", not " +
-                                        to_string(command.node));
+        return fail(Errc::kInvalid,
+                    fmt::format("{} is on node {}, not {}", name, replica.node, command.node));
     }
     if (replica.is_wanted()) {
         return fail(Errc::kInvalid,
@@ -143,17 +148,16 @@ base::Result<Answer> State::run(const ReplicaLost& command) {
     }
     Replica& replica = there->second;
     if (replica.node != command.node) {
-        return fail(Errc::kInvalid, name + " is on node " + to_string(replica.node) + ", not " +
-                                        to_string(command.node));
+        return fail(Errc::kInvalid,
+                    fmt::format("{} is on node {}, not {}", name, replica.node, command.node));
     }
     if (replica.lost) {
         return Answer{.replica = wanted_on(branch, command.node), .number = branch.change};
     }
     if (branch.replicas.size() >= kReplicasMax) {
-        return fail(Errc::kRetry,
-                    "partition " + to_string(command.group) + " has " +
-                        std::to_string(kReplicasMax) +
-                        " replicas that are being added or removed: wait until some are done");
+        return fail(Errc::kRetry, fmt::format("partition {} has {} replicas that are being added "
+                                              "or removed: wait until some are done",
+                                              command.group, kReplicasMax));
     }
     replica.lost = true;
     Answer answer{.changed = true};

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "placement/leader_board.h"
 #include "placement/path.h"
 
@@ -227,8 +228,8 @@ std::vector<Transfer> plan_leaders(const Cluster& cluster, const LeaderOptions& 
 
 std::string to_string(const Transfer& transfer) {
     const std::string from = "node " + base::to_string(transfer.from);
-    std::string text = to_string(transfer.partition) + ": " + from + " to node " +
-                       base::to_string(transfer.to) + ", ";
+    std::string text = fmt::format("{}: {} to node {}, ", to_string(transfer.partition), from,
+                                   base::to_string(transfer.to));
     switch (transfer.why) {
         case WhyLeads::kDrains:
             return text + from + " drains";

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "placement/board.h"
 #include "placement/search.h"
 
@@ -125,7 +126,7 @@ Partition& find(Cluster& cluster, const PartitionName& name) {
 }  // namespace
 
 std::string to_string(const PartitionName& name) {
-    return base::to_string(name.keyspace) + "/" + base::to_string(name.partition);
+    return fmt::format("{}/{}", base::to_string(name.keyspace), base::to_string(name.partition));
 }
 
 std::string reason_of(const Move& move) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/limits.h"
 #include "multiraft/group.h"
 #include "multiraft/quorum_reads.h"
@@ -137,9 +138,9 @@ Result<Position> Host::append(GroupId id, raft::Body body) {
         return not_here(id);
     }
     if (body.size() > kBodyBytesMax) {
-        return base::fail(Errc::kInvalid, "an entry of " + std::to_string(body.size()) +
-                                              " bytes; at most " + std::to_string(kBodyBytesMax) +
-                                              " are allowed");
+        return base::fail(Errc::kInvalid,
+                          fmt::format("an entry of {} bytes; at most {} are allowed", body.size(),
+                                      kBodyBytesMax));
     }
     if (!parts_->has_room && !parts_->services.is_essential(id, body.view())) {
         return base::fail(Errc::kRetry, "the leader's disk is full");

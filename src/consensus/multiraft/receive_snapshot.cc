@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "multiraft/group.h"
 #include "multiraft/notes.h"
@@ -103,8 +104,8 @@ void Snapshots::take(Address, SnapshotChunk& item) {
 Task<void> Snapshots::receive(Group& group) {
     const Guard receiving = on_exit([&group] { group.snapshots.incoming.reset(); });
     const SnapshotOffer offer = group.snapshots.incoming->offer;
-    const std::string path = host_.options.snapshots + "/in-" + to_string(group.id) + "-" +
-                             std::to_string(offer.transfer);
+    const std::string path =
+        fmt::format("{}/in-{}-{}", host_.options.snapshots, group.id, offer.transfer);
     const std::string before = std::exchange(partial_files_[group.id], path);
     if (!before.empty() && before != path) {
         static_cast<void>(co_await host_.world.disk().remove(before));

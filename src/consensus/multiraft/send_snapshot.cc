@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/format.h"
 #include "multiraft/group.h"
 #include "multiraft/snapshot_file.h"
 #include "world/deadline.h"
@@ -109,8 +110,8 @@ Task<Result<void>> Snapshots::save(Group& group) {
     const Guard busy = retention_.occupy(group);
     Outgoing outgoing;
     outgoing.transfer = host_.world.rng().next();
-    outgoing.path = host_.options.snapshots + "/out-" + to_string(group.id) + "-" +
-                    std::to_string(outgoing.transfer);
+    outgoing.path =
+        fmt::format("{}/out-{}-{}", host_.options.snapshots, group.id, outgoing.transfer);
     outgoing.file =
         CO_TRY(co_await host_.world.disk().open(outgoing.path, world::OpenMode::kExclusive));
     FileSink sink(*outgoing.file);

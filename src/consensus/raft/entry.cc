@@ -1,6 +1,7 @@
 #include "raft/entry.h"
 
 #include "base/codec.h"
+#include "base/format.h"
 
 namespace distkv::raft {
 
@@ -23,9 +24,9 @@ base::Result<Entry> decode_from_log(Position position, base::ByteView record_bod
     static_cast<void>(TRY(in.version(kVersion)));
     const auto kind = TRY(in.fixed<std::uint8_t>());
     if (kind < 1 || kind > static_cast<std::uint8_t>(EntryKind::kMembership)) {
-        return base::fail(base::Errc::kCorrupt, "entry " + std::to_string(position.index) +
-                                                    " is of kind " + std::to_string(kind) +
-                                                    "; known are 1 to 3");
+        return base::fail(
+            base::Errc::kCorrupt,
+            fmt::format("entry {} is of kind {}; known are 1 to 3", position.index, kind));
     }
     return Entry{position.index, position.term, static_cast<EntryKind>(kind),
                  Body(base::Bytes(in.rest()))};

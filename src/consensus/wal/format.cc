@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/fields.h"
+#include "base/format.h"
 #include "base/limits.h"
 
 namespace distkv::wal {
@@ -66,7 +67,7 @@ std::string_view name_of(RecordKind kind) {
 }
 
 std::string to_string(const Place& place) {
-    return "segment " + std::to_string(place.segment) + " at " + std::to_string(place.offset);
+    return fmt::format("segment {} at {}", place.segment, place.offset);
 }
 
 // ---- segments
@@ -92,9 +93,10 @@ base::Result<SegmentHeader> decode_segment_header(ByteView bytes) {
         }
         const auto version = get<std::uint32_t>(copy, 24);
         if (version != kFormatVersion) {
-            return base::fail(base::Errc::kInvalid,
-                              "a log segment of format " + std::to_string(version) +
-                                  "; this program knows format " + std::to_string(kFormatVersion));
+            return base::fail(
+                base::Errc::kInvalid,
+                fmt::format("a log segment of format {}; this program knows format {}", version,
+                            kFormatVersion));
         }
         return SegmentHeader{get<std::uint64_t>(copy, 8), get<std::uint64_t>(copy, 16),
                              get<std::uint64_t>(copy, 32)};

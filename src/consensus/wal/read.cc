@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "wal/log.h"
 
 namespace distkv::wal {
@@ -48,15 +49,15 @@ Task<Result<std::vector<Record>>> Log::read(GroupId id, IndexRange range, std::s
             if (!records.empty()) {
                 break;
             }
-            co_return base::fail(Errc::kNotFound, "group " + to_string(id) + " has no entry " +
-                                                      std::to_string(next) + " in the log");
+            co_return base::fail(Errc::kNotFound,
+                                 fmt::format("group {} has no entry {} in the log", id, next));
         }
         if (!place->there()) {
             if (!records.empty()) {
                 break;
             }
-            co_return base::fail(Errc::kCorrupt, "entry " + std::to_string(next) + " of group " +
-                                                     to_string(id) + " is damaged");
+            co_return base::fail(Errc::kCorrupt,
+                                 fmt::format("entry {} of group {} is damaged", next, id));
         }
         if (place->cached) {
             ++counts_.reads_cached;
@@ -132,9 +133,9 @@ Task<Result<std::vector<Record>>> Log::read_run(GroupId id, IndexRange run) {
                 report({place.at, place.size, {{RecordKind::kCopy, id, index, index}}, true});
                 groups_.at(id).lose_entry(index, *this);
             }
-            co_return base::fail(Errc::kCorrupt, "entry " + std::to_string(index) + " of group " +
-                                                     to_string(id) + " is damaged at " +
-                                                     to_string(place.at));
+            co_return base::fail(Errc::kCorrupt,
+                                 fmt::format("entry {} of group {} is damaged at {}", index, id,
+                                             to_string(place.at)));
         }
         parsed.record.kind = RecordKind::kEntry;
         records.push_back(std::move(parsed.record));

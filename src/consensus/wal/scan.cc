@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/format.h"
+
 namespace distkv::wal {
 namespace {
 
@@ -27,15 +29,14 @@ std::vector<SummaryLine> behind(const std::vector<SummaryLine>& lines, std::uint
 }
 
 std::string to_text(const SummaryLine& line) {
-    return "group " + to_string(line.group) + ": " + std::string(name_of(line.kind)) + " " +
-           std::to_string(line.first) +
-           (line.last == line.first ? "" : " to " + std::to_string(line.last));
+    return fmt::format("group {}: {} {}{}", line.group, name_of(line.kind), line.first,
+                       line.last == line.first ? "" : " to " + std::to_string(line.last));
 }
 
 }  // namespace
 
 std::string to_string(const Damage& damage) {
-    std::string text = to_string(damage.at) + ", " + std::to_string(damage.bytes) + " bytes";
+    std::string text = fmt::format("{}, {} bytes", to_string(damage.at), damage.bytes);
     for (const SummaryLine& line : damage.lost) {
         text += "; " + to_text(line);
     }

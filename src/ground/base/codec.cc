@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "base/format.h"
+
 namespace distkv::base {
 namespace {
 
@@ -83,16 +85,17 @@ std::unexpected<Error> Decoder::too_long(std::size_t size, std::size_t bytes_max
     if (size <= bytes_max) {
         return truncated(size);
     }
-    return fail(Errc::kCorrupt, "a byte string of " + std::to_string(size) + " bytes; at most " +
-                                    std::to_string(bytes_max) + " are allowed here");
+    return fail(
+        Errc::kCorrupt,
+        fmt::format("a byte string of {} bytes; at most {} are allowed here", size, bytes_max));
 }
 
 Result<std::uint8_t> Decoder::version(std::uint8_t known_max) {
     const std::uint8_t found = TRY(fixed<std::uint8_t>());
     if (found == 0 || found > known_max) {
-        return fail(Errc::kCorrupt, "version " + std::to_string(found) +
-                                        " of an encoding; this program knows 1 to " +
-                                        std::to_string(known_max));
+        return fail(
+            Errc::kCorrupt,
+            fmt::format("version {} of an encoding; this program knows 1 to {}", found, known_max));
     }
     return found;
 }
@@ -106,9 +109,9 @@ Result<void> Decoder::finish() const {
 }
 
 std::unexpected<Error> Decoder::truncated(std::size_t wanted) const {
-    return fail(Errc::kCorrupt, "the input ends early: " + std::to_string(wanted) +
-                                    " bytes were expected, " + std::to_string(left_.size()) +
-                                    " are left");
+    return fail(Errc::kCorrupt,
+                fmt::format("the input ends early: {} bytes were expected, {} are left", wanted,
+                            left_.size()));
 }
 
 }  // namespace distkv::base

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/format.h"
 #include "time/duration_text.h"
 
 namespace distkv::geo {
@@ -51,13 +52,13 @@ base::Result<void> LightMonitor::check(const Arrival& arrival) {
         return {};
     }
     ++counts.rejected;
-    return base::fail(base::Errc::kInvalid,
-                      "a message from node " + base::to_string(arrival.from) + " took " +
-                          time::to_text(apparent) + " by the clocks; light needs " +
-                          time::to_text(arrival.floor) + ". It is " + time::to_text(early_by) +
-                          " too early, more than both clocks' errors (" +
-                          time::to_text(arrival.epsilons) +
-                          ") explain: one of the two clocks is wrong");
+    return base::fail(
+        base::Errc::kInvalid,
+        fmt::format(
+            "a message from node {} took {} by the clocks; light needs {}. It is {} too early, "
+            "more than both clocks' errors ({}) explain: one of the two clocks is wrong",
+            base::to_string(arrival.from), time::to_text(apparent), time::to_text(arrival.floor),
+            time::to_text(early_by), time::to_text(arrival.epsilons)));
 }
 
 std::string_view name_of(Cone cone) {

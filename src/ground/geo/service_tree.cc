@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/format.h"
 #include "time/duration_text.h"
 
 namespace distkv::geo {
@@ -128,9 +129,10 @@ void Checker::judge(ServiceRow& row, time::Duration children_timeouts) const {
                   " buffer = " + time::to_text(time::saturating_add(row.required, row.buffer));
     } else if (children_timeouts > share) {
         row.compliance = Compliance::kTight;
-        row.why = "what it calls may wait " + time::to_text(children_timeouts) + ", more than " +
-                  std::to_string(options_.child_percent_max) + " % of its own timeout of " +
-                  time::to_text(row.timeout) + " (" + time::to_text(share) + ")";
+        row.why =
+            fmt::format("what it calls may wait {}, more than {} % of its own timeout of {} ({})",
+                        time::to_text(children_timeouts), options_.child_percent_max,
+                        time::to_text(row.timeout), time::to_text(share));
     }
 }
 

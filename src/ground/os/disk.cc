@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/limits.h"
 #include "os/off_reactor.h"
 
@@ -17,9 +18,8 @@ using world::Task;
 
 Result<void> check_chunk(std::size_t size) {
     if (size > base::limits::kFileChunkBytesMax) {
-        return base::fail(Errc::kInvalid, std::to_string(size) + " bytes at once; at most " +
-                                              std::to_string(base::limits::kFileChunkBytesMax) +
-                                              " are allowed");
+        return base::fail(Errc::kInvalid, fmt::format("{} bytes at once; at most {} are allowed",
+                                                      size, base::limits::kFileChunkBytesMax));
     }
     return {};
 }

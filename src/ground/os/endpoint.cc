@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
@@ -32,8 +33,9 @@ base::Result<Addresses> look_up(const Endpoint& endpoint, int flags) {
     const std::string port = std::to_string(endpoint.port);
     const char* host = endpoint.host.empty() ? nullptr : endpoint.host.c_str();
     if (const int failed = ::getaddrinfo(host, port.c_str(), &wanted, &found); failed != 0) {
-        return base::fail(base::Errc::kRetry,
-                          "cannot resolve " + to_string(endpoint) + ": " + ::gai_strerror(failed));
+        return base::fail(
+            base::Errc::kRetry,
+            fmt::format("cannot resolve {}: {}", to_string(endpoint), ::gai_strerror(failed)));
     }
     return Addresses(found);
 }

@@ -13,6 +13,7 @@
 #include <memory>
 #include <string_view>
 
+#include "base/format.h"
 #include "base/limits.h"
 #include "os/errno_text.h"
 
@@ -171,7 +172,7 @@ base::Result<base::Bytes> read_bytes(const OpenFile& file, std::uint64_t offset,
     if (error != 0) {
         return base::fail(
             Errc::kCorrupt,
-            errno_text("cannot read " + file.path + " at " + std::to_string(offset), error));
+            errno_text(fmt::format("cannot read {} at {}", file.path, offset), error));
     }
     return data;
 }

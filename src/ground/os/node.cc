@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/limits.h"
 #include "base/rng.h"
 #include "os/log_sink.h"
@@ -23,9 +24,9 @@ std::uint64_t system_random() {
 
 base::Result<std::unique_ptr<Node>> Node::make(NodeOptions options) {
     if (options.reactors == 0 || options.reactors > base::limits::kReactorsMax) {
-        return base::fail(base::Errc::kInvalid, std::to_string(options.reactors) +
-                                                    " reactors: expected 1 to " +
-                                                    std::to_string(base::limits::kReactorsMax));
+        return base::fail(base::Errc::kInvalid,
+                          fmt::format("{} reactors: expected 1 to {}", options.reactors,
+                                      base::limits::kReactorsMax));
     }
     std::unique_ptr<Node> node(new Node(std::move(options)));
     TRY(node->prepare());

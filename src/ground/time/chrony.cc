@@ -5,6 +5,7 @@
 #include <cmath>
 #include <vector>
 
+#include "base/format.h"
 #include "time/saturate.h"
 
 namespace distkv::time {
@@ -83,9 +84,8 @@ base::Result<ChronyReading> parse_chrony(std::string_view csv_line, MonoTime rea
     }
     const std::vector<std::string_view> field = split(csv_line);
     if (field.size() != kFields) {
-        return fail(Errc::kCorrupt, "chronyc tracking: " + std::to_string(field.size()) +
-                                        " fields instead of 14: '" +
-                                        std::string(csv_line.substr(0, 80)) + "'");
+        return fail(Errc::kCorrupt, fmt::format("chronyc tracking: {} fields instead of 14: '{}'",
+                                                field.size(), csv_line.substr(0, 80)));
     }
     ChronyReading reading;
     reading.read_at = read_at;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "time/duration_text.h"
 
 namespace distkv::time {
@@ -98,10 +99,10 @@ Result<Epsilon> from_chrony(const ClockReadings& readings, const EpsilonOptions&
                    .drift = options.drift,
                    .limit = options.limit,
                    .source = ClockSource::kChrony,
-                   .why = "synchronised to " + reading.reference + " (stratum " +
-                          std::to_string(reading.stratum) + "), root distance " +
-                          to_text(reading.root_distance()) + ", plus " + to_text(added) +
-                          " for drift since the last correction"};
+                   .why = fmt::format("synchronised to {} (stratum {}), root distance {}, plus {} "
+                                      "for drift since the last correction",
+                                      reading.reference, reading.stratum,
+                                      to_text(reading.root_distance()), to_text(added))};
 }
 
 Result<Epsilon> from_declared(const EpsilonOptions& options, MonoTime now) {

@@ -1,6 +1,7 @@
 #include "time/clockbound.h"
 
 #include "base/codec.h"
+#include "base/format.h"
 
 namespace distkv::time {
 namespace {
@@ -23,9 +24,8 @@ base::Result<MonoTime> timespec(base::Decoder& in, std::string_view name) {
     const auto seconds = static_cast<std::int64_t>(TRY(in.fixed<std::uint64_t>()));
     const auto nanos = static_cast<std::int64_t>(TRY(in.fixed<std::uint64_t>()));
     if (seconds < 0 || seconds > kSecondsMax || nanos < 0 || nanos >= kNanosPerSecond) {
-        return fail(Errc::kCorrupt, "clockbound segment: " + std::string(name) +
-                                        " is no time: " + std::to_string(seconds) + "s " +
-                                        std::to_string(nanos) + "ns");
+        return fail(Errc::kCorrupt, fmt::format("clockbound segment: {} is no time: {}s {}ns", name,
+                                                seconds, nanos));
     }
     return MonoTime(Duration(seconds * kNanosPerSecond + nanos));
 }
@@ -44,9 +44,9 @@ base::Result<std::uint16_t> header(base::Decoder& in, std::size_t segment_bytes)
                                         "; this program reads version 2");
     }
     if (declared_bytes < kClockBoundSegmentBytes || segment_bytes < kClockBoundSegmentBytes) {
-        return fail(Errc::kCorrupt, "clockbound segment: " + std::to_string(declared_bytes) +
-                                        " bytes declared, " + std::to_string(segment_bytes) +
-                                        " there; version 2 has 80");
+        return fail(Errc::kCorrupt,
+                    fmt::format("clockbound segment: {} bytes declared, {} there; version 2 has 80",
+                                declared_bytes, segment_bytes));
     }
     if (generation == 0) {
         return fail(Errc::kRetry, "clockbound segment: the daemon has not written it yet");

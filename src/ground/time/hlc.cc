@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <optional>
 
+#include "base/format.h"
 #include "time/saturate.h"
 
 namespace distkv::time {
@@ -90,7 +91,7 @@ std::string to_string(WallTime wall) {
 }
 
 std::string to_string(Hlc hlc) {
-    return to_string(hlc.physical()) + "+" + std::to_string(hlc.counter());
+    return fmt::format("{}+{}", to_string(hlc.physical()), hlc.counter());
 }
 
 std::string to_string(const Stamp& stamp) {

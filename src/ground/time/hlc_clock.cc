@@ -1,6 +1,7 @@
 #include "time/hlc_clock.h"
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 
 namespace distkv::time {
@@ -63,10 +64,10 @@ base::Result<Hlc> HlcClock::above_ceiling(WallTime wall, Hlc remote) {
                           "nothing could come after it");
     }
     turned_away_ = std::max(turned_away_, remote);
-    return base::fail(base::Errc::kRetry, "stamp " + to_string(remote) +
-                                              " is not below the durable ceiling " +
-                                              to_string(ceiling_) + "; raise it first, to " +
-                                              to_string(wanted_ceiling(wall)));
+    return base::fail(
+        base::Errc::kRetry,
+        fmt::format("stamp {} is not below the durable ceiling {}; raise it first, to {}",
+                    to_string(remote), to_string(ceiling_), to_string(wanted_ceiling(wall))));
 }
 
 }  // namespace distkv::time

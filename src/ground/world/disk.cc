@@ -1,6 +1,7 @@
 #include "world/disk.h"
 
 #include "base/check.h"
+#include "base/format.h"
 
 namespace distkv::world {
 namespace {
@@ -29,9 +30,9 @@ Task<base::Result<void>> Disk::replace(std::string path, base::Bytes contents) {
 Task<base::Result<base::Bytes>> Disk::read_all(std::string path, std::size_t bytes_max) {
     auto file = CO_TRY(co_await open(path, OpenMode::kExisting));
     if (file->size() > bytes_max) {
-        co_return base::fail(base::Errc::kInvalid, path + " has " + std::to_string(file->size()) +
-                                                       " bytes; at most " +
-                                                       std::to_string(bytes_max) + " are allowed");
+        co_return base::fail(
+            base::Errc::kInvalid,
+            fmt::format("{} has {} bytes; at most {} are allowed", path, file->size(), bytes_max));
     }
     co_return co_await file->read(0, file->size());
 }

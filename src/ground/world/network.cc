@@ -3,11 +3,12 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/format.h"
 
 namespace distkv::world {
 
 std::string to_string(const Address& address) {
-    return to_string(address.node) + "." + to_string(address.reactor);
+    return fmt::format("{}.{}", address.node, to_string(address.reactor));
 }
 
 void FrameQueue::grow() {

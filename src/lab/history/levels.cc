@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/format.h"
+
 namespace distkv::history {
 
 namespace {
@@ -97,10 +99,9 @@ private:
     };
 
     void violate(const Visit& visit, std::string_view promise, const std::string& why) {
-        violations_.push_back(std::string(promise) + ": session " + std::to_string(visit.session) +
-                              " saw counter " + std::to_string(visit.key) + " at " +
-                              std::to_string(visit.count) + ", and " + why + "; answered at " +
-                              std::to_string(*visit.returned / 1'000'000) + " ms");
+        violations_.push_back(
+            fmt::format("{}: session {} saw counter {} at {}, and {}; answered at {} ms", promise,
+                        visit.session, visit.key, visit.count, why, *visit.returned / 1'000'000));
     }
 
     std::map<std::uint64_t, Known> sessions_;

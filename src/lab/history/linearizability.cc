@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 
 namespace distkv::history {
@@ -155,7 +156,7 @@ private:
 }  // namespace
 
 std::string to_string(const Op& op) {
-    std::string text = "client " + std::to_string(op.client) + " key " + std::to_string(op.key);
+    std::string text = fmt::format("client {} key {}", op.client, op.key);
     switch (op.kind) {
         case OpKind::kRead:
             text += " read " + (op.returned ? text_of(op.read) : "?");
@@ -168,8 +169,8 @@ std::string to_string(const Op& op) {
                     text_of(op.from);
             break;
     }
-    return text + " [" + std::to_string(op.called) + ", " +
-           (op.returned ? std::to_string(*op.returned) : "unknown") + "]";
+    return fmt::format("{} [{}, {}]", text, op.called,
+                       op.returned ? std::to_string(*op.returned) : "unknown");
 }
 
 Verdict check_linearizable(const std::vector<Op>& history, Budget budget) {
@@ -186,8 +187,8 @@ Verdict check_linearizable(const std::vector<Op>& history, Budget budget) {
         const Verdict::Answer answer = search.run();
         if (answer == Verdict::Answer::kViolated) {
             return {answer, key,
-                    "no order of the operations of key " + std::to_string(key) +
-                        " explains: " + to_string(search.stuck_at())};
+                    fmt::format("no order of the operations of key {} explains: {}", key,
+                                to_string(search.stuck_at()))};
         }
         if (answer == Verdict::Answer::kUndecided) {
             undecided = {answer, key,

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "base/format.h"
 #include "base/limits.h"
 #include "memory_engine/memory_engine.h"
 #include "memory_engine/memory_journal.h"
@@ -53,7 +54,7 @@ private:
 
     static std::unexpected<base::Error> damaged(const std::string& path, std::uint64_t offset,
                                                 const std::string& what) {
-        return fail(Errc::kCorrupt, path + ", offset " + std::to_string(offset) + ": " + what);
+        return fail(Errc::kCorrupt, fmt::format("{}, offset {}: {}", path, offset, what));
     }
 
     Task<Result<Bytes>> read(std::string path) {
@@ -134,8 +135,8 @@ private:
                 const auto mark = journal::find_mark(content, at);
                 if (mark) {
                     return damaged(path, at,
-                                   wrong + ", though all below offset " + std::to_string(*mark) +
-                                       " had been synced");
+                                   fmt::format("{}, though all below offset {} had been synced",
+                                               wrong, *mark));
                 }
                 break;
             }

@@ -5,6 +5,7 @@
 
 #include "base/codec.h"
 #include "base/crc32c.h"
+#include "base/format.h"
 
 namespace distkv::memory_engine::journal {
 
@@ -122,8 +123,8 @@ Result<Record> read_record(ByteView input) {
     const auto crc = TRY(frame.fixed<std::uint32_t>());
     const auto length = TRY(frame.fixed<std::uint64_t>());
     if (length > frame.rest().size()) {
-        return fail(Errc::kCorrupt, "a record of " + std::to_string(length) + " bytes where " +
-                                        std::to_string(frame.rest().size()) + " are left");
+        return fail(Errc::kCorrupt, fmt::format("a record of {} bytes where {} are left", length,
+                                                frame.rest().size()));
     }
     if (base::crc32c(input.substr(sizeof crc, sizeof length + length)) != crc) {
         return fail(Errc::kCorrupt, "a record does not match its checksum");

@@ -1,6 +1,7 @@
 // The verbs for delayed storage, crashes and disk damage.
 #include <algorithm>
 
+#include "base/format.h"
 #include "raft_lab/lab.h"
 
 namespace distkv::raft_lab {
@@ -70,11 +71,10 @@ Lab::Done Lab::again(Words& words) {
     const auto& answers = replica.disk.answered;
     const auto found = std::ranges::find(answers, sequence, &raft::Persisted::sequence);
     if (found == answers.end()) {
-        return wrong(
-            "the storage of " + name_of(id) + " has given no answer " + std::to_string(sequence),
-            answers.empty() ? "an answer that it has given"
-                            : std::to_string(answers.front().sequence) + " to " +
-                                  std::to_string(answers.back().sequence));
+        return wrong(fmt::format("the storage of {} has given no answer {}", name_of(id), sequence),
+                     answers.empty() ? "an answer that it has given"
+                                     : fmt::format("{} to {}", answers.front().sequence,
+                                                   answers.back().sequence));
     }
     step(id, raft::Persisted(*found));
     return {};
@@ -128,10 +128,9 @@ Lab::Done Lab::restart(Words& words) {
                      "a new core under a new id, added by 'change',");
     }
     const raft::HardState& kept = replica.disk.hard_state;
-    tell(id, "restarts with term " + std::to_string(kept.term) +
-                 (kept.vote == raft::kNobody ? "" : ", vote for " + name_of(kept.vote)) +
-                 ", log up to " + std::to_string(replica.disk.last()) +
-                 (replica.disk.damage ? ", damaged" : ""));
+    tell(id, fmt::format("restarts with term {}{}, log up to {}{}", kept.term,
+                         kept.vote == raft::kNobody ? "" : ", vote for " + name_of(kept.vote),
+                         replica.disk.last(), replica.disk.damage ? ", damaged" : ""));
     boot(id);
     tell(id, "in effect: " + to_string(replica.core->membership()));
     drain(id);
@@ -183,7 +182,7 @@ Lab::Done Lab::damage(Words& words) {
     const raft::Start::Damage before = disk.damage.value_or(raft::Start::Damage{first, last});
     disk.damage = raft::Start::Damage{.first = std::min(first, before.first),
                                       .last = std::max(last, before.last)};
-    tell(id, "disk loses entries " + std::to_string(first) + " to " + std::to_string(last));
+    tell(id, fmt::format("disk loses entries {} to {}", first, last));
     return {};
 }
 

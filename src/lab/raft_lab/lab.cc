@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/format.h"
 
 namespace distkv::raft_lab {
 
@@ -133,8 +134,8 @@ void Lab::obey(ReplicaId id, raft::Effects effects) {
         send_snapshot(id, to);
     }
     for (const raft::Fetch& fetch : effects.fetch) {
-        tell(id, "reads entries from " + std::to_string(fetch.first) + " on from its disk, for " +
-                     (fetch.for_whom == id ? "itself" : name_of(fetch.for_whom)));
+        tell(id, fmt::format("reads entries from {} on from its disk, for {}", fetch.first,
+                             fetch.for_whom == id ? "itself" : name_of(fetch.for_whom)));
         replica.core->step(now_, raft::Fetched{fetch, replica.disk.fetch(fetch)});
     }
 }
@@ -143,7 +144,7 @@ void Lab::store(ReplicaId id, std::vector<raft::Persist> persists) {
     Replica& replica = replicas_.at(id);
     for (raft::Persist& persist : persists) {
         if (replica.holds_storage) {
-            tell(id, "storage holds " + std::to_string(persist.sequence) + ": " + text_of(persist));
+            tell(id, fmt::format("storage holds {}: {}", persist.sequence, text_of(persist)));
         }
         replica.disk.under_way.push_back(std::move(persist));
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/format.h"
 #include "raft_lab/words.h"
 
 namespace distkv::raft_lab {
@@ -27,12 +28,12 @@ std::vector<std::string> kinds() {
 }
 
 std::string number(std::string_view name, std::uint64_t value) {
-    return value == 0 ? "" : " " + std::string(name) + " " + std::to_string(value);
+    return value == 0 ? "" : fmt::format(" {} {}", name, value);
 }
 
 std::string question(const Message& m) {
-    return " for term " + std::to_string(m.term) + ", log ends at " + text_of(m.at) +
-           (m.forced ? ", asked to by the leader" : "");
+    return fmt::format(" for term {}, log ends at {}{}", m.term, text_of(m.at),
+                       m.forced ? ", asked to by the leader" : "");
 }
 
 std::string vote_answer(const Message& m) {
@@ -65,10 +66,10 @@ std::string heartbeat(const Message& m) {
 
 std::string heartbeat_answer(const Message& m) {
     const bool all_durable = m.hint.index == m.at.index;
-    return " matches " + std::to_string(m.at.index) +
-           (all_durable ? "" : " (durable up to " + std::to_string(m.hint.index) + ")") +
-           number("round", m.read_id) + number("ceiling", m.ceiling.word) +
-           (m.forgot ? ", forgot" : "");
+    return fmt::format(" matches {}{}{}{}{}", m.at.index,
+                       all_durable ? "" : " (durable up to " + std::to_string(m.hint.index) + ")",
+                       number("round", m.read_id), number("ceiling", m.ceiling.word),
+                       m.forgot ? ", forgot" : "");
 }
 
 std::string details(const Message& m) {
@@ -100,7 +101,7 @@ std::string details(const Message& m) {
 }
 
 std::string details(const Snapshot& snapshot) {
-    return " " + text_of(snapshot.meta.at) + ", " + to_string(snapshot.meta.membership);
+    return fmt::format(" {}, {}", text_of(snapshot.meta.at), to_string(snapshot.meta.membership));
 }
 
 std::string details(const QuorumAsk& ask) {
@@ -108,8 +109,8 @@ std::string details(const QuorumAsk& ask) {
 }
 
 std::string details(const QuorumSay& say) {
-    return " for read " + std::to_string(say.ticket) + ", durable up to " +
-           std::to_string(say.answer.durable_last) + (say.answer.repairing ? ", forgot" : "");
+    return fmt::format(" for read {}, durable up to {}{}", say.ticket, say.answer.durable_last,
+                       say.answer.repairing ? ", forgot" : "");
 }
 
 struct KindOf {
@@ -139,7 +140,7 @@ std::string all_kinds() {
 }
 
 std::string text_of(raft::Position at) {
-    return std::to_string(at.index) + "/" + std::to_string(at.term);
+    return fmt::format("{}/{}", at.index, at.term);
 }
 
 std::string text_of(const Letter& letter) {

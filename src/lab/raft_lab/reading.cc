@@ -1,4 +1,5 @@
 // The three kinds of read: by the leader's lease, by read index, and by a quorum without a leader.
+#include "base/format.h"
 #include "raft_lab/lab.h"
 
 namespace distkv::raft_lab {
@@ -37,7 +38,7 @@ void Lab::take_read_ready(ReplicaId id, const raft::ReadReady& ready) {
         return;
     }
     if (replica.applied < *ready.index) {
-        tell(id, name + " has to wait until " + std::to_string(*ready.index) + " is applied");
+        tell(id, fmt::format("{} has to wait until {} is applied", name, *ready.index));
     }
     found->second.index = *ready.index;
     finish_reads(id);
@@ -54,8 +55,8 @@ void Lab::finish_reads(ReplicaId id) {
         if (reading.quorum && !reading.quorum->may_answer(*replica.core)) {
             tell(id, name + " must begin anew: the membership has changed");
         } else {
-            tell(id, name + " answered from the state at " + std::to_string(replica.applied) +
-                         ", at least " + std::to_string(*reading.index));
+            tell(id, fmt::format("{} answered from the state at {}, at least {}", name,
+                                 replica.applied, *reading.index));
         }
         return true;
     });

@@ -1,5 +1,7 @@
 #include "raft_lab/script.h"
 
+#include "base/format.h"
+
 namespace distkv::raft_lab {
 
 base::Result<bool> Script::take(std::string_view line) {
@@ -12,7 +14,7 @@ base::Result<bool> Script::take(std::string_view line) {
     }
     if (!done) {
         return base::fail(base::Errc::kInvalid,
-                          "line " + std::to_string(line_) + ": " + done.error().detail);
+                          fmt::format("line {}: {}", line_, done.error().detail));
     }
     return !Lab::says_nothing(line);
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/limits.h"
 
 namespace distkv::sim {
@@ -27,9 +28,8 @@ std::string directory_of(const std::string& path) {
 
 Result<void> check_chunk(std::size_t size) {
     if (size > base::limits::kFileChunkBytesMax) {
-        return fail(Errc::kInvalid, std::to_string(size) + " bytes at once; at most " +
-                                        std::to_string(base::limits::kFileChunkBytesMax) +
-                                        " are allowed");
+        return fail(Errc::kInvalid, fmt::format("{} bytes at once; at most {} are allowed", size,
+                                                base::limits::kFileChunkBytesMax));
     }
     return {};
 }

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/format.h"
 
 namespace distkv::sim {
 namespace {
@@ -48,9 +49,9 @@ base::Result<Port> Exchange::listen(Port at, Wake wake) {
         }
     }
     if (!listeners_.try_emplace(at, Listening{.wake = std::move(wake), .waiting = {}}).second) {
-        return base::fail(base::Errc::kInvalid, "somebody listens already at node-" +
-                                                    to_string(at.node) + ":" +
-                                                    std::to_string(at.number));
+        return base::fail(
+            base::Errc::kInvalid,
+            fmt::format("somebody listens already at node-{}:{}", at.node, at.number));
     }
     return at;
 }
@@ -153,7 +154,7 @@ std::string Exchange::peer(End end) const {
     const Call& call = at(end);
     const std::uint64_t port =
         end.side == 0 ? call.port : kFreePortsFrom + end.call % (UINT16_MAX - kFreePortsFrom);
-    return "node-" + to_string(call.sides[1 - end.side].node) + ":" + std::to_string(port);
+    return fmt::format("node-{}:{}", to_string(call.sides[1 - end.side].node), port);
 }
 
 // ---- bytes

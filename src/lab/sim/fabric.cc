@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/limits.h"
 
 namespace distkv::sim {
@@ -38,8 +39,8 @@ base::Result<void> Fabric::send(world::Address from, world::Address to, base::By
     }
     if (payload.size() > base::limits::kFrameBytesMax) {
         return base::fail(base::Errc::kInvalid,
-                          "a frame of " + std::to_string(payload.size()) + " bytes; at most " +
-                              std::to_string(base::limits::kFrameBytesMax) + " are allowed");
+                          fmt::format("a frame of {} bytes; at most {} are allowed", payload.size(),
+                                      base::limits::kFrameBytesMax));
     }
     // However small an outbox is, one frame has room in an empty one.
     const std::size_t backlog = backlog_bytes(from.node, to.node);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "base/format.h"
 #include "base/limits.h"
 
 namespace distkv::crdt {
@@ -18,18 +19,16 @@ using base::Result;
 
 Result<void> check_count(std::size_t elements) {
     if (elements > base::limits::kCommandElementsMax) {
-        return fail(Errc::kInvalid, std::to_string(elements) +
-                                        " elements in one command, at most " +
-                                        std::to_string(base::limits::kCommandElementsMax));
+        return fail(Errc::kInvalid, fmt::format("{} elements in one command, at most {}", elements,
+                                                base::limits::kCommandElementsMax));
     }
     return {};
 }
 
 Result<void> check_value(ByteView value) {
     if (value.size() > base::limits::kValueBytesMax) {
-        return fail(Errc::kInvalid, "a value of " + std::to_string(value.size()) +
-                                        " bytes, at most " +
-                                        std::to_string(base::limits::kValueBytesMax));
+        return fail(Errc::kInvalid, fmt::format("a value of {} bytes, at most {}", value.size(),
+                                                base::limits::kValueBytesMax));
     }
     return {};
 }

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "crdt/position.h"
 #include "crdt/types/escrow_row.h"
@@ -60,9 +61,8 @@ base::Result<void> check_contents(const Field& field, const Cell& cell) {
 
 base::Result<void> check_cell(const Field& field, const Cell& cell) {
     const auto bad = [&](std::string_view what) {
-        return base::fail(base::Errc::kCorrupt, "a cell under tag " +
-                                                    std::to_string(static_cast<int>(field.tag)) +
-                                                    ": " + std::string(what));
+        return base::fail(base::Errc::kCorrupt, fmt::format("a cell under tag {}: {}",
+                                                            static_cast<int>(field.tag), what));
     };
     if (!is_known(field.tag) || field.tag == Tag::kSummary) {
         return bad("no cell has that tag");

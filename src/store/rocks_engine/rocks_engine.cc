@@ -10,6 +10,7 @@
 #include <rocksdb/write_batch.h>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "rocks_engine/bring_in.h"
 #include "rocks_engine/key_filter.h"
@@ -407,9 +408,11 @@ Result<void> check(const RocksOptions& options) {
                     "the directory \"" + options.directory + "\" is not an absolute path");
     }
     if (options.cache_bytes < kCacheBytesMin) {
-        return fail(Errc::kInvalid, "a cache of " + std::to_string(options.cache_bytes) +
-                                        " bytes; at least " + std::to_string(kCacheBytesMin) +
-                                        " are needed for values of the largest size");
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "a cache of {} bytes; at least {} are needed for values of the largest size",
+                options.cache_bytes, kCacheBytesMin));
     }
     if (options.memtable_bytes < (std::size_t{64} << 10) || options.background_threads < 1) {
         return fail(Errc::kInvalid,

@@ -8,6 +8,7 @@
 
 #include <rocksdb/sst_file_reader.h>
 
+#include "base/format.h"
 #include "rocks_engine/rocks_store.h"
 
 namespace distkv::rocks_engine {
@@ -78,7 +79,7 @@ std::vector<std::string> live_tables(rocksdb::DB& db, const std::string& directo
 
 std::string megabytes(std::uint64_t bytes) {
     const std::uint64_t tenths = bytes * 10 / 1'000'000;
-    return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " MB";
+    return fmt::format("{}.{} MB", tenths / 10, tenths % 10);
 }
 
 std::string text_of(rocksdb::DB& db, const std::string& directory) {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/format.h"
 #include "crdt/summary.h"
 #include "storage/applied_mark.h"
 #include "storage/threshold.h"
@@ -26,7 +27,7 @@ std::string shown(ByteView key) {
         out += kDigits[static_cast<unsigned char>(byte) >> 4U];
         out += kDigits[static_cast<unsigned char>(byte) & 15U];
     }
-    return key.size() > kShownBytes ? out + "... (" + std::to_string(key.size()) + " bytes)" : out;
+    return key.size() > kShownBytes ? fmt::format("{}... ({} bytes)", out, key.size()) : out;
 }
 
 }  // namespace

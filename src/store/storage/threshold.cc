@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/format.h"
 
 namespace distkv::storage {
 
@@ -44,9 +45,9 @@ base::Result<void> CollectionThreshold::check_readable(const VersionVector& as_o
     if (as_of.covers(collected_)) {
         return {};
     }
-    return base::fail(base::Errc::kInvalid, "versions as of " + to_string(as_of) +
-                                                " were collected; what is kept begins at " +
-                                                to_string(collected_));
+    return base::fail(base::Errc::kInvalid,
+                      fmt::format("versions as of {} were collected; what is kept begins at {}",
+                                  to_string(as_of), to_string(collected_)));
 }
 
 std::map<std::string, VersionVector> CollectionThreshold::holders() const {

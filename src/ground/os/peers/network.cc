@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
@@ -124,8 +125,8 @@ base::Result<void> Network::send_aside(world::Address to, base::Bytes payload) {
 base::Result<void> Network::send_by(Outbound* outbound, world::Address to, base::Bytes payload) {
     if (payload.size() > base::limits::kFrameBytesMax) {
         return base::fail(base::Errc::kInvalid,
-                          "a frame of " + std::to_string(payload.size()) + " bytes; at most " +
-                              std::to_string(base::limits::kFrameBytesMax) + " are allowed");
+                          fmt::format("a frame of {} bytes; at most {} are allowed", payload.size(),
+                                      base::limits::kFrameBytesMax));
     }
     if (to == peering_.me) {
         return send_to_self(std::move(payload));

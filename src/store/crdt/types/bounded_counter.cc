@@ -4,6 +4,7 @@
 #include <limits>
 #include <string>
 
+#include "base/format.h"
 #include "base/mutant.h"
 #include "crdt/command.h"
 #include "crdt/types/escrow_row.h"
@@ -42,14 +43,13 @@ Result<void> check_slice(const Books& books, std::int64_t wanted, const Lease& l
     const std::int64_t used = narrow(books.used(writer.dot.origin));
     const std::int64_t slice = narrow(std::max<Wide>(Wide{lease.leased_total} - used, 0));
     const std::int64_t held = narrow(std::max<Wide>(books.rights(writer.dot.origin), 0));
-    const std::string arithmetic = "wanted " + std::to_string(wanted) + ", available here " +
-                                   std::to_string(std::min(slice, held)) + " (leased " +
-                                   std::to_string(lease.leased_total) + ", of which used " +
-                                   std::to_string(used) + "; rights held " + std::to_string(held) +
-                                   "), in all " + std::to_string(shown(books));
+    const std::string arithmetic = fmt::format(
+        "wanted {}, available here {} (leased {}, of which used {}; rights held {}), in all {}",
+        wanted, std::min(slice, held), lease.leased_total, used, held, shown(books));
     if (lease.expires <= writer.dot.hlc) {
-        return fail(Errc::kInvalid, "the lease of this region on the counter ended at " +
-                                        time::to_string(lease.expires) + ": " + arithmetic);
+        return fail(Errc::kInvalid,
+                    fmt::format("the lease of this region on the counter ended at {}: {}",
+                                time::to_string(lease.expires), arithmetic));
     }
     if (wanted > slice) {
         return fail(Errc::kInvalid,
@@ -135,9 +135,10 @@ Answer bounded_reclaim(const KeyState& state, const DeadOrigin& dead, const Writ
     model::VersionVector seen = writer.seen;
     seen.raise({{writer.dot.hlc.word - 1}, writer.dot.origin});
     if (!seen.covers(dead.earlier)) {
-        return fail(Errc::kRetry,
-                    "earlier reclaims have not arrived here yet: " + to_string(dead.earlier) +
-                        ", and here is seen " + to_string(seen));
+        return fail(
+            Errc::kRetry,
+            fmt::format("earlier reclaims have not arrived here yet: {}, and here is seen {}",
+                        to_string(dead.earlier), to_string(seen)));
     }
     return on_books(state, writer, [&](Books& books, EscrowRow& own) -> Answer {
         const Wide used = books.used(dead.from);

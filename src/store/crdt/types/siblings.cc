@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/crc32c.h"
+#include "base/format.h"
 #include "base/limits.h"
 #include "crdt/command.h"
 #include "crdt/elements.h"
@@ -42,8 +43,9 @@ Result<void> check_arrived(const VersionVector& context, const KeyState& state,
     if (known.covers(context)) {
         return {};
     }
-    return fail(Errc::kRetry, "the context covers writes that have not arrived here yet: it says " +
-                                  to_string(context) + ", and here is seen " + to_string(known));
+    return fail(Errc::kRetry, fmt::format("the context covers writes that have not arrived here "
+                                          "yet: it says {}, and here is seen {}",
+                                          to_string(context), to_string(known)));
 }
 
 }  // namespace
@@ -119,10 +121,10 @@ Result<Written> write(const KeyState& state, const SiblingWrite& write,
     Effect effect{{Tag::kSiblings, {}, writer.dot.origin},
                   {.dot = writer.dot, .kind = Kind::kValue, .value = encode_siblings(own)}};
     if (effect.cell.value.size() > base::limits::kValueBytesMax) {
-        return fail(Errc::kInvalid, "the concurrent values of this region would take " +
-                                        std::to_string(effect.cell.value.size()) +
-                                        " bytes together, and the limit is " +
-                                        std::to_string(base::limits::kValueBytesMax));
+        return fail(Errc::kInvalid,
+                    fmt::format("the concurrent values of this region would take {} bytes "
+                                "together, and the limit is {}",
+                                effect.cell.value.size(), base::limits::kValueBytesMax));
     }
     if (const Cell* const before = state.find(effect.field)) {
         effect.cell.clears = before->clears;
