@@ -110,7 +110,7 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("keyspace describe shop", "standbys     us-east");
     planet.says("failover plan ireland", "hands over to us-east");
     planet.says("failover run eu-wets", "did you mean 'eu-west'?");
-    planet.says("keyspace create shop", "is there already");
+    planet.says("keyspace create shop", "already exists");
     planet.says("keyspace create town mode=global", "comes later");
     planet.says("keyspace drop shop", "add --yes if that is meant");
     planet.says("keyspace drop shop --yes", "shop is gone");

@@ -65,11 +65,11 @@ TEST(DirectoryBranches, AreRefusedWhereTheyCannotBe) {
         const std::string why = refusal(state, command);
         EXPECT_TRUE(why.contains(text)) << why;
     };
-    says(OpenBranches{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}}, "is not to be in region 2");
+    says(OpenBranches{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}}, "is not configured for region 2");
     says(SetRegions{kDefault, 1, {}}, "at least one region");
     says(SetRegions{kDefault, 1, {kHome, kHome}}, "named once");
     says(SetRegions{kDefault, 1, {kHome, {7}}}, "there is no region 7");
-    says(SetRegions{kDefault, 9, {kHome, kAway}}, "look at it again");
+    says(SetRegions{kDefault, 9, {kHome, kAway}}, "read it again");
     ASSERT_TRUE(state.apply(SetRegions{kDefault, 1, {kHome, kAway}}).has_value());
     const GroupId home = state.branches_in(kDefault).front();
     const ReplicaId founder = state.find(home)->initial.front();
@@ -168,7 +168,7 @@ TEST(DirectoryBranches, RegionsCanBeThereBeforeTheirNodes) {
     EXPECT_EQ(state.cluster().regions.at(RegionId{3}).at, "1,3");
     EXPECT_EQ(check(state.contents()), std::vector<std::string>{});
     EXPECT_TRUE(refusal(state, AddRegion{"mars", "here"}).contains("is not a pair of degrees"));
-    EXPECT_TRUE(refusal(state, AddRegion{"Mars", ""}).contains("there cannot be another"));
+    EXPECT_TRUE(refusal(state, AddRegion{"Mars", ""}).contains("cannot be added"));
     EXPECT_TRUE(refusal(state, SetRegions{kDefault, 1, {{3}, kHome}}).contains("no active node"));
 }
 

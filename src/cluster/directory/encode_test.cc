@@ -191,9 +191,9 @@ TEST(DirectoryBytes, CutOrChangedTheyAreRefusedOrSomethingElse) {
         EXPECT_FALSE(read && *read == contents) << size;
     }
     EXPECT_FALSE(Contents::decode(bytes + '\0').has_value());
-    // The last two use the format of a feature level other than the one they need.
+    // The last one uses the format of a feature level other than the one it needs.
     for (const std::string_view wrong : {"", "\x02\x01", "\x01", "\x01\x15", "\x01\x05\x01\x01",
-                                         "\x01\x12\x02\x04\x05", "\x02\x05\x01"}) {
+                                         "\xc8\x09\x02", "\x02\x05\x01"}) {
         EXPECT_FALSE(decode_command(wrong).has_value()) << hex(wrong);
     }
 }

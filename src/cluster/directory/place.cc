@@ -116,7 +116,7 @@ base::Result<void> State::check_place(const Place& command, const Branch& branch
         if (branch.region != RegionId{} && member->region != branch.region) {
             return fail(
                 Errc::kInvalid,
-                fmt::format("node {} is not in {}, where {} shall stand", to_string(command.add),
+                fmt::format("node {} is not in {}, where {} belongs", to_string(command.add),
                             cluster().regions.at(branch.region).name, name));
         }
         if (holds_any(branch, command.add) && !MUTANT(directory_places_twice_on_a_node)) {

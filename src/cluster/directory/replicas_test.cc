@@ -117,7 +117,7 @@ TEST(DirectoryReplicas, PlaceRefusesWhatCannotBe) {
     t.refuses(Place{kGroup, 1, NodeId{2}, t.three}, Errc::kInvalid, "choose another one");
     t.refuses(Place{kGroup, 1, NodeId{3}, t.three}, Errc::kInvalid, "choose another one");
     t.refuses(Place{kGroup, 1, NodeId{9}, t.three}, Errc::kInvalid, "not active");
-    t.refuses(Place{kGroup, 1, NodeId{4}, ReplicaId{1}}, Errc::kInvalid, "not there");
+    t.refuses(Place{kGroup, 1, NodeId{4}, ReplicaId{1}}, Errc::kInvalid, "does not exist");
     t.refuses(Place{kGroup, 1, NodeId{4}, none}, Errc::kInvalid, "would have 4 voters");
     t.refuses(Place{kGroup, 1, kNoNode, t.three}, Errc::kInvalid, "would have 2 voters");
     t.must(Drain{NodeId{4}});
@@ -155,10 +155,10 @@ TEST(DirectoryReplicas, ReportsOnlyGoForward) {
     t.refuses(ReportMembers{kGroup, 10, 2, {{t.one, Role::kLearner}}}, Errc::kInvalid, "no voter");
     t.refuses(ReportMembers{kGroup, 10, 2, {{ReplicaId{999}, Role::kVoter}}}, Errc::kInvalid,
               "not one of its own");
-    t.refuses(ReportMembers{GroupId{99}, 10, 2, moved}, Errc::kNotFound, "has never been");
+    t.refuses(ReportMembers{GroupId{99}, 10, 2, moved}, Errc::kNotFound, "never existed");
     const ReplicaId five = t.must(Place{kGroup, 2, NodeId{5}, four}).replica;
     EXPECT_NE(five, four);
-    t.refuses(ReportMembers{kGroup, 9, 3, t.voters()}, Errc::kInvalid, "said otherwise before");
+    t.refuses(ReportMembers{kGroup, 9, 3, t.voters()}, Errc::kInvalid, "an earlier report");
     EXPECT_TRUE(t.must(ReportMembers{kGroup, 9, 3, moved}).changed) << "it knows of the change";
 }
 
@@ -194,11 +194,11 @@ TEST(DirectoryReplicas, ALeaderIsPreferredUntilItGoes) {
     Three t;
     EXPECT_TRUE(t.must(PreferLeader{kGroup, t.three}).changed);
     t.ignores(PreferLeader{kGroup, t.three});
-    t.refuses(PreferLeader{kGroup, ReplicaId{1}}, Errc::kInvalid, "not there to lead");
+    t.refuses(PreferLeader{kGroup, ReplicaId{1}}, Errc::kInvalid, "does not exist");
     t.refuses(PreferLeader{GroupId{77}, t.one}, Errc::kNotFound, "no partition 77");
     t.must(Place{kGroup, 1, NodeId{4}, t.three});
     EXPECT_EQ(t.branch().preferred_leader, raft::kNobody);
-    t.refuses(PreferLeader{kGroup, t.three}, Errc::kInvalid, "not there to lead");
+    t.refuses(PreferLeader{kGroup, t.three}, Errc::kInvalid, "does not exist");
     t.must(PreferLeader{kGroup, t.one});
     EXPECT_TRUE(t.must(PreferLeader{kGroup, {}}).changed);
 }
@@ -225,8 +225,8 @@ TEST(DirectoryReplicas, ALostOneHasASuccessorOnItsNode) {
     t.ignores(lost);
 
     t.refuses(ReplicaLost{kGroup, t.one, NodeId{3}}, Errc::kInvalid, "is on node 1");
-    t.refuses(ReplicaLost{kGroup, ReplicaId{999}, NodeId{3}}, Errc::kNotFound, "has never been");
-    t.refuses(ReplicaLost{GroupId{99}, t.one, NodeId{1}}, Errc::kNotFound, "has never been");
+    t.refuses(ReplicaLost{kGroup, ReplicaId{999}, NodeId{3}}, Errc::kNotFound, "never existed");
+    t.refuses(ReplicaLost{GroupId{99}, t.one, NodeId{1}}, Errc::kNotFound, "never existed");
 }
 
 TEST(DirectoryReplicas, WhereTheMajorityIsLostPeopleDecide) {
@@ -296,7 +296,7 @@ TEST(DirectoryReplicas, OnlySoManyComeAndGo) {
         last = t.must(ReplicaLost{kGroup, last, NodeId{3}}).replica;
         ASSERT_NE(last, raft::kNobody);
     }
-    t.refuses(ReplicaLost{kGroup, last, NodeId{3}}, Errc::kRetry, "wait for some to be gone");
+    t.refuses(ReplicaLost{kGroup, last, NodeId{3}}, Errc::kRetry, "wait until some are done");
 }
 
 TEST(DirectoryReplicas, WhatACopyDoesNotKnowIsNotDestroyed) {

@@ -63,7 +63,7 @@ TEST(DirectoryState, SharedSettingsChangeTogetherAndOnce) {
     done(state, first);
     refused(state, ChangeSettings{2, {{"b", {}}, {"a", "z", kIfAbsent}}}, Errc::kNotFound,
             "'a' already exists");
-    refused(state, ChangeSettings{2, {{"c", {}, kIfPresent}}}, Errc::kNotFound, "'c' is not there");
+    refused(state, ChangeSettings{2, {{"c", {}, kIfPresent}}}, Errc::kNotFound, "'c' does not exist");
     refused(state, ChangeSettings{2, {{"c", std::string(model::kSharedBytesMax - 4, 'v')}}},
             Errc::kInvalid, "bytes in all");
     done(state, ChangeSettings{2, {{"a", {}, kIfPresent}}});
@@ -96,7 +96,7 @@ TEST(DirectoryState, BootstrapMakesTheFirstNodeAndTheDefaultKeyspace) {
     EXPECT_FALSE(again->changed);
     Bootstrap other = bootstrap_of(4, 3);
     other.cluster = ClusterId{78};
-    refused(state, other, Errc::kInvalid, "here already");
+    refused(state, other, Errc::kInvalid, "already exists");
 }
 
 TEST(DirectoryState, BootstrapRefusesWhatCannotBe) {
@@ -157,7 +157,7 @@ TEST(DirectoryState, EachChangeOfAKeyspaceHasAVersion) {
     EXPECT_EQ(done(state, SetHistory{KeyspaceId{1}, 1, 5000}).number, 2);
     unchanged(state, SetHistory{KeyspaceId{1}, 1, 5000});
     EXPECT_EQ(done(state, SetPolicy{KeyspaceId{1}, 2, 5}).number, 3);
-    refused(state, SetHistory{KeyspaceId{1}, 1, 5000}, Errc::kInvalid, "look at it again");
+    refused(state, SetHistory{KeyspaceId{1}, 1, 5000}, Errc::kInvalid, "read it again");
     EXPECT_EQ(state.find(KeyspaceId{1})->history_ms, 5000);
 
     EXPECT_EQ(state.find(KeyspaceId{1})->level, model::Level::kStrong);
@@ -192,7 +192,7 @@ TEST(DirectoryState, WhoeverComesFirstFromARegionOpensIt) {
         done(state, next);
     }
     nowhere.region = "one-more";
-    refused(state, nowhere, Errc::kInvalid, "there cannot be another");
+    refused(state, nowhere, Errc::kInvalid, "cannot be added");
 }
 
 TEST(DirectoryState, TheSameDataDirectoryIsTheSameNode) {
@@ -256,7 +256,7 @@ TEST(DirectoryState, WhatANodeSaysIsAsNewAsItsStamp) {
 TEST(DirectoryState, StatesOfAMember) {
     State state = cluster_of(1);
     const NodeId node = done(state, join_of(2)).node;
-    refused(state, Drain{node}, Errc::kInvalid, "holds nothing yet");
+    refused(state, Drain{node}, Errc::kInvalid, "holds no data yet");
     refused(state, Undrain{node}, Errc::kInvalid, "is joining");
     EXPECT_TRUE(done(state, Activate{node}).changed);
     unchanged(state, Activate{node});
@@ -314,7 +314,7 @@ TEST(DirectoryState, AKeyspaceIsMadeWhereItWasPlanned) {
 
     CreateKeyspace other = made;
     other.created = at(10);
-    refused(state, other, Errc::kInvalid, "is there already");
+    refused(state, other, Errc::kInvalid, "already exists");
 }
 
 TEST(DirectoryState, AKeyspaceIsRefusedIfItCannotBe) {
@@ -346,7 +346,7 @@ TEST(DirectoryState, ADroppedKeyspaceGoesWithItsLastReplica) {
     const KeyspaceId keyspace = done(state, made).keyspace;
     const GroupId group{3};
     const std::vector<ReplicaId> replicas = state.find(group)->initial;
-    refused(state, ReplicaGone{group, replicas[0], NodeId{1}}, Errc::kInvalid, "is wanted");
+    refused(state, ReplicaGone{group, replicas[0], NodeId{1}}, Errc::kInvalid, "is still wanted");
     EXPECT_TRUE(done(state, DropKeyspace{keyspace}).changed);
     unchanged(state, DropKeyspace{keyspace});
     EXPECT_EQ(state.branch_of(keyspace, model::SlotId{0}), std::nullopt);
@@ -382,7 +382,7 @@ TEST(DirectoryState, APolicyHasVersions) {
     EXPECT_EQ(done(state, SetPolicy{KeyspaceId{1}, 1, 5}).number, 2);
     unchanged(state, SetPolicy{KeyspaceId{1}, 1, 5});
     EXPECT_EQ(state.apply(SetPolicy{KeyspaceId{1}, 1, 5})->number, 2);
-    refused(state, SetPolicy{KeyspaceId{1}, 1, 4}, Errc::kInvalid, "look at it again");
+    refused(state, SetPolicy{KeyspaceId{1}, 1, 4}, Errc::kInvalid, "read it again");
     refused(state, SetPolicy{KeyspaceId{1}, 2, 0}, Errc::kInvalid, "1 to 7");
     refused(state, SetPolicy{KeyspaceId{7}, 1, 1}, Errc::kNotFound, "no keyspace 7");
     unchanged(state, SetPolicy{KeyspaceId{1}, 2, 5});

@@ -31,7 +31,7 @@ base::Result<EntryHeader> decoded(base::ByteView bytes) {
 }
 
 TEST(EntryHeader, GoldenBytes) {
-    EXPECT_EQ(encoded({}), base::Bytes("\x01\x00\x00", 3));
+    EXPECT_EQ(encoded({}), base::Bytes("\x01\x01\x00", 3));
     const base::Bytes golden(
         "\x01\x03\xff\x01"
         "\x07\x02\xac\x02"
