@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "directory/state.h"
 #include "directory/weight.h"
 #include "directory/words.h"
@@ -28,8 +29,8 @@ base::Result<void> check_factor(std::uint64_t factor) {
 base::Result<void> check_level(model::Level level) {
     if (level == model::Level::kBounded) {
         return fail(Errc::kInvalid,
-                    "bounded says how old an answer may be, which only a request can: a keyspace "
-                    "is strong, session or eventual");
+                    "bounded needs a staleness limit, which only a request can give; a keyspace's "
+                    "level is strong, session or eventual");
     }
     return {};
 }
@@ -39,9 +40,11 @@ base::Result<void> check_level(model::Level level) {
 base::Result<void> State::check_room(std::size_t partitions) const {
     const std::size_t others = contents_.branches.size();
     if (others + partitions > kPartitionsMax) {
-        return fail(Errc::kInvalid, "a cluster has at most " + std::to_string(kPartitionsMax) +
-                                        " partitions, counted in each region, and there are " +
-                                        std::to_string(others));
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "a cluster has at most {} partitions, counted in each region, and there are {}",
+                kPartitionsMax, others));
     }
     return {};
 }
@@ -62,7 +65,7 @@ base::Result<void> State::check_new(const CreateKeyspace& command) const {
     }
     TRY(check_room(partitions * std::max<std::size_t>(1, command.regions.size())));
     if (cluster().next_keyspace.value > model::kKeyspaceIdMax) {
-        return fail(Errc::kInvalid, "there have been too many keyspaces");
+        return fail(Errc::kInvalid, "the cluster has run out of keyspace ids");
     }
     if (command.regions.empty()) {
         return check_placement(command.placement, command.policy.replication_factor, {});
@@ -90,7 +93,7 @@ base::Result<void> State::check_placement(const std::vector<std::vector<NodeId>>
             }
             if (region != RegionId{} && member->region != region) {
                 return fail(Errc::kInvalid,
-                            "node " + to_string(node) + " is not in region " + to_string(region));
+                            fmt::format("node {} is not in region {}", node, to_string(region)));
             }
         }
     }
@@ -106,7 +109,7 @@ base::Result<Answer> State::run(const CreateKeyspace& command) {
             return Answer{.keyspace = *there};
         }
         if (keyspace.state == KeyspaceState::kActive) {
-            return fail(Errc::kInvalid, "keyspace '" + command.name + "' is there already");
+            return fail(Errc::kInvalid, "keyspace '" + command.name + "' already exists");
         }
         // A dead node may keep its replicas for ever, so the name is free at once. But a late retry
         // must not bring the keyspace back.
@@ -231,9 +234,10 @@ base::Result<void> State::check_version(const Keyspace& keyspace, std::uint64_t 
     if (keyspace.policy_version == expected) {
         return {};
     }
-    return fail(Errc::kInvalid, "the policy of '" + keyspace.name + "' is at version " +
-                                    std::to_string(keyspace.policy_version) + ", not " +
-                                    std::to_string(expected) + ": look at it again");
+    return fail(
+        Errc::kInvalid,
+        fmt::format("the policy of '{}' is at version {}, not {}: read it again, then retry",
+                    keyspace.name, keyspace.policy_version, expected));
 }
 
 }  // namespace distkv::directory

@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "directory/check.h"
 #include "directory/state.h"
 #include "directory/words.h"
@@ -22,16 +23,17 @@ base::Result<void> check_bootstrap(const Bootstrap& command) {
                     "cluster and region need names of 1 to 64 letters a-z, digits, '_-.'");
     }
     if (const std::string wrong = check_info(command.info); !wrong.empty()) {
-        return fail(Errc::kInvalid, "the first node cannot be as it says: " + wrong);
+        return fail(Errc::kInvalid, "the first node is invalid: " + wrong);
     }
     if (command.info.weight == 0) {
         return fail(Errc::kInvalid,
                     "the first node holds the first keyspace: its weight cannot be 0");
     }
     if (command.feature_level > command.info.feature_level) {
-        return fail(Errc::kInvalid, "feature level " + std::to_string(command.feature_level) +
-                                        " is more than the first node's software knows (" +
-                                        std::to_string(command.info.feature_level) + ")");
+        return fail(
+            Errc::kInvalid,
+            fmt::format("feature level {} is more than the first node's software knows ({})",
+                        command.feature_level, command.info.feature_level));
     }
     if (!std::has_single_bit(command.partitions) || command.partitions > kPartitionsMax) {
         return fail(Errc::kInvalid, "a number of partitions must be a power of two up to 8192");
@@ -52,7 +54,7 @@ base::Result<Answer> State::run(const Bootstrap& command) {
             return Answer{.node = NodeId{1}, .keyspace = KeyspaceId{1}};
         }
         return fail(Errc::kInvalid, "cluster '" + cluster().name +
-                                        "' is here already: join it, or start from empty "
+                                        "' already exists: join it, or start from empty "
                                         "data directories");
     }
     TRY(check_bootstrap(command));
@@ -86,9 +88,9 @@ base::Result<Answer> State::run(const SetFeatureLevel& command) {
     }
     for (const auto& [node, member] : contents_.members) {
         if (!member.is_removed() && member.info.feature_level < command.level) {
-            return fail(Errc::kInvalid, "node " + to_string(node) + " knows only feature level " +
-                                            std::to_string(member.info.feature_level) +
-                                            ": upgrade it first");
+            return fail(Errc::kInvalid,
+                        fmt::format("node {} knows only feature level {}: upgrade it first", node,
+                                    member.info.feature_level));
         }
     }
     const bool changed =
@@ -101,13 +103,14 @@ base::Result<void> State::check_joiner(const Join& command) const {
         return fail(Errc::kInvalid, "a data directory needs an id that is not zero");
     }
     if (const std::string wrong = check_info(command.info); !wrong.empty()) {
-        return fail(Errc::kInvalid, "the node cannot be as it says: " + wrong);
+        return fail(Errc::kInvalid, "the node is invalid: " + wrong);
     }
     if (command.info.feature_level < cluster().feature_level) {
-        return fail(Errc::kInvalid,
-                    "the cluster is at feature level " + std::to_string(cluster().feature_level) +
-                        ", the node's software knows only " +
-                        std::to_string(command.info.feature_level) + ": upgrade it");
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "the cluster is at feature level {}, the node's software knows only {}: upgrade it",
+                cluster().feature_level, command.info.feature_level));
     }
     const auto nodes = std::ranges::count_if(
         contents_.members, [](const auto& at) { return !at.second.is_removed(); });
@@ -162,20 +165,23 @@ base::Result<Member*> State::member_at(NodeId node) {
 base::Result<Answer> State::run(const UpdateMember& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.incarnation != command.incarnation) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " has another data directory: whoever lost his must join "
-                                        "as a new node");
+        return fail(
+            Errc::kInvalid,
+            "node " + to_string(command.node) +
+                " has another data directory: a node that lost its data must join as a new node");
     }
     if (command.said <= member.said) {
         return Answer{.node = command.node};
     }
     if (const std::string wrong = check_info(command.info); !wrong.empty()) {
-        return fail(Errc::kInvalid, "the node cannot be as it says: " + wrong);
+        return fail(Errc::kInvalid, "the node is invalid: " + wrong);
     }
     if (command.info.feature_level < cluster().feature_level) {
-        return fail(Errc::kInvalid, "the cluster is at feature level " +
-                                        std::to_string(cluster().feature_level) + ": start node " +
-                                        to_string(command.node) + " with software that knows it");
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "the cluster is at feature level {}: start node {} with software that knows it",
+                cluster().feature_level, command.node));
     }
     if (command.info.weight == 0 && !branches_on(command.node).empty()) {
         return fail(Errc::kInvalid, "node " + to_string(command.node) +
@@ -190,8 +196,8 @@ base::Result<Answer> State::run(const UpdateMember& command) {
 base::Result<Answer> State::run(const Activate& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.state == MemberState::kDraining) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " is draining: undrain it if it shall stay");
+        return fail(Errc::kInvalid,
+                    "node " + to_string(command.node) + " is draining: undrain it to keep it");
     }
     const MemberState before = std::exchange(member.state, MemberState::kActive);
     return Answer{.changed = before != member.state};
@@ -200,8 +206,8 @@ base::Result<Answer> State::run(const Activate& command) {
 base::Result<Answer> State::run(const Drain& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.state == MemberState::kJoining) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " holds nothing yet: remove it if it shall not stay");
+        return fail(Errc::kInvalid,
+                    "node " + to_string(command.node) + " holds no data yet: remove it instead");
     }
     const MemberState before = std::exchange(member.state, MemberState::kDraining);
     return Answer{.changed = before != member.state};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/format.h"
 #include "time/duration_text.h"
 
 namespace distkv::geo {
@@ -56,7 +57,7 @@ time::Duration combined(bool parallel, time::Duration a, time::Duration b) {
 }
 
 std::string sum_text(const ServiceRow& row) {
-    return time::to_text(row.floor) + " light there and back + " + time::to_text(row.processing) +
+    return time::to_text(row.floor) + " round trip of light + " + time::to_text(row.processing) +
            " processing + " + time::to_text(row.children) +
            " for what it calls = " + time::to_text(row.required);
 }
@@ -119,7 +120,7 @@ void Checker::judge(ServiceRow& row, time::Duration children_timeouts) const {
     if (row.timeout < row.required) {
         row.compliance = Compliance::kImpossible;
         row.why = "a timeout of " + time::to_text(row.timeout) +
-                  " can never be kept: " + sum_text(row) + "; suggested is " +
+                  " can never be met: " + sum_text(row) + "; suggested is " +
                   time::to_text(row.suggested);
     } else if (row.timeout < time::saturating_add(row.required, row.buffer)) {
         row.compliance = Compliance::kTight;
@@ -128,9 +129,10 @@ void Checker::judge(ServiceRow& row, time::Duration children_timeouts) const {
                   " buffer = " + time::to_text(time::saturating_add(row.required, row.buffer));
     } else if (children_timeouts > share) {
         row.compliance = Compliance::kTight;
-        row.why = "what it calls may wait " + time::to_text(children_timeouts) + ", more than " +
-                  std::to_string(options_.child_percent_max) + " % of its own timeout of " +
-                  time::to_text(row.timeout) + " (" + time::to_text(share) + ")";
+        row.why =
+            fmt::format("what it calls may wait {}, more than {} % of its own timeout of {} ({})",
+                        time::to_text(children_timeouts), options_.child_percent_max,
+                        time::to_text(row.timeout), time::to_text(share));
     }
 }
 

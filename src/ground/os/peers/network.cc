@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "os/errno_text.h"
 
 namespace distkv::os {
@@ -124,14 +125,14 @@ base::Result<void> Network::send_aside(world::Address to, base::Bytes payload) {
 base::Result<void> Network::send_by(Outbound* outbound, world::Address to, base::Bytes payload) {
     if (payload.size() > base::limits::kFrameBytesMax) {
         return base::fail(base::Errc::kInvalid,
-                          "a frame of " + std::to_string(payload.size()) + " bytes; at most " +
-                              std::to_string(base::limits::kFrameBytesMax) + " are allowed");
+                          fmt::format("a frame of {} bytes; at most {} are allowed", payload.size(),
+                                      base::limits::kFrameBytesMax));
     }
     if (to == peering_.me) {
         return send_to_self(std::move(payload));
     }
     if (outbound == nullptr) {
-        return base::fail(base::Errc::kRetry, "nobody has said yet where " + to_string(to) + " is");
+        return base::fail(base::Errc::kRetry, "it is not known yet where " + to_string(to) + " is");
     }
     if (!outbound->flush_wanted()) {
         to_flush_.push_back(outbound);
