@@ -35,7 +35,7 @@ Result<admin::SettingValues> settings_in(const KeyspaceOptions& options, bool is
     }
     admin::SettingValues settings;
     for (const std::string& word : options.settings) {
-        TRY(settings.take(word, is_new_keyspace));
+        static_cast<void>(TRY(settings.take(word, is_new_keyspace)));
     }
     return settings;
 }
