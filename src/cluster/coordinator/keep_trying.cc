@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "coordinator/coordinator.h"
 #include "time/duration_text.h"
@@ -133,13 +134,27 @@ Next after_lag(model::Context& context, bool is_home, bool is_misled) {
     return level == model::Level::kEventual ? Next::kHome : Next::kNearby;
 }
 
+// Whether another attempt would get the same error.
+bool is_final(Errc code) {
+    return code == Errc::kInvalid || code == Errc::kFull || code == Errc::kOrphaned ||
+           code == Errc::kSessionLost;
+}
+
+// A client's orphan may still be applied, so its outcome stays unknown. The sender of a repair
+// needs to know that the repair is an orphan itself.
+bool is_orphaned_repair(const model::Request* request, const base::Error& error) {
+    return error.code == Errc::kOrphaned && request != nullptr &&
+           request->id.incarnation == partition::kRepairIncarnation;
+}
+
 std::unexpected<base::Error> giving_up(const base::Error& last, bool may_have_happened) {
-    const bool is_final = last.code == Errc::kInvalid || last.code == Errc::kFull;
     if (may_have_happened) {
-        const std::string why = is_final ? "one attempt had no answer, and the next one: " : "";
-        return base::fail(Errc::kUnknown, "it may have happened: " + why + last.detail);
+        const char* const why =
+            is_final(last.code) ? "one attempt got no reply, and its retry failed: " : "";
+        return base::fail(Errc::kUnknown,
+                          fmt::format("it may have happened: {}{}", why, last.detail));
     }
-    return base::fail(is_final ? last.code : Errc::kRetry, last.detail);
+    return base::fail(is_final(last.code) ? last.code : Errc::kRetry, last.detail);
 }
 
 template <class T>
@@ -215,7 +230,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         }
         last = std::move(answer).error();
         used.by(node, parts_.world.mono_now());
-        if (last.code == Errc::kInvalid || last.code == Errc::kFull) {
+        if (is_final(last.code)) {
             break;
         }
         may_have_happened = note_doubt(asked, last);
@@ -239,7 +254,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         last.detail += used.text();
     }
     counts_.unknown += may_have_happened ? 1 : 0;
-    co_return giving_up(last, may_have_happened);
+    co_return giving_up(last, may_have_happened && !is_orphaned_repair(request, last));
 }
 
 // The first node of a branch may answer only that another one leads it.

@@ -197,7 +197,7 @@ private:
             co_return base::fail(Errc::kRetry, "a home or a setting of the keyspace has changed");
         }
         auto reply = co_await parts_.coordinator.execute(std::move(request));
-        if (!reply && partition::is_listed_as_orphan(reply.error())) {
+        if (!reply && reply.error().code == Errc::kOrphaned) {
             // The repair was written, and lost in another failover. It is now an orphan itself.
             co_return model::Reply{.answers = {model::OpReply()}};
         }

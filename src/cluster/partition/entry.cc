@@ -36,7 +36,7 @@ constexpr std::uint8_t kFailure = 0;  // In place of a reply's version byte.
 constexpr auto kFailureFields = [](auto& f, auto& error) {
     constexpr std::size_t kTextBytesMax = 4096;
     f.marker(kFailure, true);
-    f.choice(error.code, Errc::kFull, "code of a failure");
+    f.choice(error.code, Errc::kOrphaned, "code of a failure");
     f.clipped(error.detail, kTextBytesMax);
 };
 

@@ -16,14 +16,6 @@ using base::GroupId;
 using base::Result;
 using world::Task;
 
-base::Error listed_as_orphan() {
-    return {Errc::kInvalid, "the write is listed as an orphan"};
-}
-
-bool is_listed_as_orphan(const base::Error& error) {
-    return error.detail.contains(listed_as_orphan().detail);
-}
-
 Fate fate_of(const LostWrite& write, const Record& home) {
     if (home.reigns.at(write.at).epoch == write.reign || home.retries.has(write.request)) {
         return Fate::kPresent;
@@ -111,7 +103,8 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
         co_return base::fail(Errc::kRetry, "the clock of the home's leader stands still");
     }
     Entry entry{.header = header_of(leading, record.state, stamp), .what = Changes()};
-    const base::Bytes refusal = encode_answer(std::unexpected(listed_as_orphan()));
+    const base::Bytes refusal =
+        encode_answer(base::fail(Errc::kOrphaned, "the write is listed as an orphan"));
     for (const model::ProposalId& request : may_come) {
         std::get<Changes>(entry.what).outcomes.push_back({.request = request, .answer = refusal});
     }

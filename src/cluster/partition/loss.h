@@ -19,11 +19,6 @@ struct Loss {
 // The incarnation in the id of a request that writes orphans again.
 inline constexpr std::uint64_t kRepairIncarnation = UINT64_MAX;
 
-// What the home answers to a retry of a request that it has judged lost, and the test for that. The
-// answer is stored in the log, and the coordinator may put words in front of it.
-base::Error listed_as_orphan();
-[[nodiscard]] bool is_listed_as_orphan(const base::Error& error);
-
 struct LostWrite {
     model::ProposalId request;  // Sequence 0: not known.
     std::uint64_t reign = 0;    // The epoch in which its reign began.

@@ -46,7 +46,7 @@ public:
     // will be stamped. Returns zero if that is not known.
     [[nodiscard]] time::Hlc close(base::GroupId id);
 
-    // Says which writes a home that is led here has. It refuses retries of the others from now on.
+    // Says which writes a home that is led here has. Retries of the others get kOrphaned.
     world::Task<base::Result<std::vector<Fate>>> judge(base::GroupId id,
                                                        std::vector<LostWrite> writes);
 

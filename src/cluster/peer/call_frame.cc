@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/fields.h"
+#include "base/format.h"
 #include "world/switchboard.h"
 
 namespace distkv::peer {
@@ -20,33 +21,16 @@ enum class Kind : std::uint8_t { kQuestion = 1, kAnswer = 2 };
 constexpr std::uint64_t kPatienceMicrosMax = std::uint64_t{24} * 3600 * 1'000'000;
 constexpr std::size_t kDetailBytesMax = 4096;
 
+// 0 stands for success.
 std::uint8_t number_of(Errc code) {
-    switch (code) {
-        case Errc::kInvalid:
-            return 1;
-        case Errc::kNotFound:
-            return 2;
-        case Errc::kRedirect:
-            return 3;
-        case Errc::kRetry:
-            return 4;
-        case Errc::kUnknown:
-            return 5;
-        case Errc::kCorrupt:
-            return 6;
-        case Errc::kFull:
-            return 7;
-    }
-    return 5;
+    return static_cast<std::uint8_t>(static_cast<int>(code) + 1);
 }
 
 Result<Errc> code_of(std::uint8_t number) {
-    constexpr Errc kCodes[] = {Errc::kInvalid, Errc::kNotFound, Errc::kRedirect, Errc::kRetry,
-                               Errc::kUnknown, Errc::kCorrupt,  Errc::kFull};
-    if (number == 0 || number > std::size(kCodes)) {
-        return base::fail(Errc::kCorrupt, "no error has the number " + std::to_string(number));
+    if (number == 0 || number > number_of(Errc::kSessionLost)) {
+        return base::fail(Errc::kCorrupt, fmt::format("unknown error code {}", number));
     }
-    return kCodes[number - 1];
+    return static_cast<Errc>(number - 1);
 }
 
 base::Encoder begin(Kind kind) {

@@ -6,7 +6,7 @@
 //       varint number, byte service, varint timeout in microseconds, the question: the rest
 //     byte    2: an answer
 //       varint number, byte 0, the answer: the rest
-//       varint number, byte code of an error (1 to 7), the detail: the rest
+//       varint number, byte code of an error (base::Errc + 1), the detail: the rest
 //
 // The body of a question that is relayed by a third node (kPassOn, kForAnother):
 //     varint node, varint reactor, byte service, the question: the rest

@@ -32,8 +32,9 @@ TEST(CallFrame, GoldenBytesOfRelayedCalls) {
 
 TEST(CallFrame, RoundTrip) {
     EXPECT_EQ(std::get<Question>(decode_call(encode(kQuestion)).value()), kQuestion);
-    for (const Errc code : {Errc::kInvalid, Errc::kNotFound, Errc::kRedirect, Errc::kRetry,
-                            Errc::kUnknown, Errc::kCorrupt, Errc::kFull}) {
+    for (const Errc code :
+         {Errc::kInvalid, Errc::kNotFound, Errc::kRedirect, Errc::kRetry, Errc::kUnknown,
+          Errc::kCorrupt, Errc::kFull, Errc::kOrphaned, Errc::kSessionLost}) {
         const Answer answer{7, base::fail(code, "why")};
         const Answer back = std::get<Answer>(decode_call(encode(answer)).value());
         EXPECT_EQ(back.number, 7U);
@@ -53,8 +54,8 @@ TEST(CallFrame, WhatIsWrongIsNamed) {
     frame[5] = 99;
     EXPECT_EQ(why(frame), "service: 99 is above 12");
     frame = encode(Answer{7, base::fail(Errc::kRetry, "")});
-    frame[4] = 8;
-    EXPECT_EQ(why(frame), "no error has the number 8");
+    frame[4] = 10;
+    EXPECT_EQ(why(frame), "unknown error code 10");
     EXPECT_EQ(why(encode(Question{.patience = 25h})), "patience: 90000000000 is above 86400000000");
     for (std::size_t size = 0; size < 5; ++size) {
         EXPECT_FALSE(decode_call(encode(kQuestion).substr(0, size)).has_value()) << size;

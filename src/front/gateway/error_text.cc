@@ -22,6 +22,8 @@ bool begins_with_code(std::string_view text) {
 std::string error_text(const base::Error& error, bool writes) {
     switch (error.code) {
         case Errc::kInvalid:
+        case Errc::kOrphaned:
+        case Errc::kSessionLost:
             return begins_with_code(error.detail) ? error.detail : "ERR " + error.detail;
         case Errc::kNotFound:
             return "ERR " + error.detail;

@@ -84,6 +84,8 @@ HttpReply http_problem(Problem kind, ByteView detail) {
 HttpReply http_problem(const base::Error& error, bool writes) {
     switch (error.code) {
         case Errc::kInvalid:
+        case Errc::kOrphaned:
+        case Errc::kSessionLost:
             return http_problem(Problem::kMalformed, error.detail);
         case Errc::kNotFound:
             return http_problem(Problem::kNoSuchKeyspace, error.detail);

@@ -18,6 +18,10 @@ std::string_view name_of(Errc code) {
             return "corrupt";
         case Errc::kFull:
             return "full";
+        case Errc::kOrphaned:
+            return "orphaned";
+        case Errc::kSessionLost:
+            return "session lost";
     }
     return "?";
 }

@@ -11,15 +11,17 @@
 namespace distkv::base {
 
 // A code exists only when some caller does something different because of it.
-// Everything else is detail text.
+// Everything else is detail text, which no caller searches. The numbers are on disk and wire.
 enum class Errc : std::uint8_t {
-    kInvalid,   // The request is wrong; repeating it will not help.
-    kNotFound,  // There is no such thing.
-    kRedirect,  // Another replica owns this; the detail names it.
-    kRetry,     // Nothing happened; safe to repeat, later.
-    kUnknown,   // It may or may not have happened; repeat only if idempotent.
-    kCorrupt,   // Bytes on disk or wire fail their checksum.
-    kFull,      // No room; reads go on, writes have to wait for space.
+    kInvalid,      // The request is wrong; repeating it will not help.
+    kNotFound,     // There is no such thing.
+    kRedirect,     // Another replica owns this; the detail names it.
+    kRetry,        // Nothing happened; safe to repeat, later.
+    kUnknown,      // It may or may not have happened; repeat only if idempotent.
+    kCorrupt,      // Bytes on disk or wire fail their checksum.
+    kFull,         // No room; reads go on, writes have to wait for space.
+    kOrphaned,     // A failover lost this write and listed it as an orphan; it will not run again.
+    kSessionLost,  // Nothing happened; a failover may have lost what the session wrote or read.
 };
 
 std::string_view name_of(Errc code);

@@ -101,7 +101,9 @@ TEST(Result, Text) {
                  {Errc::kRetry, "retry"},
                  {Errc::kUnknown, "unknown outcome"},
                  {Errc::kCorrupt, "corrupt"},
-                 {Errc::kFull, "full"}};
+                 {Errc::kFull, "full"},
+                 {Errc::kOrphaned, "orphaned"},
+                 {Errc::kSessionLost, "session lost"}};
     for (const auto& [code, name] : names) {
         EXPECT_EQ(name_of(code), name);
     }

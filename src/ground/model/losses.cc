@@ -67,11 +67,11 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
 }
 
 base::Error lost_in_failover(std::string_view text) {
-    return {base::Errc::kInvalid, std::string(kLostCode) + std::string(text)};
+    return {base::Errc::kSessionLost, std::string(kLostCode) + std::string(text)};
 }
 
 bool is_lost_in_failover(const base::Error& error) {
-    return error.code == base::Errc::kInvalid && error.detail.starts_with(kLostCode);
+    return error.code == base::Errc::kSessionLost;
 }
 
 }  // namespace distkv::model

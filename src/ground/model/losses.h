@@ -43,7 +43,7 @@ struct Losses {
                                                    std::string_view keyspace) const;
 };
 
-// The kInvalid that refuses a request with a text of Losses::check().
+// The kSessionLost that refuses a request with a text of Losses::check().
 base::Error lost_in_failover(std::string_view text);
 [[nodiscard]] bool is_lost_in_failover(const base::Error& error);
 
