@@ -37,9 +37,9 @@ std::vector<std::string> successors(const Running& running) {
             !member.info.endpoints.resp.empty() && running.probes.is_up(node) &&
             !running.probes.excuses_of(node).has(control::Excuse::kLeaves)) {
             by_region[member.region].push_back(member.info.endpoints.resp);
-            by_distance.emplace(
-                running.host.measured_round_trip({node, {0}}).value_or(time::Duration::max()),
-                member.region);
+            by_distance.emplace(running.host.measured_round_trip(world::control_address(node))
+                                    .value_or(time::Duration::max()),
+                                member.region);
         }
     }
     const bool goes_abroad =

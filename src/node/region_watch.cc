@@ -88,7 +88,7 @@ RegionReport RegionWatch::own() const {
     const directory::State& directory = parts_.copy.state();
     RegionReport report;
     for (const auto& [node, member] : directory.contents().members) {
-        const auto measured = parts_.host.measured_round_trip({node, {0}});
+        const auto measured = parts_.host.measured_round_trip(world::control_address(node));
         if (measured && parts_.probes.is_up(node)) {
             report.round_trips_us[node] = micros(*measured);
         }
@@ -247,8 +247,8 @@ Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* questio
                                      time::Duration patience) {
     RegionReports reports;
     const auto ask_one = [&](NodeId node) -> Task<void> {
-        const auto answer =
-            co_await parts_.calls.ask({node, {0}}, peer::Service::kRegions, question, patience);
+        const auto answer = co_await parts_.calls.ask(world::control_address(node),
+                                                      peer::Service::kRegions, question, patience);
         if (auto report =
                 answer ? decode_region_report(*answer) : std::unexpected(answer.error())) {
             reports[node] = *std::move(report);

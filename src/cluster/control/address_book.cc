@@ -12,12 +12,12 @@ std::optional<Address> AddressBook::address_of(base::GroupId group, raft::Replic
     if (group.value == directory::kDirectoryGroup.value) {
         for (const auto& [node, member] : state.contents().members) {
             if (member.directory_replica == replica) {
-                return Address{node, {0}};
+                return world::control_address(node);
             }
         }
         for (const auto& [node, known] : known_) {
             if (known.replica == replica) {
-                return Address{node, {0}};
+                return world::control_address(node);
             }
         }
         return std::nullopt;
@@ -28,7 +28,7 @@ std::optional<Address> AddressBook::address_of(base::GroupId group, raft::Replic
     }
     const auto found = branch->replicas.find(replica);
     return found == branch->replicas.end() ? std::nullopt
-                                           : std::optional(Address{found->second.node, {0}});
+                                           : std::optional(world::data_address(found->second.node));
 }
 
 bool AddressBook::is_removed(base::NodeId node) const {
@@ -123,7 +123,8 @@ void AddressBook::introduce(base::NodeId node, const std::string& endpoint) {
     if (node == world_.node()) {
         return;
     }
-    if (const auto done = world_.network().introduce({node, {0}}, endpoint); !done) {
+    if (const auto done = world_.network().introduce(world::control_address(node), endpoint);
+        !done) {
         world_.log().warn("peer_not_introduced", {{"node", node}, {"why", done.error().detail}});
     }
 }

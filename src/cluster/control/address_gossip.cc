@@ -61,8 +61,8 @@ Task<void> AddressGossip::exchange(NodeId node) {
     const News news = own();
     const Told told{
         .revision = addresses_.revision(), .hears = news.hears, .at = world_.mono_now()};
-    const auto answer =
-        co_await calls_.ask({node, {0}}, peer::Service::kNews, encode(news), kGossipPatience);
+    const auto answer = co_await calls_.ask(world::control_address(node), peer::Service::kNews,
+                                            encode(news), kGossipPatience);
     if (auto theirs = answer ? decode_news(*answer) : std::unexpected(answer.error())) {
         told_[node] = told;
         take(node, *std::move(theirs));

@@ -110,7 +110,7 @@ Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) 
     question.fixed(kVersion);
     question.varint(group.value);
     question.varint(index);
-    const auto answer = co_await calls_.ask({node, {0}}, peer::Service::kAudits,
+    const auto answer = co_await calls_.ask(world::data_address(node), peer::Service::kAudits,
                                             std::move(question).take(), kPatienceOfOne);
     if (!answer && answer.error().code != Errc::kNotFound) {
         // Even if the question was never sent: the audit must not wait for a dead node.

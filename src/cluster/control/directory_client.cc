@@ -102,8 +102,8 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
 Task<Result<Reply>> DirectoryClient::ask(NodeId node, const base::Bytes& question,
                                          time::Budget budget) {
     const time::Duration patience = std::min(kPatienceOfOne, budget.left(world_.mono_now()));
-    const base::Bytes answer =
-        CO_TRY(co_await calls_.ask({node, {0}}, peer::Service::kDirectory, question, patience));
+    const base::Bytes answer = CO_TRY(co_await calls_.ask(
+        world::control_address(node), peer::Service::kDirectory, question, patience));
     co_return decode_reply(answer);
 }
 

@@ -207,7 +207,7 @@ time::Duration Probes::silence_of(NodeId node) const {
 std::vector<NodeId> Probes::hears() const {
     std::vector<NodeId> up;
     for (const auto& [node, heard] : heard_) {
-        if (is_up(node) && !host_.is_silent({node, {0}})) {
+        if (is_up(node) && !host_.is_silent(world::control_address(node))) {
             up.push_back(node);
         }
     }

@@ -295,7 +295,8 @@ time::Duration Coordinator::patience_for(GroupId group) const {
     time::Duration farthest{};
     if (const directory::Branch* branch = parts_.directory().find(group)) {
         for (const auto& [id, replica] : branch->replicas) {
-            farthest = std::max(farthest, parts_.host.round_trip({replica.node, {0}}));
+            farthest =
+                std::max(farthest, parts_.host.round_trip(world::data_address(replica.node)));
         }
     }
     return kAttempt + kRoundTrips * farthest;
@@ -316,8 +317,9 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
         }
         co_return answer;
     }
-    const auto bytes = co_await parts_.calls.ask({node, {0}}, peer::Service::kPartitions,
-                                                 encode(Question{group, asked}), patience);
+    const auto bytes =
+        co_await parts_.calls.ask(world::data_address(node), peer::Service::kPartitions,
+                                  encode(Question{group, asked}), patience);
     if (!bytes) {
         if (bytes.error().code != Errc::kRetry) {
             forget_guess(group, node);

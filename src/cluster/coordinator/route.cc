@@ -58,7 +58,7 @@ GroupId Coordinator::nearest_branch(GroupId home) const {
     for (const GroupId group : branches) {
         const directory::Branch& branch = *directory.find(group);
         for (const auto& [id, replica] : branch.replicas) {
-            const world::Address at{replica.node, {0}};
+            const world::Address at = world::data_address(replica.node);
             const auto way = replica.node == parts_.world.node()
                                  ? time::Duration::zero()
                                  : parts_.host.measured_round_trip(at);

@@ -108,8 +108,9 @@ Task<Result<void>> Streams::send(Piece piece) {
     if (leader == NodeId{}) {
         co_return base::fail(Errc::kRetry, "nobody is known to lead the branch");
     }
-    static_cast<void>(CO_TRY(co_await parts_.calls.ask(
-        {leader, {0}}, peer::Service::kCopies, packer_.pack(encode(piece)), kCopyPatience)));
+    static_cast<void>(
+        CO_TRY(co_await parts_.calls.ask(world::data_address(leader), peer::Service::kCopies,
+                                         packer_.pack(encode(piece)), kCopyPatience)));
     co_return Result<void>();
 }
 

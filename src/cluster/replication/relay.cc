@@ -279,7 +279,7 @@ void Relay::ask_all() {
 
 Task<void> Relay::ask(NodeId node, std::vector<CatchUpRequest> lacking) {
     const time::MonoTime asked_at = parts_.world.mono_now();
-    const auto answer = co_await parts_.calls.ask({node, {0}}, peer::Service::kRelays,
+    const auto answer = co_await parts_.calls.ask(world::data_address(node), peer::Service::kRelays,
                                                   encode(lacking), kRelayPatience);
     const Result<bool> has_more =
         answer ? co_await take(*answer, asked_at, lacking) : std::unexpected(answer.error());

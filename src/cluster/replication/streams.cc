@@ -313,8 +313,9 @@ Task<void> Streams::deliver(NodeId node, Packed packed) {
     const std::vector<Sent>& sent = packed.sent;
     CHECK(!sent.empty());
     CHECK(sent.size() == packed.parcel.parts.size());
-    const auto answer = co_await parts_.calls.ask({node, {0}}, peer::Service::kStreams,
-                                                  packer_.pack(encode(packed.parcel)), kPatience);
+    const auto answer =
+        co_await parts_.calls.ask(world::data_address(node), peer::Service::kStreams,
+                                  packer_.pack(encode(packed.parcel)), kPatience);
     Result<ParcelReply> receipt =
         answer ? decode_parcel_reply(*answer) : std::unexpected(answer.error());
     Way& way = ways_[node];

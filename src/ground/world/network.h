@@ -33,6 +33,16 @@ struct Address {
 
 std::string to_string(const Address& address);  // "7.0"
 
+// The reactor that runs what a node has once: the directory, probes and planning.
+constexpr Address control_address(base::NodeId node) {
+    return {node, {0}};
+}
+
+// The reactor that holds a node's replicas of partitions. A node uses only one so far.
+constexpr Address data_address(base::NodeId node) {
+    return {node, {0}};
+}
+
 struct Frame {
     Address from;
     base::Bytes payload;

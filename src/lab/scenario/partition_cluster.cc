@@ -117,7 +117,7 @@ std::optional<world::Address> PartitionCluster::address_of(GroupId group,
     if (branch == nullptr || !branch->replicas.contains(replica)) {
         return std::nullopt;
     }
-    return world::Address{branch->replicas.at(replica).node, {0}};
+    return world::data_address(branch->replicas.at(replica).node);
 }
 
 partition::GroupState PartitionCluster::state_of(GroupId group) const {

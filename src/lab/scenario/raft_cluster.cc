@@ -112,7 +112,7 @@ multiraft::HostServices RaftCluster::services(World& world) {
             if (found == directory_.end()) {
                 return std::nullopt;
             }
-            return world::Address{found->second.node, {0}};
+            return world::data_address(found->second.node);
         },
         .make_machine =
             [this, &world](GroupId group, ReplicaId) {

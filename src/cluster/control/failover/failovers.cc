@@ -57,8 +57,8 @@ Task<Survivors> Failovers::ask_survivors() {
         }
     };
     const auto ask = [&](NodeId node) -> Task<void> {
-        const auto answer = co_await parts_.calls.ask({node, {0}}, peer::Service::kSurvivors, {},
-                                                      kSurvivorPatience);
+        const auto answer = co_await parts_.calls.ask(
+            world::data_address(node), peer::Service::kSurvivors, {}, kSurvivorPatience);
         if (answer) {
             add(decode_survivors(*answer).value_or(Survivors()));
         }
