@@ -119,7 +119,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
             part->is_all = part->is_all && fresh.has_value();
             part->closed = part->is_all ? fresh->closed : time::Hlc{};
             part->acknowledged = part->is_all ? fresh->acknowledged : time::Hlc{};
-            const bool claims_more = MUTANT(stream_relays_as_if_it_were_new);
+            const bool claims_more = MUTANT(replication_relays_as_current);
             relayed.ages.push_back(part->is_all && !claims_more ? fresh->age : time::Duration{0});
             relayed.parcel.parts.push_back(*std::move(part));
             break;

@@ -402,7 +402,7 @@ void Streams::note_progress(const Sent& sent, const Standing& standing, Feed& fe
 // Any new leader of the branch has all that was taken before. Only the presumed leader is believed
 // when it names another node, or two nodes that name each other would be asked endlessly.
 void Streams::go_back(const Sent& sent, const NotTaken& why, Feed& feed) {
-    const bool knows = why.leader != NodeId{} && !MUTANT(stream_asks_who_led_before);
+    const bool knows = why.leader != NodeId{} && !MUTANT(replication_asks_who_led_before);
     const bool is_new = knows && why.leader == sent.to;  // It has just been elected.
     const bool names_another = knows && !is_new && sent.to == parts_.leader_of(sent.group);
     ++feed.round;

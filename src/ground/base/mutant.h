@@ -133,9 +133,9 @@
     X(gateway_http_trusts_any_page, "a page of a stranger may write through a browser")            \
     X(gateway_replies_out_of_order, "the reply of what had to be waited for stands too early")     \
     X(node_ignores_hanging_disk, "a node whose disk hangs goes on as if all were well")            \
-    X(stream_trusts_an_old_disk, "a home does not compare its history with its branches")          \
-    X(stream_relays_as_if_it_were_new, "what a branch passes on passes for current")               \
-    X(stream_asks_who_led_before, "a home does not heed who leads a branch, as a refusal says")    \
+    X(replication_trusts_an_old_disk, "a home does not compare its history with its branches")     \
+    X(replication_relays_as_current, "what a branch passes on passes for current")                 \
+    X(replication_asks_who_led_before, "a home ignores the leader that a refusal names")           \
     X(stream_forgets_half_close, "finish() does not tell the other side")                          \
     X(stream_loses_order_after_a_split, "what was split in two arrives with its end first")        \
     X(control_creates_from_a_stale_copy, "a replica is created by a copy that may be outdated")    \

@@ -386,7 +386,7 @@ TEST(FullDisk, AnOperatorMovesAnAsyncHome) {
 
 #if DISTKV_MUTANTS
 TEST(DiskBugs, AnOldDiskThatIsTrustedLosesWrites) {
-    const base::PlantedBug bug("stream_trusts_an_old_disk");
+    const base::PlantedBug bug("replication_trusts_an_old_disk");
     Disks planet(1, 20s);
     planet.go_back({1}, 100ms);
     EXPECT_NE(planet.run_with_ledger(), kNothingWrong);

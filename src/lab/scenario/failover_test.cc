@@ -389,7 +389,7 @@ TEST_P(FailoverBugsLong, AreFound) {
 INSTANTIATE_TEST_SUITE_P(
     , FailoverBugsLong,
     ::testing::Values("control_promotes_too_early", "control_promotes_any_branch",
-                      "node_ignores_hanging_disk", "stream_trusts_an_old_disk",
+                      "node_ignores_hanging_disk", "replication_trusts_an_old_disk",
                       "control_narrows_at_home_first", "partition_acknowledges_alone",
                       "partition_needs_no_permission", "partition_joins_past_the_cutoff",
                       "partition_skips_the_cut", "coordinator_admits_lost_sessions"));

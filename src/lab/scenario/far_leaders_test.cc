@@ -92,7 +92,7 @@ TEST(FarLeaders, HearFromTheHomeSoon) {
 #if DISTKV_MUTANTS
 TEST(FarLeadersMutants, AHomeThatDoesNotHeedWhoLeadsIsSlower) {
     const time::Duration heeded = waited();
-    const base::PlantedBug bug("stream_asks_who_led_before");
+    const base::PlantedBug bug("replication_asks_who_led_before");
     EXPECT_GT(waited(), heeded);
 }
 #endif

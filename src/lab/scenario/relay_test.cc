@@ -149,7 +149,7 @@ TEST(Relay, NothingBecomesYoungerOnTheWay) {
 
 #if DISTKV_MUTANTS
 TEST(RelayMutants, WhatPassesForCurrentIsNoticed) {
-    const base::PlantedBug bug("stream_relays_as_if_it_were_new");
+    const base::PlantedBug bug("replication_relays_as_current");
     EXPECT_LT(youngest_when_home_is_cut_off(), 14s);
 }
 #endif
