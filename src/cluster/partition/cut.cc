@@ -101,12 +101,13 @@ Result<void> Follower::note_closed(GroupId id) {
     Leading& leading = *TRY(replicas_.lead_now(id));
     const time::Hlc newest = record.seen.newest();
     const Closed closed{
-        .until = std::max(leading.closed, record.cuts.last_closed),
+        .until = std::max(leading.promises.closed(), record.cuts.last_closed),
         .is_last = replicas_.age_of(id).value_or(kHomeSilentAfter) >= kHomeSilentAfter};
     const bool is_news = record.cuts.last_closed != (closed.is_last ? closed.until : time::Hlc{}) ||
                          (record.cuts.firm < newest && record.cuts.firm_at(closed.until) >= newest);
-    if (is_news && !leading.state_proposed && leading.closed_index <= record.mark.at.index) {
-        leading.closed_index = TRY(replicas_.append_control(id, closed)).index;
+    if (is_news && !leading.proposals.state() &&
+        leading.following.closed_index_ <= record.mark.at.index) {
+        leading.following.closed_index_ = TRY(replicas_.append_control(id, closed)).index;
     }
     return {};
 }
@@ -114,7 +115,7 @@ Result<void> Follower::note_closed(GroupId id) {
 Result<void> Follower::check_cut(GroupId id, time::Hlc cut) {
     Leading& leading = *TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();
-    if (leading.last_index > record.mark.at.index) {
+    if (leading.proposals.last_index() > record.mark.at.index) {
         return base::fail(Errc::kRetry, "the branch has not applied everything yet");
     }
     return MUTANT(partition_skips_the_cut) ? Result<void>()
@@ -166,20 +167,21 @@ Task<Result<void>> Follower::take_back(GroupId id, Loss& loss) {
         TakenBack back = CO_TRY(co_await latest_writes(id, next, index));
         CHECK(!back.entries.empty());
         Leading& leading = *CO_TRY(replicas_.lead_now(id));
-        if (leading.state_proposed || leading.epoch != epoch || !leading.loss ||
-            leading.loss->cutoff != loss.cutoff || store_.find(id)->now().tip() != loss.tip) {
+        if (leading.proposals.state() || leading.tenure.epoch != epoch ||
+            !leading.following.loss_ || leading.following.loss_->cutoff != loss.cutoff ||
+            store_.find(id)->now().tip() != loss.tip) {
             co_return base::fail(Errc::kRetry, "the branch has changed meanwhile");
         }
         const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(back)));
-        leading.last_index = at.index;
-        leading.current_at.reset();
-        leading.closed = std::min(leading.closed, loss.cutoff);  // No session finds more here.
+        leading.proposals.note_data(at.index);
+        leading.following.current_at_.reset();
+        leading.promises.cut_closed(loss.cutoff);  // No session finds more here.
         CO_TRY(co_await host_.outcome(id, at));
         Leading& still = *CO_TRY(replicas_.lead_now(id));
-        if (still.epoch != epoch || store_.find(id)->now().tip() != next.tip) {
+        if (still.tenure.epoch != epoch || store_.find(id)->now().tip() != next.tip) {
             co_return base::fail(Errc::kRetry, "the branch has changed meanwhile");
         }
-        still.loss = loss = next;
+        still.following.loss_ = loss = next;
     }
     co_return Result<void>();
 }

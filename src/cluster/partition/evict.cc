@@ -94,7 +94,7 @@ Result<std::optional<Attempt>> Writes::sample(Leading& leading, const GroupState
         for (storage::ScannedKey& key : page.items) {
             if (key.type != crdt::Type::kNone &&
                 state.limit.may_evict(key.expires_ms.has_value()) &&
-                !leading.overlay.find(storage::key_prefix(key.name))) {
+                !leading.writes.overlay_.find(storage::key_prefix(key.name))) {
                 cache.add_sample(std::move(key), world_.rng());
             }
         }
@@ -105,10 +105,10 @@ Result<std::optional<Attempt>> Writes::sample(Leading& leading, const GroupState
         if (!page.next && cache.has_candidates()) {
             cache.forgive_samples();
         } else if (!page.next && cache.lap_found_none) {
-            if (leading.overlay.empty()) {
+            if (leading.writes.overlay_.empty()) {
                 return out_of_memory();
             }
-            return Attempt{AwaitApplied{{leading.last_index, leading.term}}};
+            return Attempt{AwaitApplied{{leading.proposals.last_index(), leading.tenure.term}}};
         }
     }
     return cache.has_candidates() ? std::nullopt : std::optional(Attempt{Yield{}});
@@ -123,7 +123,7 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& 
     for (const Cache::Candidate& each : chosen) {
         request.ops.push_back({.key = each.key.name.key, .action = model::Reap{}});
     }
-    Evaluation evaluation(store_, state, &leading.overlay);
+    Evaluation evaluation(store_, state, &leading.writes.overlay_);
     if (!TRY(evaluation.open_keys(request))) {
         return Attempt{NeedsRows{evaluation.missing(), true}};
     }
@@ -132,7 +132,7 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& 
         return *std::move(first);
     }
     commands::Workspace& keys = evaluation.workspace();
-    keys.begin(leading.evaluated_at, {reply.at, state.origin}, leading.seen);
+    keys.begin(leading.promises.expired_until(), {reply.at, state.origin}, leading.writes.seen_);
     keys.set_notified(options_.notified());
     for (const Cache::Candidate& each : chosen) {
         const base::Bytes& key = each.key.name.key;
@@ -155,7 +155,7 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& 
 
 void Writes::note_written(Leading& leading, const Record& record, Evaluation& evaluation) {
     leading.cache.note_applied(record.mark.at.index);
-    leading.cache.note_appended(leading.last_index, evaluation.adds());
+    leading.cache.note_appended(leading.proposals.last_index(), evaluation.adds());
     replicas_.note_read(leading, record, evaluation);
 }
 

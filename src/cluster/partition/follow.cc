@@ -49,7 +49,7 @@ Result<Leading*> Follower::lead_follower(GroupId id, GroupId source, std::uint64
                (state.epoch == epoch || MUTANT(partition_follows_old_epochs));
     };
     if (!follows(store_.find(id)->now().state) ||
-        (leading->state_proposed && !follows(*leading->state_proposed))) {
+        (leading->proposals.state() && !follows(*leading->proposals.state()))) {
         return base::fail(Errc::kRetry, "the group does not follow group " + to_string(source) +
                                             " in epoch " + std::to_string(epoch));
     }
@@ -57,13 +57,12 @@ Result<Leading*> Follower::lead_follower(GroupId id, GroupId source, std::uint64
 }
 
 void Follower::take_news(GroupId id, Leading& leading, const Told& told) {
-    CHECK(leading.epoch == told.epoch || MUTANT(partition_follows_old_epochs));
-    leading.current_at = std::max(leading.current_at, told.current_at);
-    leading.closed = std::max(leading.closed, told.closed);
-    leading.is_verified = leading.is_verified || (told.asks_permission && told.current_at);
-    const time::Hlc newest = store_.find(id)->now().seen.newest();
-    leading.acknowledged = std::max(leading.acknowledged, std::min(told.acknowledged, newest));
-    standbys_.wake_answers(id, leading.acknowledged);
+    CHECK(leading.tenure.epoch == told.epoch || MUTANT(partition_follows_old_epochs));
+    Following& following = leading.following;
+    following.current_at_ = std::max(following.current_at_, told.current_at);
+    following.is_verified_ = following.is_verified_ || (told.asks_permission && told.current_at);
+    leading.promises.raise_closed(told.closed);
+    standbys_.take_acknowledged(id, leading, told.acknowledged);
     followed_.wake_all();
 }
 
@@ -75,29 +74,28 @@ Task<Result<Standing>> Follower::follow(GroupId id, Followed next, Told told) {
     Leading* leading = CO_TRY(lead_follower(id, source, told.epoch));
     const Record* record = &store_.find(id)->now();
     if (told.asks_permission) {
-        leading->permitted_at = world_.mono_now();
+        leading->following.permitted_at_ = world_.mono_now();
     }
-    const bool is_pending = leading->followed_index > record->mark.at.index;
-    std::uint64_t expects = is_pending ? leading->followed : taken_from(source, *record);
+    const Following::Appended last = leading->following.appended_;
+    const bool is_pending = last.index > record->mark.at.index;
+    std::uint64_t expects = is_pending ? last.until : taken_from(source, *record);
     const bool continues =
         next.after == expects || (next.after > expects && MUTANT(partition_follows_over_gaps));
     const bool appends = continues && until > next.after;
-    if (appends || told.closed > leading->closed) {
-        leading->heard_at = world_.mono_now();
+    if (appends || told.closed > leading->promises.closed()) {
+        leading->following.heard_at_ = world_.mono_now();
     }
     if (appends) {
-        const std::optional<time::Hlc> newest =
-            CO_TRY(check_entries(next, record->state.space(),
-                                 is_pending ? leading->followed_newest : record->seen.newest()));
+        const std::optional<time::Hlc> newest = CO_TRY(check_entries(
+            next, record->state.space(), is_pending ? last.newest : record->seen.newest()));
         if (!newest) {
             co_return Standing{.differs = true};
         }
         const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(next)));
-        CHECK(at.index > leading->followed_index);
-        leading->followed = expects = until;
-        leading->followed_index = at.index;
-        leading->followed_newest = *newest;
-        leading->last_index = at.index;
+        CHECK(at.index > last.index);
+        expects = until;
+        leading->following.appended_ = {.index = at.index, .until = until, .newest = *newest};
+        leading->proposals.note_data(at.index);
         CO_TRY(co_await host_.outcome(id, at));
         leading = CO_TRY(lead_follower(id, source, told.epoch));
         record = &store_.find(id)->now();
@@ -124,7 +122,7 @@ Task<Result<void>> Follower::join(GroupId id, std::uint64_t epoch, Joined home) 
         co_return check_listed(*leading, record, home.reigns);
     }
     const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(home)));
-    leading->last_index = at.index;
+    leading->proposals.note_data(at.index);
     co_return co_await host_.outcome(id, at);
 }
 
@@ -134,22 +132,22 @@ Result<Survivor> Follower::survivor(GroupId id, bool may_be_empty) {
     if (!record.state.is_decided() || (!record.is_whole() && !may_be_empty)) {
         return base::fail(Errc::kRetry, "the branch here has not received everything yet");
     }
-    const time::Hlc told = std::max(leading.closed, record.cuts.last_closed);
+    const time::Hlc told = std::max(leading.promises.closed(), record.cuts.last_closed);
     return Survivor{.epoch = record.state.epoch,
                     .tip = record.tip(),
                     .closed = std::max(told, record.seen.newest()),
                     .silence = replicas_.age_of(id).value_or(time::Duration::max()),
-                    .permitted = world_.mono_now() - leading.permitted_at,
-                    .unheard = world_.mono_now() - leading.heard_at,
+                    .permitted = world_.mono_now() - leading.following.permitted_at_,
+                    .unheard = world_.mono_now() - leading.following.heard_at_,
                     .firm = std::min(record.cuts.firm_at(told), record.seen.newest()),
                     .was_told = told != time::Hlc{},
-                    .is_verified = leading.is_verified};
+                    .is_verified = leading.following.is_verified_};
 }
 
 Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied piece) {
     Leading* const leading = CO_TRY(lead_follower(id, piece.source, epoch));
     CO_TRY(store_.find(id)->check(piece));
-    leading->heard_at = world_.mono_now();
+    leading->following.heard_at_ = world_.mono_now();
     const Record::Cursor as_of{piece.source, piece.index};
     const Record::Copying after{as_of, piece.attempt, piece.number + 1};
     const bool is_last = !piece.record.empty();
@@ -158,7 +156,7 @@ Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied p
         CO_TRY(check_listed(*leading, store_.find(id)->now(), home.reigns));
     }
     const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(piece)));
-    leading->last_index = at.index;
+    leading->proposals.note_data(at.index);
     CO_TRY(co_await host_.outcome(id, at));
     const Record& now = CO_TRY(replicas_.here(id)).machine.now();
     const bool taken = is_last ? now.followed == as_of : now.copying == after;

@@ -1,19 +1,117 @@
-// What a node knows as the leader of a group, in one term and epoch. None of it is durable: the
-// next leader begins from the applied state and the group's ceiling.
+// What a node knows as the leader of a group, for one tenure. None of it is durable: the next leader
+// begins from the applied state and the group's ceiling.
+//
+// Each part below names its owner, and only the owner changes it. The parts without one change only
+// through their methods.
 #pragma once
 
-#include <cstdint>
+#include <algorithm>
 #include <map>
 #include <optional>
 
+#include "base/check.h"
 #include "partition/cache.h"
 #include "partition/gone_keys.h"
 #include "partition/group_state.h"
 #include "partition/loss.h"
 #include "partition/overlay.h"
-#include "raft/entry.h"
 
 namespace distkv::partition {
+
+// A tenure ends when any of these changes.
+struct Tenure {
+    std::uint64_t life = 0;   // Of the replica (multiraft::GroupView::life).
+    std::uint64_t term = 0;   // Of Raft.
+    std::uint64_t epoch = 0;  // Of the applied GroupState.
+
+    bool operator==(const Tenure&) const = default;
+};
+
+// The entries that this leader has appended. They may not be applied yet.
+class Proposals {
+public:
+    // The last entry that may change keys; 0 if there is none.
+    [[nodiscard]] std::uint64_t last_index() const { return last_index_; }
+    void note_data(std::uint64_t index) {
+        CHECK(index >= last_index_);
+        last_index_ = index;
+    }
+
+    // The state of the group that is proposed and not applied yet, and the index of its entry.
+    [[nodiscard]] const std::optional<GroupState>& state() const { return state_; }
+    [[nodiscard]] std::uint64_t state_index() const { return state_index_; }
+    void note_state(const GroupState& state, std::uint64_t index);
+
+    void note_applied(std::uint64_t index) {
+        if (state_index_ <= index) {
+            state_.reset();
+        }
+    }
+
+private:
+    std::uint64_t last_index_ = 0;
+    std::optional<GroupState> state_;
+    std::uint64_t state_index_ = 0;
+};
+
+// What the next write builds on. Owner: Writes.
+class WritesInFlight {
+public:
+    WritesInFlight() = default;
+    explicit WritesInFlight(const model::VersionVector& applied)
+        : seen_(applied), gone_(applied.newest()) {}
+
+    // These two cover the applied writes and the pending ones.
+    [[nodiscard]] time::Hlc newest() const { return seen_.newest(); }
+    [[nodiscard]] const LastWrites& gone() const { return gone_; }
+
+    void note_applied(std::uint64_t index) { overlay_.applied(index); }
+
+private:
+    friend class Writes;
+    struct Bundle {
+        raft::Position at;
+        std::size_t bytes = 0;
+    };
+
+    Overlay overlay_;  // Has every key and request of a pending entry.
+    model::VersionVector seen_;
+    LastWrites gone_;
+    Bundle bundle_;                  // The last entry of requests. More may join it.
+    std::uint64_t clear_index_ = 0;  // The last Clear. Nothing is evaluated before it is applied.
+};
+
+// What this leader has told readers and other branches about stamps. It outlasts a change of epoch.
+class Promises {
+public:
+    // No write is stamped at or below the floor: the past was read up to there, or a session has
+    // seen it.
+    [[nodiscard]] time::Hlc floor() const { return floor_; }
+    void raise_floor(time::Hlc to) { floor_ = std::max(floor_, to); }
+
+    // Every write that will ever be stamped up to this is applied here. Only a cut lowers it.
+    [[nodiscard]] time::Hlc closed() const { return closed_; }
+    void raise_closed(time::Hlc to) { closed_ = std::max(closed_, to); }
+    void cut_closed(time::Hlc to) { closed_ = std::min(closed_, to); }
+
+    // Keys were judged to have expired as of this time, so they must stay expired.
+    [[nodiscard]] time::Hlc expired_until() const { return expired_until_; }
+    void raise_expired_until(time::Hlc to) { expired_until_ = std::max(expired_until_, to); }
+
+private:
+    time::Hlc floor_;
+    time::Hlc closed_;
+    time::Hlc expired_until_;
+};
+
+// The group's time. Owner: LocalReplicas.
+class LeaderClock {
+    friend class LocalReplicas;
+
+    time::Hlc base_;  // expiry_time() counts on from this value, which it had at `base_at_`.
+    time::MonoTime base_at_{};
+    time::Hlc ceiling_wanted_;  // The last ceiling that was requested in advance.
+};
 
 // What a branch has answered to a parcel of its home.
 struct Receipt {
@@ -24,52 +122,75 @@ struct Receipt {
     time::MonoTime permits_until{};
 };
 
-struct Leading {
-    std::uint64_t life = 0;
-    std::uint64_t term = 0;
-    std::uint64_t epoch = 0;
-    std::uint64_t requests = 0;
-    Overlay overlay;
-    model::VersionVector seen;                 // Covers applied and pending writes.
-    LastWrites gone;                           // Covers applied and pending writes.
-    std::optional<GroupState> state_proposed;  // Proposed, and not applied yet.
-    std::uint64_t state_index = 0;
-    // The branch's position in the followed log, including pending entries. Once the entry at
-    // `followed_index` is applied, the record has the position.
-    std::uint64_t followed = 0;
-    std::uint64_t followed_index = 0;
-    time::Hlc followed_newest;                 // The stamp of the last write up to `followed`.
-    std::optional<time::MonoTime> current_at;  // The branch has all that its home had then.
-    time::Hlc closed;                // Every write that will ever be stamped up to this is here.
-    std::uint64_t closed_index = 0;  // The index of the last Closed entry.
-    std::uint64_t last_index = 0;    // The last entry of requests or of following.
-    struct Bundle {
-        raft::Position at;
-        std::size_t bytes = 0;
+// How far the standbys have come. Owner: StandbyGate.
+class Acknowledgements {
+public:
+    // The standbys have every write up to this. It never decreases, not even with a new epoch.
+    [[nodiscard]] time::Hlc until() const { return until_; }
+
+    void inherit(const Acknowledgements& before) { until_ = before.until_; }
+
+private:
+    friend class StandbyGate;
+
+    time::Hlc until_;
+    std::map<base::GroupId, Receipt> receipts_;  // At a home: each branch's best, of this epoch.
+};
+
+// How a branch stands to its home. Owner: Follower.
+class Following {
+public:
+    Following() = default;
+    // An earlier leader may have heard the home, and given permission, until `now`.
+    explicit Following(time::MonoTime now) : permitted_at_(now), heard_at_(now) {}
+
+    // The branch has all that its home had then; nullopt if that is not known.
+    [[nodiscard]] std::optional<time::MonoTime> current_at() const { return current_at_; }
+
+    void inherit(const Following& before);
+
+private:
+    friend class Follower;
+
+    // The last Followed entry. Once it is applied, the record says the same.
+    struct Appended {
+        std::uint64_t index = 0;  // In this group's log.
+        std::uint64_t until = 0;  // In the home's log.
+        time::Hlc newest;         // The last write up to there.
     };
-    Bundle bundle;  // The last entry of requests. More may join it.
-    // The index of the last Clear entry. Nothing is evaluated before it is applied.
-    std::uint64_t clear_index = 0;
-    time::Hlc past_read;  // The past was read up to this moment: no stamp may fall below.
-    time::Hlc ceiling_wanted;
-    time::Hlc
-        expiry_base;  // expiry_time() counts on from this value, which it had at `expiry_base_at`.
-    time::MonoTime expiry_base_at{};
-    time::Hlc evaluated_at;  // The latest time as of which a key was found gone or was evaluated.
+    Appended appended_;
+    std::uint64_t closed_index_ = 0;  // The last Closed entry. At most one is pending.
+    std::optional<time::MonoTime> current_at_;
+    time::MonoTime permitted_at_{};  // The branch gave no permission after this.
+    time::MonoTime heard_at_{};      // It got no news after this.
+    bool is_verified_ = false;       // It has had the home's whole log under this leader.
+    std::optional<Loss> loss_;       // The last loss that was found.
+    std::optional<Loss> listed_;  // The last that was listed. While they differ, it takes no copy.
+};
 
-    time::Hlc acknowledged;                     // The standbys have every write up to this.
-    std::map<base::GroupId, Receipt> receipts;  // At a home: the best one per branch.
-    time::MonoTime permitted_at{};              // At a branch: it gave no permission after this.
-    time::MonoTime heard_at{};                  // At a branch: it got no news after this.
-    bool is_verified = false;  // At a standby: it has had the home's whole log under this leader.
+// When to look for expired keys again. Owner: Upkeep; writes report expiries.
+class ReapSchedule {
+public:
+    void note_expiry(std::uint64_t at_ms) { next_expiry_ms_ = std::min(next_expiry_ms_, at_ms); }
 
-    std::optional<Loss> loss;
-    std::optional<Loss> listed;
+private:
+    friend class Upkeep;
 
-    // No key expires before this, as far as reap() knows. 0: it has not looked yet.
-    std::uint64_t next_expiry_ms = 0;
-    time::MonoTime reap_again{};
+    std::uint64_t next_expiry_ms_ = 0;  // No key expires before this. 0: not known.
+    time::MonoTime again_{};            // No walk through the keys begins before this.
+};
 
+// LocalReplicas::lead() makes one for each tenure.
+struct Leading {
+    Tenure tenure;
+    std::uint64_t requests = 0;  // Reads and writes in this tenure, for balancing the load.
+    Proposals proposals;
+    WritesInFlight writes;
+    Promises promises;
+    LeaderClock clock;
+    Acknowledgements acknowledgements;
+    Following following;
+    ReapSchedule reaping;
     Cache cache;  // Only used under a memory limit.
 };
 

@@ -49,40 +49,37 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
         return base::fail(Errc::kRetry, "this node has not compared its clock with others yet");
     }
     Leading& leading = leading_[id];
-    const GroupState& state = here.machine.now().state;
-    if (leading.life != here.group.life || leading.term != core.term() ||
-        leading.epoch != state.epoch) {
-        const bool leads_on = leading.life == here.group.life && leading.term == core.term();
-        const Leading before = std::exchange(leading, Leading{});
-        leading.life = here.group.life;
-        leading.term = core.term();
-        leading.epoch = state.epoch;
-        leading.seen = here.machine.now().seen;
-        if (!MUTANT(partition_forgets_former_promises)) {
-            leading.past_read = state.after;
-        }
-        if (leads_on) {  // Same leader, new epoch: its promises still hold.
-            leading.past_read = std::max(leading.past_read, before.past_read);
-            leading.evaluated_at = before.evaluated_at;
-            leading.closed = before.closed;
-            leading.acknowledged = before.acknowledged;
-            leading.is_verified = before.is_verified;
-        }
-        leading.permitted_at = leads_on ? before.permitted_at : world_.mono_now();
-        leading.heard_at = leads_on ? before.heard_at : world_.mono_now();
-        leading.gone = LastWrites(leading.seen.newest());
-        // Capped: stamps may have run far ahead, but the times at which keys were read cannot.
-        leading.expiry_base =
-            std::min(std::max({core.stamp_floor(), leading.seen.newest(), state.after}),
-                     time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.looks_ahead_max));
-        leading.expiry_base_at = world_.mono_now();
+    if (leading.tenure != Tenure{here.group.life, core.term(), here.machine.now().state.epoch}) {
+        begin_tenure(leading, here);
     }
     const std::uint64_t applied = here.machine.now().mark.at.index;
-    leading.overlay.applied(applied);
-    if (leading.state_index <= applied) {
-        leading.state_proposed.reset();
-    }
+    leading.writes.note_applied(applied);
+    leading.proposals.note_applied(applied);
     return &leading;
+}
+
+void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
+    const raft::Core& core = here.group.core;
+    const Record& record = here.machine.now();
+    const time::MonoTime now = world_.mono_now();
+    const Leading before =
+        std::exchange(leading, Leading{.tenure = {here.group.life, core.term(), record.state.epoch},
+                                       .writes = WritesInFlight(record.seen),
+                                       .following = Following(now)});
+    if (before.tenure.life == here.group.life && before.tenure.term == core.term()) {
+        // The same leader in a new epoch: its promises still hold.
+        leading.promises = before.promises;
+        leading.acknowledgements.inherit(before.acknowledgements);
+        leading.following.inherit(before.following);
+    }
+    if (!MUTANT(partition_forgets_former_promises)) {
+        leading.promises.raise_floor(record.state.after);
+    }
+    // Capped: stamps may have run far ahead, but the times at which keys were read cannot.
+    leading.clock.base_ =
+        std::min(std::max({core.stamp_floor(), record.seen.newest(), record.state.after}),
+                 time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.looks_ahead_max));
+    leading.clock.base_at_ = now;
 }
 
 Result<Leading*> LocalReplicas::lead_now(GroupId id) {
@@ -97,12 +94,14 @@ std::uint64_t LocalReplicas::requests_of(GroupId id) const {
 std::optional<Freshness> LocalReplicas::freshness_of(GroupId id) const {
     const Leading* const found = leading_.find(id);
     const multiraft::GroupView* const group = host_.find(id);
-    if (found == nullptr || !found->current_at || group == nullptr ||
-        group->core.role() != raft::Role::kLeader || group->core.term() != found->term ||
-        group->life != found->life || found->epoch != store_.find(id)->now().state.epoch) {
+    if (found == nullptr || !found->following.current_at() || group == nullptr ||
+        group->core.role() != raft::Role::kLeader || group->core.term() != found->tenure.term ||
+        group->life != found->tenure.life ||
+        found->tenure.epoch != store_.find(id)->now().state.epoch) {
         return std::nullopt;
     }
-    return Freshness{world_.mono_now() - *found->current_at, found->closed, found->acknowledged};
+    return Freshness{world_.mono_now() - *found->following.current_at(), found->promises.closed(),
+                     found->acknowledgements.until()};
 }
 
 std::optional<time::Duration> LocalReplicas::age_of(GroupId id) const {
@@ -134,15 +133,15 @@ Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry:
 time::Hlc LocalReplicas::expiry_time(Leading& leading) {
     const time::Hlc wall = time::Hlc::at(clock_.stamping_wall());
     const time::MonoTime now = world_.mono_now();
-    const time::Duration elapsed = now - leading.expiry_base_at;
+    const time::Duration elapsed = now - leading.clock.base_at_;
     const time::Duration lost =
         MUTANT(partition_time_stays_ahead) ? time::Duration::zero() : elapsed / 10;
-    const time::Hlc slowed = leading.expiry_base.ahead_by(elapsed - lost);
+    const time::Hlc slowed = leading.clock.base_.ahead_by(elapsed - lost);
     if (wall >= slowed) {
-        leading.expiry_base = wall;
-        leading.expiry_base_at = now;
+        leading.clock.base_ = wall;
+        leading.clock.base_at_ = now;
     }
-    return std::max({wall, slowed, leading.evaluated_at});
+    return std::max({wall, slowed, leading.promises.expired_until()});
 }
 
 // The ceiling is ahead of the wall clock, so that other reads need not wait. No window is added to
@@ -153,19 +152,25 @@ time::Hlc LocalReplicas::ceiling_for(time::Hlc moment) {
 }
 
 // Returns whether every later leader will find the key expired too: none falls behind the ceiling.
-// More keys may expire soon, so this requests the next ceiling before reads need it.
+// More keys may expire soon, so this renews the ceiling.
 bool LocalReplicas::ceiling_covers(GroupId id, const LocalReplica& here, Leading& leading,
                                    time::Hlc since) {
     const time::Hlc ceiling = here.group.core.ceiling();
     if (since > ceiling) {
         return false;
     }
-    if (since.ahead_by(options_.ceiling_window / 4) > std::max(ceiling, leading.ceiling_wanted)) {
-        leading.ceiling_wanted = ceiling_for(since);
-        host_.want_ceiling(id, leading.ceiling_wanted);
-    }
-    leading.evaluated_at = std::max(leading.evaluated_at, since);
+    renew_ceiling(id, leading, ceiling, since);
+    leading.promises.raise_expired_until(since);
     return true;
+}
+
+void LocalReplicas::renew_ceiling(GroupId id, Leading& leading, time::Hlc ceiling,
+                                  time::Hlc moment) {
+    time::Hlc& wanted = leading.clock.ceiling_wanted_;
+    if (moment.ahead_by(options_.ceiling_window / 4) > std::max(ceiling, wanted)) {
+        wanted = ceiling_for(moment);
+        host_.want_ceiling(id, wanted);
+    }
 }
 
 // ---- Waiting

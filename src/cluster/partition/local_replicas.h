@@ -90,6 +90,8 @@ public:
     [[nodiscard]] time::Hlc ceiling_for(time::Hlc moment);
     [[nodiscard]] bool ceiling_covers(base::GroupId id, const LocalReplica& here, Leading& leading,
                                       time::Hlc since);
+    // Requests the next ceiling if `moment` is close to the present one, so that no read waits.
+    void renew_ceiling(base::GroupId id, Leading& leading, time::Hlc ceiling, time::Hlc moment);
 
     // Waits for what the attempt needs before the next one.
     world::Task<base::Result<void>> wait(base::GroupId id, Attempt& attempt,
@@ -109,6 +111,7 @@ public:
     [[nodiscard]] const PartitionOptions& options() const { return options_; }
 
 private:
+    void begin_tenure(Leading& leading, const LocalReplica& here);
     world::Task<base::Result<void>> load_rows_once(base::GroupId id,
                                                    std::vector<storage::Range> rows);
 

@@ -49,26 +49,26 @@ Result<void> Follower::check_listed(Leading& leading, const Record& record, cons
 }
 
 Result<void> Follower::check_listed(Leading& leading, const Loss& loss) {
-    if (loss.cutoff >= loss.tip.newest || leading.listed == loss ||
+    if (loss.cutoff >= loss.tip.newest || leading.following.listed_ == loss ||
         MUTANT(partition_copies_before_listing)) {
         return {};
     }
-    leading.loss = loss;
+    leading.following.loss_ = loss;
     return base::fail(Errc::kRetry, "the branch has not listed its orphans yet");
 }
 
 std::optional<Loss> Follower::unlisted(GroupId id) {
     const Leading* const known = replicas_.last_led(id);
-    if (known == nullptr || known->loss == known->listed) {
+    if (known == nullptr || known->following.loss_ == known->following.listed_) {
         return std::nullopt;
     }
     const Result<Leading*> leading = replicas_.lead_now(id);
-    return leading ? (*leading)->loss : std::nullopt;
+    return leading ? (*leading)->following.loss_ : std::nullopt;
 }
 
 void Follower::note_listed(GroupId id, const Loss& loss) {
     if (unlisted(id) == loss) {
-        replicas_.last_led(id)->listed = loss;
+        replicas_.last_led(id)->following.listed_ = loss;
     }
 }
 
@@ -80,13 +80,13 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
     Leading& leading = *CO_TRY(replicas_.lead(id, replica));
     const Record& record = replica.machine.now();
     CO_TRY(check_takes_writes(record.state));
-    if (leading.state_proposed || !options_.directory_permits(id, record.state.epoch)) {
+    if (leading.proposals.state() || !options_.directory_permits(id, record.state.epoch)) {
         co_return base::fail(Errc::kRetry, "the home of the partition may be changing");
     }
     std::vector<Fate> fates;
     std::set<model::ProposalId> may_come;
     for (const LostWrite& write : writes) {
-        if (leading.overlay.find(write.request) || write.reign > record.state.epoch) {
+        if (leading.writes.overlay_.find(write.request) || write.reign > record.state.epoch) {
             co_return base::fail(Errc::kRetry, "the home has not applied everything yet");
         }
         fates.push_back(fate_of(write, record));
@@ -108,9 +108,9 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
     for (const model::ProposalId& request : may_come) {
         std::get<Changes>(entry.what).outcomes.push_back({.request = request, .answer = refusal});
     }
-    const raft::Position at{CO_TRY(append(id, leading, entry, {})), leading.term};
+    const raft::Position at{CO_TRY(append(id, leading, entry, {})), leading.tenure.term};
     for (const model::ProposalId& request : may_come) {
-        leading.overlay.put(at.index, request);
+        leading.writes.overlay_.put(at.index, request);
     }
     CO_TRY(co_await host_.outcome(id, at));
     co_return fates;

@@ -16,10 +16,9 @@ using world::Task;
 Task<Result<void>> Writes::configure(GroupId id, GroupState state) {
     const LocalReplica replica = CO_TRY(replicas_.here(id));
     Leading* leading = CO_TRY(replicas_.lead(id, replica));
-    CO_TRY(leading->state_proposed.value_or(replica.machine.now().state).check_next(state));
+    CO_TRY(leading->proposals.state().value_or(replica.machine.now().state).check_next(state));
     const raft::Position at = CO_TRY(replicas_.append_control(id, Configure{state}));
-    leading->state_proposed = state;
-    leading->state_index = at.index;
+    leading->proposals.note_state(state, at.index);
     Result<void> decided = co_await host_.outcome(id, at);
     standbys_.wake_answers(id);
     co_return decided;
@@ -32,8 +31,8 @@ Result<time::Hlc> Writes::promised(GroupId id) {
         return base::fail(Errc::kRetry, "the group takes writes: it will stamp more");
     }
     const raft::Core& core = host_.find(id)->core;
-    return std::max({core.stamp_floor(), core.ceiling(), record.seen.newest(), leading.past_read,
-                     leading.evaluated_at});
+    return std::max({core.stamp_floor(), core.ceiling(), record.seen.newest(),
+                     leading.promises.floor(), leading.promises.expired_until()});
 }
 
 // Stamps ascend along the log, and the next leader begins above the ceiling.
@@ -44,19 +43,16 @@ time::Hlc Writes::close(GroupId id) {
     }
     Leading& leading = **found;
     const Record& record = store_.find(id)->now();
-    if (leading.last_index > record.mark.at.index && !MUTANT(partition_closes_too_early)) {
+    if (leading.proposals.last_index() > record.mark.at.index &&
+        !MUTANT(partition_closes_too_early)) {
         return record.seen.newest();
     }
     const raft::Core& core = host_.find(id)->core;
     const time::Hlc now = time::Hlc::at(clock_.stamping_wall());
-    if (now.ahead_by(options_.ceiling_window / 4) >
-        std::max(core.ceiling(), leading.ceiling_wanted)) {
-        leading.ceiling_wanted = replicas_.ceiling_for(now);
-        host_.want_ceiling(id, leading.ceiling_wanted);
-    }
+    replicas_.renew_ceiling(id, leading, core.ceiling(), now);
     const time::Hlc closed = std::max(record.seen.newest(), std::min(now, core.ceiling()));
-    leading.past_read = std::max(leading.past_read, closed);
-    leading.closed = std::max(leading.closed, closed);
+    leading.promises.raise_floor(closed);
+    leading.promises.raise_closed(closed);
     return closed;
 }
 

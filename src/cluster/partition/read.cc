@@ -167,7 +167,7 @@ bool Reads::is_strong(GroupId id, const LocalReplica& here, const model::Context
 // The stamps of a group ascend along its log, so a replica that has one has all earlier ones.
 bool Reads::has_seen(GroupId id, const LocalReplica& here, time::Hlc seen) const {
     const Leading* const leading = replicas_.last_led(id);
-    const time::Hlc closed = leading == nullptr ? time::Hlc{} : leading->closed;
+    const time::Hlc closed = leading == nullptr ? time::Hlc{} : leading->promises.closed();
     return std::max(here.machine.now().seen.newest(), closed) >= seen;
 }
 
@@ -281,7 +281,7 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
     evaluation.workspace().begin(now);
     evaluation.workspace().set_seed(seed);
     if (!TRY(evaluation.open_keys(request)) ||
-        !TRY(evaluation.run(request, leading ? (*leading)->gone : none, reply))) {
+        !TRY(evaluation.run(request, leading ? (*leading)->writes.gone() : none, reply))) {
         return Attempt{NeedsRows{evaluation.missing()}};
     }
     for (const auto& [name, key] : evaluation.workspace().keys()) {

@@ -44,9 +44,9 @@ Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
     if (MUTANT(partition_past_stays_open)) {
         co_return as_of;
     }
-    leading->past_read = std::max(leading->past_read, as_of);
-    if (leading->last_index > store_.find(id)->now().mark.at.index) {
-        CO_TRY(co_await host_.outcome(id, {leading->last_index, leading->term}));
+    leading->promises.raise_floor(as_of);
+    if (leading->proposals.last_index() > store_.find(id)->now().mark.at.index) {
+        CO_TRY(co_await host_.outcome(id, {leading->proposals.last_index(), leading->tenure.term}));
     }
     CO_TRY(co_await standbys_.await_standbys(id, as_of));
     co_return as_of;

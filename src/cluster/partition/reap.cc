@@ -35,7 +35,7 @@ Task<void> Upkeep::reap() {
             const bool is_done = (co_await reap(group)).has_value();
             if (Leading* const leading = replicas_.last_led(group);
                 leading != nullptr && !is_done) {
-                leading->next_expiry_ms = 0;  // The next walk finds it again.
+                leading->reaping.next_expiry_ms_ = 0;  // The next walk finds it again.
             }
             co_await shrink(group);
         }
@@ -45,14 +45,15 @@ Task<void> Upkeep::reap() {
 Task<Result<void>> Upkeep::reap(GroupId id) {
     Leading* leading = CO_TRY(replicas_.lead_now(id));
     const GroupState state = store_.find(id)->now().state;
-    const std::uint64_t term = leading->term;
+    const std::uint64_t term = leading->tenure.term;
     const time::MonoTime began = world_.mono_now();
     if (!state.is_decided() || !state.is_home() || store_.find(id)->now().counts.expiring == 0 ||
-        leading->next_expiry_ms > millis_of(replicas_.expiry_time(*leading)) ||
-        began < leading->reap_again) {
+        leading->reaping.next_expiry_ms_ > millis_of(replicas_.expiry_time(*leading)) ||
+        began < leading->reaping.again_) {
         co_return Result<void>();
     }
-    leading->next_expiry_ms = UINT64_MAX;  // From now on, each write with an expiry lowers it.
+    leading->reaping.next_expiry_ms_ =
+        UINT64_MAX;  // From now on, each write with an expiry lowers it.
     std::uint64_t next_expiry_ms = UINT64_MAX;
     storage::Range rows = storage::slots(state.space(), state.slots);
     for (bool ended = false; !ended;) {
@@ -77,10 +78,10 @@ Task<Result<void>> Upkeep::reap(GroupId id) {
         rows.from = std::move(found.next).value_or(base::Bytes());
     }
     leading = CO_TRY(replicas_.lead_now(id));
-    if (leading->term == term) {
-        leading->next_expiry_ms = std::min(leading->next_expiry_ms, next_expiry_ms);
+    if (leading->tenure.term == term) {
+        leading->reaping.note_expiry(next_expiry_ms);
         const time::MonoTime now = world_.mono_now();
-        leading->reap_again = now + kRestFactor * (now - began);
+        leading->reaping.again_ = now + kRestFactor * (now - began);
     }
     co_return Result<void>();
 }

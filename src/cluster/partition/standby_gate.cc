@@ -65,8 +65,8 @@ Result<void> StandbyGate::check_permission(GroupId id, const LocalReplica& here)
                 : "the home runs on an older copy of its disk, and is being replaced");
     }
     for (const GroupId standby : state.standbys) {
-        const auto receipt = leading.receipts.find(standby);
-        if (receipt == leading.receipts.end() ||
+        const auto receipt = leading.acknowledgements.receipts_.find(standby);
+        if (receipt == leading.acknowledgements.receipts_.end() ||
             world_.mono_now() >= receipt->second.permits_until) {
             return base::fail(
                 Errc::kRetry,
@@ -87,27 +87,28 @@ bool StandbyGate::has_permission(GroupId id) {
 time::Hlc StandbyGate::held_by_standbys(const Leading& leading, const Record& record, GroupId but) {
     time::Hlc held = record.seen.newest();
     for (const GroupId standby : record.state.standbys) {
-        const auto receipt = leading.receipts.find(standby);
+        const auto receipt = leading.acknowledgements.receipts_.find(standby);
         if (standby != but) {
-            held = std::min(
-                held, receipt == leading.receipts.end() ? time::Hlc{} : receipt->second.newest);
+            held = std::min(held, receipt == leading.acknowledgements.receipts_.end()
+                                      ? time::Hlc{}
+                                      : receipt->second.newest);
         }
     }
-    return std::max(held, leading.acknowledged);
+    return std::max(held, leading.acknowledgements.until_);
 }
 
 // Never decreases: a branch that becomes a standby later is confirmed only when it has all this.
 time::Hlc StandbyGate::acknowledged(Leading& leading, const Record& record) {
     if (record.state.is_home()) {
-        leading.acknowledged = held_by_standbys(leading, record);
+        leading.acknowledgements.until_ = held_by_standbys(leading, record);
     }
-    return leading.acknowledged;
+    return leading.acknowledgements.until_;
 }
 
 // Returns the stamp up to which writes are acknowledged, and also in at least one other region.
 time::Hlc StandbyGate::held_elsewhere(Leading& leading, const Record& record) {
     time::Hlc foremost;
-    for (const auto& [follower, receipt] : leading.receipts) {
+    for (const auto& [follower, receipt] : leading.acknowledgements.receipts_) {
         foremost = std::max(foremost, receipt.newest);
     }
     return std::min(foremost, acknowledged(leading, record));
@@ -115,18 +116,27 @@ time::Hlc StandbyGate::held_elsewhere(Leading& leading, const Record& record) {
 
 void StandbyGate::take_receipt(GroupId id, const Receipt& receipt) {
     const Result<Leading*> leading = replicas_.lead_now(id);
-    if (!leading || (*leading)->epoch != receipt.epoch) {
+    if (!leading || (*leading)->tenure.epoch != receipt.epoch) {
         return;
     }
-    Receipt& best = (*leading)->receipts.try_emplace(receipt.follower, receipt).first->second;
+    Receipt& best =
+        (*leading)->acknowledgements.receipts_.try_emplace(receipt.follower, receipt).first->second;
     best.newest = std::max(best.newest, receipt.newest);
     best.permits_until = std::max(best.permits_until, receipt.permits_until);
     wake_answers(id, held_elsewhere(**leading, store_.find(id)->now()));
 }
 
+void StandbyGate::take_acknowledged(GroupId id, Leading& leading, time::Hlc until) {
+    const Record& record = store_.find(id)->now();
+    CHECK(!record.state.is_home(), "a home learns it from receipts only");
+    time::Hlc& known = leading.acknowledgements.until_;
+    known = std::max(known, std::min(until, record.seen.newest()));
+    wake_answers(id, known);
+}
+
 std::optional<time::Hlc> StandbyGate::acknowledged_for(GroupId id, GroupId follower) {
     const Result<Leading*> leading = replicas_.lead_now(id);
-    if (!leading || !options_.directory_permits(id, (*leading)->epoch)) {
+    if (!leading || !options_.directory_permits(id, (*leading)->tenure.epoch)) {
         return std::nullopt;
     }
     return held_by_standbys(**leading, store_.find(id)->now(), follower);
@@ -204,7 +214,7 @@ Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
         co_return unknown("another region may have taken over");
     }
     if (const Leading* const leading = replicas_.last_led(id)) {
-        for (const auto& [follower, receipt] : leading->receipts) {
+        for (const auto& [follower, receipt] : leading->acknowledgements.receipts_) {
             reply.replicated_to |=
                 receipt.newest >= reply.at ? std::uint64_t{1} << receipt.region.value : 0;
         }

@@ -30,6 +30,8 @@ public:
 
     // Tells a home that is led here what a branch has answered to a parcel.
     void take_receipt(base::GroupId id, const Receipt& receipt);
+    // Tells a following branch that is led here up to which stamp its home's standbys have come.
+    void take_acknowledged(base::GroupId id, Leading& leading, time::Hlc until);
 
     // Returns Told::acknowledged for a branch; nullopt without the directory's permission.
     [[nodiscard]] std::optional<time::Hlc> acknowledged_for(base::GroupId id,

@@ -47,14 +47,15 @@ std::size_t stamps_for(const Request& request) {
 
 // Returns the stamp above which the leader's next write will be.
 time::Hlc stamped_until(const Leading& leading, const LocalReplica& here) {
-    return std::max({here.group.core.stamp_floor(), leading.seen.newest(), leading.past_read});
+    return std::max(
+        {here.group.core.stamp_floor(), leading.writes.newest(), leading.promises.floor()});
 }
 
 Attempt pending(const Leading& leading, std::uint64_t index, Reply reply) {
     return {PendingWrite{.reply = std::move(reply),
-                         .at = {index, leading.term},
-                         .life = leading.life,
-                         .epoch = leading.epoch}};
+                         .at = {index, leading.tenure.term},
+                         .life = leading.tenure.life,
+                         .epoch = leading.tenure.epoch}};
 }
 
 Entry entry_of(model::EntryHeader header, const GroupState& state, const Request& request,
@@ -141,7 +142,7 @@ Task<Result<void>> Writes::await_write(GroupId id, const model::Context& context
 Result<void> Writes::check_request_id(const Leading& leading, const Request& request) const {
     const time::Hlc named{request.id.sequence};
     const base::NodeId node{request.id.coordinator};
-    const time::Hlc seen = leading.seen.newest();
+    const time::Hlc seen = leading.writes.newest();
     if (named <= options_.latest_from(node) || named <= seen.ahead_by(time::SkewLimits{}.refusal)) {
         return {};
     }
@@ -159,7 +160,7 @@ Result<void> Writes::stamp_above(Leading& leading, const LocalReplica& here, tim
     }
     const time::Hlc now = std::max(time::Hlc::at(clock_.stamping_wall()), clock_.last());
     if (seen <= now.ahead_by(kStampedAheadMax)) {
-        leading.past_read = seen;
+        leading.promises.raise_floor(seen);
         return {};
     }
     const bool is_soon = seen <= now.ahead_by(time::SkewLimits{}.refusal);
@@ -174,12 +175,12 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
     const LocalReplica replica = TRY(replicas_.here(id));
     Leading* leading = TRY(replicas_.lead(id, replica));
     const GroupState& state =
-        leading->state_proposed ? *leading->state_proposed : replica.machine.now().state;
+        leading->proposals.state() ? *leading->proposals.state() : replica.machine.now().state;
     TRY(check_route(state, request));
     TRY(check_reign(replica.machine.now().reigns, request.epoch));
     ++leading->requests;
-    if (leading->state_proposed && leading->state_proposed->epoch != leading->epoch) {
-        return Attempt{AwaitApplied{{leading->state_index, leading->term}}};
+    if (leading->proposals.state() && leading->proposals.state()->epoch != leading->tenure.epoch) {
+        return Attempt{AwaitApplied{{leading->proposals.state_index(), leading->tenure.term}}};
     }
     TRY(standbys_.check_permission(id, replica));
     if (state.needs_standby && !state.has_standbys) {
@@ -190,8 +191,8 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
                           "a strong write waits for a second region, and this keyspace has none; "
                           "add one, or write at the level quorum");
     }
-    if (const auto index = leading->overlay.find(request.id)) {
-        return Attempt{AwaitApplied{{*index, leading->term}}};
+    if (const auto index = leading->writes.overlay_.find(request.id)) {
+        return Attempt{AwaitApplied{{*index, leading->tenure.term}}};
     }
     if (const auto answer = TRY(replica.machine.now().remembered.find(request.id))) {
         if (answer->empty()) {
@@ -203,8 +204,8 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
     if (!has_room_(id) && needs_room(request)) {
         return base::fail(Errc::kFull, "too few nodes that hold this key have room on their disks");
     }
-    if (leading->clear_index > replica.machine.now().mark.at.index) {
-        return Attempt{AwaitApplied{{leading->clear_index, leading->term}}};
+    if (leading->writes.clear_index_ > replica.machine.now().mark.at.index) {
+        return Attempt{AwaitApplied{{leading->writes.clear_index_, leading->tenure.term}}};
     }
     if (state.limit.is_set() && !request.clears && (request.ops.empty() || needs_room(request))) {
         if (auto waits = TRY(make_room(id, *leading, replica, state, request))) {
@@ -224,16 +225,17 @@ Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& 
     if (auto first = TRY(take_stamps(leading, here, 1, reply.at))) {
         return *std::move(first);
     }
-    Entry entry{.header = header_of(
-                    leading, leading.state_proposed.value_or(here.machine.now().state), reply.at),
-                .what = Clear{.needs_from = request.needs_from, .answer = encode_answer(reply)}};
+    Entry entry{
+        .header = header_of(leading, leading.proposals.state().value_or(here.machine.now().state),
+                            reply.at),
+        .what = Clear{.needs_from = request.needs_from, .answer = encode_answer(reply)}};
     entry.header.proposal = request.id;
     // The keys that go were written before the Clear. For a missing key it is no write.
-    if (here.machine.now().counts.keys > 0 || !leading.overlay.empty()) {
-        leading.gone.add_all(leading.seen.newest());
+    if (here.machine.now().counts.keys > 0 || !leading.writes.overlay_.empty()) {
+        leading.writes.gone_.add_all(leading.writes.newest());
     }
-    leading.clear_index = TRY(append(id, leading, entry, request));
-    return pending(leading, leading.clear_index, std::move(reply));
+    leading.writes.clear_index_ = TRY(append(id, leading, entry, request));
+    return pending(leading, leading.writes.clear_index_, std::move(reply));
 }
 
 // Each write names the one before it, so a branch can tell whether its log has all its orphans.
@@ -244,7 +246,7 @@ model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& s
             .origin = state.origin,
             .epoch = state.epoch,
             .policy_version = state.policy_version,
-            .dependencies = state.has_branches ? leading.seen : model::VersionVector(),
+            .dependencies = state.has_branches ? leading.writes.seen_ : model::VersionVector(),
             .trace = {},
             .transaction = {}};
 }
@@ -253,9 +255,9 @@ model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& s
 // on the request counts as pending.
 Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& entry,
                                      const Request& request) {
-    CHECK(entry.header.hlc > leading.seen.newest() || MUTANT(partition_stamps_go_back),
+    CHECK(entry.header.hlc > leading.writes.newest() || MUTANT(partition_stamps_go_back),
           "stamps ascend along the log");
-    CHECK(entry.header.epoch == leading.epoch);
+    CHECK(entry.header.epoch == leading.tenure.epoch);
     encoded_.clear();
     encoded_.raw(kBundleHead);
     encoded_.nested([&] { encode(entry, encoded_); });
@@ -264,7 +266,7 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
         return base::fail(Errc::kInvalid,
                           "the request changes more at once than an entry of the log holds");
     }
-    Leading::Bundle& bundle = leading.bundle;
+    WritesInFlight::Bundle& bundle = leading.writes.bundle_;
     if (bundle.bytes + body.size() <= kBundleBytesMax &&
         host_.extend(id, bundle.at, body.substr(kBundleHead.size()))) {
         world_.mark(world::Mark::kEntryShared);
@@ -273,16 +275,16 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
         bundle = {TRY(host_.append(id, raft::Body(base::Bytes(body)))), body.size()};
     }
     const raft::Position at = bundle.at;
-    CHECK(at.term == leading.term);
-    CHECK(at.index >= leading.last_index);
-    leading.seen.raise({entry.header.hlc, entry.header.origin});
-    leading.overlay.put(at.index, request.id);
-    leading.last_index = at.index;
+    CHECK(at.term == leading.tenure.term);
+
+    leading.writes.seen_.raise({entry.header.hlc, entry.header.origin});
+    leading.writes.overlay_.put(at.index, request.id);
+    leading.proposals.note_data(at.index);
     return at.index;
 }
 
 // Takes `count` stamps from `first` on. They are above everything stamped or read here before. They
-// are not below `evaluated_at`, the time of the evaluation, so a key found expired stays so. They
+// are not below expired_until(), the time of the evaluation, so a key found expired stays so. They
 // need no ceiling: a later leader either has the entry and begins above it, or the entry was never
 // seen. If the group is ahead of the clock, the clock does not follow, because it would pull all
 // other groups along.
@@ -294,10 +296,10 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Local
     if (!stamp && stamp.error().code == Errc::kRetry) {
         return Attempt{AwaitClock{}};
     }
-    leading.evaluated_at = replicas_.expiry_time(leading);
+    leading.promises.raise_expired_until(replicas_.expiry_time(leading));
     first = std::max(TRY(stamp), time::Hlc{above.word + 1});
     if (!MUTANT(partition_gone_keys_return)) {
-        first = std::max(first, leading.evaluated_at);
+        first = std::max(first, leading.promises.expired_until());
     }
     // The past is read as of the end of a microsecond. Stay in one, so no read sees half a request.
     if (first.counter() + count > time::Hlc::kCounterMax + 1) {
@@ -310,14 +312,14 @@ Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const Local
 Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplica& here,
                                  const Request& request) {
     const GroupState& state =
-        leading.state_proposed ? *leading.state_proposed : here.machine.now().state;
+        leading.proposals.state() ? *leading.proposals.state() : here.machine.now().state;
     CHECK(state.is_home());
-    CHECK(leading.clear_index <= here.machine.now().mark.at.index);
+    CHECK(leading.writes.clear_index_ <= here.machine.now().mark.at.index);
     if (!state.limit.is_set() && options_.notified().empty() &&
-        plain_sets_.take(request, state, leading.overlay, store_.tier())) {
+        plain_sets_.take(request, state, leading.writes.overlay_, store_.tier())) {
         return append_plain_sets(id, leading, here, state, request);
     }
-    Evaluation evaluation(store_, state, &leading.overlay);
+    Evaluation evaluation(store_, state, &leading.writes.overlay_);
     if (!TRY(evaluation.open_keys(request))) {
         return Attempt{NeedsRows{evaluation.missing()}};
     }
@@ -326,9 +328,10 @@ Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplic
         return *std::move(first);
     }
     evaluation.workspace().set_seed(request.id.sequence);
-    evaluation.workspace().begin(leading.evaluated_at, {reply.at, state.origin}, leading.seen);
+    evaluation.workspace().begin(leading.promises.expired_until(), {reply.at, state.origin},
+                                 leading.writes.seen_);
     evaluation.workspace().set_notified(options_.notified());
-    if (!TRY(evaluation.run(request, leading.gone, reply))) {
+    if (!TRY(evaluation.run(request, leading.writes.gone_, reply))) {
         return Attempt{NeedsRows{evaluation.missing()}};
     }
     CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
@@ -351,7 +354,7 @@ Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const Lo
     std::swap(borrowed, plain_sets_.changes());
     const Result<std::uint64_t> index = append(id, leading, entry, request);
     std::swap(borrowed, plain_sets_.changes());
-    plain_sets_.note_pending(TRY(index), leading.overlay);
+    plain_sets_.note_pending(TRY(index), leading.writes.overlay_);
     return pending(leading, *index, std::move(reply));
 }
 
@@ -392,16 +395,16 @@ void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& eva
         }
         const std::uint64_t due_ms =
             crdt::has_debris(key.core) ? 0 : key.header.expires_ms.value_or(UINT64_MAX);
-        leading.next_expiry_ms = std::min(leading.next_expiry_ms, due_ms);
+        leading.reaping.note_expiry(due_ms);
         if (crdt::type_at(key.core, key.header, {}) == crdt::Type::kNone) {
-            leading.gone.add(name, key.written);
+            leading.writes.gone_.add(name, key.written);
         }
-        leading.overlay.put(index, storage::key_prefix(key.name), key.core);
+        leading.writes.overlay_.put(index, storage::key_prefix(key.name), key.core);
         for (auto& [field, part] : key.parts) {
             if (part.changed && crdt::has_element(field.first)) {
-                leading.overlay.put(index,
-                                    storage::element_prefix(key.name, field.first, field.second),
-                                    part.cells);
+                leading.writes.overlay_.put(
+                    index, storage::element_prefix(key.name, field.first, field.second),
+                    part.cells);
             }
         }
     }

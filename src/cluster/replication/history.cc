@@ -59,7 +59,7 @@ bool HistoryCheck::agrees(GroupId home, GroupId branch, const partition::Standin
     const partition::Record& record = parts_.store.find(home)->now();
     const bool differs = standing.differs || (last && *last != standing.newest);
     if ((differs || is_ahead(standing, record)) && !MUTANT(replication_trusts_an_old_disk)) {
-        outdated_[home] = (*leading)->term;
+        outdated_[home] = (*leading)->tenure.term;
         return false;
     }
     if (started_) {

@@ -1,0 +1,20 @@
+#include "partition/leading.h"
+
+#include "base/check.h"
+
+namespace distkv::partition {
+
+void Proposals::note_state(const GroupState& state, std::uint64_t index) {
+    CHECK(state.is_decided());
+    CHECK(index > std::max(state_index_, last_index_));
+    state_ = state;
+    state_index_ = index;
+}
+
+void Following::inherit(const Following& before) {
+    permitted_at_ = before.permitted_at_;
+    heard_at_ = before.heard_at_;
+    is_verified_ = before.is_verified_;
+}
+
+}  // namespace distkv::partition
