@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "base/overloaded.h"
 #include "directory/next_change.h"
 #include "directory/voters.h"
 #include "partition/entry.h"
@@ -32,17 +33,9 @@ std::uint64_t micros(time::Duration span) {
 
 // Each operation of a request counts as a write unless it only looked at a key. Returns nullopt if
 // the entry does not tell their number.
-std::optional<std::uint64_t> writes_in(base::ByteView bytes, model::SpaceId space) {
-    const auto entry = partition::decode_entry(bytes, space);
-    if (!entry) {
-        return std::nullopt;
-    }
-    const auto* const changes = std::get_if<partition::Changes>(&entry->what);
-    if (changes == nullptr) {
-        return std::holds_alternative<partition::Clear>(entry->what) ? 1 : 0;
-    }
+std::optional<std::uint64_t> writes_in(const partition::Changes& changes) {
     std::uint64_t writes = 0;
-    for (const partition::Outcome& outcome : changes->outcomes) {
+    for (const partition::Outcome& outcome : changes.outcomes) {
         if (outcome.answer.empty()) {
             return std::nullopt;
         }
@@ -52,6 +45,19 @@ std::optional<std::uint64_t> writes_in(base::ByteView bytes, model::SpaceId spac
         }
     }
     return writes;
+}
+
+std::optional<std::uint64_t> writes_in(base::ByteView bytes, model::SpaceId space) {
+    using namespace partition;
+    using Count = std::optional<std::uint64_t>;
+    const base::Overloaded by_kind{
+        [](const partition::Changes& changes) { return writes_in(changes); },
+        [](const Clear&) { return Count(1); },
+        [](const base::OneOf<Configure, Audit, Followed, Copied, Joined, Closed, TakenBack> auto&) {
+            return Count(0);
+        }};
+    const auto entry = decode_entry(bytes, space);
+    return entry ? std::visit(by_kind, entry->what) : std::nullopt;
 }
 
 std::optional<std::uint64_t> writes_in(const raft::Entry& raw, model::SpaceId space) {

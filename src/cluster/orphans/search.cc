@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/log.h"
+#include "base/overloaded.h"
 #include "crdt/counted.h"
 #include "crdt/elements.h"
 #include "crdt/header.h"
@@ -155,30 +156,48 @@ Result<void> Search::add_entry(base::ByteView bytes) {
 }
 
 Result<void> Search::add_decoded(const partition::Entry& entry) {
-    if (const auto* followed = std::get_if<partition::Followed>(&entry.what)) {
-        for (const base::Bytes& inner : followed->entries) {
-            TRY(add_entry(inner));
-        }
-        return {};
-    }
-    // The log also has repetitions, and writes that an earlier copy has replaced.
+    using namespace partition;
     const model::EntryHeader& header = entry.header;
+    const base::Overloaded by_kind{
+        [&](const Followed& followed) -> Result<void> {
+            for (const base::Bytes& inner : followed.entries) {
+                TRY(add_entry(inner));
+            }
+            return {};
+        },
+        [&](const Changes& changes) -> Result<void> {
+            if (reach(header)) {
+                for (const Outcome& outcome : changes.outcomes) {
+                    add_outcome(outcome);
+                }
+            }
+            return {};
+        },
+        [&](const Clear&) -> Result<void> {
+            if (reach(header)) {
+                add({.kind = Kind::kClear,
+                     .slot = state_.slots.from,
+                     .write = {.request = header.proposal, .at = header.hlc}});
+            }
+            return {};
+        },
+        // These are no writes. What a copy brought shows as a gap, and is found in the store.
+        [](const base::OneOf<Configure, Audit, Copied, Joined, Closed, TakenBack> auto&) {
+            return Result<void>();
+        }};
+    return std::visit(by_kind, entry.what);
+}
+
+// Advances to this write. Returns false if it is not the next lost one: the log also has
+// repetitions, and writes that an earlier copy has replaced.
+bool Search::reach(const model::EntryHeader& header) {
     if (header.hlc <= reached_ || header.hlc > newest_ ||
         header.epoch < reigns_.at(header.hlc).epoch) {
-        return {};
+        return false;
     }
     add_gap(header.dependencies.newest());
     reached_ = header.hlc;
-    if (const auto* changes = std::get_if<partition::Changes>(&entry.what)) {
-        for (const partition::Outcome& outcome : changes->outcomes) {
-            add_outcome(outcome);
-        }
-    } else if (std::holds_alternative<partition::Clear>(entry.what)) {
-        add({.kind = Kind::kClear,
-             .slot = state_.slots.from,
-             .write = {.request = header.proposal, .at = header.hlc}});
-    }
-    return {};
+    return true;
 }
 
 void Search::add_outcome(const partition::Outcome& outcome) {

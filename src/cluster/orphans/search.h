@@ -39,6 +39,7 @@ public:
 
 private:
     base::Result<void> add_decoded(const partition::Entry& entry);
+    bool reach(const model::EntryHeader& header);
     void add_outcome(const partition::Outcome& outcome);
     void add_gap(time::Hlc until);
     void add(Orphan orphan);

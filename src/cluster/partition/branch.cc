@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/mutant.h"
+#include "base/overloaded.h"
 #include "partition/staged.h"
 
 namespace distkv::partition {
@@ -11,10 +12,11 @@ using base::Errc;
 using base::Result;
 
 // Checks the state again: the proposer could not know what would be decided in the meantime.
-void StoreMachine::stage(const Configure& configure, std::uint64_t index, Staged& staged) const {
+Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index,
+                                 Staged& staged) const {
     const GroupState now = staged.state.value_or(now_.state);
     if (!now.check_next(configure.state)) {
-        return;
+        return {};
     }
     if (now.is_home() && now.is_decided() && !configure.state.is_home()) {
         staged.followed = Record::Cursor{group_, index};  // It shows what it has until it follows.
@@ -40,9 +42,10 @@ void StoreMachine::stage(const Configure& configure, std::uint64_t index, Staged
                             .inherited = staged.seen.newest(),
                             .above = configure.state.after});
     }
+    return {};
 }
 
-void StoreMachine::stage(const Joined& joined, Staged& staged) const {
+Result<void> StoreMachine::stage(const Joined& joined, Staged& staged) const {
     if (staged.state.value_or(now_.state).follows == joined.source &&
         staged.reigns.value_or(now_.reigns).may_join(staged.seen.newest(), joined.reigns)) {
         staged.followed = Record::Cursor{joined.source, joined.since};
@@ -51,6 +54,7 @@ void StoreMachine::stage(const Joined& joined, Staged& staged) const {
         staged.state = staged.state.value_or(now_.state);
         staged.state->has_standbys = joined.has_standbys;
     }
+    return {};
 }
 
 // Checks the position: two leaders may have proposed the same entries, or one may have missed some.
@@ -63,15 +67,7 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
         return {};
     }
     for (const base::ByteView bytes : TRY(followed.unbundled())) {
-        Entry entry = TRY(read(bytes, staged));
-        if (const auto* home = std::get_if<Configure>(&entry.what)) {
-            staged.state = staged.state.value_or(now_.state);
-            staged.state->has_standbys = home->state.has_standbys;
-        }
-        const time::Hlc at = entry.header.hlc;
-        staged.cuts.firm =
-            entry.is_firm() ? std::max(staged.cuts.firm, at) : staged.cuts.firm_at(at);
-        TRY(stage_effects(std::move(entry), staged));
+        TRY(stage_followed(TRY(read(bytes, staged)), staged));
     }
     staged.followed = Record::Cursor{followed.source, followed.until};
     const Record::Copying copying = staged.copying.value_or(now_.copying);
@@ -80,6 +76,25 @@ Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const
         staged.copying = Record::Copying{};  // The copy is no longer needed.
     }
     return {};
+}
+
+// Stages an entry of the home's log.
+Result<void> StoreMachine::stage_followed(Entry entry, Staged& staged) const {
+    const time::Hlc at = entry.header.hlc;
+    staged.cuts.firm = entry.is_firm() ? std::max(staged.cuts.firm, at) : staged.cuts.firm_at(at);
+    const base::Overloaded by_kind{
+        [&](Changes& changes) { return stage(std::move(changes), entry, staged); },
+        [&](Clear& clear) { return stage(std::move(clear), entry, staged); },
+        [&](const Configure& home) {
+            staged.state = staged.state.value_or(now_.state);
+            staged.state->has_standbys = home.state.has_standbys;
+            return Result<void>();
+        },
+        // These concern only the branch that committed them.
+        [](const base::OneOf<Audit, Joined, Followed, Copied, TakenBack, Closed> auto&) {
+            return Result<void>();
+        }};
+    return std::visit(by_kind, entry.what);
 }
 
 Result<void> StoreMachine::check(const Copied& copied) const {

@@ -7,6 +7,7 @@
 
 #include "base/fields.h"
 #include "base/limits.h"
+#include "base/overloaded.h"
 
 namespace distkv::partition {
 
@@ -172,10 +173,12 @@ Result<Joined> Joined::decode(base::Decoder& in) {
 }
 
 bool Entry::is_firm() const {
-    const auto* const changes = std::get_if<Changes>(&what);
-    return changes == nullptr || std::ranges::any_of(changes->outcomes, [](const Outcome& one) {
-               return one.hints.is_strong;
-           });
+    const auto is_strong = [](const Outcome& one) { return one.hints.is_strong; };
+    const base::Overloaded by_kind{
+        [&](const Changes& changes) { return std::ranges::any_of(changes.outcomes, is_strong); },
+        [](const base::OneOf<Clear, Configure, Audit, Followed, Copied, Joined, Closed,
+                             TakenBack> auto&) { return true; }};
+    return std::visit(by_kind, what);
 }
 
 void encode(const Entry& entry, base::Encoder& out) {
@@ -227,8 +230,22 @@ bool is_steering(base::ByteView bytes) {
     if (!model::EntryHeader::decode(in)) {
         return false;
     }
-    const auto kind = static_cast<Kind>(in.fixed<std::uint8_t>().value_or(0));
-    return kind == Kind::kConfigure || kind == Kind::kJoined;
+    using enum Kind;
+    switch (static_cast<Kind>(in.fixed<std::uint8_t>().value_or(0))) {
+        case kConfigure:
+        case kJoined:
+            return true;
+        case kChanges:
+        case kBundle:
+        case kClear:
+        case kAudit:
+        case kFollowed:
+        case kCopied:
+        case kClosed:
+        case kTakenBack:
+            break;
+    }
+    return false;
 }
 
 Result<std::optional<Followed>> followed_in(const raft::Entry& entry,

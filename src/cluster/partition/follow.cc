@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "base/overloaded.h"
 #include "partition/follower.h"
 
 namespace distkv::partition {
@@ -19,6 +20,16 @@ std::uint64_t taken_from(GroupId source, const Record& record) {
     return record.followed.source == source ? record.followed.index : 0;
 }
 
+// Whether the entry brought another branch's data into the log that it is from.
+bool is_second_hand(const Entry& entry) {
+    const base::Overloaded by_kind{
+        [](const base::OneOf<Followed, Copied> auto&) { return true; },
+        [](const base::OneOf<Changes, Clear, Configure, Audit, Joined, Closed, TakenBack> auto&) {
+            return false;
+        }};
+    return std::visit(by_kind, entry.what);
+}
+
 // Refuses entries that no replica could apply: unreadable, or written while the source was no home.
 // Each write names the one before it. Returns the stamp of the last, or nullopt if they do not
 // continue the write `newest`.
@@ -26,8 +37,7 @@ Result<std::optional<time::Hlc>> check_entries(const Followed& next, model::Spac
                                                time::Hlc newest) {
     for (const base::ByteView bytes : TRY(next.unbundled())) {
         const Entry entry = TRY(decode_entry(bytes, space));
-        if (std::holds_alternative<Followed>(entry.what) ||
-            std::holds_alternative<Copied>(entry.what)) {
+        if (is_second_hand(entry)) {
             return base::fail(Errc::kRetry, "group " + to_string(next.source) +
                                                 " followed another one at that time");
         }

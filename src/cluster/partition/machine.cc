@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
+#include "base/overloaded.h"
 #include "partition/staged.h"
 
 namespace distkv::partition {
@@ -86,47 +87,30 @@ Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const
     return {};
 }
 
-Result<void> StoreMachine::stage(Entry decoded, std::uint64_t index, Staged& staged) const {
-    if (const auto* configure = std::get_if<Configure>(&decoded.what)) {
-        stage(*configure, index, staged);
-        return {};
-    }
-    if (const auto* joined = std::get_if<Joined>(&decoded.what)) {
-        stage(*joined, staged);
-        return {};
-    }
-    if (const auto* followed = std::get_if<Followed>(&decoded.what)) {
-        return stage(*followed, staged);
-    }
-    if (auto* copied = std::get_if<Copied>(&decoded.what)) {
-        return stage(std::move(*copied), staged);
-    }
-    if (const auto* back = std::get_if<TakenBack>(&decoded.what)) {
-        return stage(*back, index, staged);
-    }
-    if (const auto* closed = std::get_if<Closed>(&decoded.what)) {
-        staged.cuts.firm = staged.cuts.firm_at(closed->until);
-        staged.cuts.last_closed = closed->is_last ? closed->until : time::Hlc{};
-    }
-    staged.audits = staged.audits || std::holds_alternative<Audit>(decoded.what);
-    return stage_effects(std::move(decoded), staged);
-}
-
-// Stages the entry's effects on keys, whether this group or a followed one committed it.
-Result<void> StoreMachine::stage_effects(Entry entry, Staged& staged) const {
-    if (entry.header.hlc != time::Hlc{}) {
-        staged.seen.raise({entry.header.hlc, entry.header.origin});
-    }
-    if (auto* changes = std::get_if<Changes>(&entry.what)) {
-        return stage(std::move(*changes), entry, staged);
-    }
-    if (auto* clear = std::get_if<Clear>(&entry.what)) {
-        stage(std::move(*clear), entry, staged);
-    }
-    return {};
+// Stages an entry of this group's own log. stage_followed() does it for those of the home's log.
+Result<void> StoreMachine::stage(Entry entry, std::uint64_t index, Staged& staged) const {
+    const base::Overloaded by_kind{
+        [&](Changes& changes) { return stage(std::move(changes), entry, staged); },
+        [&](Clear& clear) { return stage(std::move(clear), entry, staged); },
+        [&](const Configure& configure) { return stage(configure, index, staged); },
+        [&](const Joined& joined) { return stage(joined, staged); },
+        [&](const Followed& followed) { return stage(followed, staged); },
+        [&](Copied& copied) { return stage(std::move(copied), staged); },
+        [&](const TakenBack& back) { return stage(back, index, staged); },
+        [&](const Closed& closed) {
+            staged.cuts.firm = staged.cuts.firm_at(closed.until);
+            staged.cuts.last_closed = closed.is_last ? closed.until : time::Hlc{};
+            return Result<void>();
+        },
+        [&](const Audit&) {
+            staged.audits = true;
+            return Result<void>();
+        }};
+    return std::visit(by_kind, entry.what);
 }
 
 Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& staged) const {
+    staged.note_stamp(entry.header);
     if (staged.past_from.value_or(past_kept_from_) == time::Hlc{}) {
         begin_past_at(entry.header.hlc, staged);
     }
@@ -154,7 +138,8 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
 }
 
 // Removes the keys and their past.
-void StoreMachine::stage(Clear clear, const Entry& entry, Staged& staged) const {
+Result<void> StoreMachine::stage(Clear clear, const Entry& entry, Staged& staged) const {
+    staged.note_stamp(entry.header);
     remove(rows_of(staged.state.value_or(now_.state)), staged.batch);
     staged.sets.clear();
     staged.clears = true;
@@ -164,6 +149,7 @@ void StoreMachine::stage(Clear clear, const Entry& entry, Staged& staged) const 
                            .needs_from = clear.needs_from,
                            .at = entry.header.hlc,
                            .answer = std::move(clear.answer)});
+    return {};
 }
 
 void StoreMachine::begin_past_at(time::Hlc stamp, Staged& staged) const {

@@ -105,11 +105,11 @@ private:
     struct Staged;
 
     base::Result<void> stage(const raft::Entry& entry, Staged& staged) const;
-    base::Result<void> stage(Entry decoded, std::uint64_t index, Staged& staged) const;
+    base::Result<void> stage(Entry entry, std::uint64_t index, Staged& staged) const;
     [[nodiscard]] base::Result<Entry> read(base::ByteView bytes, const Staged& staged) const;
-    base::Result<void> stage_effects(Entry entry, Staged& staged) const;
-    void stage(const Configure& configure, std::uint64_t index, Staged& staged) const;
-    void stage(const Joined& joined, Staged& staged) const;
+    base::Result<void> stage_followed(Entry entry, Staged& staged) const;
+    base::Result<void> stage(const Configure& configure, std::uint64_t index, Staged& staged) const;
+    base::Result<void> stage(const Joined& joined, Staged& staged) const;
     base::Result<void> stage(const Followed& followed, Staged& staged) const;
     base::Result<void> stage(const TakenBack& back, std::uint64_t index, Staged& staged) const;
     base::Result<void> stage(Copied copied, Staged& staged) const;
@@ -118,7 +118,7 @@ private:
     [[nodiscard]] base::Result<base::Bytes> name_of(const Copied::Row& row,
                                                     const GroupState& state) const;
     base::Result<void> stage(Changes changes, const Entry& entry, Staged& staged) const;
-    void stage(Clear clear, const Entry& entry, Staged& staged) const;
+    base::Result<void> stage(Clear clear, const Entry& entry, Staged& staged) const;
     void begin_past_at(time::Hlc stamp, Staged& staged) const;
     world::Task<base::Result<base::Bytes>> own_row(base::Bytes key);
     world::Task<base::Result<void>> open_past();

@@ -41,6 +41,12 @@ struct StoreMachine::Staged {
     bool clears = false;  // What the memory tier has is outdated, and so are names of the past.
     std::optional<time::Hlc> past_from;
     bool audits = false;
+
+    void note_stamp(const model::EntryHeader& header) {
+        if (header.hlc != time::Hlc{}) {
+            seen.raise({header.hlc, header.origin});
+        }
+    }
 };
 
 }  // namespace distkv::partition

@@ -2,6 +2,7 @@
 
 #include "base/fields.h"
 #include "base/limits.h"
+#include "base/overloaded.h"
 
 namespace distkv::replication {
 
@@ -19,10 +20,10 @@ constexpr std::uint8_t kLedBy = 2;
 constexpr std::uint8_t kPermits = 3;
 
 std::uint8_t status_of(const Taken& taken) {
-    if (const auto* standing = std::get_if<Standing>(&taken)) {
-        return standing->permits ? kPermits : kStanding;
-    }
-    return std::get<NotTaken>(taken).leader == base::NodeId{} ? kNotTaken : kLedBy;
+    const base::Overloaded by_kind{
+        [](const Standing& standing) { return standing.permits ? kPermits : kStanding; },
+        [](const NotTaken& why) { return why.leader == base::NodeId{} ? kNotTaken : kLedBy; }};
+    return std::visit(by_kind, taken);
 }
 
 base::Bytes encode_copied(const partition::Copied& copied) {
