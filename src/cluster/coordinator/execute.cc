@@ -78,7 +78,7 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
         request.id = id_of(*stamp);
         request.needs_from = outstanding.emplace(outstanding_, stamp->word).lowest();
     }
-    co_return std::get<Reply>(CO_TRY(co_await keep_trying(slot, std::move(request), budget)));
+    co_return answer_to<Request>(co_await keep_trying(slot, std::move(request), budget));
 }
 
 Result<void> Coordinator::check_feasible(model::SlotId slot, const Request& request) const {
@@ -98,8 +98,8 @@ Task<Result<model::PastPage>> Coordinator::versions(const model::Context& contex
                            .key = std::move(key),
                            .until = until,
                            .versions_max = versions_max};
-    co_return std::get<model::PastPage>(
-        CO_TRY(co_await keep_trying(slot, std::move(query), context.budget)));
+    co_return answer_to<model::PastQuery>(
+        co_await keep_trying(slot, std::move(query), context.budget));
 }
 
 model::ProposalId Coordinator::id_of(time::Hlc stamp) const {

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/mutant.h"
+#include "base/overloaded.h"
 #include "coordinator/coordinator.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
@@ -170,21 +171,23 @@ struct KeyspaceOf {
     model::KeyspaceId operator()(const auto& asked) const { return asked.keyspace; }
 };
 
-// Whether the answer has the type and the size that the question calls for.
-bool answers(const Answer& answer, const Asked& asked) {
-    const auto* request = std::get_if<model::Request>(&asked);
-    if (std::holds_alternative<model::EventQuery>(asked)) {
-        return std::holds_alternative<model::EventPage>(answer);
+// Returns the answer if it has the type and the size that the query calls for.
+template <class Query>
+std::optional<Answered> match(const Query& query, Answer& answer) {
+    auto* const typed = std::get_if<AnswerTo<Query>>(&answer);
+    if constexpr (std::same_as<Query, model::Request>) {
+        if (typed != nullptr &&
+            (typed->watched_changed ? query.watched.empty()
+                                    : typed->answers.size() != query.ops.size())) {
+            return std::nullopt;
+        }
     }
-    if (request == nullptr) {
-        return std::holds_alternative<model::Scan>(asked)
-                   ? std::holds_alternative<model::ScanPage>(answer)
-                   : std::holds_alternative<model::PastPage>(answer);
-    }
-    const auto* reply = std::get_if<model::Reply>(&answer);
-    return reply != nullptr &&
-           (reply->watched_changed ? !request->watched.empty()
-                                   : reply->answers.size() == request->ops.size());
+    return typed == nullptr ? std::nullopt : std::optional<Answered>(std::move(*typed));
+}
+
+template <class Query>
+Task<Result<Answered>> as_answered(Task<Result<AnswerTo<Query>>> serving) {
+    co_return CO_TRY(co_await std::move(serving));
 }
 
 }  // namespace
@@ -271,24 +274,23 @@ Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
             break;
         }
     }
-    co_return std::get<model::EventPage>(CO_TRY(std::move(answer)));
+    co_return answer_to<model::EventQuery>(std::move(answer));
 }
 
 Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) {
-    if (const auto* request = std::get_if<model::Request>(&asked)) {
-        // read() refuses a write to the past.
-        co_return CO_TRY(co_await (request->writes() && !request->context.as_of
-                                       ? parts_.partitions.writes.write(group, *request)
-                                       : parts_.partitions.reads.read(group, *request)));
-    }
-    if (const auto* scan = std::get_if<model::Scan>(&asked)) {
-        co_return CO_TRY(co_await parts_.partitions.reads.scan(group, *scan));
-    }
-    if (const auto* events = std::get_if<model::EventQuery>(&asked)) {
-        co_return CO_TRY(co_await parts_.partitions.reads.listen(group, *events));
-    }
-    co_return CO_TRY(
-        co_await parts_.partitions.reads.versions(group, std::get<model::PastQuery>(asked)));
+    partition::Reads& reads = parts_.partitions.reads;
+    const base::Overloaded serve{
+        [&](const model::Request& request) {
+            // read() refuses a write to the past.
+            return request.writes() && !request.context.as_of
+                       ? parts_.partitions.writes.write(group, request)
+                       : reads.read(group, request);
+        },
+        [&](const model::Scan& scan) { return reads.scan(group, scan); },
+        [&](const model::PastQuery& query) { return reads.versions(group, query); },
+        [&](const model::EventQuery& query) { return reads.listen(group, query); }};
+    return std::visit(
+        [&]<class Query>(const Query& query) { return as_answered<Query>(serve(query)); }, asked);
 }
 
 time::Duration Coordinator::patience_for(GroupId group) const {
@@ -341,23 +343,15 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
         }
         answer = Answer(model::Reply(std::move(explained->reply)));
     }
-    if (!answers(answer, asked)) {
+    auto answered = std::visit([&](const auto& query) { return match(query, answer); }, asked);
+    if (!answered) {
         co_return base::fail(Errc::kCorrupt,
-                             "node " + to_string(node) + " answered another question");
+                             fmt::format("the reply of node {} does not match the request", node));
     }
     if (!takes_any_replica(asked)) {
         guesses_[group] = node;
     }
-    if (auto* reply = std::get_if<model::Reply>(&answer)) {
-        co_return std::move(*reply);
-    }
-    if (auto* past = std::get_if<model::PastPage>(&answer)) {
-        co_return std::move(*past);
-    }
-    if (auto* events = std::get_if<model::EventPage>(&answer)) {
-        co_return std::move(*events);
-    }
-    co_return std::get<model::ScanPage>(std::move(answer));
+    co_return *std::move(answered);
 }
 
 }  // namespace distkv::coordinator

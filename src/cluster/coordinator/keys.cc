@@ -45,7 +45,7 @@ Result<std::vector<model::SlotRange>> Coordinator::partitions_of(model::Keyspace
 Task<Result<ScanPage>> Coordinator::scan_partition(model::Scan scan) {
     const SlotId slot = scan.from.slot();
     const time::Budget budget = scan.context.budget;
-    co_return std::get<ScanPage>(CO_TRY(co_await keep_trying(slot, std::move(scan), budget)));
+    co_return answer_to<model::Scan>(co_await keep_trying(slot, std::move(scan), budget));
 }
 
 // Asks at all places at once, and joins the pages in order, while each reaches the end of its
@@ -173,9 +173,8 @@ Task<Result<std::uint64_t>> Coordinator::count_keys_of(base::GroupId group, time
         .policy_version = parts_.directory().find(branch->keyspace)->policy_version,
         .from = ScanPlace::at(branch->slots.from),
         .keys_min = 0};
-    co_return std::get<ScanPage>(
-        CO_TRY(co_await attempt(likely_leader(group), group, scan, budget)))
-        .keys_there;
+    Result<Answered> page = co_await attempt(likely_leader(group), group, scan, budget);
+    co_return CO_TRY(answer_to<model::Scan>(std::move(page))).keys_there;
 }
 
 Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {

@@ -17,6 +17,7 @@
 #include <string>
 #include <variant>
 
+#include "base/check.h"
 #include "base/id.h"
 #include "model/event.h"
 #include "model/past.h"
@@ -25,8 +26,29 @@
 
 namespace distkv::coordinator {
 
+// Each query is paired with the type of its answer.
+model::Reply answer_type(const model::Request&);
+model::ScanPage answer_type(const model::Scan&);
+model::PastPage answer_type(const model::PastQuery&);
+model::EventPage answer_type(const model::EventQuery&);
+template <class Query>
+using AnswerTo = decltype(answer_type(std::declval<Query>()));
+
+template <class... Queries>
+std::variant<AnswerTo<Queries>...> answer_type(const std::variant<Queries...>&);
+
 using Asked = std::variant<model::Request, model::Scan, model::PastQuery, model::EventQuery>;
-using Answered = std::variant<model::Reply, model::ScanPage, model::PastPage, model::EventPage>;
+using Answered = decltype(answer_type(std::declval<Asked>()));
+
+// Unwraps the outcome of a query of that type.
+template <class Query>
+base::Result<AnswerTo<Query>> answer_to(base::Result<Answered>&& outcome) {
+    if (!outcome) {
+        return std::unexpected(std::move(outcome).error());
+    }
+    CHECK(std::holds_alternative<AnswerTo<Query>>(*outcome));
+    return std::get<AnswerTo<Query>>(*std::move(outcome));
+}
 
 struct Question {
     base::GroupId group;
@@ -50,7 +72,6 @@ struct Explained {
 using Answer = std::variant<model::Reply, Elsewhere, model::ScanPage, model::PastPage, Explained,
                             model::EventPage>;
 
-// Encodes for a node that knows requests up to `request_version`.
 base::Bytes encode(const Question& question);
 // `explanation` is as in model::decode_request().
 base::Result<Question> decode_question(base::ByteView bytes,
