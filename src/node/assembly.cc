@@ -5,12 +5,11 @@
 #include <utility>
 
 #include "clock/ceiling_file.h"
-#include "control/directory_machine.h"
 #include "control/hand_over.h"
-#include "control/planner.h"
 #include "directory/branch.h"
 #include "gateway/http_planet.h"
 #include "node/announcement.h"
+#include "node/assembly/per_reactor.h"
 #include "node/cluster_routes.h"
 #include "node/failover_routes.h"
 #include "node/hang_watch.h"
@@ -26,9 +25,6 @@
 #include "node/served_cluster.h"
 #include "node/served_regions.h"
 #include "node/traffic.h"
-#include "orphans/tend.h"
-#include "partition/entry.h"
-#include "replication/streams.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
 
@@ -37,132 +33,11 @@ namespace distkv::node {
 using base::GroupId;
 using base::NodeId;
 using base::Result;
-using multiraft::Host;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
 namespace {
-
-// The lowest layer of a node, which also holds the state of its groups.
-struct Ground {
-    Ground(World& its_world, std::unique_ptr<storage::Engine> engine,
-           const AssemblyOptions& options)
-        : world(its_world),
-          level_known(options.enrolment.info.feature_level),
-          store(its_world, std::move(engine), options.tier_bytes),
-          copy(its_world),
-          addresses(its_world, copy),
-          switchboard(its_world),
-          calls(its_world, switchboard) {}
-
-    World& world;
-    std::uint64_t level_known;
-    partition::Store store;
-    control::DirectoryCopy copy;
-    control::AddressBook addresses;
-    const control::Probes* probes = nullptr;  // Set later, by heed().
-    world::Switchboard switchboard;
-    peer::Calls calls;
-    // Returns the latest stamp of that node that is believed.
-    std::function<time::Hlc(NodeId)> latest_from = [](NodeId) { return time::kHlcMax; };
-
-    [[nodiscard]] bool has_excuse(NodeId node, control::Excuse why) const {
-        return probes != nullptr && probes->excuses_of(node).has(why);
-    }
-
-    multiraft::HostServices services(clock::DurableClock& clock) {
-        return {
-            .address_of = [this](GroupId group,
-                                 raft::ReplicaId id) { return addresses.address_of(group, id); },
-            .make_machine = [this](GroupId group,
-                                   raft::ReplicaId) -> std::unique_ptr<multiraft::Machine> {
-                if (group == control::kDirectoryGroup) {
-                    return std::make_unique<control::DirectoryMachine>(world, "directory", copy,
-                                                                       level_known);
-                }
-                return std::make_unique<partition::StoreMachine>(store, group);
-            },
-            .has_room =
-                [this](GroupId group, world::Address at) {
-                    return !has_excuse(at.node, group == control::kDirectoryGroup
-                                                    ? control::Excuse::kDiskFull
-                                                    : control::Excuse::kNoRoom);
-                },
-            .is_essential =
-                [this](GroupId group, base::ByteView entry) {
-                    return !has_excuse(world.node(), control::Excuse::kDiskFull) &&
-                           (group == control::kDirectoryGroup || partition::is_steering(entry));
-                },
-            .close_time = [&clock] { return clock.stamp_now().value_or(time::Hlc{}); },
-            .ceiling_max = [this](world::Address from) { return latest_from(from.node); },
-            .fell_silent = [this](world::Address there) { calls.give_up(there); }};
-    }
-
-    coordinator::Coordinator::Parts coordinator_parts(Host& host, partition::Partitions& partitions,
-                                                      clock::DurableClock& clock,
-                                                      double distance_share) {
-        return {.world = world,
-                .calls = calls,
-                .host = host,
-                .partitions = partitions,
-                .clock = clock,
-                .directory = [this]() -> const directory::State& { return copy.state(); },
-                .distance_share = distance_share};
-    }
-
-    partition::PartitionOptions partition_options() {
-        return {.latest_from = [this](NodeId node) { return latest_from(node); },
-                .notified =
-                    [this] {
-                        return copy.state().contents().settings.text_of(model::kNotifiedSetting);
-                    },
-                .directory_permits =
-                    [this](GroupId home, std::uint64_t epoch) {
-                        return !switchboard.is_deaf() &&
-                               copy.permits(home, epoch, world.mono_now());
-                    }};
-    }
-
-    replication::Parts stream_parts(Host& host, partition::Partitions& partitions,
-                                    const clock::DurableClock& clock) {
-        return {.world = world,
-                .calls = calls,
-                .host = host,
-                .store = store,
-                .partitions = partitions,
-                .clock = clock,
-                .directory = [this]() -> const directory::State& { return copy.state(); },
-                .leader_of = [this](GroupId group) { return probes->leader_of(group); }};
-    }
-
-    RegionWatch::Parts watch_parts(Host& host, const partition::Partitions& partitions,
-                                   const replication::Streams& streams,
-                                   const control::Failovers& failovers) {
-        return {.world = world,
-                .calls = calls,
-                .host = host,
-                .store = store,
-                .partitions = partitions,
-                .streams = streams,
-                .copy = copy,
-                .probes = *probes,
-                .failovers = failovers};
-    }
-
-    void connect(Host& host) {
-        calls.set_detour([&host](world::Address silent) { return host.detour_to(silent); });
-        switchboard.connect(world::FrameFormat::kGroups,
-                            [&host](const world::Frame& frame) { host.receive(frame); });
-    }
-
-    // The probes decide whose stamps are believed, and which groups have room.
-    void heed(const control::Probes& said, partition::Partitions& partitions) {
-        probes = &said;
-        latest_from = [&said](NodeId node) { return said.clocks().latest_from(node); };
-        partitions.writes.set_room([&](GroupId group) { return said.has_room(group, addresses); });
-    }
-};
 
 // Returns text like ", and it does not hear node 2 (10.0.0.2:7400)": operators check that first.
 std::string unheard(const Running& running) {
@@ -360,19 +235,6 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Durat
     running.host.end();
 }
 
-void tend(world::Scope& actors, Running& running) {
-    actors.spawn("probes", running.probes.run(running.directory));
-    actors.spawn("permission", running.directory.keep_current());
-    actors.spawn("failovers", running.failovers.run());
-    actors.spawn("room", running.room.run());
-    actors.spawn("streams", running.streams.run());
-    actors.spawn("auditor", running.auditor.run());
-    actors.spawn("orphans", orphans::tend(orphan_parts(running)));
-    actors.spawn("reap", running.partitions.upkeep.reap());
-    actors.spawn("trim", running.partitions.upkeep.trim());
-    actors.spawn("sum_up", running.partitions.upkeep.sum_up());
-}
-
 // Lets other nodes lead while this one is short of room, and publishes its disk use.
 void tell_room(Running& running, Room now) {
     running.probes.excuse(control::Excuse::kNoRoom, now != Room::kEnough);
@@ -383,10 +245,6 @@ void tell_room(Running& running, Room now) {
         {.used_bytes = running.store.engine().stats().disk_bytes + running.host.log().bytes(),
          .free_bytes = running.room.free_bytes(),
          .is_short = now != Room::kEnough});
-}
-
-control::FollowerPlaces places_in(const replication::Streams& streams) {
-    return [&streams](GroupId follower) { return streams.progress_of(follower); };
 }
 
 Task<void> accompany(Running& running, const Companion& companion) {
@@ -401,38 +259,35 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     clock::DurableClock clock(world, std::move(file), floor, options.leap_believed);
     co_await clock.catch_up();
     clock.ask_first();
-    Ground ground(world, CO_TRY(co_await options.open_engine(world)), options);
-    ground.addresses.learn(options.contacts);
+    Bulletin bulletin(world);
+    auto engine = CO_TRY(co_await options.open_engine(world));
+    ReactorStorage storage{world, clock, bulletin, {world, std::move(engine), options.tier_bytes}};
+    bulletin.addresses.learn(options.contacts);
     options.host.ends_with_world = false;
-    const auto host = CO_TRY(co_await Host::open(world, options.host, ground.services(clock)));
-    ground.connect(*host);
+    CO_TRY(co_await storage.open(options));
+    ControlPlane plane(bulletin, storage);
+    ReactorServices services(storage, plane, options);
 
-    partition::Partitions partitions(world, *host, ground.store, clock, ground.partition_options());
-    control::Probes probes(world, *host, partitions, clock, ground.calls, ground.addresses);
-    ground.heed(probes, partitions);
-    control::DirectoryClient directory(
-        world, *host, ground.calls, clock, ground.copy, ground.addresses,
-        [&probes](NodeId from, const control::Probe& probe) { probes.take(from, probe); });
-    replication::Streams streams(ground.stream_parts(*host, partitions, clock));
-    control::Reconciler reconciler(world, *host, ground.store, partitions, directory, probes, clock,
-                                   places_in(streams), std::move(options.watch));
-    control::Planner planner(world, *host, directory, probes);
-    control::Failovers failovers(
-        {world, *host, ground.calls, clock, partitions, directory, probes});
-    control::Auditor auditor(world, *host, ground.calls, partitions, directory,
-                             options.audit_every);
-    coordinator::Coordinator coordinator(
-        ground.coordinator_parts(*host, partitions, clock, options.distance_share));
-
-    RegionWatch watch(ground.watch_parts(*host, partitions, streams, failovers));
-    ServedCluster served(world, clock, coordinator, directory, probes,
-                         Databases(world, clock, directory, probes));
-    gateway::Service service(world, served);
+    RegionWatch watch({world, storage.calls, *storage.host, storage.store, *storage.partitions,
+                       services.streams, bulletin.copy, plane.probes, plane.failovers});
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
-    Running running{world,  clock,   ground.store, *host,   partitions,  directory,
-                    probes, auditor, failovers,    streams, coordinator, service,
-                    served, room,    ground.calls, {}};
+    Running running{world,
+                    clock,
+                    storage.store,
+                    *storage.host,
+                    *storage.partitions,
+                    plane.directory,
+                    plane.probes,
+                    services.auditor,
+                    plane.failovers,
+                    services.streams,
+                    services.coordinator,
+                    services.service,
+                    services.served,
+                    room,
+                    storage.calls,
+                    {}};
     tell = [&running](Room now) { tell_room(running, now); };
     Front front(running, watch, options);
     CO_TRY(co_await front.start());
@@ -442,24 +297,25 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     }
 
     Result<void> enrolled;
-    const peer::Calls::Serving serving(ground.calls);
+    const peer::Calls::Serving serving(storage.calls);
     world::Scope actors(world.scheduler());
     actors.spawn("clock", clock.keep());
-    actors.spawn("frames", ground.switchboard.run());
-    actors.spawn("hangs", watch_for_hangs(running, ground.switchboard));
+    actors.spawn("frames", storage.switchboard.run());
+    actors.spawn("hangs", watch_for_hangs(running, storage.switchboard));
     actors.spawn(
         "announcement",
         announce(world, [&front] { return front.waits_for(); }, options.enrolment.info.endpoints));
     actors.spawn("enrolment", enrol(running, std::move(options.enrolment), enrolled));
-    actors.spawn("meeting", find_others(world, directory, std::move(options.meeting)));
-    actors.spawn("reconciler", reconciler.run());
-    actors.spawn("planner", planner.run());
-    tend(actors, running);
-    actors.spawn("leave", leave(running, ground.calls, front, options.farewell));
+    actors.spawn("meeting", find_others(world, plane.directory, std::move(options.meeting)));
+    actors.spawn("reconciler", services.reconciler.run());
+    plane.start(actors);
+    actors.spawn("room", room.run());
+    services.start(actors, running);
+    actors.spawn("leave", leave(running, storage.calls, front, options.farewell));
     if (companion) {
         actors.spawn("companion", accompany(running, companion));
     }
-    CO_TRY(co_await host->run());
+    CO_TRY(co_await storage.host->run());
     co_return enrolled;
 }
 

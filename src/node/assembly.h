@@ -1,7 +1,7 @@
-// A running node: everything that runs on one reactor, built in the order in which it is needed,
-// and torn down in reverse. Nothing clever happens here.
+// A running node, built in the order in which its parts are needed, and torn down in reverse.
 //
-//     clock, engine, log and groups ──► directory, who acts on it ──► clients
+//     Bulletin ──► ReactorStorage ──► ControlPlane ──► ReactorServices ──► listeners
+//     once         each reactor       once             each reactor
 //
 // The same in both worlds; what differs comes in through the options.
 #pragma once

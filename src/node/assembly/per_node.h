@@ -1,0 +1,45 @@
+// What a node has once, however many reactors it runs. It lives on the reactor at
+// world::control_address().
+#pragma once
+
+#include "control/failover/failovers.h"
+#include "control/planner.h"
+#include "control/probes.h"
+#include "world/scope.h"
+
+namespace distkv::node {
+
+struct ReactorStorage;
+
+// What the node knows about its cluster. The control plane writes it, and the storage of a reactor
+// reads nothing else of the node.
+struct Bulletin {
+    explicit Bulletin(world::World& world) : copy(world), addresses(world, copy) {}
+
+    [[nodiscard]] bool has_excuse(base::NodeId node, control::Excuse why) const {
+        return probes != nullptr && probes->excuses_of(node).has(why);
+    }
+    // Returns the latest stamp of that node that is believed.
+    [[nodiscard]] time::Hlc latest_from(base::NodeId node) const {
+        return probes == nullptr ? time::kHlcMax : probes->clocks().latest_from(node);
+    }
+
+    control::DirectoryCopy copy;
+    control::AddressBook addresses;
+    const control::Probes* probes = nullptr;  // Null while the log is opened.
+};
+
+// Watches the other nodes and talks to the directory. While this node leads the directory, it also
+// places replicas and decides failovers.
+struct ControlPlane {
+    ControlPlane(Bulletin& bulletin, ReactorStorage& first);
+
+    void start(world::Scope& actors);
+
+    control::Probes probes;
+    control::DirectoryClient directory;
+    control::Planner planner;
+    control::Failovers failovers;
+};
+
+}  // namespace distkv::node

@@ -1,0 +1,116 @@
+#include "node/assembly/per_reactor.h"
+
+#include "control/directory_machine.h"
+#include "node/orphan_parts.h"
+#include "orphans/tend.h"
+#include "partition/entry.h"
+
+namespace distkv::node {
+
+using base::GroupId;
+using control::Excuse;
+
+namespace {
+
+multiraft::HostServices host_services(ReactorStorage& reactor, std::uint64_t level_known) {
+    Bulletin& bulletin = reactor.bulletin;
+    return {
+        .address_of = [&](GroupId group,
+                          raft::ReplicaId id) { return bulletin.addresses.address_of(group, id); },
+        .make_machine = [&, level_known](GroupId group,
+                                         raft::ReplicaId) -> std::unique_ptr<multiraft::Machine> {
+            if (group == control::kDirectoryGroup) {
+                return std::make_unique<control::DirectoryMachine>(reactor.world, "directory",
+                                                                   bulletin.copy, level_known);
+            }
+            return std::make_unique<partition::StoreMachine>(reactor.store, group);
+        },
+        .has_room =
+            [&](GroupId group, world::Address at) {
+                const bool is_directory = group == control::kDirectoryGroup;
+                return !bulletin.has_excuse(at.node,
+                                            is_directory ? Excuse::kDiskFull : Excuse::kNoRoom);
+            },
+        .is_essential =
+            [&](GroupId group, base::ByteView entry) {
+                return !bulletin.has_excuse(reactor.world.node(), Excuse::kDiskFull) &&
+                       (group == control::kDirectoryGroup || partition::is_steering(entry));
+            },
+        .close_time = [&] { return reactor.clock.stamp_now().value_or(time::Hlc{}); },
+        .ceiling_max = [&](world::Address from) { return bulletin.latest_from(from.node); },
+        .fell_silent = [&](world::Address there) { reactor.calls.give_up(there); }};
+}
+
+partition::PartitionOptions partition_options(ReactorStorage& reactor) {
+    const Bulletin& bulletin = reactor.bulletin;
+    return {
+        .latest_from = [&](base::NodeId node) { return bulletin.latest_from(node); },
+        .notified =
+            [&] {
+                return bulletin.copy.state().contents().settings.text_of(model::kNotifiedSetting);
+            },
+        .directory_permits =
+            [&](GroupId home, std::uint64_t epoch) {
+                return !reactor.switchboard.is_deaf() &&
+                       bulletin.copy.permits(home, epoch, reactor.world.mono_now());
+            }};
+}
+
+std::function<const directory::State&()> directory_in(const Bulletin& bulletin) {
+    return [&]() -> const directory::State& { return bulletin.copy.state(); };
+}
+
+}  // namespace
+
+world::Task<base::Result<void>> ReactorStorage::open(const AssemblyOptions& options) {
+    const std::uint64_t level_known = options.enrolment.info.feature_level;
+    host = CO_TRY(
+        co_await multiraft::Host::open(world, options.host, host_services(*this, level_known)));
+    calls.set_detour([this](world::Address silent) { return host->detour_to(silent); });
+    switchboard.connect(world::FrameFormat::kGroups,
+                        [this](const world::Frame& frame) { host->receive(frame); });
+    partitions.emplace(world, *host, store, clock, partition_options(*this));
+    partitions->writes.set_room([&known = bulletin](GroupId group) {
+        return known.probes->has_room(group, known.addresses);
+    });
+    co_return base::Result<void>();
+}
+
+ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
+                                 AssemblyOptions& options)
+    : streams({.world = storage.world,
+               .calls = storage.calls,
+               .host = *storage.host,
+               .store = storage.store,
+               .partitions = *storage.partitions,
+               .clock = storage.clock,
+               .directory = directory_in(storage.bulletin),
+               .leader_of = [&plane](GroupId group) { return plane.probes.leader_of(group); }}),
+      reconciler(
+          storage.world, *storage.host, storage.store, *storage.partitions, plane.directory,
+          plane.probes, storage.clock,
+          [this](GroupId follower) { return streams.progress_of(follower); },
+          std::move(options.watch)),
+      auditor(storage.world, *storage.host, storage.calls, *storage.partitions, plane.directory,
+              options.audit_every),
+      coordinator({.world = storage.world,
+                   .calls = storage.calls,
+                   .host = *storage.host,
+                   .partitions = *storage.partitions,
+                   .clock = storage.clock,
+                   .directory = directory_in(storage.bulletin),
+                   .distance_share = options.distance_share}),
+      served(storage.world, storage.clock, coordinator, plane.directory, plane.probes,
+             Databases(storage.world, storage.clock, plane.directory, plane.probes)),
+      service(storage.world, served) {}
+
+void ReactorServices::start(world::Scope& actors, Running& running) {
+    actors.spawn("streams", streams.run());
+    actors.spawn("auditor", auditor.run());
+    actors.spawn("orphans", orphans::tend(orphan_parts(running)));
+    actors.spawn("reap", running.partitions.upkeep.reap());
+    actors.spawn("trim", running.partitions.upkeep.trim());
+    actors.spawn("sum_up", running.partitions.upkeep.sum_up());
+}
+
+}  // namespace distkv::node

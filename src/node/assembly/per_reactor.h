@@ -1,0 +1,43 @@
+// What each reactor of a node has for itself. A node runs one reactor so far.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "node/assembly.h"
+#include "node/assembly/per_node.h"
+
+namespace distkv::node {
+
+// A reactor's store, log and groups, and its connection to other nodes.
+struct ReactorStorage {
+    // Recovers the log and the groups. Afterwards `host` and `partitions` exist.
+    world::Task<base::Result<void>> open(const AssemblyOptions& options);
+
+    world::World& world;
+    clock::DurableClock& clock;
+    Bulletin& bulletin;
+    partition::Store store;
+    world::Switchboard switchboard{world};
+    peer::Calls calls{world, switchboard};
+    std::unique_ptr<multiraft::Host> host = {};
+    std::optional<partition::Partitions> partitions = {};
+};
+
+// What works on a reactor's replicas, and serves its clients. These parts still call the control
+// plane directly, which a second reactor could not.
+struct ReactorServices {
+    ReactorServices(ReactorStorage& storage, ControlPlane& plane, AssemblyOptions& options);
+
+    // Starts the background work on replicas, other than the reconciler.
+    void start(world::Scope& actors, Running& running);
+
+    replication::Streams streams;
+    control::Reconciler reconciler;
+    control::Auditor auditor;
+    coordinator::Coordinator coordinator;
+    ServedCluster served;
+    gateway::Service service;
+};
+
+}  // namespace distkv::node
