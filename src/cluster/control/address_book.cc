@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "base/check.h"
+
 namespace distkv::control {
 
 using world::Address;
@@ -120,6 +122,7 @@ void AddressBook::try_otherwise() {
 }
 
 void AddressBook::introduce(base::NodeId node, const std::string& endpoint) {
+    CHECK(!endpoint.empty());
     if (node == world_.node()) {
         return;
     }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/check.h"
+
 namespace distkv::control {
 
 using base::NodeId;
@@ -58,6 +60,8 @@ const AddressGossip::Last* AddressGossip::last_of(NodeId node) const {
 }
 
 Task<void> AddressGossip::exchange(NodeId node) {
+    CHECK(node != world_.node());
+    CHECK(asked_.contains(node), "one exchange with a node at a time");
     const News news = own();
     const Told told{
         .revision = addresses_.revision(), .hears = news.hears, .at = world_.mono_now()};

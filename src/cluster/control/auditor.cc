@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "control/checksum_verdict.h"
 #include "directory/branch.h"
@@ -95,6 +96,7 @@ Task<void> Auditor::run() {
 }
 
 Task<Result<void>> Auditor::compare(GroupId group) {
+    CHECK(group != kDirectoryGroup);
     const std::uint64_t index = CO_TRY(co_await partitions_.upkeep.begin_audit(group));
     world_.log().debug("comparing", {{"group", group}, {"index", index}});
     const Sums sums = co_await gather(group, index);
@@ -143,6 +145,7 @@ Task<Sums> Auditor::gather(GroupId group, std::uint64_t index) {
         for (const auto& [id, node] : to_ask) {
             const Result<Sum> sum = co_await ask(node, group, index);
             if (sum) {
+                CHECK(!sums.contains(id), "a replica has one vote");
                 sums.emplace(id, *sum);
             }
             const bool is_silent =
@@ -176,6 +179,7 @@ Task<Result<void>> Auditor::judge(GroupId group, const Sums& sums) {
         ++counts_.compared;
         co_return Result<void>();
     }
+    CHECK(!is_decided || right.is_sound(), "a damaged replica outvotes no other");
     counts_.undecided += is_decided ? 0 : 1;
     std::vector<directory::ReplicaLost> differ;
     for (const auto& [id, sum] : sums) {

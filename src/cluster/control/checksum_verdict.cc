@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include "base/check.h"
+
 namespace distkv::control {
 
 ChecksumVerdict verdict_of(const Sums& sums, std::size_t voters) {
+    CHECK(!sums.empty());
     // Counts the sums equal to this one; 0 if it is certainly damaged.
     const auto agree_with = [&sums](const partition::Sum& one) {
         return one.is_sound()

@@ -104,6 +104,7 @@ bool ClusterView::may_place(GroupId group, const placement::Move& move) const {
 }
 
 directory::Place ClusterView::place(GroupId group, const placement::Move& move) const {
+    CHECK(may_place(group, move));
     const directory::Branch& branch = *state_.find(group);
     return {.group = group,
             .expected_change = branch.change,

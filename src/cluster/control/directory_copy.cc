@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 
 namespace distkv::control {
@@ -46,6 +47,8 @@ void DirectoryCopy::apply(std::uint64_t index, const directory::Command& command
     if (answers_.size() > kAnswersMax) {
         answers_.erase(answers_.begin());
     }
+    CHECK(answers_.size() <= kAnswersMax);
+    CHECK(state_.revision() >= before, "within one life a copy only becomes newer");
     if (state_.revision() != before) {
         changed_.wake_all();
     }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+
 namespace distkv::control {
 
 using base::Errc;
@@ -86,6 +88,7 @@ bool Enrolment::is_lost() const {
 }
 
 Task<Result<void>> Enrolment::found() {
+    CHECK(options_.founds.has_value(), "only the first node founds a cluster");
     if (is_lost()) {
         co_return co_await join();
     }

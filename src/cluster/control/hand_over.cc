@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "base/check.h"
 #include "world/scope.h"
 
 namespace distkv::control {
@@ -48,6 +49,7 @@ std::size_t count_led(const multiraft::Host& host) {
 }
 
 Task<void> hand_over_one(multiraft::Host& host, GroupId id, raft::ReplicaId to) {
+    CHECK(to != raft::kNobody);
     static_cast<void>(co_await host.transfer(id, to));  // The caller's loop retries.
 }
 

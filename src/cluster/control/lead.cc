@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "control/reconciler.h"
 #include "directory/branch.h"
 #include "directory/next_change.h"
@@ -53,6 +54,7 @@ Task<void> Reconciler::tend(GroupId group) {
                                {{"group", group}, {"why", to_string(led.error())}});
         }
     }
+    CHECK(leading_[group].busy);
     leading_[group].busy = false;
 }
 
@@ -64,6 +66,7 @@ Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
     }
     const std::uint64_t life = here->life;
     Leading& leading = leading_[group];
+    CHECK(leading.busy, "one task at a time acts for a group");
     if (leading.term != term || leading.life != life) {
         leading.term = term;
         leading.life = life;
@@ -91,6 +94,9 @@ Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
 }
 
 Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term) {
+    CHECK(group != kDirectoryGroup);
+    CHECK(leading_[group].term == term);
+    CHECK(leading_[group].read_in_life != 0, "the directory was read in this term");
     CO_TRY(co_await configure(group));
     CO_TRY(co_await tend_home(group, term));
     const multiraft::GroupView* here = led(group, term);
@@ -112,6 +118,8 @@ Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term)
 }
 
 Task<Result<void>> Reconciler::lead_directory(std::uint64_t term) {
+    CHECK(leading_[kDirectoryGroup].term == term);
+    CHECK(leading_[kDirectoryGroup].read_in_life != 0, "the directory was read in this term");
     const multiraft::GroupView* here = led(kDirectoryGroup, term);
     if (here == nullptr || !client_.state().exists()) {
         co_return Result<void>();
@@ -266,11 +274,14 @@ Leadership Reconciler::leadership(const multiraft::GroupView& group) const {
 // Returns whether a transfer to another leader has begun.
 Task<Result<bool>> Reconciler::hand_to_better(GroupId group) {
     const multiraft::GroupView& here = *host_.find(group);
+    CHECK(here.is_leader());
     const ReplicaId better =
         here.core.membership().is_joint() ? raft::kNobody : better_leader(leadership(here));
     if (better == raft::kNobody) {
         co_return false;
     }
+    CHECK(better != here.replica);
+    CHECK(here.core.membership().is_voter(better));
     const directory::Branch* branch = client_.state().find(group);
     if (here.damaged && branch != nullptr && branch->preferred_leader == here.replica) {
         // Clear the preference, or this replica would be made leader again at once.

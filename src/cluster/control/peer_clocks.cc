@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "directory/contents.h"
 #include "time/duration_text.h"
@@ -41,6 +42,7 @@ bool settles_the_time(base::GroupId group, const raft::Membership& members, raft
 }
 
 void PeerClocks::take(NodeId node, time::MonoTime sent, const ClockFacts& facts) {
+    CHECK(node != world_.node(), "a clock does not confirm itself");
     Known& known = known_[node];
     if (facts.incarnation != known.incarnation) {
         // The start that is known answered after this probe had left, so it may be the later one.
@@ -87,6 +89,7 @@ void PeerClocks::judge(const ClockRound& round) {
             told.push_back({node, *wall, known.goes_by, known.standing});
         }
     }
+    CHECK(told.size() <= round.clocks);
     const time::Hearing hearing{.clocks = round.clocks,
                                 .good = kGood,
                                 .all_heard = !round.patient || told.size() == round.clocks,
@@ -98,6 +101,7 @@ void PeerClocks::judge(const ClockRound& round) {
 }
 
 void PeerClocks::go_by(const time::AgreedTime& agreed, const time::ToldClock& own) {
+    CHECK(own.node == world_.node());
     const bool wall_is_right = agreed.where.meets(own.wall.widened(kGood));
     if (wall_is_right || MUTANT(clock_never_corrected)) {
         clock_.go_by_wall(agreed.standing, -agreed.middle());

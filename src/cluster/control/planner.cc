@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "directory/branch.h"
 #include "directory/feature_level.h"
 #include "directory/spread.h"
@@ -64,6 +65,7 @@ Task<void> Planner::run() {
 }
 
 Task<Result<void>> Planner::step() {
+    CHECK(read_in_term_ != 0, "a plan begins with a read of the directory");
     if (!client_.state().exists()) {
         co_return Result<void>();
     }
@@ -210,6 +212,7 @@ Task<Result<void>> Planner::open_branches() {
             for (auto& each : placement::placed(there, std::move(empty)).partitions) {
                 opened.placement.push_back(std::move(each.replicas));
             }
+            CHECK(opened.placement.size() == keyspace.partitions);
             wanted.push_back(std::move(opened));
         }
     }
@@ -239,6 +242,7 @@ Task<Result<void>> Planner::place_replicas(directory::RegionId region) {
         for (const auto& end : {move.from, move.to}) {
             busy[end.value_or(directory::kNoNode)] += end ? 1 : 0;
         }
+        CHECK(!move.to || busy[*move.to] <= kMovesPerNodeMax);
         places.push_back(view.place(group, move));
     }
     for (const directory::Place& place : places) {
@@ -278,6 +282,7 @@ Task<Result<void>> Planner::balance_leaders(directory::RegionId region) {
     if (wishes.empty()) {
         wishes = settle(view);
     }
+    CHECK(wishes.size() <= kTransfersMax);
     for (const directory::PreferLeader& wish : wishes) {
         CO_TRY(co_await propose(wish));
     }

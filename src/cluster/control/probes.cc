@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "directory/branch.h"
 #include "world/deadline.h"
 
@@ -133,6 +134,7 @@ void Probes::judge_clocks(DirectoryClient& client) {
 }
 
 Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
+    CHECK(node != world_.node());
     Probe probe{.revision = client.state().revision(), .leads = {}, .excuses = excuses_};
     for (const auto& [group, rate] : led_here_) {
         probe.leads.push_back({.group = group, .requests_per_s = rate.per_s});
@@ -211,6 +213,7 @@ std::vector<NodeId> Probes::hears() const {
             up.push_back(node);
         }
     }
+    CHECK(std::ranges::is_sorted(up), "other nodes refuse news that is out of order");
     return up;
 }
 

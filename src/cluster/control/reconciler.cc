@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "directory/branch.h"
 #include "world/deadline.h"
@@ -112,6 +113,8 @@ Task<Result<void>> Reconciler::fulfil(Duty duty) {
 }
 
 Task<Result<void>> Reconciler::create(Duty duty) {
+    CHECK(duty.task == directory::Task::kFound || duty.task == directory::Task::kJoin);
+    CHECK(duty.replica != raft::kNobody);
     const GroupId group = duty.group;
     const directory::Branch* branch = client_.state().find(duty.group);
     if (host_.find(group) != nullptr || is_lost(group) || branch == nullptr) {
@@ -128,6 +131,8 @@ Task<Result<void>> Reconciler::create(Duty duty) {
 }
 
 Task<Result<void>> Reconciler::destroy(Duty duty) {
+    CHECK(duty.task == directory::Task::kDestroy);
+    CHECK(duty.group != kDirectoryGroup);
     const GroupId group = duty.group;
     const multiraft::GroupView* here = host_.find(group);
     // A replica without an id (lost, or half destroyed) is this node's oldest of the group: its
@@ -176,6 +181,7 @@ Task<void> Reconciler::sweep() {
     for (const GroupId group : host_.groups()) {
         const multiraft::GroupView* here = host_.find(group);
         if (here != nullptr && directory::may_destroy(client_.state(), group, here->replica)) {
+            CHECK(group != kDirectoryGroup);
             const raft::ReplicaId replica = here->replica;
             if (co_await host_.destroy(group)) {
                 watch_.destroyed(group, replica);

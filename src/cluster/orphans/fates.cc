@@ -3,6 +3,8 @@
 #include <map>
 #include <utility>
 
+#include "base/check.h"
+
 namespace distkv::orphans {
 
 using base::Errc;
@@ -94,6 +96,7 @@ Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId 
             base::Encoder out;
             out.fixed(kQuestionVersion);
             out.varint(home.value);
+            CHECK(some.size() <= kWritesMax, "the home reads no more");
             for (const std::size_t place : some) {
                 for (const std::uint64_t* field : fields_of(orphans[place].write)) {
                     out.varint(*field);
@@ -114,6 +117,7 @@ Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId 
         all.spawn("fates", ask(home, its));
     }
     co_await all.join();
+    CHECK(!fates || fates->size() == orphans.size());
     co_return fates;
 }
 

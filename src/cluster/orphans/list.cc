@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/check.h"
 #include "crdt/counted.h"
 
 namespace distkv::orphans {
@@ -106,6 +107,7 @@ Task<Result<void>> List::write_in_batches(std::vector<Op> ops) const {
             }
             batch.push_back(std::move(*next));
         }
+        CHECK(!batch.empty());
         static_cast<void>(CO_TRY(co_await ask(std::move(batch), {})));
     }
     co_return Result<void>();
@@ -134,12 +136,14 @@ Task<Result<void>> List::remove(std::span<const Listed> orphans) const {
 }
 
 Task<Result<void>> List::read_into(std::span<const Op> gets, std::vector<Listed>& all) const {
+    CHECK(!gets.empty());
     auto reply = co_await ask(std::vector(gets.begin(), gets.end()), {});
     if (!reply && reply.error().code == Errc::kInvalid && gets.size() > 1) {  // Reply too long.
         CO_TRY(co_await read_into(gets.first(gets.size() / 2), all));
         co_return co_await read_into(gets.subspan(gets.size() / 2), all);
     }
     const model::Reply read = CO_TRY(std::move(reply));
+    CHECK(read.answers.size() == gets.size());
     for (const model::OpReply& each : read.answers) {
         const auto* bytes = std::get_if<model::MaybeBytes>(&each.answer);
         if (bytes != nullptr && *bytes) {
@@ -189,6 +193,7 @@ Task<Result<base::Bytes>> List::whole_value(const Orphan& orphan) const {
 }
 
 Task<Result<bool>> List::save(std::span<Listed> orphans) const {
+    CHECK(!orphans.empty());
     std::vector<Op> ops;
     std::vector<model::Watched> watched;
     for (const Listed& orphan : orphans) {
@@ -199,6 +204,7 @@ Task<Result<bool>> List::save(std::span<Listed> orphans) const {
     if (reply.watched_changed) {
         co_return false;
     }
+    CHECK(reply.answers.size() == orphans.size());
     for (std::size_t i = 0; i < orphans.size(); ++i) {
         orphans[i].version = reply.answers[i].version;
     }

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "orphans/fates.h"
 #include "orphans/rule.h"
@@ -72,6 +73,7 @@ private:
         }
         const std::vector<Orphan> asked(chosen.begin(), chosen.end());
         const auto fates = CO_TRY(co_await ask_fates(parts_, list_.keyspace(), asked));
+        CHECK(fates.size() == chosen.size());
         std::vector<Listed> present;
         for (std::size_t i = 0; i < chosen.size(); ++i) {
             Listed& one = chosen[i];
@@ -109,7 +111,8 @@ private:
         }
         for (std::span<Listed> rest = key.open; !rest.empty();) {
             const std::size_t each = rest.front().key.size() + 2 * List::kShortValueBytes;
-            const auto some = rest.first(std::min(rest.size(), kRepairBytes / each));
+            const auto some =
+                rest.first(std::clamp<std::size_t>(kRepairBytes / each, 1, rest.size()));
             rest = rest.subspan(some.size());
             const std::vector<Listed> before(some.begin(), some.end());
             CO_TRY(co_await decide_on(some, key));
@@ -133,6 +136,7 @@ private:
     Task<Result<void>> decide_on(std::span<Listed> some, const Key& key) {
         std::vector<Orphan*> orphans;
         for (Listed& one : some) {
+            CHECK(one.key == some.front().key, "one repair writes one key");
             orphans.push_back(&one);
             if (order_.discards) {
                 one.note = one.state == State::kOpen
@@ -170,6 +174,7 @@ private:
     }
 
     Task<Result<model::Reply>> send_repair(const Orphan& any, std::span<const Listed> some) {
+        CHECK(any.state == State::kResolving);
         const Repair& repair = any.repair;
         model::Op op{any.key, model::Remove{}};
         if (repair.kind == Kind::kSet) {
@@ -222,6 +227,7 @@ private:
             static_cast<void>(CO_TRY(co_await list_.save(some)));
         }
         for (const Listed& one : some) {
+            CHECK(one.state != State::kResolving);
             note_restored(one, key);
             ++(one.state == State::kApplied ? resolved_.applied
                : one.is_resolved()          ? resolved_.discarded

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "crdt/counted.h"
 
 namespace distkv::orphans {
@@ -15,6 +16,8 @@ using Orphans = std::vector<Orphan*>;
 constexpr std::size_t kNotedBytesMax = 256;
 
 void mark(const Orphans& orphans, State state, const std::string& note) {
+    CHECK(state != State::kApplied, "only a repair that was written applies an orphan");
+    CHECK(!note.empty(), "the operator is told why");
     for (Orphan* orphan : orphans) {
         orphan->state = state;
         orphan->note = note;
@@ -27,6 +30,7 @@ void leave_open(const Orphans& orphans, const std::string& why) {
 
 // Returns the last orphan that changed more than the lifetime, if there is one.
 Orphan& last_of(const Orphans& orphans) {
+    CHECK(!orphans.empty());
     return **std::find_if(orphans.rbegin(), orphans.rend() - 1,
                           [](const Orphan* one) { return one->kind != Kind::kExpire; });
 }
@@ -34,6 +38,8 @@ Orphan& last_of(const Orphans& orphans) {
 // Makes the key what it was at the old home. If the key changes first, all are decided anew.
 void restore(const Present& present, const Orphans& orphans) {
     const Orphan& last = last_of(orphans);
+    CHECK(last.has_key());
+    CHECK(last.kind != Kind::kElements);
     if (last.kind == Kind::kIncrement && last.value.empty()) {
         return leave_open(orphans, "the result of the increment is not known");
     }
@@ -60,6 +66,7 @@ void add_up(const Present& present, const Orphans& orphans) {
     auto sum = crdt::parse_integer(present.value.value_or("0"));
     std::int64_t by = 0;
     for (const Orphan* one : orphans) {
+        CHECK(one->kind == Kind::kIncrement);
         if (!sum || __builtin_add_overflow(by, one->by, &by) ||
             __builtin_add_overflow(*sum, one->by, &*sum)) {
             return leave_open(orphans, "the key holds no integer, or the sum would overflow");
@@ -74,6 +81,7 @@ void add_up(const Present& present, const Orphans& orphans) {
 // Both homes have written the key.
 void settle_conflict(OrphanRule rule, const Present& present, const Orphans& orphans) {
     const Orphan& last = last_of(orphans);
+    CHECK(rule != OrphanRule::kReview);
     const auto lost = crdt::parse_integer(last.value);
     const auto now = crdt::parse_integer(present.value.value_or(""));
     switch (rule) {

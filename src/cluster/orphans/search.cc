@@ -5,6 +5,7 @@
 #include <ranges>
 #include <set>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/overloaded.h"
 #include "crdt/counted.h"
@@ -240,6 +241,7 @@ void Search::add_outcome(const partition::Outcome& outcome) {
 
 void Search::add_gap(time::Hlc until) {
     if (until > reached_) {
+        CHECK(reached_ >= cutoff_, "the home has all writes up to the cutoff");
         gaps_[until] = reached_;
         add({.kind = Kind::kGap, .slot = state_.slots.from, .write = {.at = until}});
     }
@@ -277,6 +279,7 @@ Result<void> Search::add_row(const partition::Copied::Row& row) {
 
 void Search::end_key() {
     for (const auto& [at, effects] : cells_) {
+        CHECK(at > cutoff_);
         const auto gap = gaps_.lower_bound(at);
         if (gap == gaps_.end() || at <= gap->second) {
             continue;

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "base/check.h"
 #include "orphans/fates.h"
 #include "orphans/resolve.h"
 #include "orphans/search.h"
@@ -79,6 +80,7 @@ private:
                     CO_TRY(search_.add_entry(entry.body.view()));
                 }
             }
+            CHECK(entries.front().index == after + 1, "no entry is skipped");
             after = entries.back().index;
             CO_TRY(co_await write_down(kStepBytes));
             co_await parts_.world.yield();
@@ -97,6 +99,7 @@ private:
         if (!makes_cut(parts_, branch_, loss_)) {
             fates = CO_TRY(co_await ask_fates(parts_, keyspace_, found));
         }
+        CHECK(fates.size() == found.size());
         std::vector<Orphan> lost;
         for (std::size_t i = 0; i < found.size(); ++i) {
             found[i].unsure = found[i].unsure || fates[i] == partition::Fate::kUnsure;
@@ -160,6 +163,7 @@ private:
     }
 
     Task<void> list_branch(GroupId branch) {
+        CHECK(busy_.contains(branch), "one task at a time lists a branch");
         const time::MonoTime began = parts_.world.mono_now();
         for (; std::optional<Loss> loss = parts_.partitions.follower.unlisted(branch);
              co_await parts_.world.sleep_for(kLookEvery)) {
@@ -213,6 +217,7 @@ private:
     }
 
     Task<void> tend_list(List list, GroupId home, Seen seen) {
+        CHECK(busy_.contains(home), "one task at a time resolves a list");
         Result<void> followed = co_await follow_keyspace(list);
         const auto resolved = co_await resolve(parts_, list, {});
         if (followed && resolved) {

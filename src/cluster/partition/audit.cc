@@ -1,6 +1,7 @@
 // Sums of what a partition has, for the comparison of its replicas.
 #include <utility>
 
+#include "base/check.h"
 #include "partition/upkeep.h"
 
 namespace distkv::partition {
@@ -41,6 +42,8 @@ Result<Sum> Upkeep::sum_at(GroupId id, std::uint64_t index) const {
     if (audited.index < index || !audited.sum) {
         return base::fail(Errc::kRetry, "it has not been summed up yet");
     }
+    CHECK(audited.index == index);
+    CHECK(!audited.snapshot, "a finished audit holds no snapshot");
     return Sum{.index = index, .of = *audited.sum, .keys_counted = audited.keys_counted};
 }
 
@@ -61,6 +64,8 @@ Task<void> Upkeep::sum_up(GroupId id) {
     }
     const std::uint64_t index = machine->audited().index;
     const std::uint64_t life = machine->life();
+    CHECK(index <= machine->now().mark.at.index);
+    CHECK(!machine->audited().sum);
     const auto snapshot = std::move(machine->audited().snapshot);
     const auto sum = co_await partition::sum_up(store_, machine->audited().state,
                                                 machine->audited().seen, *snapshot, kBreath);

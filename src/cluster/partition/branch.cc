@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "base/overloaded.h"
 #include "partition/staged.h"
@@ -36,6 +37,7 @@ Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index
         staged.state->has_standbys = now.has_standbys;
     }
     if (now.is_decided() && !now.is_home() && configure.state.is_home()) {
+        CHECK(configure.state.epoch > now.epoch, "a reign begins with a new epoch");
         staged.state->home_since = index;
         staged.reigns = staged.reigns.value_or(now_.reigns);
         staged.reigns->add({.epoch = configure.state.epoch,
@@ -126,6 +128,7 @@ Result<void> StoreMachine::stage(Copied copied, Staged& staged) const {
         return {};
     }
     const GroupState beside = with_spare_space(state);
+    CHECK(beside.own_space != state.own_space, "a copy never overwrites the rows that are read");
     if (copied.number == 0) {
         remove(rows_of(beside), staged.batch);  // Left by an interrupted copy.
         staged.needs_record = true;
@@ -139,6 +142,8 @@ Result<void> StoreMachine::stage(Copied copied, Staged& staged) const {
 
 // Ends a copy: removes the rows that were there, and makes the copied ones those of the partition.
 Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) const {
+    CHECK(staged.copying.has_value());
+    CHECK(staged.copying->next_piece == copied.number + 1, "every piece is staged");
     Record record = TRY(decode_record(copied.record));
     const GroupState state = staged.state.value_or(now_.state);
     remove(rows_of(state), staged.batch);

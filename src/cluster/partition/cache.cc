@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/check.h"
 #include "model/scan.h"
 
 namespace distkv::partition {
@@ -53,6 +54,7 @@ Uses::Worth Uses::Use::worth(Eviction by, time::Hlc now) const {
 }
 
 Uses::Use& Uses::place_for(std::uint32_t hash, Eviction by, time::Hlc now) {
+    CHECK(std::has_single_bit(places_.size()), "the ways of a hash lie within the table");
     const auto ways = std::span(places_).subspan(hash * kWays % places_.size(), kWays);
     if (const auto found = std::ranges::find(ways, hash, &Use::hash); found != ways.end()) {
         return *found;
@@ -88,6 +90,7 @@ Uses::Worth Uses::worth_of(std::uint32_t hash, Eviction by, time::Hlc now) const
 // ---- The size
 
 void Cache::note_appended(std::uint64_t index, const KeyCounts& adds) {
+    CHECK(appended_.empty() || appended_.back().first <= index);
     appended_.emplace_back(index, adds);
     pending_ += adds;
 }
@@ -96,6 +99,7 @@ void Cache::note_applied(std::uint64_t index) {
     for (; !appended_.empty() && appended_.front().first <= index; appended_.pop_front()) {
         pending_ -= appended_.front().second;
     }
+    CHECK(!appended_.empty() || pending_ == KeyCounts{});
 }
 
 void Cache::note_limit(std::uint64_t limit, std::uint64_t size) {
@@ -105,12 +109,14 @@ void Cache::note_limit(std::uint64_t limit, std::uint64_t size) {
 }
 
 void Cache::note_freed(std::uint64_t bytes) {
+    CHECK(allowed_ >= limit_);
     allowed_ -= std::min(bytes / 2, allowed_ - limit_);
 }
 
 // ---- Candidates
 
 void Cache::add_sample(storage::ScannedKey key, base::Rng& rng) {
+    CHECK(key.type != crdt::Type::kNone, "only a key that exists is evicted");
     const std::uint32_t hash = hash_of(key.name.key);
     std::erase_if(candidates_, [hash](const Candidate& each) { return each.hash == hash; });
     candidates_.push_back({.key = std::move(key), .hash = hash, .lot = rng.next()});
@@ -139,6 +145,7 @@ std::span<const Cache::Candidate> Cache::choose(std::uint64_t bytes, Eviction by
 }
 
 void Cache::drop(std::size_t count) {
+    CHECK(count <= candidates_.size());
     candidates_.erase(candidates_.begin(),
                       candidates_.begin() + static_cast<std::ptrdiff_t>(count));
     samples_owed_ += kSamplesOfOne * static_cast<std::int64_t>(count);

@@ -113,6 +113,7 @@ Result<void> Follower::note_closed(GroupId id) {
 }
 
 Result<void> Follower::check_cut(GroupId id, time::Hlc cut) {
+    CHECK(cut != time::Hlc{}, "a cut at zero would take back everything");
     Leading& leading = *TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();
     if (leading.proposals.last_index() > record.mark.at.index) {
@@ -124,6 +125,7 @@ Result<void> Follower::check_cut(GroupId id, time::Hlc cut) {
 
 // Reads the log backwards from `index`, and updates `index`. Each write names the one before it.
 Task<Result<TakenBack>> Follower::latest_writes(GroupId id, Loss& loss, std::uint64_t& index) {
+    CHECK(loss.tip.newest > loss.cutoff);
     TakenBack back;
     for (std::size_t bytes = 0; index > 0; --index) {
         const auto entries = CO_TRY(co_await host_.committed(id, index - 1, 1));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "model/slot.h"
@@ -73,6 +74,7 @@ Result<KeyState> Evaluation::element(const model::KeyName& name, crdt::Tag tag,
                                      base::ByteView element) {
     TRY(check_room());
     const base::Bytes prefix = storage::element_prefix(name, tag, element);
+    CHECK(!rests_on_overlay_ || overlay_ != nullptr);
     const bool is_index = tag == crdt::Tag::kIndex;
     if (rests_on_overlay_ && (is_index || !MUTANT(partition_ignores_pending_elements))) {
         if (const auto pending = overlay_->find(prefix)) {
@@ -148,6 +150,7 @@ time::Hlc Evaluation::gone_since() {
 }
 
 Result<model::OpReply> Evaluation::evict(base::ByteView key) {
+    CHECK(overlay_ != nullptr, "only a write evicts");
     ++evicted_;
     keys_.notify('e', "evicted", key);
     return keys_.act(key, model::Remove{});

@@ -48,6 +48,7 @@ Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading,
                                                  const LocalReplica& here, const GroupState& state,
                                                  const model::Request& request) {
     const model::MemoryLimit& limit = state.limit;
+    CHECK(limit.is_set());
     const KeyCounts counts = counts_ahead(leading.cache, here.machine.now());
     leading.cache.note_limit(limit.bytes, counts.size());
     if (counts.size() <= limit.bytes) {
@@ -82,6 +83,7 @@ Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading,
 // nullopt if there are candidates.
 Result<std::optional<Attempt>> Writes::sample(Leading& leading, const GroupState& state) {
     Cache& cache = leading.cache;
+    CHECK(state.is_home(), "only the home evicts");
     for (int n = 0; n < kPagesAtOnce && cache.wants_samples(); ++n) {
         storage::Range rows = storage::slots(state.space(), state.slots);
         if (cache.cursor.empty()) {
@@ -119,6 +121,7 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& 
                               const GroupState& state, std::uint64_t bytes) {
     const auto chosen =
         leading.cache.choose(bytes, state.limit.eviction, replicas_.expiry_time(leading));
+    CHECK(!chosen.empty(), "eviction makes progress");
     model::Request request{.context = {.keyspace = state.keyspace}};
     for (const Cache::Candidate& each : chosen) {
         request.ops.push_back({.key = each.key.name.key, .action = model::Reap{}});
@@ -154,6 +157,7 @@ Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& 
 }
 
 void Writes::note_written(Leading& leading, const Record& record, Evaluation& evaluation) {
+    CHECK(leading.proposals.last_index() > record.mark.at.index, "the write is counted once");
     leading.cache.note_applied(record.mark.at.index);
     leading.cache.note_appended(leading.proposals.last_index(), evaluation.adds());
     replicas_.note_read(leading, record, evaluation);

@@ -54,6 +54,7 @@ Result<std::optional<time::Hlc>> check_entries(const Followed& next, model::Spac
 // This is the fence: once a branch has proposed another epoch, it takes nothing of the former one.
 Result<Leading*> Follower::lead_follower(GroupId id, GroupId source, std::uint64_t epoch) {
     Leading* const leading = TRY(replicas_.lead_now(id));
+    CHECK(leading->tenure.epoch == store_.find(id)->now().state.epoch);
     const auto follows = [&](const GroupState& state) {
         return state.follows == source &&
                (state.epoch == epoch || MUTANT(partition_follows_old_epochs));
@@ -143,6 +144,8 @@ Result<Survivor> Follower::survivor(GroupId id, bool may_be_empty) {
         return base::fail(Errc::kRetry, "the branch here has not received everything yet");
     }
     const time::Hlc told = std::max(leading.promises.closed(), record.cuts.last_closed);
+    CHECK(leading.following.permitted_at_ <= world_.mono_now());
+    CHECK(leading.following.heard_at_ <= world_.mono_now());
     return Survivor{.epoch = record.state.epoch,
                     .tip = record.tip(),
                     .closed = std::max(told, record.seen.newest()),

@@ -62,6 +62,9 @@ void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
     const raft::Core& core = here.group.core;
     const Record& record = here.machine.now();
     const time::MonoTime now = world_.mono_now();
+    CHECK(core.role() == raft::Role::kLeader);
+    CHECK(here.group.applied.at.term == core.term() || MUTANT(partition_leads_too_early),
+          "a tenure builds on all that earlier leaders proposed");
     const Leading before =
         std::exchange(leading, Leading{.tenure = {here.group.life, core.term(), record.state.epoch},
                                        .writes = WritesInFlight(record.seen),
@@ -120,6 +123,8 @@ Task<Result<StoreMachine::Copy>> LocalReplicas::copy(GroupId id,
 }
 
 Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry::what) what) {
+    CHECK(!std::holds_alternative<Changes>(what), "a write needs a stamp");
+    CHECK(!std::holds_alternative<Clear>(what), "a write needs a stamp");
     return host_.append(id, raft::Body(encode(Entry{.what = std::move(what)})));
 }
 
@@ -213,6 +218,7 @@ Task<Result<void>> LocalReplicas::load_rows_once(GroupId id, std::vector<storage
         LocalReplicas& all;
         GroupId id;
         ~End() {
+            CHECK(all.loading_.contains(id));
             all.loading_.erase(id);
             all.loaded_.wake_all();
         }

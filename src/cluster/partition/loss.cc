@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "partition/follower.h"
 #include "partition/route.h"
@@ -95,6 +96,7 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
             may_come.insert(write.request);
         }
     }
+    CHECK(fates.size() == writes.size());
     if (may_come.empty() || MUTANT(partition_takes_listed_requests)) {
         co_return fates;
     }

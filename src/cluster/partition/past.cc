@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/mutant.h"
 
 namespace distkv::partition {
@@ -66,6 +67,7 @@ base::Result<void> Past::remove(base::ByteView names, model::SpaceId space, cons
 
 void Past::write_down(storage::GroupId group, storage::Batch& batch) const {
     for (const Chunk& chunk : chunks_) {
+        CHECK(!chunk.names.empty());
         batch.put(storage::past_key(group, chunk.last, chunk.first), chunk.names);
     }
 }
@@ -75,8 +77,11 @@ const Past::Chunk* Past::due(time::Hlc until) const {
 }
 
 void Past::drop_first() {
+    CHECK(!chunks_.empty());
+    CHECK(bytes_ >= chunks_.front().names.size());
     bytes_ -= chunks_.front().names.size();
     chunks_.pop_front();
+    CHECK(!chunks_.empty() || bytes_ == 0);
 }
 
 }  // namespace distkv::partition

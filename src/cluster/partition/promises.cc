@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "partition/writes.h"
 
@@ -18,6 +19,7 @@ Task<Result<void>> Writes::configure(GroupId id, GroupState state) {
     Leading* leading = CO_TRY(replicas_.lead(id, replica));
     CO_TRY(leading->proposals.state().value_or(replica.machine.now().state).check_next(state));
     const raft::Position at = CO_TRY(replicas_.append_control(id, Configure{state}));
+    CHECK(at.term == leading->tenure.term);
     leading->proposals.note_state(state, at.index);
     Result<void> decided = co_await host_.outcome(id, at);
     standbys_.wake_answers(id);
@@ -43,6 +45,7 @@ time::Hlc Writes::close(GroupId id) {
     }
     Leading& leading = **found;
     const Record& record = store_.find(id)->now();
+    CHECK(record.state.is_home(), "only the home closes time");
     if (leading.proposals.last_index() > record.mark.at.index &&
         !MUTANT(partition_closes_too_early)) {
         return record.seen.newest();

@@ -173,6 +173,7 @@ bool Reads::has_seen(GroupId id, const LocalReplica& here, time::Hlc seen) const
 
 // Waits briefly: a write that the client has just made at the home is already on its way here.
 Task<Result<void>> Reads::await_session(GroupId id, const model::Context& context) {
+    CHECK(context.level == model::Level::kSession);
     const time::MonoTime due = world_.mono_now() + kSessionPatience;
     while (!has_seen(id, CO_TRY(replicas_.here(id)), context.seen)) {
         if (store_.find(id)->now().state.is_home() ||

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/workspace.h"
@@ -44,6 +45,7 @@ Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
     if (MUTANT(partition_past_stays_open)) {
         co_return as_of;
     }
+    CHECK(as_of <= host_.find(id)->core.ceiling(), "the next leader stamps above it");
     leading->promises.raise_floor(as_of);
     if (leading->proposals.last_index() > store_.find(id)->now().mark.at.index) {
         CO_TRY(co_await host_.outcome(id, {leading->proposals.last_index(), leading->tenure.term}));
@@ -64,6 +66,7 @@ Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
 }
 
 Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
+    CHECK(request.context.as_of.has_value());
     const LocalReplica replica = TRY(replicas_.here(id));
     const Record& record = replica.machine.now();
     const time::Hlc as_of = request.context.as_of->end_of_micro();
@@ -104,6 +107,7 @@ Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {
         }
         TRY(add_answer(TRY(std::move(answer)), bytes, reply));
     }
+    CHECK(reply.answers.size() == request.ops.size());
     return Attempt{Answered{std::move(reply)}};
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "partition/upkeep.h"
 #include "storage/scan.h"
 
@@ -98,12 +99,14 @@ Task<Result<void>> Upkeep::remove_keys(GroupId id, GroupState state,
         for (; !keys.empty() && request.ops.size() < at_once; keys.pop_back()) {
             request.ops.push_back({.key = std::move(keys.back()), .action = model::Reap{}});
         }
+        CHECK(!request.ops.empty());
         const Result<model::Reply> reply = co_await write_for_upkeep(id, request);
         // Collections with long members may be too much for one entry together.
         if (!reply &&
             (reply.error().code != base::Errc::kInvalid || std::exchange(at_once, 1) == 1)) {
             co_return std::unexpected(reply.error());
         }
+        CHECK(!reply || reply->answers.size() == request.ops.size());
         for (std::size_t i = 0; i < request.ops.size(); ++i) {
             if (!reply || std::get<std::int64_t>(reply->answers[i].answer) == model::Reap::kMore) {
                 keys.push_back(std::move(request.ops[i].key));
@@ -115,6 +118,7 @@ Task<Result<void>> Upkeep::remove_keys(GroupId id, GroupState state,
 
 // No client hears of this write, so it does not wait for the standbys.
 Task<Result<model::Reply>> Upkeep::write_for_upkeep(GroupId id, const model::Request& request) {
+    CHECK(request.id.sequence == 0, "with an id, a failover would list it as an orphan");
     PendingWrite pending = CO_TRY(co_await writes_.begin_write(id, request));
     const model::Context context{.write_level = model::WriteLevel::kQuorum};
     CO_TRY(co_await writes_.await_write(id, context, pending));

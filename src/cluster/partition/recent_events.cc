@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/mutant.h"
 
 namespace distkv::partition {
@@ -26,8 +27,10 @@ void RecentEvents::add(time::Hlc at, time::MonoTime now, model::Event event) {
 
 void RecentEvents::forget_until(time::Hlc stamp) {
     for (; !kept_.empty() && kept_.front().at <= stamp; kept_.pop_front()) {
+        CHECK(bytes_ >= kept_.front().bytes());
         bytes_ -= kept_.front().bytes();
     }
+    CHECK(!kept_.empty() || bytes_ == 0);
     complete_after_ = std::max(complete_after_, stamp);
     added_.wake_all();
 }
@@ -59,6 +62,7 @@ model::EventPage RecentEvents::page(time::Hlc after, time::Hlc until) const {
             page.until = each->at;
         }
     }
+    CHECK(page.until >= after, "a listener never goes back");
     return page;
 }
 

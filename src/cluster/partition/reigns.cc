@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/fields.h"
 #include "base/mutant.h"
 
@@ -12,6 +13,7 @@ void Reigns::add(const Reign& next) {
         reigns_.erase(reigns_.begin());
     }
     reigns_.push_back(next);
+    CHECK(reigns_.size() <= kReignsMax, "the record can be decoded again");
 }
 
 const Reign& Reigns::at(time::Hlc stamp) const {
@@ -20,6 +22,7 @@ const Reign& Reigns::at(time::Hlc stamp) const {
 }
 
 time::Hlc Reigns::cutoff(time::Hlc newest, const Reigns& home) const {
+    CHECK(!reigns_.empty());
     time::Hlc ends_here = newest;
     for (std::size_t i = reigns_.size(); i-- > 0; ends_here = reigns_[i].inherited) {
         auto there = std::ranges::find(home.reigns_, reigns_[i].epoch, &Reign::epoch);

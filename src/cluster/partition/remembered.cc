@@ -5,6 +5,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/check.h"
 #include "base/fields.h"
 #include "base/limits.h"
 #include "base/mutant.h"
@@ -72,6 +73,7 @@ void Remembered::remove(const model::ProposalId& id) {
         return;
     }
     if (const auto answer = life->second.answers.extract(id.sequence)) {
+        CHECK(life->second.bytes >= answer.mapped().size());
         life->second.bytes -= answer.mapped().size();
         bytes_ -= answer.mapped().size();
     }
@@ -92,6 +94,7 @@ void Remembered::keep_within_bounds() {
         const auto silent = std::ranges::min_element(lives_, {}, [](const auto& life) {
             return std::tuple(life.second.answers.empty(), life.second.last, life.first);
         });
+        CHECK(!silent->second.answers.empty(), "bytes_ counts only answers that are kept");
         while (!silent->second.answers.empty()) {
             drop_first(silent->second);
         }
@@ -104,6 +107,7 @@ void Remembered::forget_the_silent(time::Hlc now) {
         const Life& its = life->second;
         const std::uint64_t last = its.answers.empty() ? 0 : its.answers.rbegin()->first;
         forgotten_ = std::max({forgotten_, its.gone, last});
+        CHECK(bytes_ >= its.bytes);
         bytes_ -= its.bytes;
         return lives_.erase(life);
     };

@@ -1,5 +1,6 @@
 #include "partition/saved_state.h"
 
+#include "base/check.h"
 #include "base/limits.h"
 
 namespace distkv::partition {
@@ -34,6 +35,7 @@ Task<Result<void>> PieceWriter::finish() {
 
 Task<Result<std::optional<base::Bytes>>> PieceReader::next() {
     for (;;) {
+        CHECK(used_ <= held_.size());
         base::Decoder in(base::ByteView(held_).substr(used_));
         const auto bytes = in.bytes(base::limits::kFrameBytesMax);
         if (bytes) {

@@ -1,6 +1,7 @@
 // Pages of keys. They obey the level as reads do (read.cc).
 #include <utility>
 
+#include "base/check.h"
 #include "partition/reads.h"
 #include "partition/route.h"
 #include "partition/scan_walk.h"
@@ -30,6 +31,7 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
     for (int n = 0; n < kAttemptsMax; ++n) {
         Attempt attempt = CO_TRY(try_scan(id, scan, strong, walk));
         if (std::holds_alternative<Scanned>(attempt.result)) {
+            CHECK(walk.page.keys.size() <= model::kScanKeysMax);
             const GroupState& state = store_.find(id)->now().state;
             if (strong ? state.is_home() : StandbyGate::holds_reads_back(state, scan.context)) {
                 CO_TRY(co_await await_held_back(id, walk.page.at, strong));
@@ -72,6 +74,7 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, bool strong
     if (walk.space != record.state.space()) {
         return base::fail(base::Errc::kRetry, "the branch here has received a new copy");
     }
+    CHECK(!strong || leading.has_value());
     if (strong && record.counts.expiring > 0 &&
         !replicas_.ceiling_covers(id, replica, **leading, walk.as_of)) {
         return Attempt{AwaitCeiling{walk.as_of}};

@@ -2,11 +2,14 @@
 
 #include <utility>
 
+#include "base/check.h"
+
 namespace distkv::partition {
 
 using model::ScanPlace;
 
 bool ScanWalk::take(storage::ScannedKey key) {
+    CHECK(!page.next, "a page that has ended takes no more keys");
     const bool new_slot = key.name.slot != slot_;
     if (finds_ && !new_slot) {
         finds_ = model::scan_hash(key.name.key) != scan_.from.hash();

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "partition/machine.h"
 #include "partition/saved_state.h"
 #include "partition/sum.h"
@@ -37,6 +38,7 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed) {
     if (!past_.empty()) {
         CO_TRY(write_past_down());  // The names are saved as rows.
     }
+    CHECK(past_.empty(), "the snapshot has the names of all superseded versions");
     Whole whole{store_.engine().snapshot(), now_, past_kept_from_, rows_id(now_.state)};
     if (!is_exact()) {
         whole.record.rows_until = {std::max(rows_until_.index, now_.rows_until.index),
@@ -89,6 +91,7 @@ Task<Result<StoreMachine::Copy>> StoreMachine::copy(const TakeRow& take) {
         co_return base::fail(Errc::kRetry, "the branch has not been copied yet");
     }
     const Whole whole = CO_TRY(co_await begin_save(false));
+    CHECK(whole.record.is_whole());
     const GroupState& state = whole.record.state;
     for (const bool is_past : {false, true}) {
         const storage::Range rows = is_past ? storage::past_rows(whole.rows_id)

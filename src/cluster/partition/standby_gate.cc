@@ -107,6 +107,7 @@ time::Hlc StandbyGate::acknowledged(Leading& leading, const Record& record) {
 
 // Returns the stamp up to which writes are acknowledged, and also in at least one other region.
 time::Hlc StandbyGate::held_elsewhere(Leading& leading, const Record& record) {
+    CHECK(record.state.is_home());
     time::Hlc foremost;
     for (const auto& [follower, receipt] : leading.acknowledgements.receipts_) {
         foremost = std::max(foremost, receipt.newest);
@@ -121,6 +122,8 @@ void StandbyGate::take_receipt(GroupId id, const Receipt& receipt) {
     }
     Receipt& best =
         (*leading)->acknowledgements.receipts_.try_emplace(receipt.follower, receipt).first->second;
+    CHECK(best.epoch == receipt.epoch, "a receipt counts only in its epoch");
+    CHECK(best.follower != id, "a home is not its own standby");
     best.newest = std::max(best.newest, receipt.newest);
     best.permits_until = std::max(best.permits_until, receipt.permits_until);
     wake_answers(id, held_elsewhere(**leading, store_.find(id)->now()));
@@ -139,6 +142,7 @@ std::optional<time::Hlc> StandbyGate::acknowledged_for(GroupId id, GroupId follo
     if (!leading || !options_.directory_permits(id, (*leading)->tenure.epoch)) {
         return std::nullopt;
     }
+    CHECK(store_.find(id)->now().state.is_home());
     return held_by_standbys(**leading, store_.find(id)->now(), follower);
 }
 

@@ -46,6 +46,7 @@ Result<storage::Load> Store::load(const model::KeyName& name, const storage::Wan
 }
 
 Task<Result<void>> Store::load_rows(std::vector<storage::Range> missing) {
+    CHECK(!missing.empty(), "the next attempt would miss the same rows");
     return engine_->prefetch_ranges(std::move(missing), kKeyLoadBytes, nullptr);
 }
 
@@ -67,7 +68,10 @@ Task<Result<void>> Store::flush() {
         co_await flushed_.wait();
     }
     struct Turn {
-        explicit Turn(Store& owner) : store(owner) { store.flushing_ = true; }
+        explicit Turn(Store& owner) : store(owner) {
+            CHECK(!store.flushing_);
+            store.flushing_ = true;
+        }
         ~Turn() {
             store.flushing_ = false;
             store.flushed_.wake_all();
@@ -109,6 +113,7 @@ Task<Result<void>> Store::put_record(GroupId group, std::vector<Recorded>& recor
 }
 
 Task<Result<void>> Store::flush_alone() {
+    CHECK(flushing_);
     std::vector<Recorded> recorded;
     std::vector<GroupId> groups;
     for (const auto& [group, machine] : machines_) {
@@ -124,6 +129,9 @@ Task<Result<void>> Store::flush_alone() {
         StoreMachine* machine = find(one.group);
         if (machine != nullptr &&
             (machine->life() == one.life || MUTANT(partition_trusts_an_old_flush))) {
+            CHECK(one.mark.at.index <= machine->now().mark.at.index ||
+                      MUTANT(partition_trusts_an_old_flush),
+                  "only what is applied is durable");
             machine->recorded(one.mark);
         }
     }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "partition/upkeep.h"
 
@@ -54,6 +55,7 @@ Result<void> StoreMachine::check_past(time::Hlc as_of) const {
 // Chunks in the engine are older than those in memory. The batch that removes versions also writes
 // where the past now begins, so that no read goes where versions are missing.
 Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
+    CHECK(is_exact(), "what a later entry supersedes is still current during a replay");
     if (!now_.state.is_home() && now_.cuts.firm < now_.seen.newest() &&
         !MUTANT(partition_trims_before_it_is_firm)) {
         until = std::min(until, now_.cuts.firm);
@@ -80,6 +82,7 @@ Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
     }
     const bool from_memory = batch.empty();
     if (from_memory) {
+        CHECK(past_written_from_.empty(), "versions are removed oldest first");
         const Past::Chunk* const chunk = past_.due(until);
         if (chunk == nullptr) {
             return Trimmed{.all = true, .missing = {}};
@@ -87,6 +90,7 @@ Result<StoreMachine::Trimmed> StoreMachine::trim(time::Hlc until) {
         last = chunk->last;
         TRY(Past::remove(chunk->names, now_.state.space(), now_.cuts, batch));
     }
+    CHECK(last <= until);
     if (!MUTANT(partition_forgets_where_the_past_begins)) {
         put_past_from(std::max(last, past_kept_from_), now_.state, batch);
     }

@@ -2,6 +2,7 @@
 #include <set>
 #include <utility>
 
+#include "base/check.h"
 #include "base/limits.h"
 #include "commands/evaluate.h"
 #include "model/slot.h"
@@ -67,6 +68,7 @@ Task<Result<PastPage>> Reads::versions(GroupId id, PastQuery query) {
     PastPage page;
     std::size_t bytes = 0;
     for (const time::Hlc at : moments) {
+        CHECK(at <= until, "only the closed past is read");
         page.kept_from = CO_TRY(replicas_.here(id)).machine.past_kept_from();
         page.goes_on =
             page.versions.size() == query.versions_max || bytes > base::limits::kValueBytesMax;

@@ -221,6 +221,8 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
 // leader need not know which keys will exist by then.
 Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& here,
                               const Request& request) {
+    CHECK(request.clears.has_value());
+    CHECK(leading.writes.clear_index_ <= here.machine.now().mark.at.index, "one Clear at a time");
     Reply reply;
     if (auto first = TRY(take_stamps(leading, here, 1, reply.at))) {
         return *std::move(first);

@@ -34,6 +34,8 @@ void Streams::begin_copies() {
 }
 
 Task<void> Streams::copy(GroupId follower, Feed began) {
+    CHECK(began.copies);
+    CHECK(copying_ <= kCopiesMax);
     const Result<std::uint64_t> copied = co_await copy_all(follower, began);
     CHECK(copying_ > 0);
     --copying_;

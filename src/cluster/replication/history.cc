@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/mutant.h"
 
 namespace distkv::replication {
@@ -82,6 +83,7 @@ History HistoryCheck::of(GroupId home) const {
 }
 
 bool HistoryCheck::awaits(GroupId branch) const {
+    CHECK(started_.has_value());
     const directory::State& directory = parts_.directory();
     return !agreed_.contains(branch) && !directory.is_paused(*directory.find(branch)) &&
            (parts_.leader_of(branch) != base::NodeId{} ||

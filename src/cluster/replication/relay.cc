@@ -278,6 +278,8 @@ void Relay::ask_all() {
 }
 
 Task<void> Relay::ask(NodeId node, std::vector<CatchUpRequest> lacking) {
+    CHECK(!lacking.empty());
+    CHECK(asked_.contains(node), "one request to a node at a time");
     const time::MonoTime asked_at = parts_.world.mono_now();
     const auto answer = co_await parts_.calls.ask(world::data_address(node), peer::Service::kRelays,
                                                   encode(lacking), kRelayPatience);

@@ -93,6 +93,7 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
             continue;
         }
         for (const GroupId follower : followers) {
+            CHECK(follower != source);
             feeds.insert(feeds_.extract(follower));
             Feed& feed = feeds[follower];
             if (feed.term != group->core.term() || feed.life != group->life ||
@@ -246,6 +247,7 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
         co_return part;
     }
     const std::uint64_t after = *feed.sent;
+    CHECK(after > 0, "a branch that has nothing gets a copy");
     const std::uint64_t round = feed.round;
     part.what.after = after;
     part.what.until = after;
@@ -427,6 +429,7 @@ void Streams::keep_logs() {
         from.pinned = feed.copies ? std::min(from.pinned, taken) : from.pinned;
     }
     for (const auto& [source, from] : needed) {
+        CHECK(from.kept <= from.pinned);
         parts_.host.keep_log(source, from.kept);
         parts_.host.pin_log(source, from.pinned);
     }

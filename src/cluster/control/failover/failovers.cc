@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "directory/branch.h"
 
 namespace distkv::control {
@@ -149,6 +150,8 @@ Task<void> Failovers::decide(Survivors survivors) {
     for (auto& [keyspace, moves] : successors) {
         cut_together(state, survivors, last_deposed.at(keyspace), moves);
         for (directory::MoveHome& move : moves) {
+            CHECK(move.to != move.group);
+            CHECK(!depose.homes.contains(move.group), "a home is deposed before it is succeeded");
             parts_.world.log().info("home_succeeded", {{"group", move.group},
                                                        {"by", move.to},
                                                        {"lossy", move.lossy},

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "control/failover/standbys.h"
 #include "control/reconciler.h"
@@ -96,6 +97,7 @@ Task<Result<void>> Reconciler::resign(GroupId group, std::uint64_t term) {
 // Returns the branch that should take over from the home; nullopt if the home should stay.
 std::optional<GroupId> Reconciler::next_home(GroupId group) const {
     const directory::State& state = client_.state();
+    CHECK(state.find(group) != nullptr);
     const directory::Branch& home = *state.find(group);
     std::vector<GroupId> branches;
     if (home.deposed != directory::Deposed::kNo && !probes_.can_write(home)) {
@@ -155,6 +157,7 @@ Task<Result<void>> Reconciler::tend_standbys(GroupId group, std::uint64_t term) 
         }
     }
     next.wanted = choose_standbys(acknowledge, followers);
+    CHECK(std::ranges::is_sorted(next.wanted), "standbys are found by binary search");
     if (next.wanted == home.standbys.wanted && next.confirms.empty()) {
         co_return Result<void>();
     }
@@ -227,6 +230,9 @@ Task<Result<void>> Reconciler::hand_home_over(GroupId group, GroupId to, std::ui
                               .epoch = epoch,
                               .after = CO_TRY(partitions_.writes.promised(group)),
                               .at = time::Hlc::at(clock_.stamping_wall())};
+    CHECK(home_state(group, term)->sealed, "a home stops writing before it hands over");
+    CHECK(stays || has_all(to) || MUTANT(control_moves_a_home_too_early),
+          "a handover loses no write");
     if (!stays) {
         moves.level = {group};
         std::ranges::copy_if(client_.state().followers_of(group), std::back_inserter(moves.level),

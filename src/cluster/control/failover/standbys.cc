@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "base/check.h"
 #include "directory/region_names.h"
 
 namespace distkv::control {
@@ -66,6 +67,8 @@ std::vector<GroupId> choose_standbys(Acknowledge acknowledge,
         }
     }
     std::ranges::sort(chosen);
+    CHECK(std::ranges::adjacent_find(chosen) == chosen.end());
+    CHECK(!is_sync || followers.empty() || !chosen.empty(), "sync never goes without a standby");
     return chosen;
 }
 

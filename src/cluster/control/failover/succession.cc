@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/fields.h"
 #include "base/mutant.h"
 #include "control/directory_copy.h"
@@ -86,6 +87,7 @@ base::Result<Survivors> decode_survivors(base::ByteView bytes) {
 bool may_depose(const directory::State& state, GroupId home, const Survivors& survivors,
                 const CanWrite& can_write) {
     const directory::Branch& home_branch = *state.find(home);
+    CHECK(home_branch.deposed == directory::Deposed::kNo);
     const directory::FailoverRule rule = state.find(home_branch.keyspace)->protection.failover;
     const bool is_stuck = !can_write(home);
     // A changing group seems silent if any replica is. An answer from its leader disproves that.
@@ -109,6 +111,8 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
                                                 const Survivors& survivors, time::Duration since,
                                                 time::Hlc now, const CanWrite& can_write) {
     const directory::Branch& home_branch = *state.find(home);
+    CHECK(home_branch.deposed != directory::Deposed::kNo);
+    CHECK(since >= time::Duration::zero());
     std::vector<GroupId> fenced = answered(state, home, survivors);
     const std::size_t unfenced = std::erase_if(
         fenced, [&](GroupId branch) { return survivors.at(branch).epoch != home_branch.epoch; });
@@ -147,6 +151,9 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
     const auto tip_of = [&](GroupId branch) { return survivors.at(branch).tip; };
     move.to = *std::ranges::max_element(
         fenced, {}, [&](GroupId branch) { return std::pair(tip_of(branch), can_write(branch)); });
+    CHECK(survivors.at(move.to).epoch == home_branch.epoch, "the successor refuses the old home");
+    CHECK(std::ranges::all_of(fenced, [&](GroupId one) { return tip_of(one) <= tip_of(move.to); }),
+          "no fenced branch is ahead of the successor");
     move.kept_until = survivors.at(move.to).closed;
     std::ranges::copy_if(fenced, std::back_inserter(move.level), [&](GroupId branch) {
         return branch != move.to && tip_of(branch) == tip_of(move.to);
@@ -162,6 +169,7 @@ std::optional<directory::MoveHome> successor_of(const directory::State& state, G
 // A cut of only some partitions would lose more writes, and still leave gaps. So it is all or none.
 void cut_together(const directory::State& state, const Survivors& survivors, time::Duration since,
                   std::vector<directory::MoveHome>& moves) {
+    CHECK(!moves.empty());
     const directory::Branch& any = *state.find(moves.front().group);
     const directory::Keyspace& keyspace = *state.find(any.keyspace);
     const auto failover =
@@ -191,6 +199,9 @@ void cut_together(const directory::State& state, const Survivors& survivors, tim
         return;
     }
     for (directory::MoveHome& move : moves) {
+        CHECK(state.find(move.group)->keyspace == any.keyspace);
+        CHECK(move.lossy, "a failover without loss takes nothing back");
+        CHECK(survivors.at(move.to).firm <= cut, "a cut takes back no firm write");
         move.cuts = true;
         move.kept_until = cut;
         if (survivors.at(move.to).tip.newest > cut) {
