@@ -156,7 +156,7 @@ void expect_time_used(const std::string& far) {
                                   .fields = {{"X-DistKV-Timeout", "1500ms"}}})
                                  .body;
     EXPECT_TRUE(said.contains("of the time that there was, 1.")) << said;
-    EXPECT_TRUE(said.contains("s went by with node 3")) << said;
+    EXPECT_TRUE(said.contains("s was spent waiting for node 3")) << said;
 }
 
 // Returns what a client at `address` receives until the other side closes or falls silent.

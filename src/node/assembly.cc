@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/format.h"
 #include "clock/ceiling_file.h"
 #include "control/hand_over.h"
 #include "directory/branch.h"
@@ -39,15 +40,15 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Returns text like ", and it does not hear node 2 (10.0.0.2:7400)": operators check that first.
+// Returns text like ", and it cannot reach node 2 (10.0.0.2:7400)": operators check that first.
 std::string unheard(const Running& running) {
     std::string names;
     std::string here;
     for (const control::Seat& seat : running.directory.addresses().seats()) {
         if (seat.node == running.world.node()) {
-            here = "; others look for this one at " + seat.endpoint;
+            here = "; peers expect this node at " + seat.endpoint;
         } else if (!running.probes.is_up(seat.node)) {
-            names += (names.empty() ? ", and it does not hear node " : ", node ") +
+            names += (names.empty() ? ", and it cannot reach node " : ", node ") +
                      to_string(seat.node) + " (" + seat.endpoint + ")";
         }
     }
@@ -60,7 +61,7 @@ std::string waits_for(const Running& running) {
     const directory::State& directory = running.directory.state();
     const directory::Member* const member = directory.find(running.world.node());
     if (running.clock.asks()) {
-        return "it has not compared its clock with those of enough other nodes yet";
+        return "it has not checked its clock against enough peers yet";
     }
     if (member == nullptr) {
         return "this node does not know its cluster yet" + unheard(running);
@@ -74,12 +75,12 @@ std::string waits_for(const Running& running) {
         }
         const NodeId leader = running.probes.leader_of(group);
         if (leader == NodeId{}) {
-            return "nobody is known to lead partition " + to_string(group) + unheard(running);
+            return fmt::format("partition {} has no known leader{}", group, unheard(running));
         }
         const partition::StoreMachine* const here = running.store.find(group);
         if (leader == running.world.node() &&
             (here == nullptr || !here->now().state.is_decided())) {
-            return "partition " + to_string(group) + " is only beginning";
+            return "partition " + to_string(group) + " is still starting";
         }
     }
     return "";
@@ -88,15 +89,17 @@ std::string waits_for(const Running& running) {
 // Returns a warning for the operator about the clock or the network; empty if all is well.
 std::string warning(const Running& running) {
     if (const auto error = running.probes.clocks().own_error()) {
-        return "the clock of this node is off by " + time::to_text(*error) +
-               ": it goes by that of the others, who lead instead where they can";
+        return fmt::format(
+            "the clock of this node is off by {}: it uses the cluster's time, and other nodes lead "
+            "where they can",
+            time::to_text(*error));
     }
     const std::vector<GroupId> here = running.host.groups();
     const auto leaderless = std::ranges::count_if(
         here, [&](GroupId group) { return running.probes.leader_of(group) == NodeId{}; });
     return leaderless == 0 ? ""
-                           : std::to_string(leaderless) + " of the " + std::to_string(here.size()) +
-                                 " groups with a replica here have no leader" + unheard(running);
+                           : fmt::format("{} of the {} groups on this node have no leader{}",
+                                         leaderless, here.size(), unheard(running));
 }
 
 Task<void> enrol(Running& running, control::EnrolmentOptions options, Result<void>& outcome) {

@@ -74,13 +74,13 @@ TEST(ClusterRoutes, ThePastOfAKeyCanBeRead) {
         co_await ask_all(
             world, {{"GET", "/v1/kv/default/a", "", 404, ""},
                     {"GET", "/v1/kv/default/a?as_of=-3s", "", 200, "one"},
-                    {"GET", "/v1/kv/default/a?as_of=-1h", "", 400, "the past is kept here from"},
+                    {"GET", "/v1/kv/default/a?as_of=-1h", "", 400, "history begins at"},
                     {"GET", "/v1/kv/default/a?history=true", "", 200, R"("gone":true)"},
                     {"GET", "/v1/kv/default/a?history=true", "", 200, R"("value":"two")"},
                     {"GET", "/v1/kv/default/a?history=true", "", 200, R"("value":"one"}]})"},
                     // A stamp is sent as it was printed, although '+' in a query means a blank.
                     {"GET", "/v1/kv/default/a?as_of=2099-01-01T00:00:00.000000Z+1", "", 400,
-                     "has not come yet"}});
+                     "is in the future"}});
     });
 }
 

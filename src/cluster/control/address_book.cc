@@ -128,7 +128,7 @@ void AddressBook::introduce(base::NodeId node, const std::string& endpoint) {
     }
     if (const auto done = world_.network().introduce(world::control_address(node), endpoint);
         !done) {
-        world_.log().warn("peer_not_introduced", {{"node", node}, {"why", done.error().detail}});
+        world_.log().warn("peer_address_rejected", {{"node", node}, {"why", done.error().detail}});
     }
 }
 

@@ -88,7 +88,7 @@ Task<void> Auditor::run() {
         last = next.value_or(kDirectoryGroup);
         if (next) {
             if (const auto compared = co_await compare(*next); !compared) {
-                world_.log().debug("not_compared",
+                world_.log().debug("audit_failed",
                                    {{"group", *next}, {"why", to_string(compared.error())}});
             }
         }
@@ -98,9 +98,9 @@ Task<void> Auditor::run() {
 Task<Result<void>> Auditor::compare(GroupId group) {
     CHECK(group != kDirectoryGroup);
     const std::uint64_t index = CO_TRY(co_await partitions_.upkeep.begin_audit(group));
-    world_.log().debug("comparing", {{"group", group}, {"index", index}});
+    world_.log().debug("audit_started", {{"group", group}, {"index", index}});
     const Sums sums = co_await gather(group, index);
-    world_.log().debug("summed_up", {{"group", group}, {"replicas", sums.size()}});
+    world_.log().debug("checksums_gathered", {{"group", group}, {"replicas", sums.size()}});
     co_return co_await judge(group, sums);
 }
 
@@ -119,7 +119,7 @@ Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) 
         co_return base::fail(Errc::kUnknown, answer.error().detail);
     }
     if (CO_TRY(answer).empty()) {
-        co_return base::fail(Errc::kRetry, "it has not been summed up yet");
+        co_return base::fail(Errc::kRetry, "the checksum is not ready yet");
     }
     co_return partition::decode_sum(*answer);
 }

@@ -28,7 +28,7 @@ Result<void> readable(const base::Bytes& command) {
     const auto decoded = directory::decode_command(command);
     return decoded
                ? Result<void>()
-               : base::fail(Errc::kInvalid, "that cannot be written: " + decoded.error().detail);
+               : base::fail(Errc::kInvalid, "the command is invalid: " + decoded.error().detail);
 }
 
 bool is_worth_another_try(const base::Error& error) {
@@ -68,7 +68,7 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
         if (next == NodeId{}) {
             next = anybody();
         }
-        Result<Reply> reply = base::fail(Errc::kRetry, "nobody is known who could be asked");
+        Result<Reply> reply = base::fail(Errc::kRetry, "no other node is known");
         if (leads_in_term() != 0) {
             const Result<Answer> answer = co_await world::with_deadline(
                 world_.scheduler(), budget.deadline(), propose(command));
@@ -86,7 +86,7 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
         }
         if (budget.spent(world_.mono_now())) {
             co_return std::unexpected(
-                reply ? base::Error{Errc::kRetry, "nobody leads the directory"} : reply.error());
+                reply ? base::Error{Errc::kRetry, "the directory has no leader"} : reply.error());
         }
         if (reply) {
             addresses_.learn(reply->seats);
@@ -113,7 +113,7 @@ Task<Result<ClockFacts>> DirectoryClient::probe(NodeId node, Probe probe) {
     const Reply reply = CO_TRY(co_await ask(node, question, budget));
     addresses_.learn(reply.seats);
     if (!reply.clocks) {
-        co_return base::fail(Errc::kCorrupt, "the answer to a probe says nothing of clocks");
+        co_return base::fail(Errc::kCorrupt, "the reply to a probe has no clock reading");
     }
     co_return *reply.clocks;
 }
@@ -124,7 +124,7 @@ Task<Result<void>> DirectoryClient::catch_up() {
     static_cast<void>(
         CO_TRY(co_await host_.read(kDirectoryGroup, multiraft::ReadKind::kReadIndex)));
     if (copy_.life() != life) {
-        co_return base::fail(Errc::kRetry, "the copy has begun anew meanwhile");
+        co_return base::fail(Errc::kRetry, "this node's copy of the directory was reset");
     }
     fresh_in_life_ = life;
     copy_.note_current(began);
@@ -135,8 +135,8 @@ Task<Result<void>> DirectoryClient::catch_up(time::Budget budget) {
     while (!co_await world::with_deadline(world_.scheduler(), budget.deadline(), catch_up())) {
         if (budget.left(world_.mono_now()) <= kAgainAfter) {
             co_return base::fail(Errc::kRetry,
-                                 "this node does not hear a leader of the directory; `distkv "
-                                 "cluster status` says which nodes are silent");
+                                 "this node cannot reach the directory's leader; `distkv cluster "
+                                 "status` lists unreachable nodes");
         }
         co_await world_.sleep_for(kAgainAfter);
     }
@@ -191,7 +191,7 @@ Task<Result<Reply>> DirectoryClient::serve_submit(directory::Command command) {
     }
     const NodeId instead = leader();
     if (instead == NodeId{} || instead == world_.node()) {
-        co_return base::fail(Errc::kRetry, "nobody is known to lead the directory");
+        co_return base::fail(Errc::kRetry, "the directory has no known leader");
     }
     co_return Reply{.ask_instead = instead, .answer = {}, .seats = addresses_.seats()};
 }
@@ -222,7 +222,7 @@ Task<Result<Answer>> DirectoryClient::propose(directory::Command command) {
     const raft::Position at = CO_TRY(co_await host_.propose(kDirectoryGroup, raft::Body(encoded)));
     const auto answer = copy_.answer_at(at.index);
     if (!answer) {
-        co_return base::fail(Errc::kUnknown, "the answer has been forgotten");
+        co_return base::fail(Errc::kUnknown, "the result of the command is no longer kept");
     }
     Result<Answer> result = *answer;
     if (const auto* join = std::get_if<directory::Join>(&command); join != nullptr && result) {

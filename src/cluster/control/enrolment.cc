@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 
 namespace distkv::control {
 
@@ -119,9 +120,10 @@ Task<Result<void>> Enrolment::join() {
     const directory::Answer answer = CO_TRY(
         co_await client_.submit(join, time::Budget::starting(world_.mono_now(), kJoinPatience)));
     if (answer.node != world_.node()) {
-        co_return base::fail(Errc::kInvalid, "this data directory is node " +
-                                                 to_string(answer.node) + ", and was started as " +
-                                                 to_string(world_.node()));
+        co_return base::fail(
+            Errc::kInvalid,
+            fmt::format("this data directory belongs to node {}, but was started as node {}",
+                        answer.node, world_.node()));
     }
     co_return co_await take_seat(answer.replica);
 }

@@ -50,7 +50,7 @@ Task<void> Reconciler::tend(GroupId group) {
         const Result<void> led = co_await world::with_deadline(
             world_.scheduler(), world_.mono_now() + kLeadPatience, lead(group, term));
         if (!led) {
-            world_.log().debug("group_not_tended",
+            world_.log().debug("reconcile_failed",
                                {{"group", group}, {"why", to_string(led.error())}});
         }
     }

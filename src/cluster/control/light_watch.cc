@@ -38,9 +38,9 @@ void LightWatch::take(const Answer& answer, const std::set<NodeId>& off) {
     }
     if (answer.round_trip < 2 * answer.light_floor) {
         if (misplaced_.insert(answer.from).second) {
-            world_.log().info("region_is_elsewhere",
+            world_.log().info("region_misplaced",
                               {{"node", answer.from},
-                               {"there_and_back", time::to_text(answer.round_trip)},
+                               {"round_trip", time::to_text(answer.round_trip)},
                                {"light_needs", time::to_text(2 * answer.light_floor)}});
         }
         return;
@@ -54,7 +54,7 @@ void LightWatch::take(const Answer& answer, const std::set<NodeId>& off) {
     if (checked) {
         too_early_.erase(answer.from);
     } else if (too_early_.insert(answer.from).second) {
-        world_.log().warn("sooner_than_light", {{"node", answer.from},
+        world_.log().warn("faster_than_light", {{"node", answer.from},
                                                 {"why", checked.error().detail},
                                                 {"so", whose(off, world_.node(), answer.from)}});
     }

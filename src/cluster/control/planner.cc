@@ -59,7 +59,7 @@ Task<void> Planner::run() {
         }
         const Result<void> done = co_await step();
         if (!done) {
-            world_.log().debug("plan_not_made", {{"why", to_string(done.error())}});
+            world_.log().debug("planning_failed", {{"why", to_string(done.error())}});
         }
     }
 }

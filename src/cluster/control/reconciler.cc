@@ -74,7 +74,7 @@ Task<void> Reconciler::look() {
         }
         const Result<void> done = co_await fulfil(duty);
         if (!done) {
-            world_.log().debug("duty_not_done",
+            world_.log().debug("duty_failed",
                                {{"group", duty.group}, {"why", to_string(done.error())}});
         }
         tend_all();

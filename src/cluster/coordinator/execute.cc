@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/outstanding.h"
 #include "directory/region_names.h"
@@ -44,11 +45,12 @@ Result<void> check_deadline(const Coordinator::Parts& parts, GroupId group, cons
     if (needed == time::Duration::zero() || needed <= left) {
         return {};
     }
-    return base::fail(Errc::kInvalid,
-                      "the deadline cannot be met: " + time::to_text(left) +
-                          " are left, and light needs " + time::to_text(needed) + " to " +
-                          there.name + " and back; more time would be right" +
-                          (request.writes() ? "" : ", or a level that a region nearby can answer"));
+    return base::fail(
+        Errc::kInvalid,
+        fmt::format("the deadline cannot be met: {} is left, and light needs {} for a round trip "
+                    "to {}; allow more time{}",
+                    time::to_text(left), time::to_text(needed), there.name,
+                    request.writes() ? "" : ", or use a level that a nearby region can serve"));
 }
 
 }  // namespace
@@ -72,7 +74,8 @@ Task<Result<Reply>> Coordinator::execute(Request request) {
         const auto stamp = co_await world::with_deadline(parts_.world.scheduler(),
                                                          budget.deadline(), parts_.clock.stamp());
         if (!stamp) {
-            co_return base::fail(Errc::kRetry, "the clock of this node stands still");
+            co_return base::fail(
+                Errc::kRetry, "this node's clock cannot issue timestamps; its disk may be stuck");
         }
         request.context.level = model::Level::kSession;
         request.id = id_of(*stamp);

@@ -44,10 +44,9 @@ public:
     [[nodiscard]] std::string text() const {
         const auto most =
             std::ranges::max_element(used_, {}, [](const auto& one) { return one.second; });
-        return most == used_.end()
-                   ? ""
-                   : "; of the time that there was, " + time::to_text(most->second) +
-                         " went by with node " + to_string(most->first);
+        return most == used_.end() ? ""
+                                   : fmt::format("; {} was spent waiting for node {}",
+                                                 time::to_text(most->second), most->first);
     }
 
 private:
@@ -201,7 +200,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     CHECK(!writes(asked) || request->id.sequence != 0, "only a write with an id may be retried");
     Backoff backoff(parts_.world.rng());
     bool may_have_happened = request != nullptr && request->is_repeated;
-    base::Error last{Errc::kRetry, "there was no time for it"};
+    base::Error last{Errc::kRetry, "the timeout passed before the first attempt"};
     TimeUsed used(parts_.world.mono_now());
     for (int n = 0; !budget.spent(parts_.world.mono_now()); ++n) {
         // Route again each time: the directory may have changed.

@@ -90,7 +90,7 @@ Task<Result<ScanPage>> Coordinator::scan(model::Context context, ScanPlace from,
                                          std::uint64_t keys_min) {
     CHECK(keys_min > 0);  // So a scan always advances.
     if (from.slot().value >= model::kSlots) {
-        co_return base::fail(Errc::kInvalid, "no walk through keys comes to that place");
+        co_return base::fail(Errc::kInvalid, "invalid cursor");
     }
     std::vector<ScanPlace> later;
     for (const model::SlotRange slots : CO_TRY(partitions_of(context.keyspace))) {

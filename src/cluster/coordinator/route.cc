@@ -109,7 +109,7 @@ Result<model::SlotId> Coordinator::common_slot(model::KeyspaceId keyspace,
         TRY(check(one.key));
     }
     if (!first) {
-        return base::fail(Errc::kInvalid, "a request has at least one operation");
+        return base::fail(Errc::kInvalid, "a request needs at least one operation");
     }
     return *first;
 }

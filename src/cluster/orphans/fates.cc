@@ -104,8 +104,9 @@ Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId 
             }
             const auto answer = co_await ask_home(parts, home, std::move(out).take());
             if (!answer || answer->size() != some.size()) {
-                fates = base::fail(Errc::kRetry, answer ? "a home answered another question"
-                                                        : answer.error().detail);
+                fates = base::fail(Errc::kRetry,
+                                   answer ? "the reply of a home does not match the request"
+                                          : answer.error().detail);
             }
             for (std::size_t i = 0; fates && i < some.size(); ++i) {
                 (*fates)[some[i]] = std::min(static_cast<Fate>((*answer)[i]), Fate::kUnsure);

@@ -141,7 +141,7 @@ private:
             if (order_.discards) {
                 one.note = one.state == State::kOpen
                                ? "an operator discarded it"
-                               : "an operator gave up its repair, which may have been written";
+                               : "an operator abandoned its repair, which may have been written";
                 one.state = State::kDiscarded;
             }
         }

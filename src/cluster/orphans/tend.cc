@@ -250,7 +250,7 @@ private:
         }
         static_cast<void>(
             CO_TRY(co_await parts_.directory.submit(std::move(command), parts_.budget())));
-        co_return base::fail(Errc::kRetry, "the list follows a change of its keyspace");
+        co_return base::fail(Errc::kRetry, "the list is being updated to match its keyspace");
     }
 
     void note_failure(std::string_view event, GroupId group, const base::Error& error) {

@@ -22,7 +22,7 @@ constexpr time::Duration kBreath = 2ms;  // The pause between two steps; audits 
 Task<Result<std::uint64_t>> Upkeep::begin_audit(GroupId id) {
     static_cast<void>(CO_TRY(replicas_.lead_now(id)));
     if (!store_.find(id)->now().state.is_decided()) {
-        co_return base::fail(Errc::kRetry, "the group does not know yet what it holds");
+        co_return base::fail(Errc::kRetry, "the partition is not configured yet");
     }
     const raft::Position at = CO_TRY(replicas_.append_control(id, Audit{}));
     CO_TRY(co_await host_.outcome(id, at));
@@ -32,15 +32,15 @@ Task<Result<std::uint64_t>> Upkeep::begin_audit(GroupId id) {
 Result<Sum> Upkeep::sum_at(GroupId id, std::uint64_t index) const {
     StoreMachine* const machine = store_.find(id);
     if (machine == nullptr || machine->audited().index > index) {
-        return base::fail(Errc::kNotFound, "no sum of that state is here any more");
+        return base::fail(Errc::kNotFound, "the checksum at that index is no longer kept");
     }
     const StoreMachine::Audited& audited = machine->audited();
     if (audited.index < index && machine->now().mark.at.index >= index) {
         // The replica restarted past that index, from its disk or from a snapshot.
-        return base::fail(Errc::kNotFound, "this replica did not see that state");
+        return base::fail(Errc::kNotFound, "this replica skipped that index");
     }
     if (audited.index < index || !audited.sum) {
-        return base::fail(Errc::kRetry, "it has not been summed up yet");
+        return base::fail(Errc::kRetry, "the checksum is not ready yet");
     }
     CHECK(audited.index == index);
     CHECK(!audited.snapshot, "a finished audit holds no snapshot");
@@ -70,7 +70,7 @@ Task<void> Upkeep::sum_up(GroupId id) {
     const auto sum = co_await partition::sum_up(store_, machine->audited().state,
                                                 machine->audited().seen, *snapshot, kBreath);
     if (!sum) {
-        world_.log().error("state_cannot_be_summed", {{"group", id}, {"why", sum.error()}});
+        world_.log().error("checksum_failed", {{"group", id}, {"why", sum.error()}});
     }
     machine = store_.find(id);
     if (machine == nullptr || machine->audited().index != index) {

@@ -173,7 +173,7 @@ Result<base::Bytes> StoreMachine::name_of(const Copied::Row& row, const GroupSta
     constexpr std::size_t kSpaceBytes = 4;
     base::Bytes name = rows.from.substr(0, row.is_past ? rows.from.size() : kSpaceBytes) + row.name;
     if (name < rows.from || name >= rows.until) {
-        return base::fail(Errc::kCorrupt, "a copy has rows that are not of this partition");
+        return base::fail(Errc::kCorrupt, "a copy has rows of another partition");
     }
     return name;
 }

@@ -33,7 +33,7 @@ Result<void> undo(const Outcome& outcome, storage::Batch& batch) {
             continue;
         }
         if (summary == outcome.hints.summaries.rend()) {
-            return base::fail(Errc::kCorrupt, "a write does not say which summary it replaced");
+            return base::fail(Errc::kCorrupt, "a write lacks the summary that it replaced");
         }
         storage::add_to(batch, {.name = change.name, .summary = *summary++});
     }
@@ -117,7 +117,7 @@ Result<void> Follower::check_cut(GroupId id, time::Hlc cut) {
     Leading& leading = *TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();
     if (leading.proposals.last_index() > record.mark.at.index) {
-        return base::fail(Errc::kRetry, "the branch has not applied everything yet");
+        return base::fail(Errc::kRetry, "the branch is still applying its log");
     }
     return MUTANT(partition_skips_the_cut) ? Result<void>()
                                            : check_listed(leading, {record.tip(), cut});
@@ -172,7 +172,7 @@ Task<Result<void>> Follower::take_back(GroupId id, Loss& loss) {
         if (leading.proposals.state() || leading.tenure.epoch != epoch ||
             !leading.following.loss_ || leading.following.loss_->cutoff != loss.cutoff ||
             store_.find(id)->now().tip() != loss.tip) {
-            co_return base::fail(Errc::kRetry, "the branch has changed meanwhile");
+            co_return base::fail(Errc::kRetry, "the branch changed during the rollback");
         }
         const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(back)));
         leading.proposals.note_data(at.index);
@@ -181,7 +181,7 @@ Task<Result<void>> Follower::take_back(GroupId id, Loss& loss) {
         CO_TRY(co_await host_.outcome(id, at));
         Leading& still = *CO_TRY(replicas_.lead_now(id));
         if (still.tenure.epoch != epoch || store_.find(id)->now().tip() != next.tip) {
-            co_return base::fail(Errc::kRetry, "the branch has changed meanwhile");
+            co_return base::fail(Errc::kRetry, "the branch changed during the rollback");
         }
         still.following.loss_ = loss = next;
     }

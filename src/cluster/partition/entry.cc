@@ -92,7 +92,7 @@ void hint_fields(auto& f, Like<Outcome> auto& outcome) {
 
 void fields(auto& f, Like<Changes> auto& changes, model::SpaceId space) {
     f.list(changes.outcomes, kUnbounded, "request", base::fields_with(space));
-    f.check(!changes.outcomes.empty(), "an entry with the changes of no request");
+    f.check(!changes.outcomes.empty(), "an entry has no requests");
     if (f.goes_on(has_hints(changes))) {
         for (auto& outcome : changes.outcomes) {
             hint_fields(f, outcome);
@@ -115,7 +115,7 @@ void fields(auto& f, Like<Followed> auto& followed) {
     f.list(followed.entries, kUnbounded, "entry", base::BytesUpTo{kFrameBytesMax});
     f.check(followed.after < followed.until &&
                 followed.entries.size() == followed.until - followed.after,
-            "not as many entries of another branch as its log has");
+            "the number of replicated entries does not match their range");
 }
 
 void fields(auto& f, Like<Copied> auto& copied) {
@@ -150,7 +150,7 @@ void fields(auto& f, Like<Entry> auto& entry, model::SpaceId space) {
     static_assert(kinds.size() == std::variant_size_v<decltype(Entry::what)>);
     Kind kind = kinds[entry.what.index()];
     f.fixed(kind);
-    f.check(kind != kBundle, "a bundle stands where a single entry should");
+    f.check(kind != kBundle, "expected a single entry, found a bundle");
     const std::size_t index = std::ranges::find(kinds, kind) - kinds.begin();
     if (index == kinds.size()) {
         f.refuse("no entry is of kind " + std::to_string(static_cast<int>(kind)));

@@ -83,8 +83,7 @@ TEST(Entry, BundlesKeepTheirBytes) {
     const base::Bytes bundle = base::Bytes("\1\1\0\13\1x\2yz", 9);
     EXPECT_EQ(unbundle(bundle).value(), (Views{"x", "yz"}));
     EXPECT_FALSE(unbundle(bundle + "\5cut").has_value());
-    EXPECT_EQ(decode_entry(bundle, {1}).error().detail,
-              "a bundle stands where a single entry should");
+    EXPECT_EQ(decode_entry(bundle, {1}).error().detail, "expected a single entry, found a bundle");
     const Followed followed{.entries = {"single", "", bundle}};
     EXPECT_EQ(followed.unbundled().value(), (Views{"single", "x", "yz"}));
 }

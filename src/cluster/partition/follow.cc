@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "base/overloaded.h"
 #include "partition/follower.h"
@@ -38,8 +39,10 @@ Result<std::optional<time::Hlc>> check_entries(const Followed& next, model::Spac
     for (const base::ByteView bytes : TRY(next.unbundled())) {
         const Entry entry = TRY(decode_entry(bytes, space));
         if (is_second_hand(entry)) {
-            return base::fail(Errc::kRetry, "group " + to_string(next.source) +
-                                                " followed another one at that time");
+            return base::fail(
+                Errc::kRetry,
+                fmt::format("group {} was not the home when it committed these entries",
+                            next.source));
         }
         if (entry.header.hlc != time::Hlc{} &&
             std::exchange(newest, entry.header.hlc) != entry.header.dependencies.newest()) {
@@ -141,7 +144,7 @@ Result<Survivor> Follower::survivor(GroupId id, bool may_be_empty) {
     const Leading& leading = *TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();
     if (!record.state.is_decided() || (!record.is_whole() && !may_be_empty)) {
-        return base::fail(Errc::kRetry, "the branch here has not received everything yet");
+        return base::fail(Errc::kRetry, "this region has not finished its initial sync");
     }
     const time::Hlc told = std::max(leading.promises.closed(), record.cuts.last_closed);
     CHECK(leading.following.permitted_at_ <= world_.mono_now());
@@ -174,7 +177,7 @@ Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied p
     const Record& now = CO_TRY(replicas_.here(id)).machine.now();
     const bool taken = is_last ? now.followed == as_of : now.copying == after;
     co_return taken ? Result<void>()
-                    : base::fail(Errc::kRetry, "another piece of another copy is expected");
+                    : base::fail(Errc::kRetry, "the piece does not continue the current copy");
 }
 
 Task<Result<void>> Follower::wait_followed() {

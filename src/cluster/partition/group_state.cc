@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/fields.h"
+#include "base/format.h"
 
 namespace distkv::partition {
 
@@ -12,7 +13,7 @@ using base::Result;
 Result<void> GroupState::check_next(const GroupState& next) const {
     if (!next.is_decided() || next.slots.from >= next.slots.until ||
         next.slots.until.value > model::kSlots) {
-        return base::fail(Errc::kInvalid, "a partition has a keyspace and at least one slot");
+        return base::fail(Errc::kInvalid, "a partition needs a keyspace and at least one slot");
     }
     if (!is_decided()) {
         return {};
@@ -23,21 +24,21 @@ Result<void> GroupState::check_next(const GroupState& next) const {
                                               std::to_string(lineage) + ", and no other");
     }
     if (next.own_space != own_space) {
-        return base::fail(Errc::kInvalid, "the rows of this group stay where they are");
+        return base::fail(Errc::kInvalid, "the storage space of a group cannot change");
     }
     if (next.follows != follows && next.epoch <= epoch) {
-        return base::fail(Errc::kInvalid, "who takes writes changes with the epoch only");
+        return base::fail(Errc::kInvalid, "a change of home needs a new epoch");
     }
     if (sealed && !next.sealed && next.epoch == epoch) {
-        return base::fail(Errc::kInvalid,
-                          "a sealed group takes writes again with another epoch only");
+        return base::fail(Errc::kInvalid, "unsealing a group needs a new epoch");
     }
     if (next.epoch == epoch && next.standbys_version < standbys_version) {
-        return base::fail(Errc::kInvalid, "the group knows of later standbys");
+        return base::fail(Errc::kInvalid, "the group has a newer set of standbys");
     }
     if (next.epoch < epoch || next.policy_version < policy_version) {
-        return base::fail(Errc::kInvalid, "epoch " + std::to_string(epoch) + " and policy " +
-                                              std::to_string(policy_version) + " do not go back");
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format("epoch {} and policy version {} cannot decrease", epoch, policy_version));
     }
     return {};
 }
@@ -48,7 +49,7 @@ void fields(auto& f, base::Like<GroupState> auto& state) {
     f(state.policy_version, state.lineage, state.epoch);
     f(state.slots.from, state.slots.until);
     f.check(state.slots.from <= state.slots.until && state.slots.until.value <= model::kSlots,
-            "no group has such slots");
+            "the slot range is invalid");
     f(state.sealed);
     f.number(state.own_space, model::kSpaceIdMax, "space");
     f(state.origin, state.history_ms, state.follows);

@@ -90,7 +90,7 @@ TEST(GroupState, NothingGoesBack) {
         return outcome ? "" : outcome.error().detail;
     };
     const GroupState none;
-    const std::string no_state = "a partition has a keyspace and at least one slot";
+    const std::string no_state = "a partition needs a keyspace and at least one slot";
     EXPECT_EQ(why(none, [](GroupState&) {}), "");
     EXPECT_EQ(why(none, [](GroupState& s) { s.keyspace = {}; }), no_state);
     EXPECT_EQ(why(none, [](GroupState& s) { s.slots = {{9}, {9}}; }), no_state);
@@ -103,7 +103,7 @@ TEST(GroupState, NothingGoesBack) {
     EXPECT_EQ(why(example(), [](GroupState& s) { s.lineage = 301; }), another);
 
     EXPECT_EQ(why(example(), [](GroupState& s) { s.own_space = {7}; }),
-              "the rows of this group stay where they are");
+              "the storage space of a group cannot change");
 
     const std::string back = "epoch 5 and policy 2 do not go back";
     EXPECT_EQ(why(example(), [](GroupState& s) { s.epoch = 4; }), back);
@@ -111,7 +111,7 @@ TEST(GroupState, NothingGoesBack) {
     EXPECT_EQ(why(example(), [](GroupState& s) { s.epoch = 6; }), "");
     EXPECT_EQ(why(example(), [](GroupState& s) { s.policy_version = 3; }), "");
     EXPECT_EQ(why(example(), [](GroupState& s) { s.sealed = false; }),
-              "a sealed group takes writes again with another epoch only");
+              "unsealing a group needs a new epoch");
 }
 
 }  // namespace

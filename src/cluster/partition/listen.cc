@@ -85,7 +85,7 @@ Task<Result<void>> Reads::check_recent(GroupId id, const model::EventQuery& quer
     }
     if (!record.is_whole() ||
         replicas_.age_of(id).value_or(time::Duration::max()) > kListenedAgeMax) {
-        co_return base::fail(Errc::kRedirect, "the branch here lags");
+        co_return base::fail(Errc::kRedirect, "this region's replica lags");
     }
     co_return Result<void>();
 }
@@ -116,7 +116,7 @@ Task<Result<model::EventPage>> Reads::listen(GroupId id, model::EventQuery query
                          ? std::min(StandbyGate::acknowledged(leading, record), all.newest)
                          : all.newest);
     if (!is_changes && !record.state.is_home() && page.has_gap && query.after != time::Hlc{}) {
-        co_return base::fail(Errc::kRedirect, "the branch here lacks messages; the home may not");
+        co_return base::fail(Errc::kRedirect, "this region lacks messages that the home may have");
     }
     page.epoch = record.state.epoch;
     page.is_from_home = record.state.is_home();

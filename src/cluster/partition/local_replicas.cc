@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "crdt/header.h"
 #include "partition/evaluation.h"
@@ -27,7 +28,7 @@ Result<LocalReplica> LocalReplicas::here(GroupId id) const {
         return base::fail(Errc::kRedirect, "group " + to_string(id) + " has no replica here");
     }
     if (group->loading || group->reopening) {
-        return base::fail(Errc::kRetry, "the replica is receiving its state");
+        return base::fail(Errc::kRetry, "the replica is loading a snapshot");
     }
     return LocalReplica{*group, *machine};
 }
@@ -39,14 +40,15 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
         leading_.erase(id);
         return base::fail(Errc::kRedirect,
                           core.leader() == raft::kNobody
-                              ? "no leader of group " + to_string(id) + " is known at present"
-                              : "replica " + to_string(core.leader()) + " leads");
+                              ? fmt::format("group {} has no known leader", id)
+                              : fmt::format("replica {} is the leader", core.leader()));
     }
     if (here.group.applied.at.term != core.term() && !MUTANT(partition_leads_too_early)) {
-        return base::fail(Errc::kRetry, "the leader is new, and has not applied everything yet");
+        return base::fail(Errc::kRetry, "the new leader is still applying its log");
     }
     if (clock_.asks()) {
-        return base::fail(Errc::kRetry, "this node has not compared its clock with others yet");
+        return base::fail(Errc::kRetry,
+                          "this node has not checked its clock against its peers yet");
     }
     Leading& leading = leading_[id];
     if (leading.tenure != Tenure{here.group.life, core.term(), here.machine.now().state.epoch}) {
@@ -117,7 +119,7 @@ Task<Result<StoreMachine::Copy>> LocalReplicas::copy(GroupId id,
     static_cast<void>(CO_TRY(lead_now(id)));
     const GroupState& state = store_.find(id)->now().state;
     if (!state.is_decided() || !state.is_home()) {
-        co_return base::fail(Errc::kRetry, "the group is not the home, or not yet");
+        co_return base::fail(Errc::kRetry, "the group is not the home");
     }
     co_return co_await store_.find(id)->copy(take);
 }

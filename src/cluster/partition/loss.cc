@@ -88,7 +88,7 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
     std::set<model::ProposalId> may_come;
     for (const LostWrite& write : writes) {
         if (leading.writes.overlay_.find(write.request) || write.reign > record.state.epoch) {
-            co_return base::fail(Errc::kRetry, "the home has not applied everything yet");
+            co_return base::fail(Errc::kRetry, "the home is still applying its log");
         }
         fates.push_back(fate_of(write, record));
         const auto answer = record.remembered.find(write.request);
@@ -102,7 +102,8 @@ Task<Result<std::vector<Fate>>> Writes::judge(GroupId id, std::vector<LostWrite>
     }
     time::Hlc stamp;
     if (CO_TRY(take_stamps(leading, replica, 1, stamp))) {
-        co_return base::fail(Errc::kRetry, "the clock of the home's leader stands still");
+        co_return base::fail(Errc::kRetry,
+                             "the clock of the home's leader cannot issue timestamps");
     }
     Entry entry{.header = header_of(leading, record.state, stamp), .what = Changes()};
     const base::Bytes refusal =

@@ -43,7 +43,7 @@ Task<Result<base::Bytes>> StoreMachine::own_row(base::Bytes key) {
         keys.push_back(key);
         CO_TRY(co_await store_.engine().prefetch(std::move(keys), nullptr));
     }
-    co_return base::fail(Errc::kRetry, "the engine has no room for what it was asked to bring in");
+    co_return base::fail(Errc::kRetry, "the storage engine's cache is too small for the read");
 }
 
 Task<Result<Mark>> StoreMachine::open() {
@@ -127,7 +127,7 @@ Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& st
         }
         staged.counts += outcome.adds;
         if (!staged.counts.is_possible()) {
-            return base::fail(Errc::kCorrupt, "an entry takes away more keys than there are");
+            return base::fail(Errc::kCorrupt, "an entry removes more keys than exist");
         }
         staged.done.push_back({.id = outcome.request,
                                .needs_from = outcome.needs_from,
@@ -326,7 +326,7 @@ Task<Result<Mark>> StoreMachine::flush() {
     while (!recorded_ || recorded_->at.index < wanted) {
         CO_TRY(co_await store_.flush());
         if (life_ != life) {
-            co_return base::fail(Errc::kRetry, "the state was thrown away while it was flushed");
+            co_return base::fail(Errc::kRetry, "the replica was reset during the flush");
         }
     }
     co_return *recorded_;

@@ -30,7 +30,7 @@ Result<time::Hlc> Writes::promised(GroupId id) {
     const Leading& leading = *TRY(replicas_.lead_now(id));
     const Record& record = store_.find(id)->now();
     if (!record.state.sealed) {
-        return base::fail(Errc::kRetry, "the group takes writes: it will stamp more");
+        return base::fail(Errc::kRetry, "the group is not sealed");
     }
     const raft::Core& core = host_.find(id)->core;
     return std::max({core.stamp_floor(), core.ceiling(), record.seen.newest(),

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "crdt/header.h"
 #include "model/layer.h"
@@ -46,7 +47,7 @@ Result<void> Reads::check_non_leader_read(const LocalReplica& here) {
     if ((votes && here.machine.is_exact()) || MUTANT(partition_answers_too_early)) {
         return {};
     }
-    return base::fail(Errc::kRedirect, "the replica here has not caught up yet");
+    return base::fail(Errc::kRedirect, "this replica has not caught up yet");
 }
 
 // Makes the checks of read_now() and try_read(), each once. A string without a lifetime stays as it
@@ -145,7 +146,7 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
         }
         CO_TRY(co_await replicas_.wait(id, attempt, request.context));
     }
-    co_return base::fail(Errc::kRetry, "the keys do not stay in memory long enough to be read");
+    co_return base::fail(Errc::kRetry, "the keys left the cache before they could be read");
 }
 
 Task<Result<void>> Reads::await_held_back(GroupId id, time::Hlc at, bool strong) {
@@ -153,7 +154,7 @@ Task<Result<void>> Reads::await_held_back(GroupId id, time::Hlc at, bool strong)
     if (!co_await world::with_deadline(world_.scheduler(), world_.mono_now() + patience,
                                        standbys_.await_standbys(id, at))) {
         co_return base::fail(Errc::kRedirect,
-                             "the last write to the key is not known to be in the standby region");
+                             "the standby region has not acknowledged the last write to the key");
     }
     co_return Result<void>();
 }
@@ -178,7 +179,8 @@ Task<Result<void>> Reads::await_session(GroupId id, const model::Context& contex
     while (!has_seen(id, CO_TRY(replicas_.here(id)), context.seen)) {
         if (store_.find(id)->now().state.is_home() ||
             !co_await world::with_deadline(world_.scheduler(), due, follower_.wait_followed())) {
-            co_return base::fail(Errc::kRedirect, "what the client has seen has not come here yet");
+            co_return base::fail(Errc::kRedirect,
+                                 "this replica has not caught up with the session");
         }
     }
     co_return Result<void>();
@@ -192,16 +194,16 @@ Result<void> Reads::check_branch(GroupId id, const LocalReplica& here,
         return {};
     }
     if (!here.machine.now().is_whole()) {
-        return base::fail(Errc::kRedirect, "the branch here has not received everything yet");
+        return base::fail(Errc::kRedirect, "this region has not finished its initial sync");
     }
     // Until it has joined a new home, it may hold writes that this home has lost.
     const Record& record = here.machine.now();
     if (context.level == model::Level::kSession && !record.state.is_home() &&
         record.followed.source != record.state.follows) {
-        return base::fail(Errc::kRedirect, "the branch here does not follow its new home yet");
+        return base::fail(Errc::kRedirect, "this region does not follow its new home yet");
     }
     if (context.level == model::Level::kSession && !has_seen(id, here, context.seen)) {
-        return base::fail(Errc::kRedirect, "what the client has seen has not come here yet");
+        return base::fail(Errc::kRedirect, "this replica has not caught up with the session");
     }
     if (context.level != model::Level::kBounded) {
         return {};
@@ -211,8 +213,8 @@ Result<void> Reads::check_branch(GroupId id, const LocalReplica& here,
         return {};
     }
     return base::fail(Errc::kRedirect,
-                      age_us ? "what is here may be " + std::to_string(*age_us / 1000) + " ms old"
-                             : "the age of this copy is unknown");
+                      age_us ? fmt::format("this replica may be {} ms stale", *age_us / 1000)
+                             : "the staleness of this replica is unknown");
 }
 
 // Returns Reply::age_us for a read that is answered here.
@@ -259,7 +261,7 @@ Result<Attempt> Reads::try_read(GroupId id, const LocalReplica& here, const Requ
         TRY(check_non_leader_read(here));
     }
     if (misses_epoch(here.machine.now().state, request.context, request.epoch, strong)) {
-        return base::fail(Errc::kRedirect, "the branch here has not heard of a failover yet");
+        return base::fail(Errc::kRedirect, "this region has not learned of the failover yet");
     }
     TRY(check_branch(id, here, request.context, strong));
     Reply reply{.age_us = age_us_of(id, here, request.context, strong)};

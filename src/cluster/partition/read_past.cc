@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/workspace.h"
@@ -28,9 +29,8 @@ Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
     const time::Hlc now = std::max(time::Hlc::at(clock_.stamping_wall()), newest).end_of_micro();
     as_of = as_of == time::Hlc{} ? now : as_of.end_of_micro();
     if (as_of > now) {
-        co_return base::fail(Errc::kInvalid, to_string(as_of.physical()) +
-                                                 " has not come yet; here it is " +
-                                                 to_string(now.physical()));
+        co_return base::fail(Errc::kInvalid, fmt::format("{} is in the future; the time is {}",
+                                                         as_of.physical(), now.physical()));
     }
     Leading* leading = CO_TRY(replicas_.lead_now(id));
     if (as_of > host_.find(id)->core.ceiling()) {
@@ -38,7 +38,7 @@ Task<Result<time::Hlc>> Reads::close_past(GroupId id, time::Hlc as_of) {
         CO_TRY(co_await replicas_.wait(id, ceiling, {}));
         leading = CO_TRY(replicas_.lead_now(id));
         if (as_of > host_.find(id)->core.ceiling()) {
-            co_return base::fail(Errc::kRetry, "the leader has changed meanwhile");
+            co_return base::fail(Errc::kRetry, "the leader has changed");
         }
     }
     CO_TRY(standbys_.check_permission(id, CO_TRY(replicas_.here(id))));
@@ -62,7 +62,7 @@ Task<Result<Reply>> Reads::read_closed(GroupId id, const Request& request) {
         }
         CO_TRY(co_await replicas_.wait(id, attempt, {}));
     }
-    co_return base::fail(Errc::kRetry, "the keys do not stay in memory long enough to be read");
+    co_return base::fail(Errc::kRetry, "the keys left the cache before they could be read");
 }
 
 Result<Attempt> Reads::try_read_past(GroupId id, const Request& request) {

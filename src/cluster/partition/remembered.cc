@@ -29,7 +29,7 @@ Result<std::optional<base::Bytes>> Remembered::find(const model::ProposalId& id)
     }
     if (id.sequence <= gone) {
         return base::fail(Errc::kUnknown,
-                          "the request is older than what is remembered: it may have happened");
+                          "the request is too old to be deduplicated; it may have been applied");
     }
     return std::nullopt;
 }

@@ -14,7 +14,7 @@ using model::Request;
 Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
                          std::uint64_t policy_version) {
     if (!state.is_decided()) {
-        return base::fail(Errc::kRetry, "the group does not know yet what it holds");
+        return base::fail(Errc::kRetry, "the partition is not configured yet");
     }
     if (state.keyspace != keyspace) {
         return base::fail(Errc::kRedirect, "the group holds keyspace " + to_string(state.keyspace));
@@ -30,8 +30,7 @@ Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
 Result<void> check_reign(const Reigns& reigns, std::uint64_t epoch) {
     if (epoch > 0 && epoch < reigns.last().epoch) {
         return base::fail(Errc::kRetry,
-                          "the partition has a new home, and the node that was asked has not yet "
-                          "heard of it from the directory");
+                          "the partition has a new home, and this node's directory is out of date");
     }
     return {};
 }

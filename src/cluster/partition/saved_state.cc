@@ -55,7 +55,7 @@ Task<Result<std::optional<base::Bytes>>> PieceReader::next() {
             co_return std::nullopt;
         }
         if (more.empty()) {
-            co_return base::fail(Errc::kCorrupt, "a saved partition ends in the middle of a row");
+            co_return base::fail(Errc::kCorrupt, "a snapshot ends in the middle of a row");
         }
         held_ += more;
     }

@@ -88,7 +88,7 @@ TEST(SavedState, AnEndInTheMiddleIsCorrupt) {
             EXPECT_EQ(outcome.has_value(), between) << size;
             if (!outcome) {
                 EXPECT_EQ(to_string(outcome.error()),
-                          "corrupt: a saved partition ends in the middle of a row");
+                          "corrupt: a snapshot ends in the middle of a row");
             }
             EXPECT_EQ(rows.size(), size < 4 ? 0U : 1U);
         }

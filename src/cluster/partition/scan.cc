@@ -40,7 +40,7 @@ Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
         }
         CO_TRY(co_await replicas_.wait(id, attempt, {}));
     }
-    co_return base::fail(base::Errc::kRetry, "the page does not come together");
+    co_return base::fail(base::Errc::kRetry, "the scan page was not complete after many attempts");
 }
 
 // The leader of a following branch answers a strong scan that only counts.
@@ -72,7 +72,7 @@ Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, bool strong
         walk.space = record.state.space();
     }
     if (walk.space != record.state.space()) {
-        return base::fail(base::Errc::kRetry, "the branch here has received a new copy");
+        return base::fail(base::Errc::kRetry, "this region was resynchronised during the scan");
     }
     CHECK(!strong || leading.has_value());
     if (strong && record.counts.expiring > 0 &&

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "partition/machine.h"
 #include "partition/saved_state.h"
 #include "partition/sum.h"
@@ -33,7 +34,7 @@ struct StoreMachine::Whole {
 
 Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed) {
     if (!is_exact() && !may_be_mixed) {
-        co_return base::fail(Errc::kRetry, "the log has not been applied again yet");
+        co_return base::fail(Errc::kRetry, "the replica is still replaying its log");
     }
     if (!past_.empty()) {
         CO_TRY(write_past_down());  // The names are saved as rows.
@@ -52,8 +53,9 @@ Task<Result<StoreMachine::Whole>> StoreMachine::begin_save(bool may_be_mixed) {
     const auto sum =
         CO_TRY(co_await sum_up(store_, whole.record.state, whole.record.seen, *whole.snapshot, {}));
     if (sum.keys != keys) {
-        co_return base::fail(Errc::kCorrupt, "this replica counts " + std::to_string(keys) +
-                                                 " keys and has " + std::to_string(sum.keys));
+        co_return base::fail(
+            Errc::kCorrupt,
+            fmt::format("the replica should have {} keys, but has {}", keys, sum.keys));
     }
     co_return whole;
 }
@@ -158,8 +160,9 @@ Task<Result<void>> StoreMachine::load_rows(PieceReader& in, const Record& saved)
         }
         std::optional<base::Bytes> value = CO_TRY(co_await in.next());
         if (!value || !belongs_here(*name)) {
-            co_return base::fail(Errc::kCorrupt, value ? "a saved partition has foreign rows"
-                                                       : "a saved partition ends within a row");
+            co_return base::fail(Errc::kCorrupt,
+                                 value ? "a snapshot has rows of another partition"
+                                       : "a snapshot ends with a row that has no value");
         }
         batch.put(*std::move(name), *std::move(value));
         if (batch.bytes() >= kBatchBytes) {
@@ -174,7 +177,7 @@ Task<Result<void>> StoreMachine::load(multiraft::Source& source, const Mark& mar
     const std::optional<base::Bytes> saved = CO_TRY(co_await in.next());
     Record record = CO_TRY(decode_record(saved ? *saved : base::Bytes()));
     if (record.mark != mark) {
-        co_return base::fail(Errc::kCorrupt, "a saved partition is not the one that was announced");
+        co_return base::fail(Errc::kCorrupt, "a snapshot is not the one that was announced");
     }
     CO_TRY(co_await begin_load(record));
     if (record.state.is_decided()) {

@@ -192,7 +192,7 @@ TEST(PartitionSnapshot, ForeignRowsAndAnotherMarkAreRefused) {
             }(world, record, std::move(rows), mark, why);
         };
         const storage::Range rows = storage::slots({1}, {{10}, {20}});
-        const std::string foreign = "corrupt: a saved partition has foreign rows";
+        const std::string foreign = "corrupt: a snapshot has rows of another partition";
         std::string why;
         co_await outcome_of({rows.from, "v"}, record.mark, why);
         EXPECT_EQ(why, "");
@@ -203,9 +203,9 @@ TEST(PartitionSnapshot, ForeignRowsAndAnotherMarkAreRefused) {
         co_await outcome_of({storage::partition_key({8}), "v"}, record.mark, why);
         EXPECT_EQ(why, foreign);
         co_await outcome_of({rows.from}, record.mark, why);
-        EXPECT_EQ(why, "corrupt: a saved partition ends within a row");
+        EXPECT_EQ(why, "corrupt: a snapshot ends with a row that has no value");
         co_await outcome_of({}, {.at = {9, 3}, .membership = {}}, why);
-        EXPECT_EQ(why, "corrupt: a saved partition is not the one that was announced");
+        EXPECT_EQ(why, "corrupt: a snapshot is not the one that was announced");
     });
 }
 

@@ -61,7 +61,7 @@ Result<void> StandbyGate::check_permission(GroupId id, const LocalReplica& here)
         return base::fail(
             Errc::kRetry,
             history == History::kComparing
-                ? "the home has just started, and compares its log with other regions"
+                ? "the home has just started, and is comparing its log with other regions"
                 : "the home runs on an older copy of its disk, and is being replaced");
     }
     for (const GroupId standby : state.standbys) {

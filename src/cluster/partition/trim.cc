@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "partition/upkeep.h"
 
@@ -45,11 +46,11 @@ Result<void> StoreMachine::check_past(time::Hlc as_of) const {
     if (never_written || (past_kept_from_ != time::Hlc{} && as_of >= past_kept_from_)) {
         return {};
     }
-    return base::fail(Errc::kInvalid, past_kept_from_ == time::Hlc{}
-                                          ? "no past is kept here yet"
-                                          : "the past is kept here from " +
-                                                to_string(past_kept_from_.physical()) +
-                                                " on, not from " + to_string(as_of.physical()));
+    return base::fail(Errc::kInvalid,
+                      past_kept_from_ == time::Hlc{}
+                          ? "no history is kept yet"
+                          : fmt::format("history begins at {}; {} is too old",
+                                        past_kept_from_.physical(), as_of.physical()));
 }
 
 // Chunks in the engine are older than those in memory. The batch that removes versions also writes

@@ -100,7 +100,7 @@ Task<Result<PendingWrite>> Writes::begin_write(GroupId id, const Request& reques
         }
         CO_TRY(co_await replicas_.wait(id, attempt, request.context));
     }
-    co_return base::fail(Errc::kRetry, "what the request needs does not come together");
+    co_return base::fail(Errc::kRetry, "the write could not start after many attempts");
 }
 
 // Time may have passed since the write began, and its entry may be applied already.
@@ -108,7 +108,7 @@ Task<Result<void>> Writes::await_write(GroupId id, const model::Context& context
                                        PendingWrite& pending) {
     const multiraft::GroupView* const group = host_.find(id);
     if (group == nullptr || group->life != pending.life || group->reopening) {
-        co_return base::fail(Errc::kUnknown, "the replica has gone");
+        co_return base::fail(Errc::kUnknown, "the replica was removed or restarted");
     }
     const raft::Position at = pending.at;
     const bool is_applied = group->applied.at.index >= at.index;
@@ -196,13 +196,14 @@ Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
     }
     if (const auto answer = TRY(replica.machine.now().remembered.find(request.id))) {
         if (answer->empty()) {
-            return base::fail(Errc::kUnknown, "it has happened; the answer was not remembered");
+            return base::fail(Errc::kUnknown,
+                              "the write was applied, but its reply was too large to keep");
         }
         return pending(*leading, 0, TRY(decode_answer(*answer)));
     }
     TRY(check_request_id(*leading, request));
     if (!has_room_(id) && needs_room(request)) {
-        return base::fail(Errc::kFull, "too few nodes that hold this key have room on their disks");
+        return base::fail(Errc::kFull, "too few replicas of this key have free disk space");
     }
     if (leading->writes.clear_index_ > replica.machine.now().mark.at.index) {
         return Attempt{AwaitApplied{{leading->writes.clear_index_, leading->tenure.term}}};

@@ -53,7 +53,7 @@ Result<CallFrame> decode_answer(base::Decoder& in) {
     }
     const Errc code = TRY(code_of(error));
     if (in.rest().size() > kDetailBytesMax) {
-        return base::fail(Errc::kCorrupt, "no error is described at such length");
+        return base::fail(Errc::kCorrupt, "the error text is too long");
     }
     return Answer{number, base::fail(code, std::string(in.rest()))};
 }
@@ -73,7 +73,7 @@ void fields(auto& f, Like<RelayedCall> auto& relayed) {
     f(relayed.other.node, relayed.other.reactor);
     service_field(f, relayed.service);
     f.check(relayed.service != Service::kPassOn && relayed.service != Service::kForAnother,
-            "a question goes round by one node, not by several");
+            "a call is relayed at most once");
     f.rest(relayed.body);
 }
 
@@ -109,7 +109,7 @@ Result<CallFrame> decode_call(base::ByteView frame) {
     const std::uint8_t format = TRY(in.fixed<std::uint8_t>());
     if (format != static_cast<std::uint8_t>(world::FrameFormat::kCalls)) {
         return base::fail(Errc::kCorrupt,
-                          "a frame of format " + std::to_string(format) + " is no call");
+                          "a frame of format " + std::to_string(format) + " is not a call");
     }
     static_cast<void>(TRY(in.version(kVersion)));
     const std::uint8_t kind = TRY(in.fixed<std::uint8_t>());
@@ -119,7 +119,7 @@ Result<CallFrame> decode_call(base::ByteView frame) {
         case Kind::kAnswer:
             return decode_answer(in);
     }
-    return base::fail(Errc::kCorrupt, "no call has frames of kind " + std::to_string(kind));
+    return base::fail(Errc::kCorrupt, "unknown kind of call frame: " + std::to_string(kind));
 }
 
 }  // namespace distkv::peer

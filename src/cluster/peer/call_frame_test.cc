@@ -27,7 +27,7 @@ TEST(CallFrame, GoldenBytesOfRelayedCalls) {
     EXPECT_EQ(encode(kRelayed), Bytes("\xac\x02\x02\x02", 4) + "who leads?");
     EXPECT_EQ(decode_relayed_call(encode(kRelayed)).value(), kRelayed);
     EXPECT_EQ(decode_relayed_call(Bytes("\x01\0\x05", 3)).error().detail,
-              "a question goes round by one node, not by several");
+              "a call is relayed at most once");
 }
 
 TEST(CallFrame, RoundTrip) {
@@ -49,7 +49,7 @@ TEST(CallFrame, WhatIsWrongIsNamed) {
     EXPECT_EQ(why(frame), "a frame of format 1 is no call");
     frame = encode(kQuestion);
     frame[2] = 3;
-    EXPECT_EQ(why(frame), "no call has frames of kind 3");
+    EXPECT_EQ(why(frame), "unknown kind of call frame: 3");
     frame = encode(kQuestion);
     frame[5] = 99;
     EXPECT_EQ(why(frame), "service: 99 is above 12");

@@ -81,7 +81,7 @@ Task<Result<Bytes>> Calls::pass_on(Address from, Bytes body, time::Budget budget
     RelayedCall relayed = CO_TRY(decode_relayed_call(body));
     const Address to = std::exchange(relayed.other, from);
     if (detour_(to)) {
-        co_return base::fail(Errc::kRedirect, "nobody reaches node " + to_string(to.node));
+        co_return base::fail(Errc::kRedirect, "no route to node " + to_string(to.node));
     }
     co_return co_await ask_directly(to, Service::kForAnother, encode(relayed),
                                     budget.left(world_.mono_now()));

@@ -176,7 +176,7 @@ TEST(Calls, WhereTheWayIsCutAQuestionGoesRound) {
 TEST(Calls, AQuestionGoesRoundByOneNodeAlone) {
     const GoneRound gone = ask_round(false);
     ASSERT_TRUE(gone.answer.has_value());
-    EXPECT_EQ(gone.answer->error(), (base::Error{Errc::kRedirect, "nobody reaches node 2"}));
+    EXPECT_EQ(gone.answer->error(), (base::Error{Errc::kRedirect, "no route to node 2"}));
     EXPECT_EQ(gone.served, 0);
 }
 

@@ -55,7 +55,7 @@ Task<void> Streams::copy(GroupId follower, Feed began) {
     }
     feed.sent.reset();
     feed.again = parts_.world.mono_now() + kCopyAgainAfter;
-    parts_.world.log().debug("branch_not_copied",
+    parts_.world.log().debug("branch_copy_failed",
                              {{"group", follower}, {"why", to_string(copied.error())}});
 }
 
@@ -64,7 +64,7 @@ Task<Result<std::uint64_t>> Streams::copy_all(GroupId follower, const Feed& bega
     const GroupId source = began.source;
     const multiraft::GroupView* const group = parts_.host.find(source);
     if (group == nullptr) {
-        co_return base::fail(Errc::kRetry, "the group is not here any more");
+        co_return base::fail(Errc::kRetry, "the replica was removed");
     }
     partition::Copied piece{
         .source = source, .index = group->applied.at.index, .attempt = parts_.world.rng().next()};
@@ -108,7 +108,7 @@ Task<Result<void>> Streams::send(Piece piece) {
     const auto feed = feeds_.find(piece.group);
     const NodeId leader = feed == feeds_.end() ? NodeId{} : feed->second.leader;
     if (leader == NodeId{}) {
-        co_return base::fail(Errc::kRetry, "nobody is known to lead the branch");
+        co_return base::fail(Errc::kRetry, "the branch has no known leader");
     }
     static_cast<void>(
         CO_TRY(co_await parts_.calls.ask(world::data_address(leader), peer::Service::kCopies,

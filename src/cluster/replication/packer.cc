@@ -31,7 +31,7 @@ void Packer::End::operator()(ZSTD_DCtx_s* context) const {
 }
 
 Packer::Packer() : packs_(ZSTD_createCCtx()), unpacks_(ZSTD_createDCtx()) {
-    CHECK(packs_ && unpacks_, "there is no memory left");
+    CHECK(packs_ && unpacks_, "out of memory");
 }
 
 Packer::~Packer() = default;
@@ -53,7 +53,7 @@ Bytes Packer::pack(ByteView bytes) {
 
 Result<Bytes> Packer::unpack(ByteView packed) {
     if (packed.empty() || packed[0] < kAsItWas || packed[0] > kCompressed) {
-        return base::fail(Errc::kCorrupt, "nothing that was packed begins like this");
+        return base::fail(Errc::kCorrupt, "unknown compression format");
     }
     const ByteView rest = packed.substr(1);
     if (packed[0] == kAsItWas) {
@@ -62,13 +62,13 @@ Result<Bytes> Packer::unpack(ByteView packed) {
     // zstd's values for "size unknown" and "error" also exceed the limit.
     const unsigned long long size = ZSTD_getFrameContentSize(rest.data(), rest.size());
     if (size > base::limits::kFrameBytesMax) {
-        return base::fail(Errc::kCorrupt, "what was packed comes to more than a frame may have");
+        return base::fail(Errc::kCorrupt, "the decompressed data exceeds the frame limit");
     }
     Bytes bytes(static_cast<std::size_t>(size), '\0');
     const std::size_t made =
         ZSTD_decompressDCtx(unpacks_.get(), bytes.data(), bytes.size(), rest.data(), rest.size());
     if (ZSTD_isError(made) != 0 || made != bytes.size()) {
-        return base::fail(Errc::kCorrupt, "what was packed cannot be read");
+        return base::fail(Errc::kCorrupt, "the compressed data is corrupt");
     }
     return bytes;
 }

@@ -34,7 +34,7 @@ Result<partition::Copied> decode_copied(base::ByteView bytes) {
     partition::Entry entry = TRY(partition::decode_entry(bytes, {}));
     auto* const copied = std::get_if<partition::Copied>(&entry.what);
     if (copied == nullptr) {
-        return base::fail(Errc::kCorrupt, "this is no piece of a copy");
+        return base::fail(Errc::kCorrupt, "the entry is not a piece of a copy");
     }
     return std::move(*copied);
 }
@@ -71,7 +71,7 @@ void fields(auto& f, Like<Part> auto& part) {
     }
     f.list(what.entries, base::kUnbounded, "entry", base::BytesUpTo{base::limits::kFrameBytesMax});
     f.check(what.after <= what.until && what.entries.size() == what.until - what.after,
-            "it goes back, or lacks entries, or has too many");
+            "the number of entries does not match their range");
 }
 
 void fields(auto& f, Like<Parcel> auto& parcel) {

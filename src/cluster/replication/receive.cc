@@ -23,7 +23,7 @@ Task<Result<base::Bytes>> Streams::serve(base::Bytes bytes) {
             receipt.parts[place] = *standing;
         } else {
             receipt.parts[place] = not_taken(group);
-            parts_.world.log().debug("parcel_not_taken",
+            parts_.world.log().debug("parcel_rejected",
                                      {{"group", group}, {"why", to_string(standing.error())}});
         }
     };

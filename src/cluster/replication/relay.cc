@@ -67,7 +67,8 @@ void fields(auto& f, base::Like<Relayed> auto& relayed) {
     f.list(relayed.ages, base::limits::kGroupsMax, "age",
            [](auto& f, auto& age) { f.number(age, INT64_MAX); });
     f.tail(relayed.parcel, decode_parcel);
-    f.check(relayed.parcel.parts.size() == relayed.ages.size(), "each part has an age");
+    f.check(relayed.parcel.parts.size() == relayed.ages.size(),
+            "the numbers of parts and ages differ");
 }
 
 base::Bytes encode(const std::vector<CatchUpRequest>& lacking) {
@@ -137,7 +138,7 @@ Task<Result<Part>> Relay::passed_on(const CatchUpRequest& lacking, GroupId mine,
     if (machine == nullptr || group == nullptr ||
         machine->now().followed.source != lacking.source ||
         machine->now().tip().reign != lacking.reign) {
-        co_return base::fail(Errc::kNotFound, "nothing of that is here");
+        co_return base::fail(Errc::kNotFound, "this node has no replica of that reign");
     }
     const std::uint64_t life = group->life;
     const std::uint64_t have = machine->now().followed.index;
@@ -195,7 +196,7 @@ Task<Result<std::uint64_t>> Relay::find(GroupId mine, GroupId source, std::uint6
         }
     }
     if (found == 0) {
-        co_return base::fail(Errc::kNotFound, "the log does not reach back so far");
+        co_return base::fail(Errc::kNotFound, "the log is already truncated there");
     }
     co_return found;
 }
@@ -287,7 +288,7 @@ Task<void> Relay::ask(NodeId node, std::vector<CatchUpRequest> lacking) {
         answer ? co_await take(*answer, asked_at, lacking) : std::unexpected(answer.error());
     asked_.erase(node);
     if (!has_more) {
-        parts_.world.log().debug("not_relayed", {{"node", node}, {"why", has_more.error()}});
+        parts_.world.log().debug("relay_failed", {{"node", node}, {"why", has_more.error()}});
     } else if (*has_more) {
         ask_all();
     }
@@ -301,7 +302,7 @@ Task<Result<bool>> Relay::take(base::Bytes answer, time::MonoTime asked_at,
     for (std::size_t i = 0; i < relayed.parcel.parts.size(); ++i) {
         Part& part = relayed.parcel.parts[i];
         if (std::ranges::find(lacking, part.group, &CatchUpRequest::group) == lacking.end()) {
-            co_return base::fail(Errc::kCorrupt, "nobody asked for that branch");
+            co_return base::fail(Errc::kCorrupt, "the reply names a branch that was not requested");
         }
         const auto current_at =
             part.is_all ? std::optional(asked_at - relayed.ages[i]) : std::nullopt;

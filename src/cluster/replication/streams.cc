@@ -271,7 +271,7 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
         }
         std::size_t bytes = 0;
         for (const raft::Entry& entry : *entries) {
-            CHECK(entry.index == part.what.until + 1, "a stream has no gaps");
+            CHECK(entry.index == part.what.until + 1, "replication skips no entry");
             bytes += entry.body.size();
             if (bytes > kParcelBytes && part.what.until > after) {
                 break;  // The last entry read may be very large, and is then sent alone.

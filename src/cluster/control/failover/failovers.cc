@@ -152,12 +152,12 @@ Task<void> Failovers::decide(Survivors survivors) {
         for (directory::MoveHome& move : moves) {
             CHECK(move.to != move.group);
             CHECK(!depose.homes.contains(move.group), "a home is deposed before it is succeeded");
-            parts_.world.log().info("home_succeeded", {{"group", move.group},
-                                                       {"by", move.to},
-                                                       {"lossy", move.lossy},
-                                                       {"cuts", move.cuts},
-                                                       {"kept_until", to_string(move.kept_until)},
-                                                       {"after", to_string(move.after)}});
+            parts_.world.log().info("branch_promoted", {{"group", move.group},
+                                                        {"by", move.to},
+                                                        {"lossy", move.lossy},
+                                                        {"cuts", move.cuts},
+                                                        {"kept_until", to_string(move.kept_until)},
+                                                        {"after", to_string(move.after)}});
             commands.spawn("move_home", submit(std::move(move)));
         }
     }

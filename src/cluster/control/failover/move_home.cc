@@ -79,8 +79,8 @@ Task<Result<void>> Reconciler::resign(GroupId group, std::uint64_t term) {
             {{"keyspace", client_.state().find(home.keyspace)->name},
              {"group", group},
              {"why",
-              "another region has writes of this home that it lacks, so it was started on an "
-              "older copy of its disk; that region takes over, and this one gets a copy"}});
+              "this home was started on an older copy of its disk, and lacks writes that another "
+              "region has; that region takes over, and this one is resynchronised"}});
     }
     // A home that was deposed for its silence would wait for a standby that it may not have.
     const bool waits_in_vain =
