@@ -62,7 +62,7 @@ Exit serve_once(const Server& options, const Output& output, bool& again) {
          .stop_on_signals = true,
          .read_again = [&options] { return settings_of(options); },
          .start_again = [&again] { again = true; },
-         .heeds_other_clusters = true,
+         .checks_for_other_clusters = true,
          .more_routes = [](world::World&) { return fault_routes(nullptr, nullptr); }});
     if (!node) {
         return complain(output, Exit::kRefused, node.error().detail);

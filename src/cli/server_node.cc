@@ -118,7 +118,7 @@ Task<Result<Identity>> become_founder(World& world, const ServerOptions& options
         CO_TRY(co_await wait_until_unclaimed(world, call, settings));
         co_return identity;
     }
-    if (options.heeds_other_clusters) {
+    if (options.checks_for_other_clusters) {
         CO_TRY(co_await check_unclaimed(world, call, settings));
     }
     const std::string name(settings.cluster_name.empty() ? node::kClusterNameDefault
@@ -351,9 +351,9 @@ private:
         world::Scope people(running.world.scheduler());
         people.spawn("identity", keep_identity(running, identity_));
         if (options_.read_again) {
-            people.spawn("hangups", heed_hangups(running));
+            people.spawn("hangups", reload_on_sighup(running));
         }
-        if (options_.heeds_other_clusters) {
+        if (options_.checks_for_other_clusters) {
             people.spawn("founder", call_removed_founder(running));
             if (co_await is_ever_claimed(running, foreign_call_)) {
                 options_.start_again();
@@ -364,7 +364,7 @@ private:
     }
 
     // The signal is heard on the reactor that this runs on.
-    Task<void> heed_hangups(node::Running& running) {
+    Task<void> reload_on_sighup(node::Running& running) {
         world::Signal hung_up(running.world.scheduler());
         hung_up_ = &hung_up;
         for (;;) {

@@ -28,7 +28,7 @@ struct ServerOptions {
     std::function<void()> start_again = nullptr;  // See node::AssemblyOptions.
     // Whether a founder first makes sure that it is not the node of another cluster (founder.h).
     // Needs `start_again`.
-    bool heeds_other_clusters = false;
+    bool checks_for_other_clusters = false;
     std::size_t memtable_bytes = std::size_t{64} << 20;
     time::Duration farewell = std::chrono::seconds(5);  // See node::AssemblyOptions.
     double distance_share = 1;                          // Likewise.

@@ -6,7 +6,7 @@
 
 #include "base/format.h"
 #include "clock/ceiling_file.h"
-#include "control/hand_over.h"
+#include "control/reconcile/hand_over.h"
 #include "directory/branch.h"
 #include "gateway/http_planet.h"
 #include "node/announcement.h"
@@ -216,19 +216,19 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Durat
     }
     const auto how_far = [&running](GroupId group, raft::ReplicaId replica) {
         const auto at = running.directory.addresses().address_of(group, replica);
-        return at && !running.probes.excuses_of(at->node).has(control::Excuse::kLeaves)
+        return at && !running.probes.conditions_of(at->node).has(control::Condition::kStopping)
                    ? std::optional(running.host.round_trip(*at))
                    : std::nullopt;
     };
     world.log().info("leaving", {{"node", world.node()}});
-    running.probes.excuse(control::Excuse::kLeaves, true);
+    running.probes.set_condition(control::Condition::kStopping, true);
     co_await redirect_clients_before_stop(running);
     const time::MonoTime due = world.mono_now() + farewell;
     co_await control::hand_over(world, running.host, how_far, std::min(due, world.mono_now() + 1s));
     co_await front.stop();
     const auto flushed =
         co_await world::with_deadline(world.scheduler(), due, running.store.flush());
-    // A node that had not heard of the excuse may have handed a leadership back.
+    // A node that had not heard that this one stops may have handed a leadership back.
     const std::size_t led = co_await control::hand_over(world, running.host, how_far, due);
     static_cast<void>(co_await world::with_deadline(
         world.scheduler(), std::min(due, world.mono_now() + 1s), calls.finish()));
@@ -240,9 +240,10 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Durat
 
 // Lets other nodes lead while this one is short of room, and publishes its disk use.
 void tell_room(Running& running, Room now) {
-    running.probes.excuse(control::Excuse::kNoRoom, now != Room::kEnough);
-    running.probes.excuse(control::Excuse::kDiskFull,
-                          now == Room::kNone && running.room.free_bytes() < kSteeringBytesMin);
+    running.probes.set_condition(control::Condition::kDiskLow, now != Room::kEnough);
+    running.probes.set_condition(
+        control::Condition::kDiskFull,
+        now == Room::kNone && running.room.free_bytes() < kSteeringBytesMin);
     running.host.set_room(now != Room::kNone);
     running.probes.gossip().set_disk(
         {.used_bytes = running.store.engine().stats().disk_bytes + running.host.log().bytes(),
@@ -272,7 +273,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     ReactorServices services(storage, plane, options);
 
     RegionWatch watch({world, storage.calls, *storage.host, storage.store, *storage.partitions,
-                       services.streams, bulletin.copy, plane.probes, plane.failovers});
+                       services.replicator, bulletin.copy, plane.probes, plane.failovers});
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
     Running running{world,
@@ -284,7 +285,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
                     plane.probes,
                     services.auditor,
                     plane.failovers,
-                    services.streams,
+                    services.replicator,
                     services.coordinator,
                     services.service,
                     services.served,

@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "clock/durable_clock.h"
-#include "control/auditor.h"
+#include "control/audit/auditor.h"
 #include "control/enrolment.h"
 #include "control/failover/failovers.h"
-#include "control/probes.h"
-#include "control/reconciler.h"
+#include "control/probes/probes.h"
+#include "control/reconcile/reconciler.h"
 #include "coordinator/coordinator.h"
 #include "gateway/http_server.h"
 #include "gateway/resp_server.h"
@@ -26,7 +26,7 @@
 #include "node/room.h"
 #include "node/served_cluster.h"
 #include "partition/partitions.h"
-#include "replication/streams.h"
+#include "replication/replicator.h"
 
 namespace distkv::node {
 
@@ -87,7 +87,7 @@ struct Running {
     control::Probes& probes;
     control::Auditor& auditor;
     control::Failovers& failovers;
-    replication::Streams& streams;
+    replication::Replicator& replicator;
     coordinator::Coordinator& coordinator;
     gateway::Service& service;
     ServedCluster& served;

@@ -70,7 +70,8 @@ std::function<Task<HttpReply>(const HttpTurn&)> ClusterChange::as_named(Decide d
     };
 }
 
-std::function<Task<HttpReply>(const HttpTurn&)> ClusterChange::as_told(Describe describe) const {
+std::function<Task<HttpReply>(const HttpTurn&)> ClusterChange::handler_for(
+    Describe describe) const {
     return as_named([describe = std::move(describe)](const HttpTurn& turn) -> Result<Commands> {
         const Json body = TRY(wire::parse_json(turn.request.body));
         return Commands{TRY(describe(turn, body))};

@@ -36,8 +36,8 @@ public:
     // Like Decide, for one command that the JSON body describes.
     using Describe = std::function<base::Result<directory::Command>(const gateway::HttpTurn&,
                                                                     const wire::Json& body)>;
-    [[nodiscard]] std::function<world::Task<gateway::HttpReply>(const gateway::HttpTurn&)> as_told(
-        Describe describe) const;
+    [[nodiscard]] std::function<world::Task<gateway::HttpReply>(const gateway::HttpTurn&)>
+    handler_for(Describe describe) const;
     [[nodiscard]] std::function<world::Task<gateway::HttpReply>(const gateway::HttpTurn&)> as_named(
         Decide decide) const;
 

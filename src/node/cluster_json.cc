@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "control/cluster_view.h"
+#include "control/reconcile/cluster_view.h"
 #include "directory/feature_level.h"
 #include "directory/overview.h"
 #include "node/cluster_status.h"
@@ -76,8 +76,8 @@ Json node_json(const ClusterStatus& status, const control::Probes& probes,
         {"leaving", std::uint64_t{node.leaving}},
         {"leads", leads},
         {"directory_voter", status.directory_group.is_voter(member.directory_replica)},
-        {"disk_is_full", probes.excuses_of(node.node).has(control::Excuse::kNoRoom)},
-        {"disk_hangs", probes.says(node.node, control::Excuse::kDiskHangs)},
+        {"disk_is_full", probes.conditions_of(node.node).has(control::Condition::kDiskLow)},
+        {"disk_hangs", probes.reports(node.node, control::Condition::kDiskHangs)},
         {"clock_is_off", probes.clocks().off().contains(node.node)}};
     if (const auto offset = probes.clocks().offset_of(node.node)) {
         json.emplace_back("clock_ahead_us",

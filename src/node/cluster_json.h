@@ -1,7 +1,7 @@
 // The cluster as JSON: GET /v1/cluster, GET /v1/cluster/plan.
 #pragma once
 
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "directory/state.h"
 #include "wire/json.h"
 

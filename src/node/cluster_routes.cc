@@ -137,7 +137,7 @@ std::vector<HttpRoute> cluster_routes(const ClusterChange& change,
             {.method = "POST",
              .path = "/v1/cluster/moves",
              .what = "Moves a replica.",
-             .answer = change.as_told([change](const HttpTurn&, const Json& body) {
+             .answer = change.handler_for([change](const HttpTurn&, const Json& body) {
                  return move(change.state(), body);
              }),
              .body_bytes_max = kChangeBytesMax,

@@ -286,7 +286,7 @@ ClusterStatus look(const directory::State& directory, const control::Probes& pro
         if (last != nullptr) {
             seen.disk = last->news.disk;
             // The sizes are gossip, and seconds old. Probes tell at once.
-            seen.disk->is_short = probes.excuses_of(node).has(control::Excuse::kNoRoom);
+            seen.disk->is_short = probes.conditions_of(node).has(control::Condition::kDiskLow);
         }
         // If a node is silent, it is unknown which nodes it hears now.
         if (last != nullptr && probes.is_up(node)) {
@@ -294,8 +294,8 @@ ClusterStatus look(const directory::State& directory, const control::Probes& pro
             seen.hears_for = probes.now() - last->hears_since;
         }
         seen.heard_ago = probes.heard_ago(node);
-        seen.disk_hangs = probes.says(node, control::Excuse::kDiskHangs);
-        seen.disk_is_full = probes.says(node, control::Excuse::kDiskFull);
+        seen.disk_hangs = probes.reports(node, control::Condition::kDiskHangs);
+        seen.disk_is_full = probes.reports(node, control::Condition::kDiskFull);
         seen.clock_is_off = probes.clocks().off().contains(node);
     }
     for (const auto& [group, branch] : directory.contents().branches) {

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "directory/overview.h"
 
 namespace distkv::node {

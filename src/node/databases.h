@@ -10,7 +10,7 @@
 
 #include "clock/durable_clock.h"
 #include "control/directory_client.h"
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "model/request.h"
 #include "time/budget.h"
 

@@ -34,10 +34,10 @@ std::string obstacle_of(const Safety& safety, const control::Probes& probes, bas
     }
     for (const auto& [id, replica] : branch.replicas) {
         const std::string disk = "the disk of node " + to_string(replica.node) + " in " + region;
-        if (probes.says(replica.node, control::Excuse::kDiskHangs)) {
+        if (probes.reports(replica.node, control::Condition::kDiskHangs)) {
             return disk + " hangs";
         }
-        if (probes.says(replica.node, control::Excuse::kNoRoom)) {
+        if (probes.reports(replica.node, control::Condition::kDiskLow)) {
             return disk + " has too little room";
         }
     }

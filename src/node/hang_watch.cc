@@ -28,7 +28,7 @@ world::Task<void> watch_for_hangs(Running& running, world::Switchboard& switchbo
         } else {
             running.world.log().info("disk_writes_again", {});
         }
-        running.probes.excuse(control::Excuse::kDiskHangs, hangs);
+        running.probes.set_condition(control::Condition::kDiskHangs, hangs);
         switchboard.set_deaf(hangs);
     }
 }

@@ -51,10 +51,10 @@ Result<std::optional<std::chrono::milliseconds>> tolerated_in(const wire::HttpTa
 }  // namespace
 
 std::string disk_trouble(const control::Probes& probes) {
-    if (probes.says(probes.here(), control::Excuse::kDiskHangs)) {
+    if (probes.reports(probes.here(), control::Condition::kDiskHangs)) {
         return "the disk of this node hangs; it serves again when the disk finishes its writes";
     }
-    return probes.says(probes.here(), control::Excuse::kNoRoom)
+    return probes.reports(probes.here(), control::Condition::kDiskLow)
                ? "the disk of this node has too little room for writes; make room, and they go on"
                : "";
 }
@@ -112,7 +112,7 @@ Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
         return !probes_.can_write(*directory.find(branch));
     };
     const std::vector<base::GroupId> here = directory.branches_in(asked.keyspace, asked.region);
-    if (probes_.says(world_.node(), control::Excuse::kDiskHangs)) {
+    if (probes_.reports(world_.node(), control::Condition::kDiskHangs)) {
         co_return base::fail(Errc::kRetry, disk_trouble(probes_));
     }
     if (std::ranges::any_of(here.empty() ? directory.branches_in(asked.keyspace) : here,
@@ -123,7 +123,7 @@ Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
     CO_TRY(check_majorities(directory, group, asked,
                             [this](base::NodeId node) { return probes_.is_up(node); }));
     CO_TRY(check_steering(directory, group, asked.keyspace, [this](base::NodeId node) {
-        return probes_.is_up(node) && !probes_.says(node, control::Excuse::kDiskFull);
+        return probes_.is_up(node) && !probes_.reports(node, control::Condition::kDiskFull);
     }));
     co_return tolerated ? check_lag(directory, group, asked, reports_, *tolerated) : Result<void>();
 }

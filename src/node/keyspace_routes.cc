@@ -247,7 +247,7 @@ Result<Command> create(const KeyspaceRouteParts& parts, const Json& body) {
 Task<HttpReply> make_keyspace(const ClusterChange& change, const KeyspaceRouteParts& parts,
                               const HttpTurn& turn) {
     std::string name;
-    const auto make = change.as_told([&](const HttpTurn&, const Json& body) {
+    const auto make = change.handler_for([&](const HttpTurn&, const Json& body) {
         name = text_in(body, "name").value_or("");
         return create(parts, body);
     });
@@ -262,7 +262,7 @@ Task<HttpReply> make_keyspace(const ClusterChange& change, const KeyspaceRoutePa
 Task<HttpReply> change_with_consent(const ClusterChange& change, ClusterChange::Describe describe,
                                     const HttpTurn& turn) {
     std::string lost;
-    const auto make = change.as_told([&](const HttpTurn&, const Json& body) -> Result<Command> {
+    const auto make = change.handler_for([&](const HttpTurn&, const Json& body) -> Result<Command> {
         Command command = TRY(describe(turn, body));
         const bool is_forced = turn.target.find("forced") == "true";
         lost = is_forced ? "" : protection_lost_by(change.state(), command);

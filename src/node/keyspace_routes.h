@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "coordinator/coordinator.h"
 #include "gateway/http_route.h"
 #include "node/cluster_change.h"

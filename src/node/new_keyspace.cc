@@ -4,8 +4,8 @@
 #include <bit>
 #include <utility>
 
-#include "control/cluster_view.h"
 #include "control/failover/succession.h"
+#include "control/reconcile/cluster_view.h"
 #include "directory/spread.h"
 #include "directory/weight.h"
 #include "node/safety.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "clock/durable_clock.h"
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "directory/state.h"
 #include "time/budget.h"
 #include "world/world.h"

@@ -78,7 +78,7 @@ void write_store(const Running& node, MetricsText& text) {
     one(text, "distkv_disk_short", Kind::kGauge, "1 while writes stop for want of room.",
         node.room.is_short() ? 1 : 0);
     one(text, "distkv_disk_hangs", Kind::kGauge, "1 while the disk finishes no write.",
-        node.probes.says(node.world.node(), control::Excuse::kDiskHangs) ? 1 : 0);
+        node.probes.reports(node.world.node(), control::Condition::kDiskHangs) ? 1 : 0);
     one(text, "distkv_store_memory_bytes", Kind::kGauge, "Written and not yet on the disk.",
         engine.memory_bytes);
     one(text, "distkv_store_cache_bytes", Kind::kGauge, "Blocks of the store in memory.",

@@ -35,7 +35,7 @@ std::vector<std::string> successors(const Running& running) {
     for (const auto& [node, member] : directory.contents().members) {
         if (&member != self && member.state == directory::MemberState::kActive &&
             !member.info.endpoints.resp.empty() && running.probes.is_up(node) &&
-            !running.probes.excuses_of(node).has(control::Excuse::kLeaves)) {
+            !running.probes.conditions_of(node).has(control::Condition::kStopping)) {
             by_region[member.region].push_back(member.info.endpoints.resp);
             by_distance.emplace(running.host.measured_round_trip(world::control_address(node))
                                     .value_or(time::Duration::max()),

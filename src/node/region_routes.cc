@@ -100,7 +100,7 @@ std::vector<gateway::HttpRoute> region_routes(const ClusterChange& change, Regio
             {.method = "POST",
              .path = "/v1/regions",
              .what = "Adds a region, or says where it is.",
-             .answer = change.as_told(
+             .answer = change.handler_for(
                  [change](const HttpTurn&, const Json& body) { return add(change.state(), body); }),
              .body_bytes_max = kChangeBytesMax,
              .json = R"({"name":"fra","place":"50.11,8.68"})"},

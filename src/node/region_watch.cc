@@ -6,7 +6,7 @@
 #include "base/overloaded.h"
 #include "directory/next_change.h"
 #include "directory/voters.h"
-#include "partition/entry.h"
+#include "partition/state/entry.h"
 #include "world/scope.h"
 
 namespace distkv::node {
@@ -111,10 +111,10 @@ RegionReport RegionWatch::own() const {
                                       .age_us = age ? std::optional(micros(*age)) : std::nullopt};
         }
         if (const auto best = foremost(group); best && safety().standbys_of(group).empty()) {
-            report.closed[group] = parts_.streams.progress_of(*best).value().closed.word;
+            report.closed[group] = parts_.replicator.progress_of(*best).value().closed.word;
         }
         for (const base::GroupId follower : directory.followers_of(group)) {
-            const auto progress = parts_.streams.progress_of(follower);
+            const auto progress = parts_.replicator.progress_of(follower);
             if (progress && progress->taken && parts_.probes.leader_of(follower) != NodeId{}) {
                 report.behind[follower] =
                     progress->committed - std::min(*progress->taken, progress->committed);
@@ -156,7 +156,7 @@ std::optional<base::GroupId> RegionWatch::foremost(base::GroupId home) const {
     std::optional<base::GroupId> best;
     time::Duration least = time::Duration::max();
     for (const base::GroupId follower : parts_.copy.state().followers_of(home)) {
-        const auto one = parts_.streams.progress_of(follower);
+        const auto one = parts_.replicator.progress_of(follower);
         if (one && one->taken && one->caught_up && !safety().is_silent(follower) &&
             one->lag < least) {
             best = follower;
@@ -211,7 +211,7 @@ Task<RegionReport> RegionWatch::own_for_rpo() {
         const time::Hlc cut = safety().cut_of(id, reports);
         for (const base::GroupId home : parts_.copy.state().branches_in(id)) {
             const auto best = report.closed.contains(home) ? foremost(home) : std::nullopt;
-            if (const auto kept = best ? parts_.streams.progress_of(*best, cut) : std::nullopt) {
+            if (const auto kept = best ? parts_.replicator.progress_of(*best, cut) : std::nullopt) {
                 const auto writes = co_await writes_behind(home, *kept, bytes_left);
                 report.exposed[home] = {.lag_us = micros(kept->lag), .writes = writes};
             }

@@ -4,10 +4,10 @@
 #include <set>
 
 #include "control/failover/failovers.h"
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "node/region_report.h"
 #include "node/safety.h"
-#include "replication/streams.h"
+#include "replication/replicator.h"
 
 namespace distkv::node {
 
@@ -19,7 +19,7 @@ public:
         multiraft::Host& host;
         partition::Store& store;
         const partition::Partitions& partitions;
-        const replication::Streams& streams;
+        const replication::Replicator& replicator;
         const control::DirectoryCopy& copy;
         const control::Probes& probes;
         const control::Failovers& failovers;

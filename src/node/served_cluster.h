@@ -2,7 +2,7 @@
 // node serves what comes from its copy of the directory, and from what nodes say of themselves.
 #pragma once
 
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "coordinator/coordinator.h"
 #include "gateway/cluster.h"
 #include "node/client_networks.h"

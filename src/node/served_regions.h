@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "coordinator/coordinator.h"
 #include "gateway/regions.h"
 

@@ -71,6 +71,14 @@ LIBRARIES = [(re.compile(header), may, may_in_header) for header, may, may_in_he
 # The only headers of these modules that other modules may include.
 PUBLIC_HEADERS = {
     "multiraft": {"host.h", "group_view.h", "machine.h", "blob_machine.h", "refound.h"},
+    "partition": {"partitions.h", "state/entry.h", "regions/following.h", "regions/loss.h", "upkeep/sum.h"},
+    "control": {"directory_client.h", "directory_copy.h", "directory_machine.h", "enrolment.h", "question.h",
+                "probes/probes.h", "audit/auditor.h", "reconcile/reconciler.h", "reconcile/planner.h",
+                "reconcile/cluster_view.h", "reconcile/hand_over.h", "failover/failovers.h",
+                "failover/standbys.h", "failover/succession.h"},
+    "replication": {"replicator.h"},
+    "coordinator": {"coordinator.h"},
+    "orphans": {"parts.h", "list.h", "resolve.h", "search.h", "worker.h"},
 }
 
 # (file, what it may use): the reason for the exemption. Keep this list short.

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/mutant.h"
-#include "control/peer_clocks.h"
+#include "control/probes/peer_clocks.h"
 #include "directory/feature_level.h"
 #include "world/deadline.h"
 #include "world/scope.h"
@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPatienceOfOne = 1s;  // Per node; the next one may know better.
+constexpr time::Duration kCallTimeout = 1s;  // Per node; the next one may know better.
 constexpr time::Duration kAgainAfter = 60ms;
 constexpr time::Duration kRenewEvery = 500ms;
 
@@ -66,7 +66,7 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
     NodeId next = leader();
     for (;;) {
         if (next == NodeId{}) {
-            next = anybody();
+            next = any_node();
         }
         Result<Reply> reply = base::fail(Errc::kRetry, "no other node is known");
         if (leads_in_term() != 0) {
@@ -101,14 +101,14 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
 
 Task<Result<Reply>> DirectoryClient::ask(NodeId node, const base::Bytes& question,
                                          time::Budget budget) {
-    const time::Duration patience = std::min(kPatienceOfOne, budget.left(world_.mono_now()));
+    const time::Duration timeout = std::min(kCallTimeout, budget.left(world_.mono_now()));
     const base::Bytes answer = CO_TRY(co_await calls_.ask(
-        world::control_address(node), peer::Service::kDirectory, question, patience));
+        world::control_address(node), peer::Service::kDirectory, question, timeout));
     co_return decode_reply(answer);
 }
 
 Task<Result<ClockFacts>> DirectoryClient::probe(NodeId node, Probe probe) {
-    const time::Budget budget = time::Budget::starting(world_.mono_now(), kPatienceOfOne);
+    const time::Budget budget = time::Budget::starting(world_.mono_now(), kCallTimeout);
     const base::Bytes question = encode(std::move(probe));
     const Reply reply = CO_TRY(co_await ask(node, question, budget));
     addresses_.learn(reply.seats);
@@ -165,7 +165,7 @@ NodeId DirectoryClient::leader() const {
     return address ? address->node : NodeId{};
 }
 
-NodeId DirectoryClient::anybody() {
+NodeId DirectoryClient::any_node() {
     std::vector<NodeId> known = addresses_.others();
     if (known.empty()) {
         known = contacts_;

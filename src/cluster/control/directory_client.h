@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "clock/durable_clock.h"
-#include "control/address_book.h"
 #include "control/directory_copy.h"
+#include "control/probes/address_book.h"
 #include "multiraft/host.h"
 #include "peer/calls.h"
 #include "time/budget.h"
@@ -63,7 +63,7 @@ private:
     world::Task<base::Result<Reply>> ask(base::NodeId node, const base::Bytes& question,
                                          time::Budget budget);
     [[nodiscard]] base::NodeId leader() const;
-    [[nodiscard]] base::NodeId anybody();
+    [[nodiscard]] base::NodeId any_node();
 
     world::World& world_;
     multiraft::Host& host_;

@@ -28,7 +28,7 @@ bool DirectoryCopy::permits(base::GroupId home, std::uint64_t epoch, time::MonoT
            branch->epoch == epoch && branch->deposed == directory::Deposed::kNo;
 }
 
-void DirectoryCopy::begin_anew() {
+void DirectoryCopy::reset() {
     permits_until_ = time::MonoTime::min();
     state_ = {};
     ++life_;

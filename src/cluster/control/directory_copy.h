@@ -45,7 +45,7 @@ public:
     [[nodiscard]] bool permits(base::GroupId home, std::uint64_t epoch, time::MonoTime now) const;
 
     // These three are for DirectoryMachine only.
-    void begin_anew();
+    void reset();
     void replace(directory::State state);
     void apply(std::uint64_t index, const directory::Command& command);
 

@@ -18,7 +18,7 @@ public:
                              const multiraft::Mark& after) override;
 
 protected:
-    void clear() override { copy_.begin_anew(); }
+    void clear() override { copy_.reset(); }
     void apply(const raft::Entry& entry) override;
     [[nodiscard]] base::Bytes encode() const override { return copy_.state().encode(); }
     base::Result<void> decode(base::ByteView state) override;

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kJoinPatience = 5s;
+constexpr time::Duration kJoinTimeout = 5s;
 constexpr time::Duration kJoinAgainAfter = 200ms;
 
 // The first replica id that the directory issues.
@@ -66,12 +66,12 @@ Task<Result<void>> Enrolment::update() {
                                           .incarnation = options_.incarnation,
                                           .info = options_.info,
                                           .said = said};
-    static_cast<void>(CO_TRY(co_await client_.submit(
-        command, time::Budget::starting(world_.mono_now(), kJoinPatience))));
+    static_cast<void>(CO_TRY(
+        co_await client_.submit(command, time::Budget::starting(world_.mono_now(), kJoinTimeout))));
     if (!options_.place.empty()) {
         const auto placed =
             co_await client_.submit(directory::AddRegion{options_.region, options_.place},
-                                    time::Budget::starting(world_.mono_now(), kJoinPatience));
+                                    time::Budget::starting(world_.mono_now(), kJoinTimeout));
         if (!placed) {  // The node can serve without it.
             world_.log().warn("region_not_placed", {{"why", placed.error().detail}});
         }
@@ -108,7 +108,7 @@ Task<Result<void>> Enrolment::found() {
     bootstrap.incarnation = options_.incarnation;
     bootstrap.info = options_.info;
     static_cast<void>(CO_TRY(co_await client_.submit(
-        std::move(bootstrap), time::Budget::starting(world_.mono_now(), kJoinPatience))));
+        std::move(bootstrap), time::Budget::starting(world_.mono_now(), kJoinTimeout))));
     co_return Result<void>();
 }
 
@@ -118,7 +118,7 @@ Task<Result<void>> Enrolment::join() {
                                .info = options_.info,
                                .said = CO_TRY(co_await clock_.stamp())};
     const directory::Answer answer = CO_TRY(
-        co_await client_.submit(join, time::Budget::starting(world_.mono_now(), kJoinPatience)));
+        co_await client_.submit(join, time::Budget::starting(world_.mono_now(), kJoinTimeout)));
     if (answer.node != world_.node()) {
         co_return base::fail(
             Errc::kInvalid,
@@ -134,7 +134,7 @@ Task<Result<void>> Enrolment::take_seat(raft::ReplicaId replica) {
         const directory::Answer answer = CO_TRY(co_await client_.submit(
             directory::ReplicaLost{
                 .group = directory::kDirectoryGroup, .replica = replica, .node = world_.node()},
-            time::Budget::starting(world_.mono_now(), kJoinPatience)));
+            time::Budget::starting(world_.mono_now(), kJoinTimeout)));
         CO_TRY(co_await host_.destroy(kDirectoryGroup));
         replica = answer.replica;
     }

@@ -14,15 +14,15 @@ using base::Result;
 namespace {
 
 // Which clock fields a reply has.
-enum class Told : std::uint8_t { kNothing = 0, kWall = 1, kOtherTime = 2 };
+enum class ClockFields : std::uint8_t { kNothing = 0, kWall = 1, kOtherTime = 2 };
 
-Told told_of(const std::optional<ClockFacts>& clocks) {
+ClockFields clock_fields_of(const std::optional<ClockFacts>& clocks) {
     if (!clocks) {
-        return Told::kNothing;
+        return ClockFields::kNothing;
     }
     const bool by_wall =
         clocks->goes_by == time::Duration{} && clocks->standing == time::Standing::kAgreed;
-    return by_wall ? Told::kWall : Told::kOtherTime;
+    return by_wall ? ClockFields::kWall : ClockFields::kOtherTime;
 }
 
 }  // namespace
@@ -38,7 +38,7 @@ void fields(auto& f, Like<Probe> auto& probe) {
     f.check(std::ranges::adjacent_find(probe.leads, std::greater_equal(), &Led::group) ==
                 probe.leads.end(),
             "groups are out of order");
-    f.number(probe.excuses);
+    f.number(probe.conditions);
 }
 
 void fields(auto& f, Like<Question> auto& question) {
@@ -47,9 +47,9 @@ void fields(auto& f, Like<Question> auto& question) {
 }
 
 // Does not check that the readings are plausible: time/offset.h judges that.
-void fields(auto& f, Like<ClockFacts> auto& clocks, Told told) {
+void fields(auto& f, Like<ClockFacts> auto& clocks, ClockFields which) {
     f.fixed(clocks.incarnation, clocks.reading.mono, clocks.reading.wall, clocks.reading.apart);
-    if (told == Told::kOtherTime) {
+    if (which == ClockFields::kOtherTime) {
         f.fixed(clocks.goes_by);
         f.choice(clocks.standing, time::Standing::kAgreed, "standing of the clock");
     }
@@ -64,10 +64,10 @@ void fields(auto& f, Like<Reply> auto& reply) {
         f(seat.node, seat.replica);
         f.bytes(seat.endpoint, directory::kEndpointBytesMax);
     });
-    Told told = told_of(reply.clocks);
-    f.choice(told, Told::kOtherTime, "clocks");
-    if (told != Told::kNothing) {
-        fields(f, f.present(reply.clocks), told);
+    ClockFields which = clock_fields_of(reply.clocks);
+    f.choice(which, ClockFields::kOtherTime, "clocks");
+    if (which != ClockFields::kNothing) {
+        fields(f, f.present(reply.clocks), which);
     }
 }
 

@@ -8,7 +8,7 @@
 //       varint revision of the copy that the sender has
 //       varint count, then of each group that it leads, ascending:
 //              varint group, varint requests a second
-//       varint excuses (excuse.h)
+//       varint conditions (probes/conditions.h)
 // A reply:
 //     byte    version, 1
 //     varint  node to be asked instead; 0: this is the answer
@@ -30,7 +30,7 @@
 #include "base/bytes.h"
 #include "base/id.h"
 #include "base/result.h"
-#include "control/excuse.h"
+#include "control/probes/conditions.h"
 #include "directory/command.h"
 #include "time/agreed_time.h"
 
@@ -61,7 +61,7 @@ struct Led {
 struct Probe {
     std::uint64_t revision = 0;
     std::vector<Led> leads;
-    Excuses excuses = {};
+    Conditions conditions = {};
     bool operator==(const Probe&) const = default;
 };
 using Question = std::variant<Submit, Probe>;

@@ -11,7 +11,7 @@ using base::Bytes;
 
 const Question kSubmit = Submit{directory::Activate{directory::NodeId{3}}};
 const Question kProbe = Probe{.revision = 300, .leads = {{{1}, 300}, {{7}, 0}}};
-const Question kExcused = Probe{.revision = 1, .leads = {}, .excuses = Excuses(1)};
+const Question kExcused = Probe{.revision = 1, .leads = {}, .conditions = Conditions(1)};
 const Reply kReply{.ask_instead = {2},
                    .answer = {.changed = true, .node = {3}, .replica = {9}, .number = 5},
                    .seats = {{.node = {2}, .replica = {4}, .endpoint = "a:1"}},

@@ -1,5 +1,5 @@
 // Pauses between attempts.
-#include "coordinator/patience.h"
+#include "coordinator/backoff.h"
 
 #include <gtest/gtest.h>
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "clock/durable_clock.h"
-#include "coordinator/patience.h"
+#include "coordinator/backoff.h"
 #include "coordinator/question.h"
 #include "directory/state.h"
 #include "model/losses.h"
@@ -147,7 +147,7 @@ private:
 
     // keep_trying.cc
     world::Task<base::Result<Answered>> ask_here(base::GroupId group, const Asked& asked);
-    [[nodiscard]] time::Duration patience_for(base::GroupId group) const;
+    [[nodiscard]] time::Duration timeout_for(base::GroupId group) const;
     world::Task<base::Result<Answered>> attempt(base::NodeId node, base::GroupId group,
                                                 const Asked& asked, time::Budget budget);
     world::Task<base::Result<Answered>> keep_trying(model::SlotId slot, Asked asked,

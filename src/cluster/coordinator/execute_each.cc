@@ -174,7 +174,7 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
         const base::GroupId group = part.route().group;
         const Result<void> written = co_await world::with_deadline(
             parts_.world.scheduler(),
-            std::min(began + patience_for(group), batch.context.budget.deadline()),
+            std::min(began + timeout_for(group), batch.context.budget.deadline()),
             parts_.partitions.writes.await_write(group, batch.context, *part.pending));
         if (written) {
             retries_.succeeded();

@@ -111,7 +111,7 @@ bool note_doubt(Asked& asked, const base::Error& error) {
 }
 
 // Says where a read goes when the nearest branch could not answer it.
-enum class Next : std::uint8_t { kNearby, kHome, kNobody };
+enum class Next : std::uint8_t { kNearby, kHome, kFail };
 Next after_lag(model::Context& context, bool is_home, bool is_misled) {
     if (is_home &&
         (context.on_lag == model::OnLag::kRedirect || context.on_lag == model::OnLag::kWait)) {
@@ -126,7 +126,7 @@ Next after_lag(model::Context& context, bool is_home, bool is_misled) {
         case model::OnLag::kWait:
             return Next::kNearby;
         case model::OnLag::kFail:
-            return Next::kNobody;
+            return Next::kFail;
         case model::OnLag::kDowngrade:
             break;
     }
@@ -242,7 +242,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
             const bool is_misled =
                 n == 0 && last.code == Errc::kRedirect && likely_leader(where.group) != node;
             const Next next = after_lag(*context, where.group == home.group, is_misled);
-            if (next == Next::kNobody) {
+            if (next == Next::kFail) {
                 co_return base::fail(Errc::kRedirect, last.detail);
             }
             nearby = next == Next::kNearby;
@@ -292,7 +292,7 @@ Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) 
         [&]<class Query>(const Query& query) { return as_answered<Query>(serve(query)); }, asked);
 }
 
-time::Duration Coordinator::patience_for(GroupId group) const {
+time::Duration Coordinator::timeout_for(GroupId group) const {
     time::Duration farthest{};
     if (const directory::Branch* branch = parts_.directory().find(group)) {
         for (const auto& [id, replica] : branch->replicas) {
@@ -308,9 +308,9 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
                                             time::Budget budget) {
     CHECK(node != NodeId{});
     const time::MonoTime now = parts_.world.mono_now();
-    const time::Duration patience = std::min(patience_for(group), budget.left(now));
+    const time::Duration timeout = std::min(timeout_for(group), budget.left(now));
     if (node == parts_.world.node()) {
-        auto answer = co_await world::with_deadline(parts_.world.scheduler(), now + patience,
+        auto answer = co_await world::with_deadline(parts_.world.scheduler(), now + timeout,
                                                     ask_here(group, asked));
         if (!answer &&
             (answer.error().code == Errc::kRedirect || answer.error().code == Errc::kUnknown)) {
@@ -320,7 +320,7 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
     }
     const auto bytes =
         co_await parts_.calls.ask(world::data_address(node), peer::Service::kPartitions,
-                                  encode(Question{group, asked}), patience);
+                                  encode(Question{group, asked}), timeout);
     if (!bytes) {
         if (bytes.error().code != Errc::kRetry) {
             forget_guess(group, node);

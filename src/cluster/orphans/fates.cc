@@ -61,7 +61,7 @@ Task<Result<base::Bytes>> ask_home(const Parts& parts, GroupId home, base::Bytes
     // All homes are asked at once, so the outbox towards a node may be full for a moment.
     for (int attempt = 1;; ++attempt) {
         auto answer = co_await parts.calls.ask(world::data_address(leader), peer::Service::kFates,
-                                               question, Parts::kPatience);
+                                               question, Parts::kTimeout);
         if (answer || answer.error().code != Errc::kRetry || attempt == kAskAttempts) {
             co_return answer;
         }

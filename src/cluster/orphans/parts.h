@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "control/directory_client.h"
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "coordinator/coordinator.h"
 
 namespace distkv::orphans {
@@ -26,9 +26,9 @@ struct Parts {
 
     // The timeout of one request. It is shorter than the wait before a failover with loss, which
     // could bring back an orphan while its repair is under way.
-    static constexpr time::Duration kPatience = std::chrono::seconds(5);
+    static constexpr time::Duration kTimeout = std::chrono::seconds(5);
     [[nodiscard]] time::Budget budget() const {
-        return time::Budget::starting(world.mono_now(), kPatience);
+        return time::Budget::starting(world.mono_now(), kTimeout);
     }
 };
 

@@ -12,7 +12,7 @@
 #include "crdt/key_state.h"
 #include "directory/contents.h"
 #include "orphans/orphan.h"
-#include "partition/entry.h"
+#include "partition/state/entry.h"
 
 namespace distkv::orphans {
 

@@ -1,4 +1,4 @@
-#include "orphans/tend.h"
+#include "orphans/worker.h"
 
 #include <algorithm>
 #include <map>
@@ -94,7 +94,7 @@ private:
         std::vector<Orphan> found = search_.take();
         // Unacknowledged writes to a list are repeated by their writers.
         std::erase_if(found, [&](const Orphan& one) { return is_list_ && one.never_acknowledged; });
-        // A successor has no home to ask. tend_list() later removes the writes that clients retry.
+        // A successor has no home to ask. resolve_list() later removes writes that clients retry.
         std::vector fates(found.size(), partition::Fate::kLost);
         if (!makes_cut(parts_, branch_, loss_)) {
             fates = CO_TRY(co_await ask_fates(parts_, keyspace_, found));
@@ -124,9 +124,9 @@ private:
     std::uint64_t count_ = 0;
 };
 
-class Tender {
+class Worker {
 public:
-    explicit Tender(const Parts& parts) : parts_(parts), tasks_(parts.world.scheduler()) {}
+    explicit Worker(const Parts& parts) : parts_(parts), tasks_(parts.world.scheduler()) {}
 
     void look() {
         for (const GroupId group : parts_.host.groups()) {
@@ -142,8 +142,8 @@ public:
             }
             const Seen now{parts_.store.find(*home)->now().tip(),
                            changes_of(state, list.keyspace())};
-            if (tended_[*home] != now && !awaits_retries(list) && busy_.insert(*home).second) {
-                tasks_.spawn("resolve_orphans", tend_list(list, *home, now));
+            if (resolved_[*home] != now && !awaits_retries(list) && busy_.insert(*home).second) {
+                tasks_.spawn("resolve_orphans", resolve_list(list, *home, now));
             }
         }
     }
@@ -216,12 +216,12 @@ private:
         co_return cuts ? undone : Result<void>();  // A follower can be copied instead.
     }
 
-    Task<void> tend_list(List list, GroupId home, Seen seen) {
+    Task<void> resolve_list(List list, GroupId home, Seen seen) {
         CHECK(busy_.contains(home), "one task at a time resolves a list");
         Result<void> followed = co_await follow_keyspace(list);
         const auto resolved = co_await resolve(parts_, list, {});
         if (followed && resolved) {
-            tended_[home] = seen;
+            resolved_[home] = seen;
         } else {
             note_failure("orphans_not_resolved", home,
                          resolved ? followed.error() : resolved.error());
@@ -261,19 +261,19 @@ private:
 
     const Parts& parts_;
     std::set<GroupId> busy_;
-    std::map<GroupId, Seen> tended_;
+    std::map<GroupId, Seen> resolved_;
     std::map<GroupId, int> failures_;
     world::Scope tasks_;  // Declared last, so its tasks end before the members they use.
 };
 
 }  // namespace
 
-Task<void> tend(Parts parts) {
+Task<void> run_worker(Parts parts) {
     serve_fates(parts);
-    Tender tender(parts);
+    Worker worker(parts);
     for (;;) {
         co_await parts.world.sleep_for(kLookEvery);
-        tender.look();
+        worker.look();
     }
 }
 

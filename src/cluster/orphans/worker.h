@@ -7,6 +7,6 @@
 namespace distkv::orphans {
 
 // Runs until it is cancelled.
-world::Task<void> tend(Parts parts);
+world::Task<void> run_worker(Parts parts);
 
 }  // namespace distkv::orphans

@@ -8,7 +8,7 @@
 
 #include "clock/ceiling_file.h"
 #include "commands/table.h"
-#include "partition/machine_story_test.h"
+#include "partition/machine/machine_story_test.h"
 #include "partition/partitions.h"
 #include "world/scope.h"
 

@@ -1,5 +1,5 @@
-// What a node knows as the leader of a group, for one tenure. None of it is durable: the next leader
-// begins from the applied state and the group's ceiling.
+// What a node knows as the leader of a group, for one tenure. None of it is durable: the next
+// leader begins from the applied state and the group's ceiling.
 //
 // Each part below names its owner, and only the owner changes it. The parts without one change only
 // through their methods.
@@ -10,11 +10,11 @@
 #include <optional>
 
 #include "base/check.h"
-#include "partition/cache.h"
-#include "partition/gone_keys.h"
-#include "partition/group_state.h"
-#include "partition/loss.h"
-#include "partition/overlay.h"
+#include "partition/regions/loss.h"
+#include "partition/state/group_state.h"
+#include "partition/write/cache.h"
+#include "partition/write/gone_keys.h"
+#include "partition/write/overlay.h"
 
 namespace distkv::partition {
 

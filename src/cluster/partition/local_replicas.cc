@@ -8,7 +8,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "crdt/header.h"
-#include "partition/evaluation.h"
+#include "partition/write/evaluation.h"
 
 namespace distkv::partition {
 

@@ -11,9 +11,9 @@
 #include "clock/durable_clock.h"
 #include "multiraft/host.h"
 #include "partition/attempt.h"
-#include "partition/entry.h"
 #include "partition/leading.h"
-#include "partition/machine.h"
+#include "partition/machine/machine.h"
+#include "partition/state/entry.h"
 #include "time/skew_guard.h"
 
 namespace distkv::partition {

@@ -6,7 +6,7 @@
 
 #include <utility>
 
-#include "partition/upkeep.h"
+#include "partition/upkeep/upkeep.h"
 
 namespace distkv::partition {
 

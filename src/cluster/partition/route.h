@@ -5,8 +5,8 @@
 #include <cstdint>
 
 #include "model/request.h"
-#include "partition/group_state.h"
-#include "partition/reigns.h"
+#include "partition/state/group_state.h"
+#include "partition/state/reigns.h"
 
 namespace distkv::partition {
 

@@ -18,7 +18,7 @@ constexpr std::uint8_t kVersion = 1;
 enum class Kind : std::uint8_t { kQuestion = 1, kAnswer = 2 };
 
 // Longer than any real timeout; a larger value is an error.
-constexpr std::uint64_t kPatienceMicrosMax = std::uint64_t{24} * 3600 * 1'000'000;
+constexpr std::uint64_t kTimeoutMicrosMax = std::uint64_t{24} * 3600 * 1'000'000;
 constexpr std::size_t kDetailBytesMax = 4096;
 
 // 0 stands for success.
@@ -63,9 +63,9 @@ Result<CallFrame> decode_answer(base::Decoder& in) {
 void fields(auto& f, Like<Question> auto& question) {
     f(question.number);
     service_field(f, question.service);
-    auto patience = std::chrono::duration_cast<std::chrono::microseconds>(question.patience);
-    f.number(patience, kPatienceMicrosMax, "patience");
-    f.derive(question.patience, patience);
+    auto timeout = std::chrono::duration_cast<std::chrono::microseconds>(question.timeout);
+    f.number(timeout, kTimeoutMicrosMax, "timeout");
+    f.derive(question.timeout, timeout);
     f.rest(question.body);
 }
 

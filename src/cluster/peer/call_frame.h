@@ -30,7 +30,7 @@ enum class Service : std::uint8_t {
     kNews = 4,
     kPassOn = 5,      // Asks the third node to relay a question to the node named.
     kForAnother = 6,  // A relayed question, as its target gets it from the third node.
-    kStreams = 7,
+    kParcels = 7,
     kCopies = 8,
     kRelays = 9,
     kRegions = 10,
@@ -42,7 +42,7 @@ inline constexpr std::size_t kServices = 13;
 struct Question {
     std::uint64_t number = 0;
     Service service = Service::kPartitions;
-    time::Duration patience{};
+    time::Duration timeout{};
     base::Bytes body;
 
     bool operator==(const Question&) const = default;

@@ -11,7 +11,7 @@ using base::Errc;
 using namespace std::chrono_literals;
 
 const Question kQuestion{
-    .number = 300, .service = Service::kDirectory, .patience = 1500ms, .body = "who leads?"};
+    .number = 300, .service = Service::kDirectory, .timeout = 1500ms, .body = "who leads?"};
 
 TEST(CallFrame, GoldenBytes) {
     EXPECT_EQ(encode(kQuestion), Bytes("\x02\x01\x01\xac\x02\x02\xe0\xc6\x5b", 9) + "who leads?");
@@ -46,7 +46,7 @@ TEST(CallFrame, WhatIsWrongIsNamed) {
     const auto why = [](Bytes frame) { return decode_call(frame).error().detail; };
     Bytes frame = encode(kQuestion);
     frame[0] = 1;
-    EXPECT_EQ(why(frame), "a frame of format 1 is no call");
+    EXPECT_EQ(why(frame), "a frame of format 1 is not a call");
     frame = encode(kQuestion);
     frame[2] = 3;
     EXPECT_EQ(why(frame), "unknown kind of call frame: 3");
@@ -56,7 +56,7 @@ TEST(CallFrame, WhatIsWrongIsNamed) {
     frame = encode(Answer{7, base::fail(Errc::kRetry, "")});
     frame[4] = 10;
     EXPECT_EQ(why(frame), "unknown error code 10");
-    EXPECT_EQ(why(encode(Question{.patience = 25h})), "patience: 90000000000 is above 86400000000");
+    EXPECT_EQ(why(encode(Question{.timeout = 25h})), "timeout: 90000000000 is above 86400000000");
     for (std::size_t size = 0; size < 5; ++size) {
         EXPECT_FALSE(decode_call(encode(kQuestion).substr(0, size)).has_value()) << size;
     }

@@ -66,14 +66,13 @@ void Calls::serve(Service service, Handler handler) {
     place = std::move(handler);
 }
 
-Task<Result<Bytes>> Calls::ask(Address to, Service service, Bytes body, time::Duration patience) {
+Task<Result<Bytes>> Calls::ask(Address to, Service service, Bytes body, time::Duration timeout) {
     if (const auto third = detour_(to)) {
         return ask_directly(
             *third, Service::kPassOn,
-            encode(RelayedCall{.other = to, .service = service, .body = std::move(body)}),
-            patience);
+            encode(RelayedCall{.other = to, .service = service, .body = std::move(body)}), timeout);
     }
-    return ask_directly(to, service, std::move(body), patience);
+    return ask_directly(to, service, std::move(body), timeout);
 }
 
 // The relay takes no detour of its own, or a question could circle for ever.
@@ -97,12 +96,10 @@ Task<Result<Bytes>> Calls::serve_another(Bytes body, time::Budget budget) {
 }
 
 Task<Result<Bytes>> Calls::ask_directly(Address to, Service service, Bytes body,
-                                        time::Duration patience) {
+                                        time::Duration timeout) {
     Waiting waiting(*this, to, ++last_number_);
-    const Question question{.number = waiting.number,
-                            .service = service,
-                            .patience = patience,
-                            .body = std::move(body)};
+    const Question question{
+        .number = waiting.number, .service = service, .timeout = timeout, .body = std::move(body)};
     const Result<void> sent = send(to, encode(question));
     if (!sent) {
         co_return base::fail(sent.error().code == Errc::kInvalid ? Errc::kInvalid : Errc::kRetry,
@@ -110,7 +107,7 @@ Task<Result<Bytes>> Calls::ask_directly(Address to, Service service, Bytes body,
     }
     ++counts_.asked;
     Result<Bytes> outcome = co_await world::with_deadline(
-        world_.scheduler(), world_.mono_now() + patience, waiting.outcome_of());
+        world_.scheduler(), world_.mono_now() + timeout, waiting.outcome_of());
     counts_.unanswered += waiting.outcome || outcome ? 0 : 1;
     co_return outcome;
 }
@@ -150,7 +147,7 @@ void Calls::take(Address from, Question& question) {
 
 Task<void> Calls::answer(Address from, Question question) {
     const Handler& handler = handlers_.at(static_cast<std::size_t>(question.service));
-    const time::Budget budget = time::Budget::starting(world_.mono_now(), question.patience);
+    const time::Budget budget = time::Budget::starting(world_.mono_now(), question.timeout);
     auto outcome = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
                                                  handler(from, std::move(question.body), budget));
     send(from, {question.number, std::move(outcome)});

@@ -49,11 +49,11 @@ public:
     // Call once for each service, before frames are received.
     void serve(Service service, Handler handler);
 
-    // Fails with kUnknown if no answer comes within `patience`, with kRetry if the question has not
+    // Fails with kUnknown if no answer comes within `timeout`, with kRetry if the question has not
     // left this node, and with kRedirect if the target is unreachable or about to stop, and has
     // done nothing. Any other error is the answer. `to` may be this node itself.
     world::Task<base::Result<base::Bytes>> ask(world::Address to, Service service, base::Bytes body,
-                                               time::Duration patience);
+                                               time::Duration timeout);
 
     // Call when a node has fallen silent. All calls that wait for it fail at once with kUnknown.
     void give_up(world::Address silent);
@@ -79,7 +79,7 @@ private:
     struct Waiting;
 
     world::Task<base::Result<base::Bytes>> ask_directly(world::Address to, Service service,
-                                                        base::Bytes body, time::Duration patience);
+                                                        base::Bytes body, time::Duration timeout);
     world::Task<base::Result<base::Bytes>> pass_on(world::Address from, base::Bytes body,
                                                    time::Budget budget);
     world::Task<base::Result<base::Bytes>> serve_another(base::Bytes body, time::Budget budget);

@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "replication/streams.h"
+#include "replication/replicator.h"
 
 namespace distkv::replication {
 
@@ -16,51 +16,51 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kCopyAgainAfter = 100ms;
-constexpr time::Duration kCopyPatience = 30s;
+constexpr time::Duration kCopyTimeout = 30s;
 constexpr std::size_t kPieceBytes = std::size_t{1} << 20;  // One piece per copy is in flight.
 constexpr int kCopiesMax = 16;
 
 }  // namespace
 
-void Streams::begin_copies() {
-    for (auto& [follower, feed] : feeds_) {
-        if (feed.sent == 0 && !feed.copies && copying_ < kCopiesMax &&
-            feed.again <= parts_.world.mono_now()) {
-            feed.copies = true;
+void Replicator::begin_copies() {
+    for (auto& [follower, target] : targets_) {
+        if (target.sent == 0 && !target.copies && copying_ < kCopiesMax &&
+            target.again <= parts_.world.mono_now()) {
+            target.copies = true;
             ++copying_;
-            under_way_.spawn("copy", copy(follower, feed));
+            under_way_.spawn("copy", copy(follower, target));
         }
     }
 }
 
-Task<void> Streams::copy(GroupId follower, Feed began) {
+Task<void> Replicator::copy(GroupId follower, Target began) {
     CHECK(began.copies);
     CHECK(copying_ <= kCopiesMax);
     const Result<std::uint64_t> copied = co_await copy_all(follower, began);
     CHECK(copying_ > 0);
     --copying_;
-    const auto found = feeds_.find(follower);
-    if (found == feeds_.end() || found->second.term != began.term ||
+    const auto found = targets_.find(follower);
+    if (found == targets_.end() || found->second.term != began.term ||
         found->second.epoch != began.epoch) {
         co_return;
     }
-    Feed& feed = found->second;
-    feed.copies = false;
-    ++feed.round;
+    Target& target = found->second;
+    target.copies = false;
+    ++target.round;
     keep_logs();
     if (copied) {
-        feed.sent = *copied;
+        target.sent = *copied;
         parts_.world.log().info("branch_copied", {{"group", follower}, {"as_of", *copied}});
         co_return;
     }
-    feed.sent.reset();
-    feed.again = parts_.world.mono_now() + kCopyAgainAfter;
+    target.sent.reset();
+    target.again = parts_.world.mono_now() + kCopyAgainAfter;
     parts_.world.log().debug("branch_copy_failed",
                              {{"group", follower}, {"why", to_string(copied.error())}});
 }
 
 // Returns the position in the home's log that the copy is as of.
-Task<Result<std::uint64_t>> Streams::copy_all(GroupId follower, const Feed& began) {
+Task<Result<std::uint64_t>> Replicator::copy_all(GroupId follower, const Target& began) {
     const GroupId source = began.source;
     const multiraft::GroupView* const group = parts_.host.find(source);
     if (group == nullptr) {
@@ -68,8 +68,8 @@ Task<Result<std::uint64_t>> Streams::copy_all(GroupId follower, const Feed& bega
     }
     partition::Copied piece{
         .source = source, .index = group->applied.at.index, .attempt = parts_.world.rng().next()};
-    if (const auto feed = feeds_.find(follower); feed != feeds_.end()) {
-        feed->second.taken = piece.index;  // The branch will need the entries after it.
+    if (const auto target = targets_.find(follower); target != targets_.end()) {
+        target->second.taken = piece.index;  // The branch will need the entries after it.
         keep_logs();
     }
     std::size_t bytes = 0;
@@ -104,15 +104,15 @@ Task<Result<std::uint64_t>> Streams::copy_all(GroupId follower, const Feed& bega
     co_return index;
 }
 
-Task<Result<void>> Streams::send(Piece piece) {
-    const auto feed = feeds_.find(piece.group);
-    const NodeId leader = feed == feeds_.end() ? NodeId{} : feed->second.leader;
+Task<Result<void>> Replicator::send(Piece piece) {
+    const auto target = targets_.find(piece.group);
+    const NodeId leader = target == targets_.end() ? NodeId{} : target->second.leader;
     if (leader == NodeId{}) {
         co_return base::fail(Errc::kRetry, "the branch has no known leader");
     }
     static_cast<void>(
         CO_TRY(co_await parts_.calls.ask(world::data_address(leader), peer::Service::kCopies,
-                                         packer_.pack(encode(piece)), kCopyPatience)));
+                                         packer_.pack(encode(piece)), kCopyTimeout)));
     co_return Result<void>();
 }
 

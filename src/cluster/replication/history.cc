@@ -19,7 +19,7 @@ constexpr time::Duration kLeadersKnownAfter = 1s;
 constexpr time::Duration kCompareFor = 10s;
 
 // Whether the branch has anything from this home that the home lacks.
-bool is_ahead(const partition::Standing& branch, const partition::Record& home) {
+bool is_ahead(const partition::BranchStatus& branch, const partition::Record& home) {
     // Only this home has stamped above `after`, even if it has forgotten that it was the home.
     const time::Hlc own = std::max(home.seen.newest(), home.state.after);
     return branch.expects > home.mark.at.index ||
@@ -49,7 +49,7 @@ void HistoryCheck::tick() {
     });
 }
 
-bool HistoryCheck::agrees(GroupId home, GroupId branch, const partition::Standing& standing,
+bool HistoryCheck::agrees(GroupId home, GroupId branch, const partition::BranchStatus& standing,
                           std::optional<time::Hlc> last) {
     // A new leader can compare only after it has applied all that earlier leaders may have sent.
     const auto leading = parts_.partitions.replicas.lead_now(home);

@@ -31,7 +31,8 @@ public:
     // Judges the receipt of a branch. `last` is the stamp that the branch's last write must have,
     // if that is known. Returns false if the receipt must not be used.
     [[nodiscard]] bool agrees(base::GroupId home, base::GroupId branch,
-                              const partition::Standing& standing, std::optional<time::Hlc> last);
+                              const partition::BranchStatus& standing,
+                              std::optional<time::Hlc> last);
 
     [[nodiscard]] partition::History of(base::GroupId home) const;
 

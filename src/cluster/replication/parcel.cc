@@ -9,7 +9,7 @@ namespace distkv::replication {
 using base::Errc;
 using base::Like;
 using base::Result;
-using partition::Standing;
+using partition::BranchStatus;
 
 namespace {
 
@@ -21,7 +21,7 @@ constexpr std::uint8_t kPermits = 3;
 
 std::uint8_t status_of(const Taken& taken) {
     const base::Overloaded by_kind{
-        [](const Standing& standing) { return standing.permits ? kPermits : kStanding; },
+        [](const BranchStatus& standing) { return standing.permits ? kPermits : kStanding; },
         [](const NotTaken& why) { return why.leader == base::NodeId{} ? kNotTaken : kLedBy; }};
     return std::visit(by_kind, taken);
 }
@@ -85,7 +85,7 @@ void fields(auto& f, Like<Taken> auto& taken) {
     f.choice(status, kPermits, "status");
     const bool is_taken = status == kStanding || status == kPermits;
     f.alternative(taken, is_taken ? 1 : 0, [status]<class T>(auto& f, T& one) {
-        if constexpr (Like<T, Standing>) {
+        if constexpr (Like<T, BranchStatus>) {
             f(one.taken, one.expects, one.newest, one.reign, one.differs);
             f.derive(one.permits, status == kPermits);
         } else if (status == kLedBy) {

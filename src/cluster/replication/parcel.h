@@ -12,11 +12,11 @@
 //                asks for permission; + 4 if it says how its reign began
 //         8 bytes stamp: no later entry will be stamped at or below this
 //         8 bytes stamp: all other standbys have the writes up to this
-//         ...    how the reign began (partition/entry.h, Joined), if it says so
+//         ...    how the reign began (partition/state/entry.h, Joined), if it says so
 //         varint number of entries, then bytes of each
 //
 // A copy of a branch is sent in separate calls (kCopies), one piece each: byte 1, varint group that
-// follows, epoch, then the entry (partition/entry.h) that it becomes. The answer is empty.
+// follows, epoch, then the entry (partition/state/entry.h) that it becomes. The answer is empty.
 //
 // The answer to a parcel:
 //
@@ -53,7 +53,7 @@ struct Part {
     base::GroupId group;
     partition::Followed what;
     bool is_all = false;
-    time::Hlc closed;  // These four are as in partition::Told.
+    time::Hlc closed;  // These four are as in partition::HomeStatus.
     std::uint64_t epoch = 0;
     time::Hlc acknowledged;
     bool asks_permission = false;
@@ -80,7 +80,7 @@ struct NotTaken {
 
     bool operator==(const NotTaken&) const = default;
 };
-using Taken = std::variant<NotTaken, partition::Standing>;
+using Taken = std::variant<NotTaken, partition::BranchStatus>;
 
 struct ParcelReply {
     Moment now;

@@ -1,4 +1,4 @@
-// The parts of a node that streams between regions use.
+// The parts of a node that replication uses.
 #pragma once
 
 #include <functional>

@@ -1,17 +1,17 @@
-// The receiving end of a stream: the node that leads a branch takes in what its home sends.
+// The receiving end of replication: the node that leads a branch takes in what its home sends.
 #include <utility>
 
 #include "directory/branch.h"
-#include "replication/streams.h"
+#include "replication/replicator.h"
 
 namespace distkv::replication {
 
 using base::GroupId;
 using base::Result;
-using partition::Standing;
+using partition::BranchStatus;
 using world::Task;
 
-Task<Result<base::Bytes>> Streams::serve(base::Bytes bytes) {
+Task<Result<base::Bytes>> Replicator::serve(base::Bytes bytes) {
     Parcel parcel = CO_TRY(decode_parcel(CO_TRY(packer_.unpack(bytes))));
     const std::uint64_t life = parts_.clock.incarnation();
     ParcelReply receipt;
@@ -36,7 +36,7 @@ Task<Result<base::Bytes>> Streams::serve(base::Bytes bytes) {
     co_return encode(receipt);
 }
 
-Task<Result<Standing>> Streams::take_part(Part part, Moment echo) {
+Task<Result<BranchStatus>> Replicator::take_part(Part part, Moment echo) {
     if (part.began) {
         CO_TRY(co_await parts_.partitions.follower.join(part.group, part.epoch,
                                                         *std::move(part.began)));
@@ -52,7 +52,7 @@ Task<Result<Standing>> Streams::take_part(Part part, Moment echo) {
 }
 
 // Names the branch's leader, as far as the local replica knows.
-NotTaken Streams::not_taken(GroupId id) const {
+NotTaken Replicator::not_taken(GroupId id) const {
     const multiraft::GroupView* const group = parts_.host.find(id);
     const directory::Branch* const branch = parts_.directory().find(id);
     return group == nullptr || branch == nullptr
@@ -60,7 +60,7 @@ NotTaken Streams::not_taken(GroupId id) const {
                : NotTaken{directory::node_of(*branch, group->core.leader())};
 }
 
-Task<Result<base::Bytes>> Streams::serve_copy(base::Bytes bytes) {
+Task<Result<base::Bytes>> Replicator::serve_copy(base::Bytes bytes) {
     Piece piece = CO_TRY(decode_piece(CO_TRY(packer_.unpack(bytes))));
     CO_TRY(co_await parts_.partitions.follower.take_copy(piece.group, piece.epoch,
                                                          std::move(piece.what)));

@@ -24,7 +24,7 @@ namespace {
 constexpr time::Duration kEvery = 250ms;
 constexpr time::Duration kSilent = 1s;  // A home counts as silent after this long.
 constexpr time::Duration kGoesOn = 5s;  // Keep asking this long after a relay had newer data.
-constexpr time::Duration kRelayPatience = 5s;
+constexpr time::Duration kRelayTimeout = 5s;
 constexpr time::Duration kKeep = 30s;                       // This much of a branch's log stays.
 constexpr std::size_t kAnswerBytes = std::size_t{1} << 20;  // Unless one entry is larger.
 
@@ -109,7 +109,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
             // Read the freshness first, so that the part has all that was here at that moment.
             const auto fresh = parts_.partitions.replicas.freshness_of(mine);
             Result<Part> part =
-                co_await passed_on(one, mine, kAnswerBytes - std::min(kAnswerBytes, bytes));
+                co_await entries_after(one, mine, kAnswerBytes - std::min(kAnswerBytes, bytes));
             if (!part) {
                 continue;
             }
@@ -131,8 +131,8 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
 }
 
 // Returns the entries after the asking branch's position, as many as fit.
-Task<Result<Part>> Relay::passed_on(const CatchUpRequest& lacking, GroupId mine,
-                                    std::size_t bytes_max) {
+Task<Result<Part>> Relay::entries_after(const CatchUpRequest& lacking, GroupId mine,
+                                        std::size_t bytes_max) {
     const partition::StoreMachine* const machine = parts_.store.find(mine);
     const multiraft::GroupView* const group = parts_.host.find(mine);
     if (machine == nullptr || group == nullptr ||
@@ -283,7 +283,7 @@ Task<void> Relay::ask(NodeId node, std::vector<CatchUpRequest> lacking) {
     CHECK(asked_.contains(node), "one request to a node at a time");
     const time::MonoTime asked_at = parts_.world.mono_now();
     const auto answer = co_await parts_.calls.ask(world::data_address(node), peer::Service::kRelays,
-                                                  encode(lacking), kRelayPatience);
+                                                  encode(lacking), kRelayTimeout);
     const Result<bool> has_more =
         answer ? co_await take(*answer, asked_at, lacking) : std::unexpected(answer.error());
     asked_.erase(node);
@@ -312,7 +312,7 @@ Task<Result<bool>> Relay::take(base::Bytes answer, time::MonoTime asked_at,
         const bool is_new = until > part.what.after;
         // A branch that cannot take it must not keep the others waiting.
         const auto standing = co_await world::with_deadline(
-            parts_.world.scheduler(), parts_.world.mono_now() + kRelayPatience,
+            parts_.world.scheduler(), parts_.world.mono_now() + kRelayTimeout,
             parts_.partitions.follower.follow(part.group, std::move(part.what),
                                               {.epoch = part.epoch,
                                                .current_at = current_at,

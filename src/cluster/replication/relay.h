@@ -6,7 +6,7 @@
 //
 // Positions are always those of the home's log, in one reign: a home that was on an old disk
 // between two reigns uses positions again. Nothing is durable here: duplicate or late entries
-// change nothing (partition/entry.h, Followed). Ages add up along the way.
+// change nothing (partition/state/entry.h, Followed). Ages add up along the window.
 //
 // The question:
 //
@@ -77,8 +77,8 @@ private:
     };
 
     world::Task<base::Result<base::Bytes>> serve(base::Bytes question);
-    world::Task<base::Result<Part>> passed_on(const CatchUpRequest& lacking, base::GroupId mine,
-                                              std::size_t bytes_max);
+    world::Task<base::Result<Part>> entries_after(const CatchUpRequest& lacking, base::GroupId mine,
+                                                  std::size_t bytes_max);
     world::Task<base::Result<std::uint64_t>> find(base::GroupId mine, base::GroupId source,
                                                   std::uint64_t after);
 

@@ -1,4 +1,4 @@
-#include "replication/streams.h"
+#include "replication/replicator.h"
 
 #include <algorithm>
 #include <utility>
@@ -15,7 +15,7 @@ using base::Errc;
 using base::GroupId;
 using base::NodeId;
 using base::Result;
-using partition::Standing;
+using partition::BranchStatus;
 using world::Task;
 using namespace std::chrono_literals;
 
@@ -23,24 +23,24 @@ namespace {
 
 constexpr time::Duration kGather = 5ms;        // New commits are batched for this long.
 constexpr time::Duration kQuiet = 50ms;        // The interval of parcels without writes.
-constexpr time::Duration kNobody = 500ms;      // The poll interval without any branch to feed.
+constexpr time::Duration kIdlePoll = 500ms;    // The poll interval without any branch to feed.
 constexpr time::Duration kAgainAfter = 100ms;  // The pause after a part was not taken.
 constexpr time::Duration kSoon = 20ms;
-constexpr time::Duration kPatience = 5s;
+constexpr time::Duration kParcelTimeout = 5s;
 constexpr time::Duration kGatherForStandby = 1ms;  // Clients wait for these parcels.
 constexpr time::Duration kAskAgainAfter = 500ms;
-constexpr int kUnderWayMax = 256;  // Parcels in flight to one node; enough to cross an ocean.
-constexpr std::size_t kUnderWayBytesMax = std::size_t{16} << 20;
+constexpr int kInFlightMax = 256;  // Parcels in flight to one node; enough to cross an ocean.
+constexpr std::size_t kInFlightBytesMax = std::size_t{16} << 20;
 constexpr std::size_t kParcelBytes = std::size_t{1} << 20;  // Unless one entry is larger.
 
 }  // namespace
 
-Streams::Streams(Parts parts)
+Replicator::Replicator(Parts parts)
     : parts_(std::move(parts)),
       history_(parts_),
       relay_(parts_),
       under_way_(parts_.world.scheduler()) {
-    parts_.calls.serve(peer::Service::kStreams,
+    parts_.calls.serve(peer::Service::kParcels,
                        [this](world::Address, base::Bytes parcel, time::Budget) {
                            return serve(std::move(parcel));
                        });
@@ -50,16 +50,16 @@ Streams::Streams(Parts parts)
                        });
 }
 
-Task<void> Streams::run() {
+Task<void> Replicator::run() {
     under_way_.spawn("relay", relay_.run());
     for (;;) {
         history_.tick();
         const bool is_busy = co_await round();
         begin_copies();
-        if (feeds_.empty()) {
-            // A branch here may become the home at any time, and its writes wait for the stream.
+        if (targets_.empty()) {
+            // A branch here may become the home at any time, and its writes wait for replication.
             const bool may_come = parts_.directory().cluster().regions.size() > 1;
-            co_await parts_.world.sleep_for(may_come ? kQuiet : kNobody);
+            co_await parts_.world.sleep_for(may_come ? kQuiet : kIdlePoll);
             continue;
         }
         if (!is_busy) {
@@ -68,15 +68,15 @@ Task<void> Streams::run() {
                 parts_.world.scheduler(), parts_.world.mono_now() + kQuiet, something_new()));
         }
         const bool hurries =
-            std::ranges::any_of(feeds_, [](const auto& at) { return at.second.is_standby; });
+            std::ranges::any_of(targets_, [](const auto& at) { return at.second.is_standby; });
         co_await parts_.world.sleep_for(hurries ? kGatherForStandby : kGather);
     }
 }
 
 // Returns the branches whose home is led here and that are due, grouped by their leader's node.
-std::map<NodeId, std::vector<GroupId>> Streams::due() {
+std::map<NodeId, std::vector<GroupId>> Replicator::due() {
     std::map<NodeId, std::vector<GroupId>> due;
-    std::map<GroupId, Feed> feeds;
+    std::map<GroupId, Target> targets;
     const directory::State& directory = parts_.directory();
     for (const GroupId source : parts_.host.groups()) {
         const multiraft::GroupView* const group = parts_.host.find(source);
@@ -94,42 +94,42 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
         }
         for (const GroupId follower : followers) {
             CHECK(follower != source);
-            feeds.insert(feeds_.extract(follower));
-            Feed& feed = feeds[follower];
-            if (feed.term != group->core.term() || feed.life != group->life ||
-                feed.epoch != state.epoch) {
-                feed = {.source = source,
-                        .term = group->core.term(),
-                        .life = group->life,
-                        .epoch = state.epoch,
-                        .current_at = parts_.world.mono_now()};
+            targets.insert(targets_.extract(follower));
+            Target& target = targets[follower];
+            if (target.term != group->core.term() || target.life != group->life ||
+                target.epoch != state.epoch) {
+                target = {.source = source,
+                          .term = group->core.term(),
+                          .life = group->life,
+                          .epoch = state.epoch,
+                          .current_at = parts_.world.mono_now()};
                 parts_.host.keep_log(source, 0);  // Keep all until the branch's position is known.
                 histories_.erase(source);
             }
-            feed.is_standby = std::ranges::binary_search(state.standbys, follower);
+            target.is_standby = std::ranges::binary_search(state.standbys, follower);
             if (directory.is_paused(*directory.find(follower))) {
-                feed.again = parts_.world.mono_now() + kNobody;
+                target.again = parts_.world.mono_now() + kIdlePoll;
             }
-            look_who_leads(follower, feed);
-            feed.has = feed.leader == NodeId{} ? std::nullopt : feed.has;
-            if (feed.leader != NodeId{} && feed.again <= parts_.world.mono_now()) {
-                due[feed.leader].push_back(follower);
+            find_leader(follower, target);
+            target.has = target.leader == NodeId{} ? std::nullopt : target.has;
+            if (target.leader != NodeId{} && target.again <= parts_.world.mono_now()) {
+                due[target.leader].push_back(follower);
             }
         }
         histories_[source].add(
             {parts_.world.mono_now(), record.mark.at.index, record.seen.newest()});
     }
-    const std::map<GroupId, Feed> ended = std::exchange(feeds_, std::move(feeds));
-    for (const auto& [follower, feed] : ended) {  // Removed, or fed by another leader now.
-        parts_.partitions.standbys.wake_answers(feed.source);
-        const GroupId source = feed.source;
-        if (std::ranges::any_of(feeds_,
+    const std::map<GroupId, Target> ended = std::exchange(targets_, std::move(targets));
+    for (const auto& [follower, target] : ended) {  // Removed, or served by another leader now.
+        parts_.partitions.standbys.wake_answers(target.source);
+        const GroupId source = target.source;
+        if (std::ranges::any_of(targets_,
                                 [&](const auto& at) { return at.second.source == source; })) {
             continue;  // Another branch still needs the log.
         }
-        parts_.host.keep_log(feed.source, UINT64_MAX);
-        parts_.host.pin_log(feed.source, UINT64_MAX);
-        histories_.erase(feed.source);
+        parts_.host.keep_log(target.source, UINT64_MAX);
+        parts_.host.pin_log(target.source, UINT64_MAX);
+        histories_.erase(target.source);
     }
     if (!ended.empty()) {
         keep_logs();
@@ -137,52 +137,52 @@ std::map<NodeId, std::vector<GroupId>> Streams::due() {
     return due;
 }
 
-void Streams::look_who_leads(GroupId follower, Feed& feed) const {
+void Replicator::find_leader(GroupId follower, Target& target) const {
     NodeId leader = parts_.leader_of(follower);
-    if (leader != feed.refused) {
-        feed.refused = NodeId{};
+    if (leader != target.refused) {
+        target.refused = NodeId{};
     } else if (leader != NodeId{}) {
-        leader = feed.led_by;
+        leader = target.led_by;
     }
-    if (feed.leader != leader) {
-        feed.leader = leader;
-        feed.asks = false;  // The former leader may never answer.
+    if (target.leader != leader) {
+        target.leader = leader;
+        target.asks = false;  // The former leader may never answer.
     }
 }
 
 // Wakes run() at once.
-void Streams::look_again() {
+void Replicator::wake() {
     parts_.store.applied().wake_all();
 }
 
-Task<Result<void>> Streams::something_new() {
+Task<Result<void>> Replicator::something_new() {
     co_await parts_.store.applied().wait();
     co_return Result<void>();
 }
 
 // Returns whether there may be more to send.
-Task<bool> Streams::round() {
+Task<bool> Replicator::round() {
     bool is_busy = false;
     for (const auto& [node, followers] : due()) {
-        Way& way = ways_[node];
-        if (way.under_way >= kUnderWayMax || way.bytes >= kUnderWayBytesMax) {
+        Window& window = windows_[node];
+        if (window.in_flight >= kInFlightMax || window.bytes >= kInFlightBytesMax) {
             continue;
         }
         const time::MonoTime now = parts_.world.mono_now();
-        const auto is_standby = [this](GroupId each) { return feeds_.at(each).is_standby; };
-        const bool hurries = way.under_way == 0 && std::ranges::any_of(followers, is_standby);
-        if (now < way.sent_at + kGather && !hurries) {
+        const auto is_standby = [this](GroupId each) { return targets_.at(each).is_standby; };
+        const bool hurries = window.in_flight == 0 && std::ranges::any_of(followers, is_standby);
+        if (now < window.sent_at + kGather && !hurries) {
             is_busy = true;
             continue;
         }
         // Read before anything else: "that is all" must be true of a later moment.
-        const Moment said = way.said;
+        const Moment said = window.said;
         for (Packed& packed : co_await pack(node, followers)) {
             is_busy = true;
             packed.parcel.echo = said;
-            ++way.under_way;
-            way.bytes += packed.bytes;
-            way.sent_at = now;
+            ++window.in_flight;
+            window.bytes += packed.bytes;
+            window.sent_at = now;
             under_way_.spawn("parcel", deliver(node, std::move(packed)));
         }
     }
@@ -191,26 +191,26 @@ Task<bool> Streams::round() {
 
 // Packs a part for each branch that has new entries, or has heard nothing for a while. Returns one
 // parcel, or more if a large entry would make it exceed a frame.
-Task<std::vector<Streams::Packed>> Streams::pack(NodeId node,
-                                                 const std::vector<GroupId>& followers) {
+Task<std::vector<Replicator::Packed>> Replicator::pack(NodeId node,
+                                                       const std::vector<GroupId>& followers) {
     std::vector<Packed> packed;
     std::size_t bytes = 0;
     for (const GroupId follower : followers) {
         std::optional<Part> part =
             co_await next_part(follower, kParcelBytes - std::min(kParcelBytes, bytes));
-        const auto feed = feeds_.find(follower);
-        if (!part || feed == feeds_.end()) {
+        const auto target = targets_.find(follower);
+        if (!part || target == targets_.end()) {
             continue;
         }
-        const std::optional<time::Hlc> last = vouch(*part);
-        const bool says_something = feed->second.asks || part->what.until > part->what.after ||
-                                    part->acknowledged > feed->second.acknowledged;
+        const std::optional<time::Hlc> last = add_promises(*part);
+        const bool says_something = target->second.asks || part->what.until > part->what.after ||
+                                    part->acknowledged > target->second.acknowledged;
         const time::MonoTime now = parts_.world.mono_now();
-        if (!says_something && now < feed->second.said_at + kQuiet) {
+        if (!says_something && now < target->second.said_at + kQuiet) {
             continue;
         }
-        feed->second.said_at = now;
-        feed->second.acknowledged = part->acknowledged;
+        target->second.said_at = now;
+        target->second.acknowledged = part->acknowledged;
         const std::size_t more = bytes_of(*part);
         if (packed.empty() || bytes + more > kPartsBytesMax) {
             packed.emplace_back();
@@ -222,7 +222,7 @@ Task<std::vector<Streams::Packed>> Streams::pack(NodeId node,
                                       .group = follower,
                                       .source = part->what.source,
                                       .until = part->what.until,
-                                      .round = feed->second.round,
+                                      .round = target->second.round,
                                       .epoch = part->epoch,
                                       .at = now,
                                       .last = last,
@@ -233,40 +233,41 @@ Task<std::vector<Streams::Packed>> Streams::pack(NodeId node,
 }
 
 // Returns nullopt if nothing can be sent to the branch now.
-Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes_max) {
-    Feed& feed = feeds_.at(follower);
-    if (feed.copies || feed.sent == 0) {
+Task<std::optional<Part>> Replicator::next_part(GroupId follower, std::size_t bytes_max) {
+    Target& target = targets_.at(follower);
+    if (target.copies || target.sent == 0) {
         co_return std::nullopt;
     }
-    Part part{.group = follower, .what = {.source = feed.source}, .epoch = feed.epoch};
-    if (!feed.sent) {
-        if (std::exchange(feed.asks, true) &&
-            parts_.world.mono_now() < feed.said_at + kAskAgainAfter) {
+    Part part{.group = follower, .what = {.source = target.source}, .epoch = target.epoch};
+    if (!target.sent) {
+        if (std::exchange(target.asks, true) &&
+            parts_.world.mono_now() < target.said_at + kAskAgainAfter) {
             co_return std::nullopt;
         }
         co_return part;
     }
-    const std::uint64_t after = *feed.sent;
+    const std::uint64_t after = *target.sent;
     CHECK(after > 0, "a branch that has nothing gets a copy");
-    const std::uint64_t round = feed.round;
+    const std::uint64_t round = target.round;
     part.what.after = after;
     part.what.until = after;
-    const multiraft::GroupView* source = parts_.host.find(feed.source);
+    const multiraft::GroupView* source = parts_.host.find(target.source);
     if (source == nullptr) {
         co_return std::nullopt;
     }
     if (source->applied.at.index > after && bytes_max > 0) {
-        const auto entries = co_await parts_.host.committed(feed.source, after, bytes_max);
-        const auto again = feeds_.find(follower);
-        if (again == feeds_.end() || again->second.round != round || again->second.sent != after) {
-            co_return std::nullopt;  // A receipt has changed the feed meanwhile.
+        const auto entries = co_await parts_.host.committed(target.source, after, bytes_max);
+        const auto again = targets_.find(follower);
+        if (again == targets_.end() || again->second.round != round ||
+            again->second.sent != after) {
+            co_return std::nullopt;  // A receipt has changed the target meanwhile.
         }
         if (!entries || entries->empty()) {
             if (!entries && entries.error().code == Errc::kNotFound) {
                 again->second.sent = 0;  // The log does not reach back so far.
                 co_return std::nullopt;
             }
-            again->second.again = parts_.world.mono_now() + kNobody;
+            again->second.again = parts_.world.mono_now() + kIdlePoll;
             co_return std::nullopt;
         }
         std::size_t bytes = 0;
@@ -287,7 +288,7 @@ Task<std::optional<Part>> Streams::next_part(GroupId follower, std::size_t bytes
 
 // Adds what the home can promise about a part. If the part ends where the log does, returns the
 // stamp of the last write.
-std::optional<time::Hlc> Streams::vouch(Part& part) {
+std::optional<time::Hlc> Replicator::add_promises(Part& part) {
     CHECK(part.what.entries.size() == part.what.until - part.what.after);
     const GroupId source = part.what.source;
     const partition::StoreMachine* const machine = parts_.store.find(source);
@@ -311,28 +312,28 @@ std::optional<time::Hlc> Streams::vouch(Part& part) {
     return is_last ? std::optional(record.seen.newest()) : std::nullopt;
 }
 
-Task<void> Streams::deliver(NodeId node, Packed packed) {
+Task<void> Replicator::deliver(NodeId node, Packed packed) {
     const std::vector<Sent>& sent = packed.sent;
     CHECK(!sent.empty());
     CHECK(sent.size() == packed.parcel.parts.size());
     const auto answer =
-        co_await parts_.calls.ask(world::data_address(node), peer::Service::kStreams,
-                                  packer_.pack(encode(packed.parcel)), kPatience);
+        co_await parts_.calls.ask(world::data_address(node), peer::Service::kParcels,
+                                  packer_.pack(encode(packed.parcel)), kParcelTimeout);
     Result<ParcelReply> receipt =
         answer ? decode_parcel_reply(*answer) : std::unexpected(answer.error());
-    Way& way = ways_[node];
-    CHECK(way.under_way > 0);
-    CHECK(way.bytes >= packed.bytes);
-    --way.under_way;
-    way.bytes -= packed.bytes;
+    Window& window = windows_[node];
+    CHECK(window.in_flight > 0);
+    CHECK(window.bytes >= packed.bytes);
+    --window.in_flight;
+    window.bytes -= packed.bytes;
     if (!receipt || receipt->parts.size() != sent.size()) {
         receipt = ParcelReply{.now = {}, .parts = {}};
         receipt->parts.resize(sent.size());
     }
-    const bool is_first = way.said == Moment{} && receipt->now != Moment{};
-    way.said = receipt->now;
+    const bool is_first = window.said == Moment{} && receipt->now != Moment{};
+    window.said = receipt->now;
     if (is_first) {
-        look_again();  // From now on the node can be told how old its branches are.
+        wake();  // From now on the node can be told how old its branches are.
     }
     for (std::size_t i = 0; i < sent.size(); ++i) {
         take(sent[i], receipt->parts[i]);
@@ -340,43 +341,43 @@ Task<void> Streams::deliver(NodeId node, Packed packed) {
     keep_logs();
 }
 
-void Streams::take(const Sent& sent, const Taken& taken) {
-    const auto found = feeds_.find(sent.group);
-    if (found == feeds_.end() || found->second.epoch != sent.epoch) {
+void Replicator::take(const Sent& sent, const Taken& taken) {
+    const auto found = targets_.find(sent.group);
+    if (found == targets_.end() || found->second.epoch != sent.epoch) {
         return;
     }
-    Feed& feed = found->second;
-    if (const auto* standing = std::get_if<Standing>(&taken)) {
+    Target& target = found->second;
+    if (const auto* standing = std::get_if<BranchStatus>(&taken)) {
         if (!history_.agrees(
                 sent.source, sent.group, *standing,
                 standing->taken == sent.until && sent.until > 0 ? sent.last : std::nullopt)) {
             return;
         }
-        note_progress(sent, *standing, feed);
+        note_progress(sent, *standing, target);
     }
-    if (feed.round != sent.round || feed.leader != sent.to) {
+    if (target.round != sent.round || target.leader != sent.to) {
         return;
     }
-    feed.asks = false;
+    target.asks = false;
     if (const auto* why = std::get_if<NotTaken>(&taken)) {
-        go_back(sent, *why, feed);
+        rewind(sent, *why, target);
         return;
     }
-    const auto& standing = std::get<Standing>(taken);
+    const auto& standing = std::get<BranchStatus>(taken);
     // Before home_since, the log here was that of a following branch.
-    const partition::StoreMachine* const source = parts_.store.find(feed.source);
+    const partition::StoreMachine* const source = parts_.store.find(target.source);
     const bool follows_a_home =
         source != nullptr && standing.expects >= source->now().state.home_since;
-    feed.has = follows_a_home ? std::optional(standing.taken) : std::nullopt;
-    feed.taken = std::max(feed.taken.value_or(0), standing.taken);
-    if (standing.expects != sent.until || !feed.sent) {
-        feed.sent = follows_a_home ? standing.expects : 0;
-        ++feed.round;
+    target.has = follows_a_home ? std::optional(standing.taken) : std::nullopt;
+    target.taken = std::max(target.taken.value_or(0), standing.taken);
+    if (standing.expects != sent.until || !target.sent) {
+        target.sent = follows_a_home ? standing.expects : 0;
+        ++target.round;
     }
 }
 
 // What a branch has taken stays taken, so every receipt counts, in whatever order they come.
-void Streams::note_progress(const Sent& sent, const Standing& standing, Feed& feed) {
+void Replicator::note_progress(const Sent& sent, const BranchStatus& standing, Target& target) {
     const partition::StoreMachine* const source = parts_.store.find(sent.source);
     const directory::Branch* const branch = parts_.directory().find(sent.group);
     if (source == nullptr || branch == nullptr ||
@@ -384,11 +385,11 @@ void Streams::note_progress(const Sent& sent, const Standing& standing, Feed& fe
         return;
     }
     if (sent.last && standing.taken >= sent.until) {
-        feed.current_at = std::max(feed.current_at, sent.at);
-        feed.caught_up = true;
-        feed.closed = std::max(feed.closed, sent.closed);
+        target.current_at = std::max(target.current_at, sent.at);
+        target.caught_up = true;
+        target.closed = std::max(target.closed, sent.closed);
     }
-    feed.closed = std::max(feed.closed, standing.newest);
+    target.closed = std::max(target.closed, standing.newest);
     parts_.partitions.standbys.take_receipt(
         sent.source, {.epoch = sent.epoch,
                       .follower = sent.group,
@@ -396,37 +397,37 @@ void Streams::note_progress(const Sent& sent, const Standing& standing, Feed& fe
                       .newest = standing.newest,
                       .permits_until = standing.permits ? sent.at + partition::kStandbyPermission
                                                         : time::MonoTime{}});
-    if (feed.is_standby && standing.taken != feed.has) {
-        look_again();  // Reads in the other regions wait to hear of it.
+    if (target.is_standby && standing.taken != target.has) {
+        wake();  // Reads in the other regions wait to hear of it.
     }
 }
 
 // Any new leader of the branch has all that was taken before. Only the presumed leader is believed
 // when it names another node, or two nodes that name each other would be asked endlessly.
-void Streams::go_back(const Sent& sent, const NotTaken& why, Feed& feed) {
+void Replicator::rewind(const Sent& sent, const NotTaken& why, Target& target) {
     const bool knows = why.leader != NodeId{} && !MUTANT(replication_asks_who_led_before);
     const bool is_new = knows && why.leader == sent.to;  // It has just been elected.
     const bool names_another = knows && !is_new && sent.to == parts_.leader_of(sent.group);
-    ++feed.round;
-    feed.has = knows ? feed.has : std::nullopt;
-    feed.sent = feed.has > std::uint64_t{0} ? feed.has : std::nullopt;
-    feed.refused = names_another ? sent.to : NodeId{};
-    feed.led_by = names_another ? why.leader : NodeId{};
-    feed.again = parts_.world.mono_now() + (names_another ? 0ms : is_new ? kSoon : kAgainAfter);
-    look_again();
+    ++target.round;
+    target.has = knows ? target.has : std::nullopt;
+    target.sent = target.has > std::uint64_t{0} ? target.has : std::nullopt;
+    target.refused = names_another ? sent.to : NodeId{};
+    target.led_by = names_another ? why.leader : NodeId{};
+    target.again = parts_.world.mono_now() + (names_another ? 0ms : is_new ? kSoon : kAgainAfter);
+    wake();
 }
 
-void Streams::keep_logs() {
+void Replicator::keep_logs() {
     struct Needed {
         std::uint64_t kept = UINT64_MAX;
         std::uint64_t pinned = UINT64_MAX;
     };
     std::map<GroupId, Needed> needed;
-    for (const auto& [follower, feed] : feeds_) {
-        Needed& from = needed[feed.source];
-        const std::uint64_t taken = feed.taken.value_or(0);
+    for (const auto& [follower, target] : targets_) {
+        Needed& from = needed[target.source];
+        const std::uint64_t taken = target.taken.value_or(0);
         from.kept = std::min(from.kept, taken);
-        from.pinned = feed.copies ? std::min(from.pinned, taken) : from.pinned;
+        from.pinned = target.copies ? std::min(from.pinned, taken) : from.pinned;
     }
     for (const auto& [source, from] : needed) {
         CHECK(from.kept <= from.pinned);
@@ -435,27 +436,27 @@ void Streams::keep_logs() {
     }
 }
 
-std::optional<partition::Progress> Streams::progress_of(GroupId follower) const {
-    const auto found = feeds_.find(follower);
+std::optional<partition::Progress> Replicator::progress_of(GroupId follower) const {
+    const auto found = targets_.find(follower);
     const multiraft::GroupView* const source =
-        found == feeds_.end() ? nullptr : parts_.host.find(found->second.source);
+        found == targets_.end() ? nullptr : parts_.host.find(found->second.source);
     if (source == nullptr) {
         return std::nullopt;
     }
-    const Feed& feed = found->second;
-    return partition::Progress{.taken = feed.has,
+    const Target& target = found->second;
+    return partition::Progress{.taken = target.has,
                                .committed = source->applied.at.index,
-                               .lag = parts_.world.mono_now() - feed.current_at,
-                               .caught_up = feed.caught_up,
-                               .closed = feed.closed};
+                               .lag = parts_.world.mono_now() - target.current_at,
+                               .caught_up = target.caught_up,
+                               .closed = target.closed};
 }
 
-std::optional<partition::Progress> Streams::progress_of(GroupId follower, time::Hlc cut) const {
+std::optional<partition::Progress> Replicator::progress_of(GroupId follower, time::Hlc cut) const {
     std::optional<partition::Progress> progress = progress_of(follower);
     if (!progress || progress->closed <= cut) {
         return progress;
     }
-    const auto history = histories_.find(feeds_.at(follower).source);
+    const auto history = histories_.find(targets_.at(follower).source);
     const auto step = history == histories_.end() ? std::nullopt : history->second.before(cut);
     if (!step) {
         return std::nullopt;

@@ -1,5 +1,5 @@
-// Streams between regions. Sends the committed entries of the homes that this node leads to their
-// branches, in log order, and passes the entries from other regions to the branches led here.
+// Replication between regions. Sends the committed entries of the homes that this node leads to
+// their branches, in log order, and passes the entries from other regions to the branches led here.
 //
 //     home's leader ── parcel: entries, "that is all", echo of your clock ──► branch's leader
 //                   ◄── receipt: taken over up to, expected next, my clock ──  one entry of its log
@@ -8,7 +8,7 @@
 // full copy, piece by piece.
 //
 // Nothing is durable here. After a crash or a change of leader on either side, the home asks the
-// branch for its position, and the stream continues from there. Duplicates change nothing.
+// branch for its position, and replication continues from there. Duplicates change nothing.
 //
 // A branch's data is as old as the last reading of its own clock that came back with "that is all".
 // So no two clocks are compared.
@@ -27,9 +27,9 @@
 
 namespace distkv::replication {
 
-class Streams {
+class Replicator {
 public:
-    explicit Streams(Parts parts);
+    explicit Replicator(Parts parts);
 
     // Runs until it is cancelled. Also runs the relay for branches whose home is silent (relay.h).
     world::Task<void> run();
@@ -41,8 +41,8 @@ public:
                                                                  time::Hlc cut) const;
 
 private:
-    // The stream to one branch, since this node became the leader of its home.
-    struct Feed {
+    // Replication to one branch, since this node became the leader of its home.
+    struct Target {
         base::GroupId source;
         std::uint64_t term = 0;
         std::uint64_t life = 0;
@@ -64,8 +64,8 @@ private:
         time::MonoTime again{};    // Send nothing before this time.
         time::MonoTime said_at{};  // When the last part was sent.
     };
-    struct Way {  // The traffic to one node.
-        int under_way = 0;
+    struct Window {  // The traffic to one node.
+        int in_flight = 0;
         std::size_t bytes = 0;  // Bytes in flight.
         time::MonoTime sent_at{};
         Moment said;
@@ -84,16 +84,16 @@ private:
 
     // receive.cc
     world::Task<base::Result<base::Bytes>> serve(base::Bytes parcel);
-    world::Task<base::Result<partition::Standing>> take_part(Part part, Moment echo);
+    world::Task<base::Result<partition::BranchStatus>> take_part(Part part, Moment echo);
     [[nodiscard]] NotTaken not_taken(base::GroupId group) const;
     world::Task<base::Result<base::Bytes>> serve_copy(base::Bytes piece);
 
-    // streams.cc
+    // replicator.cc
     world::Task<bool> round();
     world::Task<base::Result<void>> something_new();
-    void look_again();
+    void wake();
     [[nodiscard]] std::map<base::NodeId, std::vector<base::GroupId>> due();
-    void look_who_leads(base::GroupId follower, Feed& feed) const;
+    void find_leader(base::GroupId follower, Target& target) const;
     struct Packed {
         Parcel parcel;
         std::vector<Sent> sent;  // One for each part.
@@ -102,23 +102,23 @@ private:
     world::Task<std::vector<Packed>> pack(base::NodeId node,
                                           const std::vector<base::GroupId>& followers);
     world::Task<std::optional<Part>> next_part(base::GroupId follower, std::size_t bytes_max);
-    [[nodiscard]] std::optional<time::Hlc> vouch(Part& part);
+    [[nodiscard]] std::optional<time::Hlc> add_promises(Part& part);
     world::Task<void> deliver(base::NodeId node, Packed packed);
     void take(const Sent& sent, const Taken& taken);
-    void note_progress(const Sent& sent, const partition::Standing& standing, Feed& feed);
-    void go_back(const Sent& sent, const NotTaken& why, Feed& feed);
+    void note_progress(const Sent& sent, const partition::BranchStatus& standing, Target& target);
+    void rewind(const Sent& sent, const NotTaken& why, Target& target);
     void keep_logs();
 
     // copy.cc
     void begin_copies();
-    world::Task<void> copy(base::GroupId follower, Feed began);
-    world::Task<base::Result<std::uint64_t>> copy_all(base::GroupId follower, const Feed& began);
+    world::Task<void> copy(base::GroupId follower, Target began);
+    world::Task<base::Result<std::uint64_t>> copy_all(base::GroupId follower, const Target& began);
     world::Task<base::Result<void>> send(Piece piece);
 
     Parts parts_;
-    std::map<base::GroupId, Feed> feeds_;                 // By the group that follows.
+    std::map<base::GroupId, Target> targets_;             // By the group that follows.
     std::map<base::GroupId, PositionHistory> histories_;  // By the home.
-    std::map<base::NodeId, Way> ways_;
+    std::map<base::NodeId, Window> windows_;
     int copying_ = 0;
     HistoryCheck history_;
     Packer packer_;

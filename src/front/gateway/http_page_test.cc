@@ -86,7 +86,8 @@ public:
         const std::vector<std::string> on_page = Parts(told).moments;
         std::string shown = now.same[0];
         for (std::size_t i = 0; i < now.moments.size(); ++i) {
-            shown += i < on_page.size() ? as_told(on_page[i], now.moments[i]) : now.moments[i];
+            shown +=
+                i < on_page.size() ? as_documented(on_page[i], now.moments[i]) : now.moments[i];
             shown += now.same[i + 1];
         }
         co_return shown;
@@ -94,7 +95,7 @@ public:
 
 private:
     // A stamp or token on the page must always map to the same one. Other values may vary.
-    std::string as_told(const std::string& on_page, const std::string& now) {
+    std::string as_documented(const std::string& on_page, const std::string& now) {
         const bool is_exact = now.contains('+') || now.starts_with("AY");
         return !is_exact || moments_.emplace(on_page, now).first->second == now ? on_page : now;
     }

@@ -5,7 +5,7 @@
 //       the clock          it is named as off, but    its stamps are refused, with an
 //       is right           its stamps are accepted    error that names the node
 //
-// The guard (control/peer_clocks.h) applies them where a stamp would bind others: to the id of a
+// The guard (control/probes/peer_clocks.h) applies them where a stamp would bind others: to the id of a
 // request and to the ceiling that a leader asks for. It never applies to log entries, because every
 // replica must apply the same ones.
 //

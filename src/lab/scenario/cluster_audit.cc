@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "directory/branch.h"
-#include "partition/sum.h"
+#include "partition/upkeep/sum.h"
 #include "scenario/cluster_planet.h"
 
 namespace distkv::scenario {

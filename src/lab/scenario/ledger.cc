@@ -21,7 +21,7 @@ std::optional<partition::Progress> worst_of(const node::Running& running, base::
                                             time::Hlc cut) {
     std::optional<partition::Progress> worst;
     for (const base::GroupId branch : running.directory.state().followers_of(home)) {
-        const auto progress = running.streams.progress_of(branch, cut);
+        const auto progress = running.replicator.progress_of(branch, cut);
         if (!progress || !progress->caught_up) {
             return std::nullopt;
         }

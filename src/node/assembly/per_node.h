@@ -3,8 +3,8 @@
 #pragma once
 
 #include "control/failover/failovers.h"
-#include "control/planner.h"
-#include "control/probes.h"
+#include "control/probes/probes.h"
+#include "control/reconcile/planner.h"
 #include "world/scope.h"
 
 namespace distkv::node {
@@ -16,8 +16,8 @@ struct ReactorStorage;
 struct Bulletin {
     explicit Bulletin(world::World& world) : copy(world), addresses(world, copy) {}
 
-    [[nodiscard]] bool has_excuse(base::NodeId node, control::Excuse why) const {
-        return probes != nullptr && probes->excuses_of(node).has(why);
+    [[nodiscard]] bool has_condition(base::NodeId node, control::Condition why) const {
+        return probes != nullptr && probes->conditions_of(node).has(why);
     }
     // Returns the latest stamp of that node that is believed.
     [[nodiscard]] time::Hlc latest_from(base::NodeId node) const {

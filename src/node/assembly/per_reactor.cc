@@ -2,13 +2,13 @@
 
 #include "control/directory_machine.h"
 #include "node/orphan_parts.h"
-#include "orphans/tend.h"
-#include "partition/entry.h"
+#include "orphans/worker.h"
+#include "partition/state/entry.h"
 
 namespace distkv::node {
 
 using base::GroupId;
-using control::Excuse;
+using control::Condition;
 
 namespace {
 
@@ -28,12 +28,12 @@ multiraft::HostServices host_services(ReactorStorage& reactor, std::uint64_t lev
         .has_room =
             [&](GroupId group, world::Address at) {
                 const bool is_directory = group == control::kDirectoryGroup;
-                return !bulletin.has_excuse(at.node,
-                                            is_directory ? Excuse::kDiskFull : Excuse::kNoRoom);
+                return !bulletin.has_condition(
+                    at.node, is_directory ? Condition::kDiskFull : Condition::kDiskLow);
             },
         .is_essential =
             [&](GroupId group, base::ByteView entry) {
-                return !bulletin.has_excuse(reactor.world.node(), Excuse::kDiskFull) &&
+                return !bulletin.has_condition(reactor.world.node(), Condition::kDiskFull) &&
                        (group == control::kDirectoryGroup || partition::is_steering(entry));
             },
         .close_time = [&] { return reactor.clock.stamp_now().value_or(time::Hlc{}); },
@@ -78,18 +78,18 @@ world::Task<base::Result<void>> ReactorStorage::open(const AssemblyOptions& opti
 
 ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
                                  AssemblyOptions& options)
-    : streams({.world = storage.world,
-               .calls = storage.calls,
-               .host = *storage.host,
-               .store = storage.store,
-               .partitions = *storage.partitions,
-               .clock = storage.clock,
-               .directory = directory_in(storage.bulletin),
-               .leader_of = [&plane](GroupId group) { return plane.probes.leader_of(group); }}),
+    : replicator({.world = storage.world,
+                  .calls = storage.calls,
+                  .host = *storage.host,
+                  .store = storage.store,
+                  .partitions = *storage.partitions,
+                  .clock = storage.clock,
+                  .directory = directory_in(storage.bulletin),
+                  .leader_of = [&plane](GroupId group) { return plane.probes.leader_of(group); }}),
       reconciler(
           storage.world, *storage.host, storage.store, *storage.partitions, plane.directory,
           plane.probes, storage.clock,
-          [this](GroupId follower) { return streams.progress_of(follower); },
+          [this](GroupId follower) { return replicator.progress_of(follower); },
           std::move(options.watch)),
       auditor(storage.world, *storage.host, storage.calls, *storage.partitions, plane.directory,
               options.audit_every),
@@ -105,9 +105,9 @@ ReactorServices::ReactorServices(ReactorStorage& storage, ControlPlane& plane,
       service(storage.world, served) {}
 
 void ReactorServices::start(world::Scope& actors, Running& running) {
-    actors.spawn("streams", streams.run());
+    actors.spawn("replicator", replicator.run());
     actors.spawn("auditor", auditor.run());
-    actors.spawn("orphans", orphans::tend(orphan_parts(running)));
+    actors.spawn("orphans", orphans::run_worker(orphan_parts(running)));
     actors.spawn("reap", running.partitions.upkeep.reap());
     actors.spawn("trim", running.partitions.upkeep.trim());
     actors.spawn("sum_up", running.partitions.upkeep.sum_up());

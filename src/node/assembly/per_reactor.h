@@ -32,7 +32,7 @@ struct ReactorServices {
     // Starts the background work on replicas, other than the reconciler.
     void start(world::Scope& actors, Running& running);
 
-    replication::Streams streams;
+    replication::Replicator replicator;
     control::Reconciler reconciler;
     control::Auditor auditor;
     coordinator::Coordinator coordinator;

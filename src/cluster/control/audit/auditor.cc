@@ -1,4 +1,4 @@
-#include "control/auditor.h"
+#include "control/audit/auditor.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
-#include "control/checksum_verdict.h"
+#include "control/audit/checksum_verdict.h"
 #include "directory/branch.h"
 
 namespace distkv::control {
@@ -24,12 +24,12 @@ namespace {
 // The version of questions and of the way sums are made. Sums of different versions differ although
 // the data is the same, so they are never compared.
 constexpr std::uint8_t kVersion = 1;
-constexpr time::Duration kPatienceOfOne = 2s;
+constexpr time::Duration kCallTimeout = 2s;
 constexpr time::Duration kAskAgainAfter = 1s;
 constexpr time::Duration kBusyAtLeast = 1s;  // The least pause between two partitions.
 
-// A replica without a sum after kAuditPatience is left out; a silent one already after kSilentFor.
-constexpr time::Duration kAuditPatience = 10min;
+// A replica without a sum after kAuditTimeout is left out; a silent one already after kSilentFor.
+constexpr time::Duration kAuditTimeout = 10min;
 constexpr time::Duration kSilentFor = 10s;
 
 // Counts the present or the wanted voters, whichever are more: a majority must hold for both.
@@ -113,7 +113,7 @@ Task<Result<Sum>> Auditor::ask(NodeId node, GroupId group, std::uint64_t index) 
     question.varint(group.value);
     question.varint(index);
     const auto answer = co_await calls_.ask(world::data_address(node), peer::Service::kAudits,
-                                            std::move(question).take(), kPatienceOfOne);
+                                            std::move(question).take(), kCallTimeout);
     if (!answer && answer.error().code != Errc::kNotFound) {
         // Even if the question was never sent: the audit must not wait for a dead node.
         co_return base::fail(Errc::kUnknown, answer.error().detail);
@@ -139,7 +139,7 @@ Task<Sums> Auditor::gather(GroupId group, std::uint64_t index) {
     Sums sums;
     const time::MonoTime begun = world_.mono_now();
     const time::MonoTime silent_due = begun + kSilentFor;
-    time::MonoTime due = begun + kAuditPatience;
+    time::MonoTime due = begun + kAuditTimeout;
     while (!missing.empty() && world_.mono_now() < due) {
         const std::map<raft::ReplicaId, NodeId> to_ask = missing;
         for (const auto& [id, node] : to_ask) {
@@ -159,7 +159,7 @@ Task<Sums> Auditor::gather(GroupId group, std::uint64_t index) {
         if (is_settled(sums, voters)) {
             break;
         }
-        if (2 * sums.size() > voters && due == begun + kAuditPatience) {
+        if (2 * sums.size() > voters && due == begun + kAuditTimeout) {
             due = std::min(due, world_.mono_now() + 2 * (world_.mono_now() - begun) + kSilentFor);
         }
         if (!missing.empty()) {
@@ -195,7 +195,7 @@ Task<Result<void>> Auditor::judge(GroupId group, const Sums& sums) {
                                                {"is_replaced", is_decided}});
         if (is_decided) {
             static_cast<void>(CO_TRY(co_await client_.submit(
-                one, time::Budget::starting(world_.mono_now(), kPatienceOfOne))));
+                one, time::Budget::starting(world_.mono_now(), kCallTimeout))));
             ++counts_.replaced;
         }
     }

@@ -6,12 +6,12 @@
 // may be damaged, but it still votes, and without its vote the group might be unable to commit.
 //
 // A question (Service::kAudits): byte version, 2; varint group; varint index. The answer is a sum
-// (partition/sum.h), or empty if the replica has not computed it yet.
+// (partition/upkeep/sum.h), or empty if the replica has not computed it yet.
 #pragma once
 
 #include <optional>
 
-#include "control/checksum_verdict.h"
+#include "control/audit/checksum_verdict.h"
 #include "control/directory_client.h"
 #include "partition/partitions.h"
 

@@ -1,4 +1,4 @@
-#include "control/checksum_verdict.h"
+#include "control/audit/checksum_verdict.h"
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <map>
 
-#include "partition/sum.h"
+#include "partition/upkeep/sum.h"
 #include "raft/membership.h"
 
 namespace distkv::control {

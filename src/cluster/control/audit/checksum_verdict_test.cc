@@ -1,5 +1,5 @@
 // Tests which replica is replaced when the replicas of a partition differ.
-#include "control/checksum_verdict.h"
+#include "control/audit/checksum_verdict.h"
 
 #include <gtest/gtest.h>
 

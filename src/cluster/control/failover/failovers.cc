@@ -18,8 +18,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kWatchEvery = 100ms;
-constexpr time::Duration kSurvivorPatience = 1s;
-constexpr time::Duration kCommandPatience = 3s;
+constexpr time::Duration kSurvivorTimeout = 1s;
+constexpr time::Duration kCommandTimeout = 3s;
 
 }  // namespace
 
@@ -59,7 +59,7 @@ Task<Survivors> Failovers::ask_survivors() {
     };
     const auto ask = [&](NodeId node) -> Task<void> {
         const auto answer = co_await parts_.calls.ask(
-            world::data_address(node), peer::Service::kSurvivors, {}, kSurvivorPatience);
+            world::data_address(node), peer::Service::kSurvivors, {}, kSurvivorTimeout);
         if (answer) {
             add(decode_survivors(*answer).value_or(Survivors()));
         }
@@ -172,7 +172,7 @@ Task<void> Failovers::decide(Survivors survivors) {
 // Only logs a failure: the next round sees the outcome.
 Task<void> Failovers::submit(directory::Command command) {
     const auto answer = co_await parts_.directory.submit(
-        std::move(command), time::Budget::starting(parts_.world.mono_now(), kCommandPatience));
+        std::move(command), time::Budget::starting(parts_.world.mono_now(), kCommandTimeout));
     if (!answer) {
         parts_.world.log().info("failover_delayed", {{"why", answer.error()}});
     }

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "control/failover/succession.h"
-#include "control/probes.h"
+#include "control/probes/probes.h"
 
 namespace distkv::control {
 

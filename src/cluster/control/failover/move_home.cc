@@ -13,7 +13,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "control/failover/standbys.h"
-#include "control/reconciler.h"
+#include "control/reconcile/reconciler.h"
 
 namespace distkv::control {
 
@@ -52,13 +52,13 @@ const GroupState* Reconciler::home_state(GroupId group, std::uint64_t term) cons
 }
 
 // A home decides nothing from a log that its branches may contradict.
-Task<Result<void>> Reconciler::tend_home(GroupId group, std::uint64_t term) {
+Task<Result<void>> Reconciler::reconcile_home(GroupId group, std::uint64_t term) {
     switch (partitions_.standbys.history_of(group)) {
         case partition::History::kOutdated:
             co_return co_await resign(group, term);
         case partition::History::kAgreed:
             CO_TRY(co_await move_home(group, term));
-            co_return co_await tend_standbys(group, term);
+            co_return co_await reconcile_standbys(group, term);
         case partition::History::kComparing:
             co_return Result<void>();
     }
@@ -73,7 +73,7 @@ Task<Result<void>> Reconciler::resign(GroupId group, std::uint64_t term) {
         co_return Result<void>();
     }
     const directory::Branch& home = *client_.state().find(group);
-    if (!std::exchange(leading_[group].has_said_why, true)) {
+    if (!std::exchange(led_groups_[group].has_logged_outdated, true)) {
         world_.log().error(
             "home_is_outdated",
             {{"keyspace", client_.state().find(home.keyspace)->name},
@@ -113,7 +113,7 @@ std::optional<GroupId> Reconciler::next_home(GroupId group) const {
     return next == branches.end() ? std::nullopt : std::optional(*next);
 }
 
-Task<Result<void>> Reconciler::tend_standbys(GroupId group, std::uint64_t term) {
+Task<Result<void>> Reconciler::reconcile_standbys(GroupId group, std::uint64_t term) {
     const directory::State& directory = client_.state();
     const GroupState* const now = home_state(group, term);
     if (now == nullptr || now->sealed) {
@@ -126,10 +126,10 @@ Task<Result<void>> Reconciler::tend_standbys(GroupId group, std::uint64_t term) 
         (acknowledge == directory::Acknowledge::kAsync && !now->has_standbys)) {
         co_return Result<void>();
     }
-    Leading& leading = leading_[group];
+    LedGroup& led_group = led_groups_[group];
     const std::pair standbys(now->epoch, now->standbys_version);
-    if (std::exchange(leading.standbys, standbys) != standbys) {
-        leading.standbys_index = store_.find(group)->now().mark.at.index;
+    if (std::exchange(led_group.standbys, standbys) != standbys) {
+        led_group.standbys_index = store_.find(group)->now().mark.at.index;
     }
     std::vector branches(directory.followers_of(group).begin(),
                          directory.followers_of(group).end());
@@ -142,16 +142,17 @@ Task<Result<void>> Reconciler::tend_standbys(GroupId group, std::uint64_t term) 
     branches.insert(branches.end(), stuck.begin(), stuck.end());
     directory::SetStandbys next{
         .group = group, .epoch = now->epoch, .version = now->standbys_version};
-    std::vector<Follower> followers;
+    std::vector<Candidate> followers;
     for (const GroupId branch : branches) {
-        Follower& one = followers.emplace_back(
-            Follower{.group = branch,
-                     .progress = place_of_(branch).value_or(partition::Progress{}),
-                     .is_wanted = std::ranges::binary_search(home.standbys.wanted, branch),
-                     .is_confirmed = std::ranges::binary_search(home.standbys.confirmed, branch),
-                     .is_paused = cannot_stand_by(directory, *directory.find(branch))});
+        Candidate& one = followers.emplace_back(
+            Candidate{.group = branch,
+                      .progress = place_of_(branch).value_or(partition::Progress{}),
+                      .is_wanted = std::ranges::binary_search(home.standbys.wanted, branch),
+                      .is_confirmed = std::ranges::binary_search(home.standbys.confirmed, branch),
+                      .is_paused = cannot_stand_by(directory, *directory.find(branch))});
         if (one.is_wanted && !one.is_confirmed &&
-            (one.progress.taken >= leading.standbys_index || MUTANT(control_confirms_too_early))) {
+            (one.progress.taken >= led_group.standbys_index ||
+             MUTANT(control_confirms_too_early))) {
             one.is_confirmed = true;
             next.confirms.push_back(branch);
         }
@@ -182,7 +183,7 @@ Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
     if (!now.sealed) {
         const auto place = to ? place_of_(*to) : std::nullopt;
         if (!place || !place->caught_up || place->lag > kNearlyAll ||
-            world_.mono_now() < leading_[group].move_again) {
+            world_.mono_now() < led_groups_[group].move_again) {
             co_return Result<void>();
         }
         // Only the directory can lift a seal, so check that it is reachable and still wants this.
@@ -196,7 +197,7 @@ Task<Result<void>> Reconciler::move_home(GroupId group, std::uint64_t term) {
     }
     const Result<void> moved = co_await hand_home_over(group, to.value_or(group), term);
     if (!moved) {
-        leading_[group].move_again = world_.mono_now() + kMoveAgainAfter;
+        led_groups_[group].move_again = world_.mono_now() + kMoveAgainAfter;
     }
     co_return moved;
 }

@@ -19,7 +19,7 @@ constexpr time::Duration kJoinsBelow = 1s;
 constexpr time::Duration kReplacedAt = 2s;
 constexpr time::Duration kDroppedAt = 5s;
 
-bool keeps_up(const Follower& follower) {
+bool keeps_up(const Candidate& follower) {
     const partition::Progress& progress = follower.progress;
     return !follower.is_paused &&
            (follower.is_wanted ? progress.lag < kReplacedAt
@@ -42,14 +42,14 @@ void sort_as_standbys(const directory::State& state, GroupId home, std::vector<G
 }
 
 std::vector<GroupId> choose_standbys(Acknowledge acknowledge,
-                                     const std::vector<Follower>& followers) {
+                                     const std::vector<Candidate>& followers) {
     std::vector<GroupId> chosen;
     if (acknowledge == Acknowledge::kAsync) {
         return chosen;
     }
     const bool is_sync = acknowledge == Acknowledge::kSync;
     bool any_confirmed = false;
-    for (const Follower& follower : followers) {
+    for (const Candidate& follower : followers) {
         if (keeps_up(follower) && (is_sync || chosen.empty())) {
             chosen.push_back(follower.group);
             any_confirmed = any_confirmed || follower.is_confirmed;
@@ -57,7 +57,7 @@ std::vector<GroupId> choose_standbys(Acknowledge acknowledge,
     }
     // Confirmed standbys stay until a successor is confirmed, so there is no moment without one.
     const bool has_successor = !chosen.empty();
-    for (const Follower& follower : followers) {
+    for (const Candidate& follower : followers) {
         const bool may_return =
             follower.is_wanted && !follower.is_paused && follower.progress.lag < kDroppedAt;
         const bool stays =

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "directory/state.h"
-#include "partition/following.h"
+#include "partition/regions/following.h"
 
 namespace distkv::control {
 
@@ -13,7 +13,7 @@ namespace distkv::control {
 void sort_as_standbys(const directory::State& state, base::GroupId home,
                       std::vector<base::GroupId>& branches);
 
-struct Follower {
+struct Candidate {
     base::GroupId group;
     partition::Progress progress;
     bool is_wanted = false;  // As in directory::Standbys.
@@ -23,6 +23,6 @@ struct Follower {
 
 // `followers` must be sorted by sort_as_standbys(). The result is ascending.
 std::vector<base::GroupId> choose_standbys(directory::Acknowledge acknowledge,
-                                           const std::vector<Follower>& followers);
+                                           const std::vector<Candidate>& followers);
 
 }  // namespace distkv::control

@@ -10,7 +10,7 @@ using enum directory::Acknowledge;
 
 enum class Is : std::uint8_t { kOther, kWanted, kConfirmed };
 
-Follower lags(std::uint64_t group, Is is, time::Duration lag) {
+Candidate lags(std::uint64_t group, Is is, time::Duration lag) {
     return {.group = {group},
             .progress = {.taken = 1, .lag = lag, .caught_up = true},
             .is_wanted = is != Is::kOther,
@@ -22,7 +22,7 @@ TEST(Standbys, AreThoseThatKeepUp) {
     const struct {
         const char* what;
         directory::Acknowledge acknowledge;
-        std::vector<Follower> followers;
+        std::vector<Candidate> followers;
         std::vector<base::GroupId> chosen;
     } cases[] = {
         {"async has none", kAsync, {lags(2, kConfirmed, 0s)}, {}},

@@ -56,7 +56,7 @@ time::Hlc closed_of(const directory::State& state, const directory::MoveHome& mo
     const partition::Tip tip = survivors.at(move.to).tip;
     for (const GroupId branch : answered(state, move.group, survivors)) {
         const Survivor& one = survivors.at(branch);
-        if (one.was_told && one.tip.reign == tip.reign && one.tip <= tip) {
+        if (one.closed_by_home && one.tip.reign == tip.reign && one.tip <= tip) {
             closed = std::max({closed, one.closed, tip.newest});
         }
     }
@@ -70,7 +70,7 @@ constexpr auto kSurvivorFields = [](auto& f, auto& survivors) {
         f.number(one.silence);
         f.number(one.permitted);
         f.number(one.unheard);
-        f.bits(one.was_told, one.is_verified);
+        f.bits(one.closed_by_home, one.is_verified);
     });
 };
 

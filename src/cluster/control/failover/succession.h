@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "directory/state.h"
-#include "partition/following.h"
+#include "partition/regions/following.h"
 
 namespace distkv::control {
 

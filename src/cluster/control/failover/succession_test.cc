@@ -13,7 +13,7 @@ TEST(Survivors, GoldenBytes) {
                                   .permitted = time::Duration(9),
                                   .unheard = time::Duration(10),
                                   .firm = {7},
-                                  .was_told = true};
+                                  .closed_by_home = true};
     const Survivors survivors{{{2}, one}};
     EXPECT_EQ(encode(survivors), "\1\1\2\3\4\5\6\7\x08\x09\x0a\1");
     EXPECT_EQ(decode_survivors(encode(survivors)).value(), survivors);

@@ -1,4 +1,4 @@
-#include "control/address_book.h"
+#include "control/probes/address_book.h"
 
 #include <algorithm>
 #include <set>

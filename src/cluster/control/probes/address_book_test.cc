@@ -1,5 +1,5 @@
 // Tests which address of a node wins when several sources name one.
-#include "control/address_book.h"
+#include "control/probes/address_book.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "control/address_gossip.h"
+#include "control/probes/address_gossip.h"
 
 #include <utility>
 
@@ -15,7 +15,7 @@ namespace {
 
 constexpr time::Duration kLookEvery = 500ms;
 constexpr time::Duration kTellEvery = 5s;
-constexpr time::Duration kGossipPatience = 1s;
+constexpr time::Duration kGossipTimeout = 1s;
 
 }  // namespace
 
@@ -45,9 +45,9 @@ Task<void> AddressGossip::run() {
 }
 
 bool AddressGossip::is_due(NodeId node) const {
-    const auto told = told_.find(node);
-    return told == told_.end() || told->second.revision != addresses_.revision() ||
-           told->second.hears != hears_() || world_.mono_now() - told->second.at >= kTellEvery;
+    const auto sent = sent_.find(node);
+    return sent == sent_.end() || sent->second.revision != addresses_.revision() ||
+           sent->second.hears != hears_() || world_.mono_now() - sent->second.at >= kTellEvery;
 }
 
 News AddressGossip::own() const {
@@ -63,12 +63,12 @@ Task<void> AddressGossip::exchange(NodeId node) {
     CHECK(node != world_.node());
     CHECK(asked_.contains(node), "one exchange with a node at a time");
     const News news = own();
-    const Told told{
+    const Sent sent{
         .revision = addresses_.revision(), .hears = news.hears, .at = world_.mono_now()};
     const auto answer = co_await calls_.ask(world::control_address(node), peer::Service::kNews,
-                                            encode(news), kGossipPatience);
+                                            encode(news), kGossipTimeout);
     if (auto theirs = answer ? decode_news(*answer) : std::unexpected(answer.error())) {
-        told_[node] = told;
+        sent_[node] = sent;
         take(node, *std::move(theirs));
     }
     asked_.erase(node);

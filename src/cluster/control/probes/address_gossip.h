@@ -8,8 +8,8 @@
 #include <map>
 #include <set>
 
-#include "control/address_book.h"
-#include "control/news.h"
+#include "control/probes/address_book.h"
+#include "control/probes/news.h"
 #include "peer/calls.h"
 #include "world/scope.h"
 
@@ -34,7 +34,7 @@ public:
     [[nodiscard]] const Last* last_of(base::NodeId node) const;
 
 private:
-    struct Told {
+    struct Sent {
         std::uint64_t revision = 0;  // The address book's revision.
         std::vector<base::NodeId> hears;
         time::MonoTime at{};
@@ -52,7 +52,7 @@ private:
     std::function<std::vector<base::NodeId>()> hears_;
     DiskUse disk_;
     std::map<base::NodeId, Last> last_;
-    std::map<base::NodeId, Told> told_;
+    std::map<base::NodeId, Sent> sent_;
     std::set<base::NodeId> asked_;  // Nodes that have not answered yet.
     world::Scope under_way_;        // Declared last, so its tasks end before the members they use.
 };

@@ -1,5 +1,5 @@
 // Reasons why a node should lead nothing for now. While it has one, its groups move to leaders that
-// have none; they come back afterwards. Each probe carries the node's excuses.
+// have none; they come back afterwards. Each probe carries the node's conditions.
 #pragma once
 
 #include <cstdint>
@@ -7,28 +7,28 @@
 namespace distkv::control {
 
 // Each is one bit on the wire, so a number must never be reused.
-enum class Excuse : std::uint8_t {
-    kLeaves = 0,     // It is about to stop.
-    kNoRoom = 1,     // Its disk is nearly full.
+enum class Condition : std::uint8_t {
+    kStopping = 0,   // It is about to stop.
+    kDiskLow = 1,    // Its disk is nearly full.
     kDiskHangs = 2,  // Its disk finishes no write. It still sends probes, but hears nothing.
-    kDiskFull = 3,   // Beside kNoRoom: it refuses even the directory's entries.
+    kDiskFull = 3,   // Beside kDiskLow: it refuses even the directory's entries.
 };
 
-class Excuses {
+class Conditions {
 public:
-    Excuses() = default;
-    explicit Excuses(std::uint64_t bits) : bits_(bits) {}
+    Conditions() = default;
+    explicit Conditions(std::uint64_t bits) : bits_(bits) {}
 
-    // Also counts excuses that this version does not know.
+    // Also counts conditions that this version does not know.
     [[nodiscard]] bool any() const { return bits_ != 0; }
-    [[nodiscard]] bool has(Excuse why) const { return (bits_ & bit(why)) != 0; }
-    void set(Excuse why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }
+    [[nodiscard]] bool has(Condition why) const { return (bits_ & bit(why)) != 0; }
+    void set(Condition why, bool holds) { bits_ = holds ? bits_ | bit(why) : bits_ & ~bit(why); }
 
     [[nodiscard]] std::uint64_t bits() const { return bits_; }
-    bool operator==(const Excuses&) const = default;
+    bool operator==(const Conditions&) const = default;
 
 private:
-    static constexpr std::uint64_t bit(Excuse why) {
+    static constexpr std::uint64_t bit(Condition why) {
         return std::uint64_t{1} << static_cast<unsigned>(why);
     }
     std::uint64_t bits_ = 0;

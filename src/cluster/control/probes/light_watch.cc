@@ -1,4 +1,4 @@
-#include "control/light_watch.h"
+#include "control/probes/light_watch.h"
 
 #include "directory/region_names.h"
 #include "time/duration_text.h"

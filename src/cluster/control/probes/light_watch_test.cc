@@ -1,5 +1,5 @@
 // Tests what the speed of light reveals about clocks and places.
-#include "control/light_watch.h"
+#include "control/probes/light_watch.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "control/news.h"
+#include "control/probes/news.h"
 
 #include <algorithm>
 #include <functional>

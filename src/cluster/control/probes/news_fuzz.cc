@@ -1,5 +1,5 @@
 // Any bytes decode as news or are refused, without a crash. News encodes to the same bytes.
-#include "control/news.h"
+#include "control/probes/news.h"
 
 #include <cstddef>
 #include <cstdint>

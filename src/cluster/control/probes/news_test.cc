@@ -1,5 +1,5 @@
 // The encoding of news: old bytes must stay readable, and damaged bytes must be refused.
-#include "control/news.h"
+#include "control/probes/news.h"
 
 #include <gtest/gtest.h>
 

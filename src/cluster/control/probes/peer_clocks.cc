@@ -1,4 +1,4 @@
-#include "control/peer_clocks.h"
+#include "control/probes/peer_clocks.h"
 
 #include <algorithm>
 #include <utility>

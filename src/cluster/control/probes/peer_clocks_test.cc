@@ -1,5 +1,5 @@
 // Tests what a node learns about its peers' clocks from probes.
-#include "control/peer_clocks.h"
+#include "control/probes/peer_clocks.h"
 
 #include <gtest/gtest.h>
 

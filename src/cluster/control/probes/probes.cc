@@ -1,4 +1,4 @@
-#include "control/probes.h"
+#include "control/probes/probes.h"
 
 #include <algorithm>
 #include <utility>
@@ -37,7 +37,7 @@ Task<void> Probes::run(DirectoryClient& client) {
         co_return base::Result<void>();
     };
     under_way_.spawn("gossip", gossip_.run());
-    under_way_.spawn("heed_elections", heed_elections());
+    under_way_.spawn("watch_elections", watch_elections());
     bool has_news = false;
     for (time::MonoTime due{};;) {
         const time::MonoTime now = world_.mono_now();
@@ -56,7 +56,7 @@ Task<void> Probes::run(DirectoryClient& client) {
 }
 
 // Others should know at once whom to ask.
-Task<void> Probes::heed_elections() {
+Task<void> Probes::watch_elections() {
     for (;;) {
         co_await host_.leads_more().wait();
         co_await world_.sleep_for(kGathers);
@@ -64,16 +64,16 @@ Task<void> Probes::heed_elections() {
     }
 }
 
-void Probes::excuse(Excuse why, bool holds) {
-    if (excuses_.has(why) != holds) {
-        excuses_.set(why, holds);
-        note_room(world_.node(), excuses_);
+void Probes::set_condition(Condition why, bool holds) {
+    if (conditions_.has(why) != holds) {
+        conditions_.set(why, holds);
+        note_room(world_.node(), conditions_);
         news_.wake_all();
     }
 }
 
-void Probes::note_room(NodeId node, Excuses excuses) {
-    if (excuses.has(Excuse::kNoRoom)) {
+void Probes::note_room(NodeId node, Conditions conditions) {
+    if (conditions.has(Condition::kDiskLow)) {
         full_.insert(node);
     } else {
         full_.erase(node);
@@ -98,12 +98,12 @@ raft::Membership Probes::directory_group() const {
     return group == nullptr ? raft::Membership{} : group->core.membership();
 }
 
-Excuses Probes::excuses_of(NodeId node) const {
+Conditions Probes::conditions_of(NodeId node) const {
     const auto found = heard_.find(node);
     if (node == world_.node()) {
-        return excuses_;
+        return conditions_;
     }
-    return found == heard_.end() ? Excuses() : found->second.excuses;
+    return found == heard_.end() ? Conditions() : found->second.conditions;
 }
 
 // The directory's group has all nodes, so its members say how many clocks there are, even before
@@ -135,7 +135,7 @@ void Probes::judge_clocks(DirectoryClient& client) {
 
 Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
     CHECK(node != world_.node());
-    Probe probe{.revision = client.state().revision(), .leads = {}, .excuses = excuses_};
+    Probe probe{.revision = client.state().revision(), .leads = {}, .conditions = conditions_};
     for (const auto& [group, rate] : led_here_) {
         probe.leads.push_back({.group = group, .requests_per_s = rate.per_s});
     }
@@ -160,8 +160,8 @@ Task<void> Probes::probe(DirectoryClient& client, NodeId node) {
 
 void Probes::take(NodeId from, const Probe& probe) {
     Heard& heard = heard_[from];
-    heard = {.at = world_.mono_now(), .leads = {}, .excuses = probe.excuses};
-    note_room(from, probe.excuses);
+    heard = {.at = world_.mono_now(), .leads = {}, .conditions = probe.conditions};
+    note_room(from, probe.conditions);
     for (const Led& led : probe.leads) {
         heard.leads.emplace(led.group, led.requests_per_s);
     }
@@ -173,11 +173,11 @@ bool Probes::is_up(NodeId node) const {
     }
     const auto found = heard_.find(node);
     return found != heard_.end() && world_.mono_now() - found->second.at < kUpFor &&
-           !found->second.excuses.has(Excuse::kDiskHangs);
+           !found->second.conditions.has(Condition::kDiskHangs);
 }
 
-bool Probes::says(NodeId node, Excuse why) const {
-    return excuses_of(node).has(why) && heard_ago(node).value_or(0ns) < kUpFor;
+bool Probes::reports(NodeId node, Condition why) const {
+    return conditions_of(node).has(why) && heard_ago(node).value_or(0ns) < kUpFor;
 }
 
 bool Probes::can_write(const directory::Branch& branch) const {
@@ -185,8 +185,8 @@ bool Probes::can_write(const directory::Branch& branch) const {
     bool has_trouble = false;
     for (const auto& [id, replica] : branch.replicas) {
         if (replica.role != directory::Role::kNone && replica.role != directory::Role::kLearner) {
-            const bool is_troubled =
-                says(replica.node, Excuse::kNoRoom) || says(replica.node, Excuse::kDiskHangs);
+            const bool is_troubled = reports(replica.node, Condition::kDiskLow) ||
+                                     reports(replica.node, Condition::kDiskHangs);
             has_trouble = has_trouble || is_troubled;
             able_lead += !is_troubled && is_up(replica.node) ? 1 : -1;
         }
@@ -226,7 +226,7 @@ NodeId Probes::leader_of(GroupId group) const {
     return leader == heard_.end() ? NodeId() : leader->first;
 }
 
-// Whoever led before may not know yet that it does not: the last word counts.
+// A former leader may still claim the group, so the latest probe wins.
 std::map<NodeId, Probes::Heard>::const_iterator Probes::last_leader(GroupId group) const {
     auto last = heard_.end();
     for (auto each = heard_.begin(); each != heard_.end(); ++each) {

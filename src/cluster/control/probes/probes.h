@@ -7,10 +7,10 @@
 #include <set>
 #include <vector>
 
-#include "control/address_gossip.h"
 #include "control/directory_client.h"
-#include "control/light_watch.h"
-#include "control/peer_clocks.h"
+#include "control/probes/address_gossip.h"
+#include "control/probes/light_watch.h"
+#include "control/probes/peer_clocks.h"
 #include "partition/partitions.h"
 #include "world/scope.h"
 
@@ -36,14 +36,14 @@ public:
     void take(base::NodeId from, const Probe& probe);
 
     // Sets or clears a reason for this node not to lead. All other nodes are told at once.
-    void excuse(Excuse why, bool holds);
-    [[nodiscard]] Excuses excuses_of(base::NodeId node) const;
+    void set_condition(Condition why, bool holds);
+    [[nodiscard]] Conditions conditions_of(base::NodeId node) const;
 
     // Whether a majority of the group's voters have room on their disks.
     [[nodiscard]] bool has_room(base::GroupId group, const AddressBook& addresses) const;
 
     // Whether the node is here or was heard lately, and says so.
-    [[nodiscard]] bool says(base::NodeId node, Excuse why) const;
+    [[nodiscard]] bool reports(base::NodeId node, Condition why) const;
 
     // Returns false if full, hanging or lost disks leave the branch no majority that can write.
     // Silence alone does not count: it may be this node that is cut off.
@@ -81,7 +81,7 @@ private:
     struct Heard {
         time::MonoTime at{};
         std::map<base::GroupId, std::uint64_t> leads;  // Each with its requests per second.
-        Excuses excuses;
+        Conditions conditions;
     };
     // The request rate of a group that is led here.
     struct Rate {
@@ -90,10 +90,10 @@ private:
     };
 
     world::Task<void> probe(DirectoryClient& client, base::NodeId node);
-    world::Task<void> heed_elections();
+    world::Task<void> watch_elections();
     void judge_clocks(DirectoryClient& client);
     void count(bool is_due);
-    void note_room(base::NodeId node, Excuses excuses);
+    void note_room(base::NodeId node, Conditions conditions);
     [[nodiscard]] std::map<base::NodeId, Heard>::const_iterator last_leader(
         base::GroupId group) const;
 
@@ -108,7 +108,7 @@ private:
     std::map<base::NodeId, Heard> heard_;
     std::map<base::NodeId, time::MonoTime> answered_;
     std::set<base::NodeId> asked_;  // Nodes that have not answered yet.
-    Excuses excuses_;               // This node's own.
+    Conditions conditions_;         // This node's own.
     std::set<base::NodeId> full_;   // Nodes whose disk has no room.
     world::Signal news_;            // Triggers a round of probes at once.
     world::Scope under_way_;        // Declared last, so its tasks end before the members they use.

@@ -1,4 +1,4 @@
-#include "control/better_leader.h"
+#include "control/reconcile/better_leader.h"
 
 #include <algorithm>
 

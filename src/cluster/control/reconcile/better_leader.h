@@ -10,7 +10,7 @@ namespace distkv::control {
 
 struct Voter {
     raft::ReplicaId id;
-    bool stays = false;  // The directory wants it, and its node is active and has no Excuse.
+    bool stays = false;  // The directory wants it, and its node is active and reports no Condition.
     bool can = false;    // It is up, it has caught up, and its clock is right.
     time::Duration away{};
 };

@@ -1,5 +1,5 @@
 // Who leads a group when members come, go, and turn out to be damaged.
-#include "control/better_leader.h"
+#include "control/reconcile/better_leader.h"
 
 #include <gtest/gtest.h>
 

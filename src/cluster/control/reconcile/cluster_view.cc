@@ -1,4 +1,4 @@
-#include "control/cluster_view.h"
+#include "control/reconcile/cluster_view.h"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 #include <map>
 #include <optional>
 
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "placement/leaders.h"
 #include "placement/planner.h"
 

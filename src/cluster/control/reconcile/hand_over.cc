@@ -1,4 +1,4 @@
-#include "control/hand_over.h"
+#include "control/reconcile/hand_over.h"
 
 #include <algorithm>
 #include <map>

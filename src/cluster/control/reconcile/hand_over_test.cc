@@ -1,5 +1,5 @@
 // A node that is about to stop hands over every group that another node can lead.
-#include "control/hand_over.h"
+#include "control/reconcile/hand_over.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "control/reconciler.h"
+#include "control/reconcile/reconciler.h"
 #include "directory/branch.h"
 #include "directory/next_change.h"
 #include "world/deadline.h"
@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kLeadPatience = 5s;
+constexpr time::Duration kLeadTimeout = 5s;
 
 }  // namespace
 
@@ -29,33 +29,33 @@ const multiraft::GroupView* Reconciler::led(GroupId group, std::uint64_t term) c
     return leads ? here : nullptr;
 }
 
-void Reconciler::tend_all() {
+void Reconciler::reconcile_led_groups() {
     for (const GroupId group : host_.groups()) {
         const multiraft::GroupView* here = host_.find(group);
         if (here == nullptr || !here->is_leader()) {
             continue;
         }
-        Leading& leading = leading_[group];
-        if (!leading.busy) {
-            leading.busy = true;
-            tasks_.spawn("tend", tend(group));
+        LedGroup& led_group = led_groups_[group];
+        if (!led_group.busy) {
+            led_group.busy = true;
+            tasks_.spawn("reconcile", reconcile(group));
         }
     }
 }
 
-Task<void> Reconciler::tend(GroupId group) {
+Task<void> Reconciler::reconcile(GroupId group) {
     const multiraft::GroupView* here = host_.find(group);
     if (here != nullptr && here->is_leader()) {
         const std::uint64_t term = here->core.term();
         const Result<void> led = co_await world::with_deadline(
-            world_.scheduler(), world_.mono_now() + kLeadPatience, lead(group, term));
+            world_.scheduler(), world_.mono_now() + kLeadTimeout, lead(group, term));
         if (!led) {
             world_.log().debug("reconcile_failed",
                                {{"group", group}, {"why", to_string(led.error())}});
         }
     }
-    CHECK(leading_[group].busy);
-    leading_[group].busy = false;
+    CHECK(led_groups_[group].busy);
+    led_groups_[group].busy = false;
 }
 
 // Decides only from a copy of the directory that was read since this replica became leader.
@@ -65,27 +65,27 @@ Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
         co_return Result<void>();
     }
     const std::uint64_t life = here->life;
-    Leading& leading = leading_[group];
-    CHECK(leading.busy, "one task at a time acts for a group");
-    if (leading.term != term || leading.life != life) {
-        leading.term = term;
-        leading.life = life;
-        leading.read_in_life = 0;
-        leading.has_said_why = false;
-        leading.membership = here->core.membership();
+    LedGroup& led_group = led_groups_[group];
+    CHECK(led_group.busy, "one task at a time acts for a group");
+    if (led_group.term != term || led_group.life != life) {
+        led_group.term = term;
+        led_group.life = life;
+        led_group.read_in_life = 0;
+        led_group.has_logged_outdated = false;
+        led_group.membership = here->core.membership();
     }
-    if (here->core.membership() != leading.membership) {
-        leading.membership = here->core.membership();
+    if (here->core.membership() != led_group.membership) {
+        led_group.membership = here->core.membership();
         world_.log().info("members_changed",
                           {{"group", group}, {"now", to_string(here->core.membership())}});
     }
-    if (leading.read_in_life != client_.copy().life()) {
+    if (led_group.read_in_life != client_.copy().life()) {
         const std::uint64_t copy = client_.copy().life();
         CO_TRY(co_await client_.catch_up());
         if (led(group, term) == nullptr) {
             co_return Result<void>();
         }
-        leading.read_in_life = copy;
+        led_group.read_in_life = copy;
     }
     if (group == kDirectoryGroup) {
         co_return co_await lead_directory(term);
@@ -95,10 +95,10 @@ Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
 
 Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term) {
     CHECK(group != kDirectoryGroup);
-    CHECK(leading_[group].term == term);
-    CHECK(leading_[group].read_in_life != 0, "the directory was read in this term");
+    CHECK(led_groups_[group].term == term);
+    CHECK(led_groups_[group].read_in_life != 0, "the directory was read in this term");
     CO_TRY(co_await configure(group));
-    CO_TRY(co_await tend_home(group, term));
+    CO_TRY(co_await reconcile_home(group, term));
     const multiraft::GroupView* here = led(group, term);
     if (here == nullptr) {
         co_return Result<void>();
@@ -118,8 +118,8 @@ Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term)
 }
 
 Task<Result<void>> Reconciler::lead_directory(std::uint64_t term) {
-    CHECK(leading_[kDirectoryGroup].term == term);
-    CHECK(leading_[kDirectoryGroup].read_in_life != 0, "the directory was read in this term");
+    CHECK(led_groups_[kDirectoryGroup].term == term);
+    CHECK(led_groups_[kDirectoryGroup].read_in_life != 0, "the directory was read in this term");
     const multiraft::GroupView* here = led(kDirectoryGroup, term);
     if (here == nullptr || !client_.state().exists()) {
         co_return Result<void>();
@@ -230,7 +230,7 @@ bool Reconciler::may_take_over(const multiraft::GroupView& group, ReplicaId id) 
 bool Reconciler::may_lead(NodeId node) const {
     const directory::Member* member = client_.state().find(node);
     return member != nullptr && member->state == directory::MemberState::kActive &&
-           !probes_.excuses_of(node).any();
+           !probes_.conditions_of(node).any();
 }
 
 Leadership Reconciler::leadership(const multiraft::GroupView& group) const {

@@ -1,4 +1,4 @@
-#include "control/planner.h"
+#include "control/reconcile/planner.h"
 
 #include <algorithm>
 #include <set>
@@ -26,7 +26,7 @@ namespace {
 constexpr time::Duration kPlanEvery = 500ms;
 constexpr time::Duration kWhileChanging =
     50ms;  // A cluster forms in many steps, one after the other.
-constexpr time::Duration kPlanPatience = 3s;
+constexpr time::Duration kPlanTimeout = 3s;
 constexpr time::Duration kVoterSilence = 4s;  // A voter that answers no probe is then replaced.
 
 // The most replicas that join or leave one node at a time. Each is a snapshot in flight, of which a
@@ -51,8 +51,8 @@ Task<void> Planner::run() {
             continue;
         }
         if (read_in_term_ != term) {
-            if (!co_await world::with_deadline(
-                    world_.scheduler(), world_.mono_now() + kPlanPatience, client_.catch_up())) {
+            if (!co_await world::with_deadline(world_.scheduler(), world_.mono_now() + kPlanTimeout,
+                                               client_.catch_up())) {
                 continue;
             }
             read_in_term_ = term;
@@ -95,7 +95,7 @@ Task<Result<void>> Planner::step() {
 
 Task<Result<void>> Planner::submit(directory::Command command) {
     static_cast<void>(CO_TRY(co_await client_.submit(
-        std::move(command), time::Budget::starting(world_.mono_now(), kPlanPatience))));
+        std::move(command), time::Budget::starting(world_.mono_now(), kPlanTimeout))));
     co_return Result<void>();
 }
 

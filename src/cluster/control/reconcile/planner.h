@@ -8,8 +8,8 @@
 
 #include <vector>
 
-#include "control/cluster_view.h"
-#include "control/probes.h"
+#include "control/probes/probes.h"
+#include "control/reconcile/cluster_view.h"
 
 namespace distkv::control {
 

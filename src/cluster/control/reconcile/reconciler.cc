@@ -1,4 +1,4 @@
-#include "control/reconciler.h"
+#include "control/reconcile/reconciler.h"
 
 #include <algorithm>
 #include <utility>
@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kReconcileEvery = 250ms;
-constexpr time::Duration kReconcilePatience = 3s;
+constexpr time::Duration kReconcileTimeout = 3s;
 
 }  // namespace
 
@@ -45,24 +45,24 @@ Task<void> Reconciler::run() {
     };
     for (;;) {
         client_.addresses().learn_from_copy();
-        tend_all();
-        co_await look();
+        reconcile_led_groups();
+        co_await do_duties();
         static_cast<void>(co_await world::with_deadline(
             world_.scheduler(), world_.mono_now() + kReconcileEvery, changed()));
     }
 }
 
 Task<Result<directory::Answer>> Reconciler::submit(directory::Command command) {
-    co_return co_await client_.submit(
-        std::move(command), time::Budget::starting(world_.mono_now(), kReconcilePatience));
+    co_return co_await client_.submit(std::move(command),
+                                      time::Budget::starting(world_.mono_now(), kReconcileTimeout));
 }
 
 // ---- duties
 
-Task<void> Reconciler::look() {
+Task<void> Reconciler::do_duties() {
     if (!client_.is_fresh()) {
         static_cast<void>(co_await world::with_deadline(
-            world_.scheduler(), world_.mono_now() + kReconcilePatience, client_.catch_up()));
+            world_.scheduler(), world_.mono_now() + kReconcileTimeout, client_.catch_up()));
     }
     // Read together with the duties: the copy may become fresh while an older list is processed.
     const bool fresh = client_.is_fresh() || MUTANT(control_creates_from_a_stale_copy);
@@ -77,7 +77,7 @@ Task<void> Reconciler::look() {
             world_.log().debug("duty_failed",
                                {{"group", duty.group}, {"why", to_string(done.error())}});
         }
-        tend_all();
+        reconcile_led_groups();
     }
     const std::vector<multiraft::LostReplica> lost = host_.lost();
     for (const multiraft::LostReplica& one : lost) {

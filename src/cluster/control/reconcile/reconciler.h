@@ -1,14 +1,14 @@
-// Tends a node's replicas. It creates and destroys them as the directory says (directory/duty.h).
-// As a group's leader, it moves the group to the wanted membership and reports the progress
-// (directory/next_change.h). This class must obey the rules in those two headers.
+// Reconciles a node's replicas. It creates and destroys them as the directory says
+// (directory/duty.h). As a group's leader, it moves the group to the wanted membership and reports
+// the progress (directory/next_change.h). This class must obey the rules in those two headers.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <set>
 
-#include "control/better_leader.h"
-#include "control/probes.h"
+#include "control/probes/probes.h"
+#include "control/reconcile/better_leader.h"
 #include "directory/duty.h"
 #include "partition/partitions.h"
 #include "world/scope.h"
@@ -37,22 +37,22 @@ public:
 
 private:
     // The state kept for a group while this node leads it.
-    struct Leading {
+    struct LedGroup {
         std::uint64_t term = 0;
         std::uint64_t life = 0;
         // The copy's life at the last linearizable read in this term; 0: no such read yet.
         std::uint64_t read_in_life = 0;
-        raft::Membership membership;  // The last that was logged.
-        bool busy = false;            // A task is tending the group.
-        bool has_said_why = false;    // It has logged that the home is outdated.
-        time::MonoTime move_again{};  // The earliest retry after a home could not move.
+        raft::Membership membership;       // The last that was logged.
+        bool busy = false;                 // A task is reconciling the group.
+        bool has_logged_outdated = false;  // It has logged that the home is outdated.
+        time::MonoTime move_again{};       // The earliest retry after a home could not move.
         // The standbys of that epoch and version stand in the log at or before this index.
         std::pair<std::uint64_t, std::uint64_t> standbys;
         std::uint64_t standbys_index = 0;
     };
 
     // reconciler.cc: what is on this node
-    world::Task<void> look();
+    world::Task<void> do_duties();
     world::Task<base::Result<void>> fulfil(directory::Duty duty);
     world::Task<base::Result<void>> create(directory::Duty duty);
     world::Task<base::Result<void>> destroy(directory::Duty duty);
@@ -62,20 +62,20 @@ private:
     world::Task<base::Result<directory::Answer>> submit(directory::Command command);
 
     // lead.cc: what this node leads
-    void tend_all();
-    world::Task<void> tend(base::GroupId group);
+    void reconcile_led_groups();
+    world::Task<void> reconcile(base::GroupId group);
     world::Task<base::Result<void>> lead(base::GroupId group, std::uint64_t term);
     world::Task<base::Result<void>> lead_partition(base::GroupId group, std::uint64_t term);
     world::Task<base::Result<void>> lead_directory(std::uint64_t term);
     world::Task<base::Result<void>> configure(base::GroupId group);
     // move_home.cc
-    world::Task<base::Result<void>> tend_home(base::GroupId group, std::uint64_t term);
+    world::Task<base::Result<void>> reconcile_home(base::GroupId group, std::uint64_t term);
     world::Task<base::Result<void>> resign(base::GroupId group, std::uint64_t term);
     [[nodiscard]] std::optional<base::GroupId> next_home(base::GroupId group) const;
     world::Task<base::Result<void>> move_home(base::GroupId group, std::uint64_t term);
     world::Task<base::Result<void>> hand_home_over(base::GroupId group, base::GroupId to,
                                                    std::uint64_t term);
-    world::Task<base::Result<void>> tend_standbys(base::GroupId group, std::uint64_t term);
+    world::Task<base::Result<void>> reconcile_standbys(base::GroupId group, std::uint64_t term);
     [[nodiscard]] const partition::GroupState* home_state(base::GroupId group,
                                                           std::uint64_t term) const;
 
@@ -85,7 +85,7 @@ private:
     world::Task<base::Result<bool>> hand_to_better(base::GroupId group);
     [[nodiscard]] Leadership leadership(const multiraft::GroupView& group) const;
     [[nodiscard]] bool may_take_over(const multiraft::GroupView& group, raft::ReplicaId id) const;
-    // Whether the node is active, and has no Excuse.
+    // Whether the node is active, and reports no Condition.
     [[nodiscard]] bool may_lead(base::NodeId node) const;
 
     world::World& world_;
@@ -97,7 +97,7 @@ private:
     clock::DurableClock& clock_;
     FollowerPlaces place_of_;
     ReconcilerWatch watch_;
-    std::map<base::GroupId, Leading> leading_;
+    std::map<base::GroupId, LedGroup> led_groups_;
     world::Scope tasks_;  // Declared last, so its tasks end before the members they use.
 };
 

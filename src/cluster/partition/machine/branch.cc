@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/overloaded.h"
-#include "partition/staged.h"
+#include "partition/machine/staged.h"
 
 namespace distkv::partition {
 

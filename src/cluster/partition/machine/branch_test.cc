@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
-#include "partition/machine_story_test.h"
+#include "partition/machine/machine_story_test.h"
 
 namespace distkv::partition {
 namespace {

@@ -1,4 +1,4 @@
-#include "partition/machine.h"
+#include "partition/machine/machine.h"
 
 #include <algorithm>
 #include <utility>
@@ -8,7 +8,7 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "base/overloaded.h"
-#include "partition/staged.h"
+#include "partition/machine/staged.h"
 
 namespace distkv::partition {
 
@@ -332,7 +332,7 @@ Task<Result<Mark>> StoreMachine::flush() {
     co_return *recorded_;
 }
 
-void StoreMachine::begin_anew() {
+void StoreMachine::reset() {
     store_.tier().forget(now_.state.slots);
     life_ = store_.next_life();
     now_ = Record();
@@ -387,7 +387,7 @@ Task<Result<void>> StoreMachine::destroy() {
     storage::Batch batch;
     batch.remove(storage::partition_key(group_));
     remove(rows_of(now_), batch);
-    begin_anew();
+    reset();
     opened_ = false;  // Later flushes write no record of it.
     CO_TRY(co_await store_.apply(std::move(batch)));
     CO_TRY(co_await store_.engine().flush());

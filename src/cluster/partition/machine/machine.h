@@ -10,12 +10,12 @@
 #include <optional>
 
 #include "multiraft/machine.h"
-#include "partition/entry.h"
-#include "partition/gone_keys.h"
-#include "partition/past.h"
-#include "partition/record.h"
-#include "partition/saved_state.h"
-#include "partition/store.h"
+#include "partition/machine/past.h"
+#include "partition/machine/saved_state.h"
+#include "partition/machine/store.h"
+#include "partition/state/entry.h"
+#include "partition/state/record.h"
+#include "partition/write/gone_keys.h"
 #include "storage/checksum.h"
 #include "storage/threshold.h"
 
@@ -122,7 +122,7 @@ private:
     void begin_past_at(time::Hlc stamp, Staged& staged) const;
     world::Task<base::Result<base::Bytes>> own_row(base::Bytes key);
     world::Task<base::Result<void>> open_past();
-    void begin_anew();
+    void reset();
     void note_keys(const Staged& staged);
     void note_events(Staged& staged);
     static void settle(Staged& staged, const multiraft::Mark& after, Record& record);

@@ -1,6 +1,6 @@
 #include "base/mutant.h"
-#include "partition/machine.h"
-#include "partition/machine_story_test.h"
+#include "partition/machine/machine.h"
+#include "partition/machine/machine_story_test.h"
 #include "world/scope.h"
 
 namespace distkv::partition {

@@ -8,8 +8,8 @@
 
 #include "crdt/writer.h"
 #include "memory_engine/memory_engine.h"
-#include "partition/machine.h"
-#include "partition/pieces_test.h"
+#include "partition/machine/machine.h"
+#include "partition/machine/pieces_test.h"
 #include "storage/checksum.h"
 #include "storage/trim.h"
 

@@ -1,5 +1,5 @@
 // Tests what a machine leaves in its engine, and what it does while the engine refuses writes.
-#include "partition/machine.h"
+#include "partition/machine/machine.h"
 
 #include <deque>
 #include <memory>
@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "memory_engine/memory_engine.h"
-#include "partition/pieces_test.h"
+#include "partition/machine/pieces_test.h"
 
 namespace distkv::partition {
 namespace {

@@ -1,4 +1,4 @@
-#include "partition/past.h"
+#include "partition/machine/past.h"
 
 #include <algorithm>
 

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "partition/cut.h"
+#include "partition/regions/cut.h"
 #include "storage/change_set.h"
 #include "storage/version_key.h"
 #include "time/hlc.h"

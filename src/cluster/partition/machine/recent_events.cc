@@ -1,4 +1,4 @@
-#include "partition/recent_events.h"
+#include "partition/machine/recent_events.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "partition/saved_state.h"
+#include "partition/machine/saved_state.h"
 
 #include "base/check.h"
 #include "base/limits.h"

@@ -1,6 +1,6 @@
 // Reads arbitrary bytes as a saved partition. However they are split into pieces, they give the
 // same rows or are refused.
-#include "partition/saved_state.h"
+#include "partition/machine/saved_state.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,9 +1,9 @@
-#include "partition/saved_state.h"
+#include "partition/machine/saved_state.h"
 
 #include <gtest/gtest.h>
 
 #include "base/limits.h"
-#include "partition/pieces_test.h"
+#include "partition/machine/pieces_test.h"
 
 namespace distkv::partition {
 namespace {

@@ -4,9 +4,9 @@
 
 #include "base/check.h"
 #include "base/format.h"
-#include "partition/machine.h"
-#include "partition/saved_state.h"
-#include "partition/sum.h"
+#include "partition/machine/machine.h"
+#include "partition/machine/saved_state.h"
+#include "partition/upkeep/sum.h"
 
 namespace distkv::partition {
 
@@ -136,7 +136,7 @@ Task<Result<void>> StoreMachine::begin_load(const Record& saved) {
     storage::Batch batch;
     remove(rows_of(now_), batch);
     remove(rows_of(saved), batch);
-    begin_anew();
+    reset();
     // A concurrent flush or destroy() needs these too.
     now_.state = saved.state;
     now_.copying = saved.copying;

@@ -1,5 +1,5 @@
 // Saving and loading whole partitions.
-#include "partition/machine_story_test.h"
+#include "partition/machine/machine_story_test.h"
 #include "world/scope.h"
 
 namespace distkv::partition {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "partition/machine.h"
+#include "partition/machine/machine.h"
 
 namespace distkv::partition {
 

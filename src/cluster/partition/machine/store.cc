@@ -1,11 +1,11 @@
-#include "partition/store.h"
+#include "partition/machine/store.h"
 
 #include <utility>
 #include <vector>
 
 #include "base/check.h"
 #include "base/mutant.h"
-#include "partition/machine.h"
+#include "partition/machine/machine.h"
 
 namespace distkv::partition {
 

@@ -19,7 +19,7 @@
 #include "base/id_map.h"
 #include "base/result.h"
 #include "lua/interpreter.h"
-#include "partition/recent_events.h"
+#include "partition/machine/recent_events.h"
 #include "storage/key_load.h"
 #include "storage/memory_tier.h"
 #include "storage/version_key.h"

@@ -1,9 +1,9 @@
 // Events: replicas keep them as entries are applied, and the leader serves them to listeners.
 #include <algorithm>
 
-#include "partition/reads.h"
+#include "partition/machine/staged.h"
+#include "partition/read/reads.h"
 #include "partition/route.h"
-#include "partition/staged.h"
 #include "world/deadline.h"
 
 namespace distkv::partition {

@@ -7,9 +7,9 @@
 #include "base/mutant.h"
 #include "crdt/header.h"
 #include "model/layer.h"
-#include "partition/evaluation.h"
-#include "partition/reads.h"
+#include "partition/read/reads.h"
 #include "partition/route.h"
+#include "partition/write/evaluation.h"
 #include "world/deadline.h"
 
 namespace distkv::partition {
@@ -23,9 +23,9 @@ using world::Task;
 
 namespace {
 
-constexpr time::Duration kSessionPatience = std::chrono::milliseconds(50);
+constexpr time::Duration kSessionTimeout = std::chrono::milliseconds(50);
 // Longer than a home needs to hear from a standby anywhere on Earth.
-constexpr time::Duration kStandbyPatience = std::chrono::milliseconds(500);
+constexpr time::Duration kStandbyTimeout = std::chrono::milliseconds(500);
 
 bool shows_the_home(const GroupState& state, const model::Context& context, bool strong) {
     return state.is_home() && (strong || context.level == model::Level::kEventual);
@@ -150,8 +150,8 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
 }
 
 Task<Result<void>> Reads::await_held_back(GroupId id, time::Hlc at, bool strong) {
-    const time::Duration patience = strong ? kStandbyPermission : kStandbyPatience;
-    if (!co_await world::with_deadline(world_.scheduler(), world_.mono_now() + patience,
+    const time::Duration timeout = strong ? kStandbyPermission : kStandbyTimeout;
+    if (!co_await world::with_deadline(world_.scheduler(), world_.mono_now() + timeout,
                                        standbys_.await_standbys(id, at))) {
         co_return base::fail(Errc::kRedirect,
                              "the standby region has not acknowledged the last write to the key");
@@ -175,7 +175,7 @@ bool Reads::has_seen(GroupId id, const LocalReplica& here, time::Hlc seen) const
 // Waits briefly: a write that the client has just made at the home is already on its way here.
 Task<Result<void>> Reads::await_session(GroupId id, const model::Context& context) {
     CHECK(context.level == model::Level::kSession);
-    const time::MonoTime due = world_.mono_now() + kSessionPatience;
+    const time::MonoTime due = world_.mono_now() + kSessionTimeout;
     while (!has_seen(id, CO_TRY(replicas_.here(id)), context.seen)) {
         if (store_.find(id)->now().state.is_home() ||
             !co_await world::with_deadline(world_.scheduler(), due, follower_.wait_followed())) {

@@ -8,7 +8,7 @@
 #include "base/mutant.h"
 #include "commands/workspace.h"
 #include "model/slot.h"
-#include "partition/reads.h"
+#include "partition/read/reads.h"
 #include "partition/route.h"
 
 namespace distkv::partition {

@@ -10,7 +10,7 @@
 #include "model/past.h"
 #include "model/scan.h"
 #include "model/value_view.h"
-#include "partition/follower.h"
+#include "partition/regions/follower.h"
 
 namespace distkv::partition {
 

@@ -2,9 +2,9 @@
 #include <utility>
 
 #include "base/check.h"
-#include "partition/reads.h"
+#include "partition/read/reads.h"
+#include "partition/read/scan_walk.h"
 #include "partition/route.h"
-#include "partition/scan_walk.h"
 
 namespace distkv::partition {
 

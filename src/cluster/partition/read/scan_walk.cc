@@ -1,4 +1,4 @@
-#include "partition/scan_walk.h"
+#include "partition/read/scan_walk.h"
 
 #include <utility>
 

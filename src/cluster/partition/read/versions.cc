@@ -6,7 +6,7 @@
 #include "base/limits.h"
 #include "commands/evaluate.h"
 #include "model/slot.h"
-#include "partition/reads.h"
+#include "partition/read/reads.h"
 #include "partition/route.h"
 #include "storage/scan.h"
 

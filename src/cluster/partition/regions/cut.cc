@@ -1,4 +1,4 @@
-#include "partition/cut.h"
+#include "partition/regions/cut.h"
 
 #include <algorithm>
 #include <ranges>
@@ -7,8 +7,8 @@
 #include "base/check.h"
 #include "base/fields.h"
 #include "base/mutant.h"
-#include "partition/follower.h"
-#include "partition/staged.h"
+#include "partition/machine/staged.h"
+#include "partition/regions/follower.h"
 
 namespace distkv::partition {
 

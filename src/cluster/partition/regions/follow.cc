@@ -5,7 +5,7 @@
 #include "base/format.h"
 #include "base/mutant.h"
 #include "base/overloaded.h"
-#include "partition/follower.h"
+#include "partition/regions/follower.h"
 
 namespace distkv::partition {
 
@@ -70,7 +70,7 @@ Result<Leading*> Follower::lead_follower(GroupId id, GroupId source, std::uint64
     return leading;
 }
 
-void Follower::take_news(GroupId id, Leading& leading, const Told& told) {
+void Follower::take_news(GroupId id, Leading& leading, const HomeStatus& told) {
     CHECK(leading.tenure.epoch == told.epoch || MUTANT(partition_follows_old_epochs));
     Following& following = leading.following;
     following.current_at_ = std::max(following.current_at_, told.current_at);
@@ -82,7 +82,7 @@ void Follower::take_news(GroupId id, Leading& leading, const Told& told) {
 
 // A leader gives permission only if it is sure that it leads: its lease holds, or it commits an
 // entry. A later leader then knows that all permissions were given before it began.
-Task<Result<Standing>> Follower::follow(GroupId id, Followed next, Told told) {
+Task<Result<BranchStatus>> Follower::follow(GroupId id, Followed next, HomeStatus told) {
     const GroupId source = next.source;
     const std::uint64_t until = next.until;
     Leading* leading = CO_TRY(lead_follower(id, source, told.epoch));
@@ -103,7 +103,7 @@ Task<Result<Standing>> Follower::follow(GroupId id, Followed next, Told told) {
         const std::optional<time::Hlc> newest = CO_TRY(check_entries(
             next, record->state.space(), is_pending ? last.newest : record->seen.newest()));
         if (!newest) {
-            co_return Standing{.differs = true};
+            co_return BranchStatus{.differs = true};
         }
         const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(next)));
         CHECK(at.index > last.index);
@@ -118,11 +118,11 @@ Task<Result<Standing>> Follower::follow(GroupId id, Followed next, Told told) {
     if (until > 0 && (taken >= until || MUTANT(partition_takes_a_part_for_all))) {
         take_news(id, *leading, told);
     }
-    co_return Standing{.taken = taken,
-                       .expects = expects,
-                       .newest = record->seen.newest(),
-                       .permits = told.asks_permission && (appends || host_.is_current(id)),
-                       .reign = record->tip().reign};
+    co_return BranchStatus{.taken = taken,
+                           .expects = expects,
+                           .newest = record->seen.newest(),
+                           .permits = told.asks_permission && (appends || host_.is_current(id)),
+                           .reign = record->tip().reign};
 }
 
 Task<Result<void>> Follower::join(GroupId id, std::uint64_t epoch, Joined home) {
@@ -156,7 +156,7 @@ Result<Survivor> Follower::survivor(GroupId id, bool may_be_empty) {
                     .permitted = world_.mono_now() - leading.following.permitted_at_,
                     .unheard = world_.mono_now() - leading.following.heard_at_,
                     .firm = std::min(record.cuts.firm_at(told), record.seen.newest()),
-                    .was_told = told != time::Hlc{},
+                    .closed_by_home = told != time::Hlc{},
                     .is_verified = leading.following.is_verified_};
 }
 

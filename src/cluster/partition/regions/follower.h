@@ -5,8 +5,8 @@
 
 #include <optional>
 
-#include "partition/following.h"
-#include "partition/standby_gate.h"
+#include "partition/regions/following.h"
+#include "partition/regions/standby_gate.h"
 
 namespace distkv::partition {
 
@@ -16,8 +16,9 @@ public:
         : replicas_(replicas), standbys_(standbys) {}
 
     // Appends entries that the followed branch has committed (entry.h), and returns once they are
-    // committed here too. Appends nothing if they do not begin at Standing::expects.
-    world::Task<base::Result<Standing>> follow(base::GroupId id, Followed next, Told told);
+    // committed here too. Appends nothing if they do not begin at BranchStatus::expects.
+    world::Task<base::Result<BranchStatus>> follow(base::GroupId id, Followed next,
+                                                   HomeStatus told);
 
     // Lets a branch continue in the log of a new home, if it holds what that home began with.
     world::Task<base::Result<void>> join(base::GroupId id, std::uint64_t epoch, Joined home);
@@ -47,7 +48,7 @@ private:
     // follow.cc
     base::Result<Leading*> lead_follower(base::GroupId id, base::GroupId source,
                                          std::uint64_t epoch);
-    void take_news(base::GroupId id, Leading& leading, const Told& told);
+    void take_news(base::GroupId id, Leading& leading, const HomeStatus& told);
 
     // loss.cc
     static base::Result<void> check_listed(Leading& leading, const Record& record,

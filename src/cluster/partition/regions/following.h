@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "partition/reigns.h"
+#include "partition/state/reigns.h"
 #include "time/instant.h"
 
 namespace distkv::partition {
@@ -15,7 +15,7 @@ namespace distkv::partition {
 inline constexpr time::Duration kStandbyPermission = std::chrono::seconds(2);
 
 // What a home tells a branch along with entries of its log. It holds once the branch has them.
-struct Told {
+struct HomeStatus {
     std::uint64_t epoch = 0;
     // The home had no further entries at that time, by the branch's clock. nullopt: it may have
     // had.
@@ -26,7 +26,7 @@ struct Told {
 };
 
 // What the branch answers.
-struct Standing {
+struct BranchStatus {
     std::uint64_t taken = 0;    // The position in the home's log that the branch has committed.
     std::uint64_t expects = 0;  // The same, including pending entries.
     time::Hlc newest;           // The stamp of the last write up to `taken`.
@@ -34,7 +34,7 @@ struct Standing {
     std::uint64_t reign = 0;    // The epoch in which the branch's last reign began.
     bool differs = false;       // The entries were refused: they continue other writes than these.
 
-    bool operator==(const Standing&) const = default;
+    bool operator==(const BranchStatus&) const = default;
 };
 
 // What the leader of a home knows about its own log. After a start on an older copy of its disk,
@@ -65,8 +65,8 @@ struct Survivor {
     time::Duration permitted{};  // Since it last gave permission, at least.
     time::Duration unheard{};    // Since it last got news, from its home or through another region.
     time::Hlc firm;              // It can take back every write above this.
-    bool was_told = false;       // `closed` came from the home. Else it is only the last write.
-    bool is_verified = false;    // Its disk cannot be an older copy: it has caught up since.
+    bool closed_by_home = false;  // `closed` came from the home. Else it is only the last write.
+    bool is_verified = false;     // Its disk cannot be an older copy: it has caught up since.
 
     bool operator==(const Survivor&) const = default;
 };

@@ -1,4 +1,4 @@
-#include "partition/loss.h"
+#include "partition/regions/loss.h"
 
 #include <algorithm>
 #include <set>
@@ -6,9 +6,9 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
-#include "partition/follower.h"
+#include "partition/regions/follower.h"
 #include "partition/route.h"
-#include "partition/writes.h"
+#include "partition/write/writes.h"
 
 namespace distkv::partition {
 

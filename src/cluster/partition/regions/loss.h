@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "partition/record.h"
+#include "partition/state/record.h"
 
 namespace distkv::partition {
 

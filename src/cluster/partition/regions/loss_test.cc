@@ -1,8 +1,8 @@
-#include "partition/loss.h"
+#include "partition/regions/loss.h"
 
 #include <gtest/gtest.h>
 
-#include "partition/entry.h"
+#include "partition/state/entry.h"
 
 namespace distkv::partition {
 namespace {

@@ -1,4 +1,4 @@
-#include "partition/standby_gate.h"
+#include "partition/regions/standby_gate.h"
 
 #include <algorithm>
 #include <utility>

@@ -11,8 +11,8 @@
 #include <optional>
 #include <utility>
 
-#include "partition/following.h"
 #include "partition/local_replicas.h"
+#include "partition/regions/following.h"
 
 namespace distkv::partition {
 
@@ -24,7 +24,7 @@ public:
     [[nodiscard]] base::Result<void> check_permission(base::GroupId id, const LocalReplica& here);
     [[nodiscard]] bool has_permission(base::GroupId id);
 
-    // The streams say whether the branches agree with a home's log. It has no permission otherwise.
+    // A home has permission only while the replicator finds that its branches agree with its log.
     void set_history(std::function<History(base::GroupId)> of) { history_of_ = std::move(of); }
     [[nodiscard]] History history_of(base::GroupId id) const { return history_of_(id); }
 
@@ -33,7 +33,7 @@ public:
     // Tells a following branch that is led here up to which stamp its home's standbys have come.
     void take_acknowledged(base::GroupId id, Leading& leading, time::Hlc until);
 
-    // Returns Told::acknowledged for a branch; nullopt without the directory's permission.
+    // Returns HomeStatus::acknowledged for a branch; nullopt without the directory's permission.
     [[nodiscard]] std::optional<time::Hlc> acknowledged_for(base::GroupId id,
                                                             base::GroupId follower);
 

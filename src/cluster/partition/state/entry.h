@@ -41,9 +41,9 @@
 #include "model/event.h"
 #include "model/feature_level.h"
 #include "model/request.h"
-#include "partition/group_state.h"
-#include "partition/key_counts.h"
-#include "partition/reigns.h"
+#include "partition/state/group_state.h"
+#include "partition/state/key_counts.h"
+#include "partition/state/reigns.h"
 #include "raft/entry.h"
 #include "storage/change_set.h"
 

@@ -1,5 +1,5 @@
 // Any log entry is refused, or keeps its meaning when it is encoded again.
-#include "partition/entry.h"
+#include "partition/state/entry.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "partition/entry.h"
+#include "partition/state/entry.h"
 
 #include <gtest/gtest.h>
 

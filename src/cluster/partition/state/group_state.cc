@@ -1,4 +1,4 @@
-#include "partition/group_state.h"
+#include "partition/state/group_state.h"
 
 #include <string>
 

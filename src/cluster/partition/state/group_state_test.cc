@@ -1,4 +1,4 @@
-#include "partition/group_state.h"
+#include "partition/state/group_state.h"
 
 #include <gtest/gtest.h>
 
@@ -105,7 +105,7 @@ TEST(GroupState, NothingGoesBack) {
     EXPECT_EQ(why(example(), [](GroupState& s) { s.own_space = {7}; }),
               "the storage space of a group cannot change");
 
-    const std::string back = "epoch 5 and policy 2 do not go back";
+    const std::string back = "epoch 5 and policy version 2 cannot decrease";
     EXPECT_EQ(why(example(), [](GroupState& s) { s.epoch = 4; }), back);
     EXPECT_EQ(why(example(), [](GroupState& s) { s.policy_version = 1; }), back);
     EXPECT_EQ(why(example(), [](GroupState& s) { s.epoch = 6; }), "");

@@ -1,4 +1,4 @@
-#include "partition/key_counts.h"
+#include "partition/state/key_counts.h"
 
 #include "crdt/liveness.h"
 

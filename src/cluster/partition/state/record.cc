@@ -1,4 +1,4 @@
-#include "partition/record.h"
+#include "partition/state/record.h"
 
 #include "base/fields.h"
 

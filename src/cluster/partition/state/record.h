@@ -14,12 +14,12 @@
 
 #include "model/version_vector.h"
 #include "multiraft/machine.h"
-#include "partition/cut.h"
-#include "partition/group_state.h"
-#include "partition/key_counts.h"
-#include "partition/reigns.h"
-#include "partition/remembered.h"
-#include "partition/retries.h"
+#include "partition/regions/cut.h"
+#include "partition/state/group_state.h"
+#include "partition/state/key_counts.h"
+#include "partition/state/reigns.h"
+#include "partition/state/remembered.h"
+#include "partition/state/retries.h"
 
 namespace distkv::partition {
 

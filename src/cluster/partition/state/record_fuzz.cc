@@ -1,6 +1,6 @@
 // Any record from an engine or a snapshot is refused, or keeps its meaning and behaviour when it is
 // encoded again.
-#include "partition/record.h"
+#include "partition/state/record.h"
 
 #include <cstddef>
 #include <cstdint>

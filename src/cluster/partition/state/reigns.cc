@@ -1,4 +1,4 @@
-#include "partition/reigns.h"
+#include "partition/state/reigns.h"
 
 #include <algorithm>
 

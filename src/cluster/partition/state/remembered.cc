@@ -1,4 +1,4 @@
-#include "partition/remembered.h"
+#include "partition/state/remembered.h"
 
 #include <algorithm>
 #include <string>

@@ -2,7 +2,7 @@
 
 #include "base/mutant.h"
 #include "base/rng.h"
-#include "partition/remembered.h"
+#include "partition/state/remembered.h"
 
 namespace distkv::partition {
 namespace {

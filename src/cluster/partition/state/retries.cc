@@ -1,4 +1,4 @@
-#include "partition/retries.h"
+#include "partition/state/retries.h"
 
 #include <algorithm>
 

@@ -12,7 +12,7 @@
 #include <set>
 
 #include "model/entry_header.h"
-#include "partition/reigns.h"
+#include "partition/state/reigns.h"
 
 namespace distkv::partition {
 

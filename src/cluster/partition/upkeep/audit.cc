@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "partition/upkeep.h"
+#include "partition/upkeep/upkeep.h"
 
 namespace distkv::partition {
 
@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kSumUpEvery = 1s;
-constexpr time::Duration kBreath = 2ms;  // The pause between two steps; audits are not urgent.
+constexpr time::Duration kAuditPause = 2ms;  // The pause between two steps; audits are not urgent.
 
 }  // namespace
 
@@ -68,7 +68,7 @@ Task<void> Upkeep::sum_up(GroupId id) {
     CHECK(!machine->audited().sum);
     const auto snapshot = std::move(machine->audited().snapshot);
     const auto sum = co_await partition::sum_up(store_, machine->audited().state,
-                                                machine->audited().seen, *snapshot, kBreath);
+                                                machine->audited().seen, *snapshot, kAuditPause);
     if (!sum) {
         world_.log().error("checksum_failed", {{"group", id}, {"why", sum.error()}});
     }

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "partition/upkeep.h"
+#include "partition/upkeep/upkeep.h"
 #include "storage/scan.h"
 
 namespace distkv::partition {

@@ -5,8 +5,8 @@
 #pragma once
 
 #include "base/result.h"
-#include "partition/group_state.h"
-#include "partition/store.h"
+#include "partition/machine/store.h"
+#include "partition/state/group_state.h"
 #include "storage/checksum.h"
 
 namespace distkv::partition {

@@ -1,4 +1,4 @@
-#include "partition/sum.h"
+#include "partition/upkeep/sum.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/format.h"
 #include "base/mutant.h"
-#include "partition/upkeep.h"
+#include "partition/upkeep/upkeep.h"
 
 namespace distkv::partition {
 

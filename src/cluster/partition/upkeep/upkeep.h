@@ -3,9 +3,9 @@
 
 #include <vector>
 
-#include "partition/reads.h"
-#include "partition/sum.h"
-#include "partition/writes.h"
+#include "partition/read/reads.h"
+#include "partition/upkeep/sum.h"
+#include "partition/write/writes.h"
 
 namespace distkv::partition {
 

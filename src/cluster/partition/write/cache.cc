@@ -1,4 +1,4 @@
-#include "partition/cache.h"
+#include "partition/write/cache.h"
 
 #include <algorithm>
 #include <bit>

@@ -11,7 +11,7 @@
 
 #include "base/rng.h"
 #include "model/memory_limit.h"
-#include "partition/key_counts.h"
+#include "partition/state/key_counts.h"
 #include "storage/scan.h"
 
 namespace distkv::partition {

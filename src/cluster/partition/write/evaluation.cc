@@ -1,4 +1,4 @@
-#include "partition/evaluation.h"
+#include "partition/write/evaluation.h"
 
 #include <algorithm>
 #include <utility>

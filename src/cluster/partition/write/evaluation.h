@@ -5,11 +5,11 @@
 
 #include "commands/workspace.h"
 #include "model/request.h"
-#include "partition/gone_keys.h"
-#include "partition/group_state.h"
-#include "partition/key_counts.h"
-#include "partition/overlay.h"
-#include "partition/store.h"
+#include "partition/machine/store.h"
+#include "partition/state/group_state.h"
+#include "partition/state/key_counts.h"
+#include "partition/write/gone_keys.h"
+#include "partition/write/overlay.h"
 
 namespace distkv::partition {
 

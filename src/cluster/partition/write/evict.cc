@@ -7,8 +7,8 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "crdt/liveness.h"
-#include "partition/evaluation.h"
-#include "partition/writes.h"
+#include "partition/write/evaluation.h"
+#include "partition/write/writes.h"
 
 namespace distkv::partition {
 

@@ -1,4 +1,4 @@
-#include "partition/gone_keys.h"
+#include "partition/write/gone_keys.h"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "partition/overlay.h"
+#include "partition/write/overlay.h"
 
 #include <deque>
 #include <utility>

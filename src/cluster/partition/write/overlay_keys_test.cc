@@ -1,7 +1,7 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
-#include "partition/overlay.h"
+#include "partition/write/overlay.h"
 #include "storage/packed_state.h"
 
 namespace distkv::partition {

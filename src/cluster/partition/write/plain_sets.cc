@@ -1,4 +1,4 @@
-#include "partition/plain_sets.h"
+#include "partition/write/plain_sets.h"
 
 #include <algorithm>
 #include <span>

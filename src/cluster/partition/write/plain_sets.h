@@ -5,9 +5,9 @@
 #pragma once
 
 #include "model/request.h"
-#include "partition/group_state.h"
-#include "partition/key_counts.h"
-#include "partition/overlay.h"
+#include "partition/state/group_state.h"
+#include "partition/state/key_counts.h"
+#include "partition/write/overlay.h"
 #include "storage/memory_tier.h"
 
 namespace distkv::partition {

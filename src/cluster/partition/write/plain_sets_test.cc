@@ -1,7 +1,7 @@
-#include "partition/plain_sets.h"
+#include "partition/write/plain_sets.h"
 
-#include "partition/evaluation.h"
 #include "partition/leader_test.h"
+#include "partition/write/evaluation.h"
 
 namespace distkv::partition {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
-#include "partition/writes.h"
+#include "partition/write/writes.h"
 
 namespace distkv::partition {
 

@@ -5,9 +5,9 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "crdt/header.h"
-#include "partition/evaluation.h"
 #include "partition/route.h"
-#include "partition/writes.h"
+#include "partition/write/evaluation.h"
+#include "partition/write/writes.h"
 #include "time/skew_guard.h"
 
 namespace distkv::partition {

@@ -10,8 +10,8 @@
 #include <optional>
 #include <vector>
 
-#include "partition/plain_sets.h"
-#include "partition/standby_gate.h"
+#include "partition/regions/standby_gate.h"
+#include "partition/write/plain_sets.h"
 
 namespace distkv::partition {
 
