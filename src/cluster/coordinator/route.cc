@@ -58,7 +58,7 @@ GroupId Coordinator::nearest_branch(GroupId home) const {
     for (const GroupId group : branches) {
         const directory::Branch& branch = *directory.find(group);
         for (const auto& [id, replica] : branch.replicas) {
-            const world::Address at{replica.node, {0}};
+            const world::Address at = world::data_address(replica.node);
             const auto way = replica.node == parts_.world.node()
                                  ? time::Duration::zero()
                                  : parts_.host.measured_round_trip(at);
@@ -109,7 +109,7 @@ Result<model::SlotId> Coordinator::common_slot(model::KeyspaceId keyspace,
         TRY(check(one.key));
     }
     if (!first) {
-        return base::fail(Errc::kInvalid, "a request has at least one operation");
+        return base::fail(Errc::kInvalid, "a request needs at least one operation");
     }
     return *first;
 }

@@ -2,13 +2,14 @@
 
 #include "base/fields.h"
 #include "base/limits.h"
+#include "base/overloaded.h"
 
 namespace distkv::replication {
 
 using base::Errc;
 using base::Like;
 using base::Result;
-using partition::Standing;
+using partition::BranchStatus;
 
 namespace {
 
@@ -19,10 +20,10 @@ constexpr std::uint8_t kLedBy = 2;
 constexpr std::uint8_t kPermits = 3;
 
 std::uint8_t status_of(const Taken& taken) {
-    if (const auto* standing = std::get_if<Standing>(&taken)) {
-        return standing->permits ? kPermits : kStanding;
-    }
-    return std::get<NotTaken>(taken).leader == base::NodeId{} ? kNotTaken : kLedBy;
+    const base::Overloaded by_kind{
+        [](const BranchStatus& standing) { return standing.permits ? kPermits : kStanding; },
+        [](const NotTaken& why) { return why.leader == base::NodeId{} ? kNotTaken : kLedBy; }};
+    return std::visit(by_kind, taken);
 }
 
 base::Bytes encode_copied(const partition::Copied& copied) {
@@ -33,7 +34,7 @@ Result<partition::Copied> decode_copied(base::ByteView bytes) {
     partition::Entry entry = TRY(partition::decode_entry(bytes, {}));
     auto* const copied = std::get_if<partition::Copied>(&entry.what);
     if (copied == nullptr) {
-        return base::fail(Errc::kCorrupt, "this is no piece of a copy");
+        return base::fail(Errc::kCorrupt, "the entry is not a piece of a copy");
     }
     return std::move(*copied);
 }
@@ -70,7 +71,7 @@ void fields(auto& f, Like<Part> auto& part) {
     }
     f.list(what.entries, base::kUnbounded, "entry", base::BytesUpTo{base::limits::kFrameBytesMax});
     f.check(what.after <= what.until && what.entries.size() == what.until - what.after,
-            "it goes back, or lacks entries, or has too many");
+            "the number of entries does not match their range");
 }
 
 void fields(auto& f, Like<Parcel> auto& parcel) {
@@ -84,7 +85,7 @@ void fields(auto& f, Like<Taken> auto& taken) {
     f.choice(status, kPermits, "status");
     const bool is_taken = status == kStanding || status == kPermits;
     f.alternative(taken, is_taken ? 1 : 0, [status]<class T>(auto& f, T& one) {
-        if constexpr (Like<T, Standing>) {
+        if constexpr (Like<T, BranchStatus>) {
             f(one.taken, one.expects, one.newest, one.reign, one.differs);
             f.derive(one.permits, status == kPermits);
         } else if (status == kLedBy) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "directory/branch.h"
 
 namespace distkv::control {
@@ -17,8 +18,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kWatchEvery = 100ms;
-constexpr time::Duration kSurvivorPatience = 1s;
-constexpr time::Duration kCommandPatience = 3s;
+constexpr time::Duration kSurvivorTimeout = 1s;
+constexpr time::Duration kCommandTimeout = 3s;
 
 }  // namespace
 
@@ -57,8 +58,8 @@ Task<Survivors> Failovers::ask_survivors() {
         }
     };
     const auto ask = [&](NodeId node) -> Task<void> {
-        const auto answer = co_await parts_.calls.ask({node, {0}}, peer::Service::kSurvivors, {},
-                                                      kSurvivorPatience);
+        const auto answer = co_await parts_.calls.ask(
+            world::data_address(node), peer::Service::kSurvivors, {}, kSurvivorTimeout);
         if (answer) {
             add(decode_survivors(*answer).value_or(Survivors()));
         }
@@ -149,12 +150,14 @@ Task<void> Failovers::decide(Survivors survivors) {
     for (auto& [keyspace, moves] : successors) {
         cut_together(state, survivors, last_deposed.at(keyspace), moves);
         for (directory::MoveHome& move : moves) {
-            parts_.world.log().info("home_succeeded", {{"group", move.group},
-                                                       {"by", move.to},
-                                                       {"lossy", move.lossy},
-                                                       {"cuts", move.cuts},
-                                                       {"kept_until", to_string(move.kept_until)},
-                                                       {"after", to_string(move.after)}});
+            CHECK(move.to != move.group);
+            CHECK(!depose.homes.contains(move.group), "a home is deposed before it is succeeded");
+            parts_.world.log().info("branch_promoted", {{"group", move.group},
+                                                        {"by", move.to},
+                                                        {"lossy", move.lossy},
+                                                        {"cuts", move.cuts},
+                                                        {"kept_until", to_string(move.kept_until)},
+                                                        {"after", to_string(move.after)}});
             commands.spawn("move_home", submit(std::move(move)));
         }
     }
@@ -169,7 +172,7 @@ Task<void> Failovers::decide(Survivors survivors) {
 // Only logs a failure: the next round sees the outcome.
 Task<void> Failovers::submit(directory::Command command) {
     const auto answer = co_await parts_.directory.submit(
-        std::move(command), time::Budget::starting(parts_.world.mono_now(), kCommandPatience));
+        std::move(command), time::Budget::starting(parts_.world.mono_now(), kCommandTimeout));
     if (!answer) {
         parts_.world.log().info("failover_delayed", {{"why", answer.error()}});
     }

@@ -1,0 +1,49 @@
+// The directory as placement sees it, and placement's moves as the directory's commands.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "control/probes/probes.h"
+#include "placement/leaders.h"
+#include "placement/planner.h"
+
+namespace distkv::control {
+
+class ClusterView {
+public:
+    // Covers a region's nodes and branches; without a region, all nodes and regionless keyspaces.
+    ClusterView(const directory::State& state, const Probes& probes,
+                directory::RegionId region = {});
+
+    [[nodiscard]] const placement::Cluster& cluster() const { return cluster_; }
+
+    // The node that leads the partition when it is up; others lead meanwhile and give it back.
+    // Returns nullopt if none has been chosen, or if it has gone.
+    [[nodiscard]] static std::optional<base::NodeId> usual_leader_of(
+        const directory::Branch& branch);
+
+    [[nodiscard]] base::GroupId group_of(const placement::PartitionName& name) const;
+
+    // Counts, for each node, the replicas that are joining or leaving.
+    [[nodiscard]] std::map<base::NodeId, std::size_t> moves_by_node() const;
+
+    // Whether the move can start now. It waits for any other change, unless that cannot end by
+    // itself, and until the target node's old replica has gone.
+    [[nodiscard]] bool may_place(base::GroupId group, const placement::Move& move) const;
+    [[nodiscard]] directory::Place place(base::GroupId group, const placement::Move& move) const;
+
+    // Returns nullopt if that replica is already preferred, or the transfer must wait.
+    [[nodiscard]] std::optional<directory::PreferLeader> prefer(
+        base::GroupId group, const placement::Transfer& transfer) const;
+
+private:
+    void add_members();
+    void add_keyspaces(const Probes& probes);
+
+    const directory::State& state_;
+    directory::RegionId region_;
+    placement::Cluster cluster_;
+};
+
+}  // namespace distkv::control

@@ -1,0 +1,295 @@
+// What a node does as the leader of groups.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "control/reconcile/reconciler.h"
+#include "directory/branch.h"
+#include "directory/next_change.h"
+#include "world/deadline.h"
+
+namespace distkv::control {
+
+using base::GroupId;
+using base::NodeId;
+using base::Result;
+using raft::ReplicaId;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kLeadTimeout = 5s;
+
+}  // namespace
+
+const multiraft::GroupView* Reconciler::led(GroupId group, std::uint64_t term) const {
+    const multiraft::GroupView* here = host_.find(group);
+    const bool leads = here != nullptr && here->is_leader() && here->core.term() == term;
+    return leads ? here : nullptr;
+}
+
+void Reconciler::reconcile_led_groups() {
+    for (const GroupId group : host_.groups()) {
+        const multiraft::GroupView* here = host_.find(group);
+        if (here == nullptr || !here->is_leader()) {
+            continue;
+        }
+        LedGroup& led_group = led_groups_[group];
+        if (!led_group.busy) {
+            led_group.busy = true;
+            tasks_.spawn("reconcile", reconcile(group));
+        }
+    }
+}
+
+Task<void> Reconciler::reconcile(GroupId group) {
+    const multiraft::GroupView* here = host_.find(group);
+    if (here != nullptr && here->is_leader()) {
+        const std::uint64_t term = here->core.term();
+        const Result<void> led = co_await world::with_deadline(
+            world_.scheduler(), world_.mono_now() + kLeadTimeout, lead(group, term));
+        if (!led) {
+            world_.log().debug("reconcile_failed",
+                               {{"group", group}, {"why", to_string(led.error())}});
+        }
+    }
+    CHECK(led_groups_[group].busy);
+    led_groups_[group].busy = false;
+}
+
+// Decides only from a copy of the directory that was read since this replica became leader.
+Task<Result<void>> Reconciler::lead(GroupId group, std::uint64_t term) {
+    const multiraft::GroupView* here = led(group, term);
+    if (here == nullptr) {
+        co_return Result<void>();
+    }
+    const std::uint64_t life = here->life;
+    LedGroup& led_group = led_groups_[group];
+    CHECK(led_group.busy, "one task at a time acts for a group");
+    if (led_group.term != term || led_group.life != life) {
+        led_group.term = term;
+        led_group.life = life;
+        led_group.read_in_life = 0;
+        led_group.has_logged_outdated = false;
+        led_group.membership = here->core.membership();
+    }
+    if (here->core.membership() != led_group.membership) {
+        led_group.membership = here->core.membership();
+        world_.log().info("members_changed",
+                          {{"group", group}, {"now", to_string(here->core.membership())}});
+    }
+    if (led_group.read_in_life != client_.copy().life()) {
+        const std::uint64_t copy = client_.copy().life();
+        CO_TRY(co_await client_.catch_up());
+        if (led(group, term) == nullptr) {
+            co_return Result<void>();
+        }
+        led_group.read_in_life = copy;
+    }
+    if (group == kDirectoryGroup) {
+        co_return co_await lead_directory(term);
+    }
+    co_return co_await lead_partition(group, term);
+}
+
+Task<Result<void>> Reconciler::lead_partition(GroupId group, std::uint64_t term) {
+    CHECK(group != kDirectoryGroup);
+    CHECK(led_groups_[group].term == term);
+    CHECK(led_groups_[group].read_in_life != 0, "the directory was read in this term");
+    CO_TRY(co_await configure(group));
+    CO_TRY(co_await reconcile_home(group, term));
+    const multiraft::GroupView* here = led(group, term);
+    if (here == nullptr) {
+        co_return Result<void>();
+    }
+    if (CO_TRY(co_await hand_to_better(group))) {
+        co_return Result<void>();
+    }
+    here = led(group, term);
+    if (here == nullptr) {
+        co_return Result<void>();
+    }
+    CO_TRY(co_await change(
+        group,
+        directory::next_change(client_.state(), group, here->core.membership(),
+                               [&here](ReplicaId id) { return here->core.has_caught_up(id); })));
+    co_return co_await report(group, term);
+}
+
+Task<Result<void>> Reconciler::lead_directory(std::uint64_t term) {
+    CHECK(led_groups_[kDirectoryGroup].term == term);
+    CHECK(led_groups_[kDirectoryGroup].read_in_life != 0, "the directory was read in this term");
+    const multiraft::GroupView* here = led(kDirectoryGroup, term);
+    if (here == nullptr || !client_.state().exists()) {
+        co_return Result<void>();
+    }
+    if (CO_TRY(co_await hand_to_better(kDirectoryGroup))) {
+        co_return Result<void>();
+    }
+    co_return co_await change(kDirectoryGroup,
+                              directory::next_directory_change(
+                                  client_.state(), here->core.membership(),
+                                  [&here](ReplicaId id) { return here->core.has_caught_up(id); }));
+}
+
+Task<Result<void>> Reconciler::configure(GroupId group) {
+    const directory::Branch* branch = client_.state().find(group);
+    const partition::StoreMachine* machine = store_.find(group);
+    if (branch == nullptr || machine == nullptr) {
+        co_return Result<void>();
+    }
+    const directory::Keyspace& keyspace = *client_.state().find(branch->keyspace);
+    const partition::GroupState& now = machine->now().state;
+    const bool is_known = now.is_decided() && now.epoch >= branch->epoch;
+    if (is_known && now.policy_version >= keyspace.policy_version &&
+        now.standbys_version >= branch->standbys.version) {
+        co_return Result<void>();
+    }
+    if (branch->cut != time::Hlc{} && !now.is_home()) {
+        CO_TRY(partitions_.follower.check_cut(group, branch->cut));
+    }
+    partition::GroupState next = now;  // The location of its rows never changes.
+    if (!now.is_decided()) {
+        next.own_space = model::space_of(group);
+    }
+    next.keyspace = branch->keyspace;
+    next.policy_version = keyspace.policy_version;
+    next.lineage = group.value;
+    next.epoch = branch->epoch;
+    next.slots = branch->slots;
+    next.history_ms = keyspace.history_ms;
+    next.limit = keyspace.limit;
+    if (next.limit.is_set()) {
+        next.limit.bytes = std::max<std::uint64_t>(1, next.limit.bytes / keyspace.partitions);
+    }
+    next.follows = branch->follows;
+    next.after = branch->after;
+    next.sealed = (is_known && now.sealed) || branch->deposed != directory::Deposed::kNo;
+    next.has_branches = keyspace.regions.size() > 1;
+    next.has_standbys = !branch->standbys.wanted.empty();
+    next.needs_standby =
+        next.has_branches && keyspace.protection.acknowledge == directory::Acknowledge::kSync;
+    next.standbys_version = branch->standbys.version;
+    next.standbys = branch->standbys.wanted;
+    co_return co_await partitions_.writes.configure(group, next);
+}
+
+Task<Result<void>> Reconciler::change(GroupId group, std::optional<raft::Change> next) {
+    if (!next) {
+        co_return Result<void>();
+    }
+    static_cast<void>(CO_TRY(co_await host_.change(group, *std::move(next))));
+    co_return Result<void>();
+}
+
+// Reports what the directory does not know yet. The change is taken from the copy before the
+// leadership is confirmed, the membership is read after it.
+Task<Result<void>> Reconciler::report(GroupId group, std::uint64_t term) {
+    const directory::Branch* branch = client_.state().find(group);
+    if (branch == nullptr || led(group, term) == nullptr) {
+        co_return Result<void>();
+    }
+    const auto knows = [](const directory::Branch& its, const auto& roles) {
+        return std::ranges::all_of(its.replicas, [&roles](const auto& at) {
+            const auto found = roles.find(at.first);
+            return at.second.role ==
+                   (found == roles.end() ? directory::Role::kNone : found->second);
+        });
+    };
+    const std::uint64_t change = branch->change;
+    if (branch->reported_change >= change &&
+        knows(*branch, directory::roles_of(host_.find(group)->core.membership()))) {
+        co_return Result<void>();
+    }
+    static_cast<void>(CO_TRY(co_await host_.read(group, multiraft::ReadKind::kReadIndex)));
+    const multiraft::GroupView* here = led(group, term);
+    branch = client_.state().find(group);
+    if (here == nullptr || branch == nullptr) {
+        co_return Result<void>();
+    }
+    directory::ReportMembers report{.group = group,
+                                    .index = here->core.membership_index(),
+                                    .change = change,
+                                    .roles = directory::roles_of(here->core.membership())};
+    // An earlier leader that had cut its log may have reported a later index for this membership.
+    if (knows(*branch, report.roles)) {
+        report.index = std::max(report.index, branch->reported_index);
+    }
+    static_cast<void>(CO_TRY(co_await submit(std::move(report))));
+    co_return Result<void>();
+}
+
+// A successor must be a voter that is up and has caught up. Its clock must be right, to stamp.
+bool Reconciler::may_take_over(const multiraft::GroupView& group, ReplicaId id) const {
+    const auto at = client_.addresses().address_of(group.id, id);
+    return group.core.membership().is_voter(id) && group.core.has_caught_up(id) && at &&
+           probes_.is_up(at->node) && !probes_.clocks().off().contains(at->node);
+}
+
+bool Reconciler::may_lead(NodeId node) const {
+    const directory::Member* member = client_.state().find(node);
+    return member != nullptr && member->state == directory::MemberState::kActive &&
+           !probes_.conditions_of(node).any();
+}
+
+Leadership Reconciler::leadership(const multiraft::GroupView& group) const {
+    const directory::State& state = client_.state();
+    std::set<ReplicaId> wanted;
+    Leadership now{.preferred = raft::kNobody,
+                   .clock_is_right = !probes_.clocks().off().contains(world_.node()),
+                   .damaged = group.damaged};
+    if (group.id == kDirectoryGroup) {
+        for (const auto& [node, member] : state.contents().members) {
+            if (member.directory_voter && may_lead(node)) {
+                wanted.insert(member.directory_replica);
+            }
+        }
+    } else if (const auto* partition = state.find(group.id)) {
+        for (const auto& [id, replica] : partition->replicas) {
+            if (replica.is_wanted() && may_lead(replica.node)) {
+                wanted.insert(id);
+            }
+        }
+        now.preferred = partition->preferred_leader;
+        const auto self = partition->replicas.find(group.replica);
+        now.awaits_successor = self != partition->replicas.end() && !self->second.lost &&
+                               may_lead(world_.node()) && directory::is_adding(*partition);
+    }
+    now.stays = wanted.contains(group.replica);
+    for (const raft::Member& voter : group.core.membership().voters) {
+        if (voter.id == group.replica) {
+            continue;
+        }
+        const bool can = may_take_over(group, voter.id);
+        const auto away =
+            can ? host_.round_trip(*client_.addresses().address_of(group.id, voter.id))
+                : time::Duration{};
+        now.others.push_back(
+            {.id = voter.id, .stays = wanted.contains(voter.id), .can = can, .away = away});
+    }
+    return now;
+}
+
+// Returns whether a transfer to another leader has begun.
+Task<Result<bool>> Reconciler::hand_to_better(GroupId group) {
+    const multiraft::GroupView& here = *host_.find(group);
+    CHECK(here.is_leader());
+    const ReplicaId better =
+        here.core.membership().is_joint() ? raft::kNobody : better_leader(leadership(here));
+    if (better == raft::kNobody) {
+        co_return false;
+    }
+    CHECK(better != here.replica);
+    CHECK(here.core.membership().is_voter(better));
+    const directory::Branch* branch = client_.state().find(group);
+    if (here.damaged && branch != nullptr && branch->preferred_leader == here.replica) {
+        // Clear the preference, or this replica would be made leader again at once.
+        static_cast<void>(CO_TRY(
+            co_await submit(directory::PreferLeader{.group = group, .replica = raft::kNobody})));
+    }
+    CO_TRY(co_await host_.transfer(group, better));
+    co_return true;
+}
+
+}  // namespace distkv::control

@@ -1,0 +1,52 @@
+// What machine.cc, branch.cc, cut.cc and listen.cc share.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "partition/machine/machine.h"
+
+namespace distkv::partition {
+
+// The effects of a run of entries, collected before any is applied. All of them apply, or none.
+struct StoreMachine::Staged {
+    storage::Batch batch;
+    struct Set {
+        time::Hlc at;
+        storage::ChangeSet changes;
+        std::optional<std::uint64_t> epoch;  // Set at a branch, which may take it back.
+        base::Bytes writer = {};
+    };
+    std::vector<Set> sets;
+    std::vector<std::pair<time::Hlc, model::Event>> messages;
+    struct Done {
+        model::ProposalId id;
+        std::uint64_t needs_from = 0;
+        time::Hlc at;
+        base::Bytes answer;
+        bool is_taken_back = false;
+    };
+    std::vector<Done> done;
+    model::VersionVector seen;  // As it will be after the run.
+    Cuts cuts;                  // As it will be after the run.
+    bool takes_back = false;    // What the memory tier has is outdated.
+    std::optional<Reigns> reigns;
+    std::optional<GroupState> state;
+    std::optional<Record::Cursor> followed;
+    std::optional<Record::Copying> copying;
+    bool needs_record = false;  // It goes in the same batch, so a crash leaves no unowned rows.
+    std::optional<Remembered> remembered;  // From a copy; replaces the current one.
+    std::optional<Retries> retries;        // From a copy; replaces the current one.
+    KeyCounts counts;                      // As they will be after the run.
+    bool clears = false;  // What the memory tier has is outdated, and so are names of the past.
+    std::optional<time::Hlc> past_from;
+    bool audits = false;
+
+    void note_stamp(const model::EntryHeader& header) {
+        if (header.hlc != time::Hlc{}) {
+            seen.raise({header.hlc, header.origin});
+        }
+    }
+};
+
+}  // namespace distkv::partition

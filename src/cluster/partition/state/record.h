@@ -1,0 +1,71 @@
+// All the replicated state of a partition except the rows of its keys. It is one row of the engine,
+// and the beginning of a saved state.
+//
+//     byte    version, 1
+//     bytes   mark (multiraft/machine.h)
+//     ...     what was applied: version vector
+//     ...     state of the group (group_state.h), counts of keys (key_counts.h), remembered
+//             proposals (remembered.h)
+//     varint  group that is followed, position in its log
+//     varint  of the copy: group, position, attempt, next piece
+//     ...     reigns (reigns.h), retries (retries.h), cuts (cut.h)
+//     varint  index, term of rows_until
+#pragma once
+
+#include "model/version_vector.h"
+#include "multiraft/machine.h"
+#include "partition/regions/cut.h"
+#include "partition/state/group_state.h"
+#include "partition/state/key_counts.h"
+#include "partition/state/reigns.h"
+#include "partition/state/remembered.h"
+#include "partition/state/retries.h"
+
+namespace distkv::partition {
+
+// Returns whether all committed entries up to the index and the term of `bound` are applied. The
+// end of a log may have been replaced, so the index alone might never be reached.
+inline bool has_passed(raft::Position applied, raft::Position bound) {
+    return applied.index >= bound.index || applied.term > bound.term;
+}
+
+struct Record {
+    multiraft::Mark mark;
+    model::VersionVector seen;  // For each origin, all writes up to that stamp are applied.
+    GroupState state;
+    KeyCounts counts;
+    Remembered remembered;
+    // How far the log of another branch has been taken over; 0: nothing of it is here.
+    struct Cursor {
+        base::GroupId source;
+        std::uint64_t index = 0;
+
+        bool operator==(const Cursor&) const = default;
+    };
+    Cursor followed;
+    // A copy that is being built beside the existing rows (entry.h, Copied).
+    struct Copying {
+        Cursor as_of;
+        std::uint64_t attempt = 0;
+        std::uint64_t next_piece = 0;  // 0: none is under way.
+
+        bool operator==(const Copying&) const = default;
+    };
+    Copying copying;
+    Reigns reigns;
+    Retries retries;
+    Cuts cuts;
+    // The state was loaded with rows of later entries, up to this one (machine.h, is_exact).
+    raft::Position rows_until;
+
+    [[nodiscard]] Tip tip() const { return {reigns.last().epoch, seen.newest()}; }
+    // Whether there is a state that can be read.
+    [[nodiscard]] bool is_whole() const { return state.is_home() || followed.index > 0; }
+
+    bool operator==(const Record&) const = default;
+};
+
+base::Bytes encode(const Record& record);
+base::Result<Record> decode_record(base::ByteView bytes);
+
+}  // namespace distkv::partition

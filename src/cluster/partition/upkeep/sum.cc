@@ -1,0 +1,52 @@
+#include "partition/upkeep/sum.h"
+
+#include "base/fields.h"
+
+namespace distkv::partition {
+
+namespace {
+
+constexpr std::size_t kCellsAtOnce = 500;
+constexpr std::size_t kSumLoadBytes = std::size_t{256} << 10;
+
+}  // namespace
+
+world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState state,
+                                                    model::VersionVector seen,
+                                                    const storage::Snapshot& at,
+                                                    time::Duration pause) {
+    storage::Summer summer;
+    if (!state.is_decided()) {
+        co_return summer.finish();
+    }
+    storage::Range rows = storage::slots(state.space(), state.slots);
+    for (;;) {
+        const auto step =
+            CO_TRY(storage::checksum(store.engine(), rows, seen, at, kCellsAtOnce, summer));
+        if (!step.next) {
+            co_return summer.finish();
+        }
+        rows.from = *step.next;
+        if (!step.missing.from.empty() || !step.missing.until.empty()) {
+            CO_TRY(co_await store.engine().prefetch_ranges({step.missing}, kSumLoadBytes, &at));
+        }
+        co_await store.world().sleep_for(pause);
+    }
+}
+
+void fields(auto& f, base::Like<Sum> auto& sum) {
+    f.version(1);
+    f(sum.index);
+    f.fixed(sum.of.high, sum.of.low);
+    f(sum.of.keys, sum.keys_counted);
+}
+
+base::Bytes encode(const Sum& sum) {
+    return base::to_bytes(sum);
+}
+
+base::Result<Sum> decode_sum(base::ByteView bytes) {
+    return base::from_bytes<Sum>(bytes);
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,36 @@
+// The checksum of a replica at one index of its group's log. It is equal on all replicas, unless
+// one of them is damaged.
+//
+//     byte version, 1; varint index; 8 bytes high, 8 bytes low; varint keys; varint keys counted
+#pragma once
+
+#include "base/result.h"
+#include "partition/machine/store.h"
+#include "partition/state/group_state.h"
+#include "storage/checksum.h"
+
+namespace distkv::partition {
+
+struct Sum {
+    std::uint64_t index = 0;
+    storage::Checksum of;
+
+    // The key count in the replica's own record. If it differs from the keys found, the replica is
+    // certainly damaged, even if other replicas agree with it.
+    std::uint64_t keys_counted = 0;
+
+    [[nodiscard]] bool is_sound() const { return keys_counted == of.keys; }
+    bool operator==(const Sum&) const = default;
+};
+
+// Sums up the state's slots in the snapshot, which must hold exactly `seen`. Pauses after each step
+// to leave time for other work.
+world::Task<base::Result<storage::Checksum>> sum_up(Store& store, GroupState state,
+                                                    model::VersionVector seen,
+                                                    const storage::Snapshot& at,
+                                                    time::Duration pause);
+
+base::Bytes encode(const Sum& sum);
+base::Result<Sum> decode_sum(base::ByteView bytes);
+
+}  // namespace distkv::partition

@@ -1,0 +1,43 @@
+#include "partition/write/gone_keys.h"
+
+#include <algorithm>
+
+#include "base/mutant.h"
+#include "commands/evaluate.h"
+#include "model/scan.h"
+
+namespace distkv::partition {
+
+using namespace std::chrono_literals;
+
+void LastWrites::add(base::ByteView key, time::Hlc written) {
+    places_.resize(kPlaces);
+    time::Hlc& place = places_[model::scan_hash(key) % kPlaces];
+    place = std::max(place, written);
+}
+
+time::Hlc LastWrites::last_written(base::ByteView key) const {
+    return places_.empty() ? all_ : std::max(all_, places_[model::scan_hash(key) % kPlaces]);
+}
+
+time::Hlc gone_since(const crdt::Header& header, time::Hlc now) {
+    return header.expired(now) ? time::Hlc::at(time::WallTime(*header.expires_ms * 1ms))
+                               : time::Hlc{};
+}
+
+bool is_as_it_was(const model::Watched& watched, const crdt::KeyState& state, time::Hlc now,
+                  const LastWrites& gone) {
+    const model::Version version = commands::version_of(state, now);
+    if (!model::is_absence(watched.version) || version != model::Version()) {
+        return version == watched.version;
+    }
+    if (watched.version == model::Version() || MUTANT(partition_forgets_gone_keys)) {
+        return true;
+    }
+    // An expired key may still have all its cells.
+    constexpr time::Hlc kBeforeItsTime{};
+    const time::Hlc remains = commands::version_of(state, kBeforeItsTime).hlc;
+    return std::max(remains, gone.last_written(watched.key)) <= watched.version.hlc;
+}
+
+}  // namespace distkv::partition

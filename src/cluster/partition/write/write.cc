@@ -1,0 +1,416 @@
+// Writes, at the leader.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "crdt/header.h"
+#include "partition/route.h"
+#include "partition/write/evaluation.h"
+#include "partition/write/writes.h"
+#include "time/skew_guard.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using model::Reply;
+using model::Request;
+using world::Task;
+
+namespace {
+
+// A longer answer is not remembered: it would be in the log beside the value that it repeats.
+constexpr std::size_t kAnswerBytesMax = 4096;
+
+// A request joins a bundle only up to this size, so that messages and parcels keep their bounds.
+constexpr std::size_t kBundleBytesMax = std::size_t{64} << 10;
+
+// A session may move a group's stamps this far ahead of the clock. A write that needs more waits.
+constexpr time::Duration kStampedAheadMax = std::chrono::seconds(2);
+
+bool needs_room(const Request& request) {
+    return std::ranges::any_of(request.ops, model::needs_room, &model::Op::action);
+}
+
+// A call may take several stamps, a script any number.
+std::size_t stamps_for(const Request& request) {
+    std::size_t count = 0;
+    for (const model::Op& op : request.ops) {
+        count += model::is_wide(op)                               ? time::Hlc::kCounterMax
+                 : std::holds_alternative<model::Call>(op.action) ? 4
+                                                                  : 1;
+    }
+    return count;
+}
+
+// Returns the stamp above which the leader's next write will be.
+time::Hlc stamped_until(const Leading& leading, const LocalReplica& here) {
+    return std::max(
+        {here.group.core.stamp_floor(), leading.writes.newest(), leading.promises.floor()});
+}
+
+Attempt pending(const Leading& leading, std::uint64_t index, Reply reply) {
+    return {PendingWrite{.reply = std::move(reply),
+                         .at = {index, leading.tenure.term},
+                         .life = leading.tenure.life,
+                         .epoch = leading.tenure.epoch}};
+}
+
+Entry entry_of(model::EntryHeader header, const GroupState& state, const Request& request,
+               const Reply& reply, commands::Written written, const KeyCounts& adds) {
+    Entry entry{.header = std::move(header), .what = {}};
+    Outcome& outcome = std::get<Changes>(entry.what).outcomes.emplace_back();
+    outcome.request = request.id;
+    outcome.needs_from = request.needs_from;
+    outcome.client = request.context.client;
+    outcome.answer = encode_answer(reply);
+    if (outcome.answer.size() > kAnswerBytesMax) {
+        outcome.answer.clear();
+    }
+    outcome.adds = adds;
+    outcome.set = std::move(written.changes);
+    outcome.messages = std::move(written.messages);
+    if (state.has_branches) {
+        Hints& hints = outcome.hints;
+        hints.summaries = std::move(written.summaries);
+        for (const auto& [place, by, sum] : written.increments) {
+            hints.increments.push_back({.place = place, .by = by, .sum = sum});
+        }
+        hints.skips_standbys = request.context.write_level == model::WriteLevel::kQuorum;
+        hints.is_strong = request.context.write_level == model::WriteLevel::kStrong;
+    }
+    return entry;
+}
+
+}  // namespace
+
+Task<Result<Reply>> Writes::write(GroupId id, const Request& request) {
+    PendingWrite pending = CO_TRY(co_await begin_write(id, request));
+    CO_TRY(co_await await_write(id, request.context, pending));
+    co_return std::move(pending.reply);
+}
+
+Task<Result<PendingWrite>> Writes::begin_write(GroupId id, const Request& request) {
+    for (int n = 0; n < kAttemptsMax; ++n) {
+        Attempt attempt = CO_TRY(try_write(id, request));
+        if (auto* pending = std::get_if<PendingWrite>(&attempt.result)) {
+            co_return std::move(*pending);
+        }
+        CO_TRY(co_await replicas_.wait(id, attempt, request.context));
+    }
+    co_return base::fail(Errc::kRetry, "the write could not start after many attempts");
+}
+
+// Time may have passed since the write began, and its entry may be applied already.
+Task<Result<void>> Writes::await_write(GroupId id, const model::Context& context,
+                                       PendingWrite& pending) {
+    const multiraft::GroupView* const group = host_.find(id);
+    if (group == nullptr || group->life != pending.life || group->reopening) {
+        co_return base::fail(Errc::kUnknown, "the replica was removed or restarted");
+    }
+    const raft::Position at = pending.at;
+    const bool is_applied = group->applied.at.index >= at.index;
+    if (is_applied ? at.index > 0 && !group->core.log().holds(at)
+                   : group->core.term() != at.term || !group->is_leader()) {
+        co_return base::fail(Errc::kUnknown, "the leader has changed");
+    }
+    if (!is_applied) {
+        const bool explains = context.explanation != nullptr;
+        const time::MonoTime began = explains ? world_.mono_now() : time::MonoTime{};
+        CO_TRY(co_await host_.outcome(id, at));
+        if (explains) {
+            replicas_.explain(id, context, began,
+                              "wrote entry " + std::to_string(at.index) + " of term " +
+                                  std::to_string(at.term) + "; a majority has it on disk",
+                              pending.reply.at);
+        }
+    }
+    const Result<LocalReplica> replica = replicas_.here(id);
+    if (!replica || replica->machine.now().state.epoch != pending.epoch) {
+        co_return base::fail(Errc::kUnknown, "the home of the partition has changed");
+    }
+    if (const GroupState& state = replica->machine.now().state; state.has_branches) {
+        CO_TRY(co_await standbys_.acknowledge(id, state, context, pending.reply));
+    }
+    co_return Result<void>();
+}
+
+// A request is remembered by the stamp in its id, so that must not be too far ahead. If the group's
+// own stamps are ahead, the id may be as late as they are.
+Result<void> Writes::check_request_id(const Leading& leading, const Request& request) const {
+    const time::Hlc named{request.id.sequence};
+    const base::NodeId node{request.id.coordinator};
+    const time::Hlc seen = leading.writes.newest();
+    if (named <= options_.latest_from(node) || named <= seen.ahead_by(time::SkewLimits{}.refusal)) {
+        return {};
+    }
+    return base::fail(Errc::kInvalid, "the request was stamped " + time::to_string(named) +
+                                          ", which is too far ahead: check the clock of node " +
+                                          to_string(node));
+}
+
+// A client's write is stamped above all that the client has seen, in other partitions too. So a
+// session that sees this write also sees those earlier ones, wherever it reads. A token may be
+// forged, so the limit counts from this node's clock, which no session moves.
+Result<void> Writes::stamp_above(Leading& leading, const LocalReplica& here, time::Hlc seen) {
+    if (seen <= stamped_until(leading, here) || MUTANT(partition_ignores_what_writers_saw)) {
+        return {};
+    }
+    const time::Hlc now = std::max(time::Hlc::at(clock_.stamping_wall()), clock_.last());
+    if (seen <= now.ahead_by(kStampedAheadMax)) {
+        leading.promises.raise_floor(seen);
+        return {};
+    }
+    const bool is_soon = seen <= now.ahead_by(time::SkewLimits{}.refusal);
+    return base::fail(is_soon ? Errc::kRetry : Errc::kInvalid,
+                      "the write must be stamped after " + to_string(seen.physical()) +
+                          ", which its session has seen, but the clock of node " +
+                          to_string(world_.node()) + " shows " + to_string(now.physical()) +
+                          "; wait until then, or begin a new session");
+}
+
+Result<Attempt> Writes::try_write(GroupId id, const Request& request) {
+    const LocalReplica replica = TRY(replicas_.here(id));
+    Leading* leading = TRY(replicas_.lead(id, replica));
+    const GroupState& state =
+        leading->proposals.state() ? *leading->proposals.state() : replica.machine.now().state;
+    TRY(check_route(state, request));
+    TRY(check_reign(replica.machine.now().reigns, request.epoch));
+    ++leading->requests;
+    if (leading->proposals.state() && leading->proposals.state()->epoch != leading->tenure.epoch) {
+        return Attempt{AwaitApplied{{leading->proposals.state_index(), leading->tenure.term}}};
+    }
+    TRY(standbys_.check_permission(id, replica));
+    if (state.needs_standby && !state.has_standbys) {
+        return base::fail(Errc::kRetry, "the keyspace is sync, and no second region has it yet");
+    }
+    if (request.context.write_level == model::WriteLevel::kStrong && !state.has_branches) {
+        return base::fail(Errc::kInvalid,
+                          "a strong write waits for a second region, and this keyspace has none; "
+                          "add one, or write at the level quorum");
+    }
+    if (const auto index = leading->writes.overlay_.find(request.id)) {
+        return Attempt{AwaitApplied{{*index, leading->tenure.term}}};
+    }
+    if (const auto answer = TRY(replica.machine.now().remembered.find(request.id))) {
+        if (answer->empty()) {
+            return base::fail(Errc::kUnknown,
+                              "the write was applied, but its reply was too large to keep");
+        }
+        return pending(*leading, 0, TRY(decode_answer(*answer)));
+    }
+    TRY(check_request_id(*leading, request));
+    if (!has_room_(id) && needs_room(request)) {
+        return base::fail(Errc::kFull, "too few replicas of this key have free disk space");
+    }
+    if (leading->writes.clear_index_ > replica.machine.now().mark.at.index) {
+        return Attempt{AwaitApplied{{leading->writes.clear_index_, leading->tenure.term}}};
+    }
+    if (state.limit.is_set() && !request.clears && (request.ops.empty() || needs_room(request))) {
+        if (auto waits = TRY(make_room(id, *leading, replica, state, request))) {
+            return *std::move(waits);
+        }
+    }
+    TRY(stamp_above(*leading, replica, request.context.seen));
+    return request.clears ? clear(id, *leading, replica, request)
+                          : evaluate(id, *leading, replica, request);
+}
+
+// All pending entries come before the Clear, and nothing is evaluated until it is applied. So the
+// leader need not know which keys will exist by then.
+Result<Attempt> Writes::clear(GroupId id, Leading& leading, const LocalReplica& here,
+                              const Request& request) {
+    CHECK(request.clears.has_value());
+    CHECK(leading.writes.clear_index_ <= here.machine.now().mark.at.index, "one Clear at a time");
+    Reply reply;
+    if (auto first = TRY(take_stamps(leading, here, 1, reply.at))) {
+        return *std::move(first);
+    }
+    Entry entry{
+        .header = header_of(leading, leading.proposals.state().value_or(here.machine.now().state),
+                            reply.at),
+        .what = Clear{.needs_from = request.needs_from, .answer = encode_answer(reply)}};
+    entry.header.proposal = request.id;
+    // The keys that go were written before the Clear. For a missing key it is no write.
+    if (here.machine.now().counts.keys > 0 || !leading.writes.overlay_.empty()) {
+        leading.writes.gone_.add_all(leading.writes.newest());
+    }
+    leading.writes.clear_index_ = TRY(append(id, leading, entry, request));
+    return pending(leading, leading.writes.clear_index_, std::move(reply));
+}
+
+// Each write names the one before it, so a branch can tell whether its log has all its orphans.
+model::EntryHeader Writes::header_of(const Leading& leading, const GroupState& state,
+                                     time::Hlc at) const {
+    return {.proposal = {},
+            .hlc = at,
+            .origin = state.origin,
+            .epoch = state.epoch,
+            .policy_version = state.policy_version,
+            .dependencies = state.has_branches ? leading.writes.seen_ : model::VersionVector(),
+            .trace = {},
+            .transaction = {}};
+}
+
+// Returns the index of the entry, which the request shares with the others of this pass. From now
+// on the request counts as pending.
+Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& entry,
+                                     const Request& request) {
+    CHECK(entry.header.hlc > leading.writes.newest() || MUTANT(partition_stamps_go_back),
+          "stamps ascend along the log");
+    CHECK(entry.header.epoch == leading.tenure.epoch);
+    encoded_.clear();
+    encoded_.raw(kBundleHead);
+    encoded_.nested([&] { encode(entry, encoded_); });
+    const base::ByteView body = encoded_.view();
+    if (body.size() > kRequestEntryBytesMax) {
+        return base::fail(Errc::kInvalid,
+                          "the request changes more at once than an entry of the log holds");
+    }
+    WritesInFlight::Bundle& bundle = leading.writes.bundle_;
+    if (bundle.bytes + body.size() <= kBundleBytesMax &&
+        host_.extend(id, bundle.at, body.substr(kBundleHead.size()))) {
+        world_.mark(world::Mark::kEntryShared);
+        bundle.bytes += body.size();
+    } else {
+        bundle = {TRY(host_.append(id, raft::Body(base::Bytes(body)))), body.size()};
+    }
+    const raft::Position at = bundle.at;
+    CHECK(at.term == leading.tenure.term);
+
+    leading.writes.seen_.raise({entry.header.hlc, entry.header.origin});
+    leading.writes.overlay_.put(at.index, request.id);
+    leading.proposals.note_data(at.index);
+    return at.index;
+}
+
+// Takes `count` stamps from `first` on. They are above everything stamped or read here before. They
+// are not below expired_until(), the time of the evaluation, so a key found expired stays so. They
+// need no ceiling: a later leader either has the entry and begins above it, or the entry was never
+// seen. If the group is ahead of the clock, the clock does not follow, because it would pull all
+// other groups along.
+Result<std::optional<Attempt>> Writes::take_stamps(Leading& leading, const LocalReplica& here,
+                                                   std::size_t count, time::Hlc& first) {
+    const time::Hlc above =
+        MUTANT(partition_stamps_go_back) ? time::Hlc{} : stamped_until(leading, here);
+    const auto stamp = clock_.stamp_now();
+    if (!stamp && stamp.error().code == Errc::kRetry) {
+        return Attempt{AwaitClock{}};
+    }
+    leading.promises.raise_expired_until(replicas_.expiry_time(leading));
+    first = std::max(TRY(stamp), time::Hlc{above.word + 1});
+    if (!MUTANT(partition_gone_keys_return)) {
+        first = std::max(first, leading.promises.expired_until());
+    }
+    // The past is read as of the end of a microsecond. Stay in one, so no read sees half a request.
+    if (first.counter() + count > time::Hlc::kCounterMax + 1) {
+        first = time::Hlc{first.end_of_micro().word + 1};
+    }
+    return std::nullopt;
+}
+
+// Nothing waits between the first stamp and the append, so no other request comes in between.
+Result<Attempt> Writes::evaluate(GroupId id, Leading& leading, const LocalReplica& here,
+                                 const Request& request) {
+    const GroupState& state =
+        leading.proposals.state() ? *leading.proposals.state() : here.machine.now().state;
+    CHECK(state.is_home());
+    CHECK(leading.writes.clear_index_ <= here.machine.now().mark.at.index);
+    if (!state.limit.is_set() && options_.notified().empty() &&
+        plain_sets_.take(request, state, leading.writes.overlay_, store_.tier())) {
+        return append_plain_sets(id, leading, here, state, request);
+    }
+    Evaluation evaluation(store_, state, &leading.writes.overlay_);
+    if (!TRY(evaluation.open_keys(request))) {
+        return Attempt{NeedsRows{evaluation.missing()}};
+    }
+    Reply reply;
+    if (auto first = TRY(take_stamps(leading, here, stamps_for(request), reply.at))) {
+        return *std::move(first);
+    }
+    evaluation.workspace().set_seed(request.id.sequence);
+    evaluation.workspace().begin(leading.promises.expired_until(), {reply.at, state.origin},
+                                 leading.writes.seen_);
+    evaluation.workspace().set_notified(options_.notified());
+    if (!TRY(evaluation.run(request, leading.writes.gone_, reply))) {
+        return Attempt{NeedsRows{evaluation.missing()}};
+    }
+    CHECK(reply.watched_changed || reply.answers.size() == request.ops.size());
+    return finish(id, leading, header_of(leading, state, {}), request, evaluation,
+                  std::move(reply));
+}
+
+Result<Attempt> Writes::append_plain_sets(GroupId id, Leading& leading, const LocalReplica& here,
+                                          const GroupState& state, const Request& request) {
+    time::Hlc first;
+    if (auto waits = TRY(take_stamps(leading, here, request.ops.size(), first))) {
+        return *std::move(waits);
+    }
+    Reply reply = plain_sets_.stamp({first, state.origin});
+    CHECK(reply.answers.size() == request.ops.size());
+    Entry entry = entry_of(header_of(leading, state, reply.at), here.machine.now().state, request,
+                           reply, {}, plain_sets_.adds());
+    // The entry borrows the changes, so that the next request finds their buffers again.
+    storage::ChangeSet& borrowed = std::get<Changes>(entry.what).outcomes[0].set;
+    std::swap(borrowed, plain_sets_.changes());
+    const Result<std::uint64_t> index = append(id, leading, entry, request);
+    std::swap(borrowed, plain_sets_.changes());
+    plain_sets_.note_pending(TRY(index), leading.writes.overlay_);
+    return pending(leading, *index, std::move(reply));
+}
+
+// A request that changed nothing is answered at once if a read would be: it depends on no pending
+// write and on no expiry that a later leader may not know of, and this node is certainly the
+// leader. Otherwise it goes into the log like any other.
+Result<Attempt> Writes::finish(GroupId id, Leading& leading, model::EntryHeader header,
+                               const Request& request, Evaluation& evaluation, Reply reply) {
+    commands::Written written = TRY(evaluation.workspace().finish());
+    header.hlc = reply.at = evaluation.workspace().writer().dot.hlc;
+    const Record& record = store_.find(id)->now();
+    // An earlier attempt may still arrive, and must find this answer remembered. Or it changed
+    // something at a former home, and must not count as an orphan there.
+    const bool may_be_retry =
+        request.is_repeated || Retries::began_before(request.id, record.reigns.last());
+    // A strong write makes the state that it has found firm (cut.h), and that takes an entry.
+    const bool is_strong = request.context.write_level == model::WriteLevel::kStrong;
+    if (!evaluation.workspace().has_changes() && !evaluation.rests_on_overlay() && !may_be_retry &&
+        !is_strong && evaluation.gone_since() <= host_.find(id)->core.ceiling() &&
+        host_.lease_index(id)) {
+        reply.at = record.seen.newest();  // It leaves no stamp of its own.
+        return pending(leading, 0, std::move(reply));
+    }
+    const Entry entry = entry_of(std::move(header), record.state, request, reply,
+                                 std::move(written), evaluation.adds());
+    const std::uint64_t index = TRY(append(id, leading, entry, request));
+    if (evaluation.state().limit.is_set()) {
+        note_written(leading, record, evaluation);
+    }
+    note_pending(leading, index, evaluation);
+    return pending(leading, index, std::move(reply));
+}
+
+void Writes::note_pending(Leading& leading, std::uint64_t index, Evaluation& evaluation) {
+    for (auto& [name, key] : evaluation.workspace().keys()) {
+        if (!key.changed) {
+            continue;
+        }
+        const std::uint64_t due_ms =
+            crdt::has_debris(key.core) ? 0 : key.header.expires_ms.value_or(UINT64_MAX);
+        leading.reaping.note_expiry(due_ms);
+        if (crdt::type_at(key.core, key.header, {}) == crdt::Type::kNone) {
+            leading.writes.gone_.add(name, key.written);
+        }
+        leading.writes.overlay_.put(index, storage::key_prefix(key.name), key.core);
+        for (auto& [field, part] : key.parts) {
+            if (part.changed && crdt::has_element(field.first)) {
+                leading.writes.overlay_.put(
+                    index, storage::element_prefix(key.name, field.first, field.second),
+                    part.cells);
+            }
+        }
+    }
+}
+
+}  // namespace distkv::partition

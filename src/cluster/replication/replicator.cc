@@ -1,0 +1,469 @@
+#include "replication/replicator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "raft/core.h"
+#include "world/deadline.h"
+
+namespace distkv::replication {
+
+using base::Errc;
+using base::GroupId;
+using base::NodeId;
+using base::Result;
+using partition::BranchStatus;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kGather = 5ms;        // New commits are batched for this long.
+constexpr time::Duration kQuiet = 50ms;        // The interval of parcels without writes.
+constexpr time::Duration kIdlePoll = 500ms;    // The poll interval without any branch to feed.
+constexpr time::Duration kAgainAfter = 100ms;  // The pause after a part was not taken.
+constexpr time::Duration kSoon = 20ms;
+constexpr time::Duration kParcelTimeout = 5s;
+constexpr time::Duration kGatherForStandby = 1ms;  // Clients wait for these parcels.
+constexpr time::Duration kAskAgainAfter = 500ms;
+constexpr int kInFlightMax = 256;  // Parcels in flight to one node; enough to cross an ocean.
+constexpr std::size_t kInFlightBytesMax = std::size_t{16} << 20;
+constexpr std::size_t kParcelBytes = std::size_t{1} << 20;  // Unless one entry is larger.
+
+}  // namespace
+
+Replicator::Replicator(Parts parts)
+    : parts_(std::move(parts)),
+      history_(parts_),
+      relay_(parts_),
+      under_way_(parts_.world.scheduler()) {
+    parts_.calls.serve(peer::Service::kParcels,
+                       [this](world::Address, base::Bytes parcel, time::Budget) {
+                           return serve(std::move(parcel));
+                       });
+    parts_.calls.serve(peer::Service::kCopies,
+                       [this](world::Address, base::Bytes piece, time::Budget) {
+                           return serve_copy(std::move(piece));
+                       });
+}
+
+Task<void> Replicator::run() {
+    under_way_.spawn("relay", relay_.run());
+    for (;;) {
+        history_.tick();
+        const bool is_busy = co_await round();
+        begin_copies();
+        if (targets_.empty()) {
+            // A branch here may become the home at any time, and its writes wait for replication.
+            const bool may_come = parts_.directory().cluster().regions.size() > 1;
+            co_await parts_.world.sleep_for(may_come ? kQuiet : kIdlePoll);
+            continue;
+        }
+        if (!is_busy) {
+            // Either answer means: look again.
+            static_cast<void>(co_await world::with_deadline(
+                parts_.world.scheduler(), parts_.world.mono_now() + kQuiet, something_new()));
+        }
+        const bool hurries =
+            std::ranges::any_of(targets_, [](const auto& at) { return at.second.is_standby; });
+        co_await parts_.world.sleep_for(hurries ? kGatherForStandby : kGather);
+    }
+}
+
+// Returns the branches whose home is led here and that are due, grouped by their leader's node.
+std::map<NodeId, std::vector<GroupId>> Replicator::due() {
+    std::map<NodeId, std::vector<GroupId>> due;
+    std::map<GroupId, Target> targets;
+    const directory::State& directory = parts_.directory();
+    for (const GroupId source : parts_.host.groups()) {
+        const multiraft::GroupView* const group = parts_.host.find(source);
+        const auto& followers = directory.followers_of(source);
+        if (followers.empty() || group == nullptr || !group->is_leader() ||
+            parts_.store.find(source) == nullptr) {
+            continue;
+        }
+        // No branch gets a copy before the home's log says that the home needs permission.
+        const partition::Record& record = parts_.store.find(source)->now();
+        const partition::GroupState& state = record.state;
+        if (!state.is_home() || !state.has_branches ||
+            history_.of(source) == partition::History::kOutdated) {
+            continue;
+        }
+        for (const GroupId follower : followers) {
+            CHECK(follower != source);
+            targets.insert(targets_.extract(follower));
+            Target& target = targets[follower];
+            if (target.term != group->core.term() || target.life != group->life ||
+                target.epoch != state.epoch) {
+                target = {.source = source,
+                          .term = group->core.term(),
+                          .life = group->life,
+                          .epoch = state.epoch,
+                          .current_at = parts_.world.mono_now()};
+                parts_.host.keep_log(source, 0);  // Keep all until the branch's position is known.
+                histories_.erase(source);
+            }
+            target.is_standby = std::ranges::binary_search(state.standbys, follower);
+            if (directory.is_paused(*directory.find(follower))) {
+                target.again = parts_.world.mono_now() + kIdlePoll;
+            }
+            find_leader(follower, target);
+            target.has = target.leader == NodeId{} ? std::nullopt : target.has;
+            if (target.leader != NodeId{} && target.again <= parts_.world.mono_now()) {
+                due[target.leader].push_back(follower);
+            }
+        }
+        histories_[source].add(
+            {parts_.world.mono_now(), record.mark.at.index, record.seen.newest()});
+    }
+    const std::map<GroupId, Target> ended = std::exchange(targets_, std::move(targets));
+    for (const auto& [follower, target] : ended) {  // Removed, or served by another leader now.
+        parts_.partitions.standbys.wake_answers(target.source);
+        const GroupId source = target.source;
+        if (std::ranges::any_of(targets_,
+                                [&](const auto& at) { return at.second.source == source; })) {
+            continue;  // Another branch still needs the log.
+        }
+        parts_.host.keep_log(target.source, UINT64_MAX);
+        parts_.host.pin_log(target.source, UINT64_MAX);
+        histories_.erase(target.source);
+    }
+    if (!ended.empty()) {
+        keep_logs();
+    }
+    return due;
+}
+
+void Replicator::find_leader(GroupId follower, Target& target) const {
+    NodeId leader = parts_.leader_of(follower);
+    if (leader != target.refused) {
+        target.refused = NodeId{};
+    } else if (leader != NodeId{}) {
+        leader = target.led_by;
+    }
+    if (target.leader != leader) {
+        target.leader = leader;
+        target.asks = false;  // The former leader may never answer.
+    }
+}
+
+// Wakes run() at once.
+void Replicator::wake() {
+    parts_.store.applied().wake_all();
+}
+
+Task<Result<void>> Replicator::something_new() {
+    co_await parts_.store.applied().wait();
+    co_return Result<void>();
+}
+
+// Returns whether there may be more to send.
+Task<bool> Replicator::round() {
+    bool is_busy = false;
+    for (const auto& [node, followers] : due()) {
+        Window& window = windows_[node];
+        if (window.in_flight >= kInFlightMax || window.bytes >= kInFlightBytesMax) {
+            continue;
+        }
+        const time::MonoTime now = parts_.world.mono_now();
+        const auto is_standby = [this](GroupId each) { return targets_.at(each).is_standby; };
+        const bool hurries = window.in_flight == 0 && std::ranges::any_of(followers, is_standby);
+        if (now < window.sent_at + kGather && !hurries) {
+            is_busy = true;
+            continue;
+        }
+        // Read before anything else: "that is all" must be true of a later moment.
+        const Moment said = window.said;
+        for (Packed& packed : co_await pack(node, followers)) {
+            is_busy = true;
+            packed.parcel.echo = said;
+            ++window.in_flight;
+            window.bytes += packed.bytes;
+            window.sent_at = now;
+            under_way_.spawn("parcel", deliver(node, std::move(packed)));
+        }
+    }
+    co_return is_busy;
+}
+
+// Packs a part for each branch that has new entries, or has heard nothing for a while. Returns one
+// parcel, or more if a large entry would make it exceed a frame.
+Task<std::vector<Replicator::Packed>> Replicator::pack(NodeId node,
+                                                       const std::vector<GroupId>& followers) {
+    std::vector<Packed> packed;
+    std::size_t bytes = 0;
+    for (const GroupId follower : followers) {
+        std::optional<Part> part =
+            co_await next_part(follower, kParcelBytes - std::min(kParcelBytes, bytes));
+        const auto target = targets_.find(follower);
+        if (!part || target == targets_.end()) {
+            continue;
+        }
+        const std::optional<time::Hlc> last = add_promises(*part);
+        const bool says_something = target->second.asks || part->what.until > part->what.after ||
+                                    part->acknowledged > target->second.acknowledged;
+        const time::MonoTime now = parts_.world.mono_now();
+        if (!says_something && now < target->second.said_at + kQuiet) {
+            continue;
+        }
+        target->second.said_at = now;
+        target->second.acknowledged = part->acknowledged;
+        const std::size_t more = bytes_of(*part);
+        if (packed.empty() || bytes + more > kPartsBytesMax) {
+            packed.emplace_back();
+            bytes = 0;
+        }
+        bytes += more;
+        packed.back().bytes = bytes;
+        packed.back().sent.push_back({.to = node,
+                                      .group = follower,
+                                      .source = part->what.source,
+                                      .until = part->what.until,
+                                      .round = target->second.round,
+                                      .epoch = part->epoch,
+                                      .at = now,
+                                      .last = last,
+                                      .closed = part->closed});
+        packed.back().parcel.parts.push_back(*std::move(part));
+    }
+    co_return packed;
+}
+
+// Returns nullopt if nothing can be sent to the branch now.
+Task<std::optional<Part>> Replicator::next_part(GroupId follower, std::size_t bytes_max) {
+    Target& target = targets_.at(follower);
+    if (target.copies || target.sent == 0) {
+        co_return std::nullopt;
+    }
+    Part part{.group = follower, .what = {.source = target.source}, .epoch = target.epoch};
+    if (!target.sent) {
+        if (std::exchange(target.asks, true) &&
+            parts_.world.mono_now() < target.said_at + kAskAgainAfter) {
+            co_return std::nullopt;
+        }
+        co_return part;
+    }
+    const std::uint64_t after = *target.sent;
+    CHECK(after > 0, "a branch that has nothing gets a copy");
+    const std::uint64_t round = target.round;
+    part.what.after = after;
+    part.what.until = after;
+    const multiraft::GroupView* source = parts_.host.find(target.source);
+    if (source == nullptr) {
+        co_return std::nullopt;
+    }
+    if (source->applied.at.index > after && bytes_max > 0) {
+        const auto entries = co_await parts_.host.committed(target.source, after, bytes_max);
+        const auto again = targets_.find(follower);
+        if (again == targets_.end() || again->second.round != round ||
+            again->second.sent != after) {
+            co_return std::nullopt;  // A receipt has changed the target meanwhile.
+        }
+        if (!entries || entries->empty()) {
+            if (!entries && entries.error().code == Errc::kNotFound) {
+                again->second.sent = 0;  // The log does not reach back so far.
+                co_return std::nullopt;
+            }
+            again->second.again = parts_.world.mono_now() + kIdlePoll;
+            co_return std::nullopt;
+        }
+        std::size_t bytes = 0;
+        for (const raft::Entry& entry : *entries) {
+            CHECK(entry.index == part.what.until + 1, "replication skips no entry");
+            bytes += entry.body.size();
+            if (bytes > kParcelBytes && part.what.until > after) {
+                break;  // The last entry read may be very large, and is then sent alone.
+            }
+            part.what.entries.emplace_back(
+                entry.kind == raft::EntryKind::kNormal ? entry.body.view() : "");
+            part.what.until = entry.index;
+        }
+        again->second.sent = part.what.until;
+    }
+    co_return part;
+}
+
+// Adds what the home can promise about a part. If the part ends where the log does, returns the
+// stamp of the last write.
+std::optional<time::Hlc> Replicator::add_promises(Part& part) {
+    CHECK(part.what.entries.size() == part.what.until - part.what.after);
+    const GroupId source = part.what.source;
+    const partition::StoreMachine* const machine = parts_.store.find(source);
+    if (machine == nullptr || machine->now().state.epoch != part.epoch) {
+        return std::nullopt;
+    }
+    const partition::Record& record = machine->now();
+    if (part.what.until == 0 && record.state.home_since > 0) {
+        part.began = partition::Joined{source, record.state.home_since, record.reigns,
+                                       record.state.has_standbys};
+    }
+    const auto acknowledged = parts_.partitions.standbys.acknowledged_for(source, part.group);
+    part.asks_permission = acknowledged.has_value();
+    part.acknowledged = acknowledged.value_or(time::Hlc{});
+    const bool is_last = record.mark.at.index == part.what.until;
+    part.is_all = is_last && parts_.partitions.standbys.has_permission(source) &&
+                  parts_.host.is_current(source);
+    if (part.is_all) {
+        part.closed = parts_.partitions.writes.close(source);
+    }
+    return is_last ? std::optional(record.seen.newest()) : std::nullopt;
+}
+
+Task<void> Replicator::deliver(NodeId node, Packed packed) {
+    const std::vector<Sent>& sent = packed.sent;
+    CHECK(!sent.empty());
+    CHECK(sent.size() == packed.parcel.parts.size());
+    const auto answer =
+        co_await parts_.calls.ask(world::data_address(node), peer::Service::kParcels,
+                                  packer_.pack(encode(packed.parcel)), kParcelTimeout);
+    Result<ParcelReply> receipt =
+        answer ? decode_parcel_reply(*answer) : std::unexpected(answer.error());
+    Window& window = windows_[node];
+    CHECK(window.in_flight > 0);
+    CHECK(window.bytes >= packed.bytes);
+    --window.in_flight;
+    window.bytes -= packed.bytes;
+    if (!receipt || receipt->parts.size() != sent.size()) {
+        receipt = ParcelReply{.now = {}, .parts = {}};
+        receipt->parts.resize(sent.size());
+    }
+    const bool is_first = window.said == Moment{} && receipt->now != Moment{};
+    window.said = receipt->now;
+    if (is_first) {
+        wake();  // From now on the node can be told how old its branches are.
+    }
+    for (std::size_t i = 0; i < sent.size(); ++i) {
+        take(sent[i], receipt->parts[i]);
+    }
+    keep_logs();
+}
+
+void Replicator::take(const Sent& sent, const Taken& taken) {
+    const auto found = targets_.find(sent.group);
+    if (found == targets_.end() || found->second.epoch != sent.epoch) {
+        return;
+    }
+    Target& target = found->second;
+    if (const auto* standing = std::get_if<BranchStatus>(&taken)) {
+        if (!history_.agrees(
+                sent.source, sent.group, *standing,
+                standing->taken == sent.until && sent.until > 0 ? sent.last : std::nullopt)) {
+            return;
+        }
+        note_progress(sent, *standing, target);
+    }
+    if (target.round != sent.round || target.leader != sent.to) {
+        return;
+    }
+    target.asks = false;
+    if (const auto* why = std::get_if<NotTaken>(&taken)) {
+        rewind(sent, *why, target);
+        return;
+    }
+    const auto& standing = std::get<BranchStatus>(taken);
+    // Before home_since, the log here was that of a following branch.
+    const partition::StoreMachine* const source = parts_.store.find(target.source);
+    const bool follows_a_home =
+        source != nullptr && standing.expects >= source->now().state.home_since;
+    target.has = follows_a_home ? std::optional(standing.taken) : std::nullopt;
+    target.taken = std::max(target.taken.value_or(0), standing.taken);
+    if (standing.expects != sent.until || !target.sent) {
+        target.sent = follows_a_home ? standing.expects : 0;
+        ++target.round;
+    }
+}
+
+// What a branch has taken stays taken, so every receipt counts, in whatever order they come.
+void Replicator::note_progress(const Sent& sent, const BranchStatus& standing, Target& target) {
+    const partition::StoreMachine* const source = parts_.store.find(sent.source);
+    const directory::Branch* const branch = parts_.directory().find(sent.group);
+    if (source == nullptr || branch == nullptr ||
+        standing.taken < std::max<std::uint64_t>(1, source->now().state.home_since)) {
+        return;
+    }
+    if (sent.last && standing.taken >= sent.until) {
+        target.current_at = std::max(target.current_at, sent.at);
+        target.caught_up = true;
+        target.closed = std::max(target.closed, sent.closed);
+    }
+    target.closed = std::max(target.closed, standing.newest);
+    parts_.partitions.standbys.take_receipt(
+        sent.source, {.epoch = sent.epoch,
+                      .follower = sent.group,
+                      .region = branch->region,
+                      .newest = standing.newest,
+                      .permits_until = standing.permits ? sent.at + partition::kStandbyPermission
+                                                        : time::MonoTime{}});
+    if (target.is_standby && standing.taken != target.has) {
+        wake();  // Reads in the other regions wait to hear of it.
+    }
+}
+
+// Any new leader of the branch has all that was taken before. Only the presumed leader is believed
+// when it names another node, or two nodes that name each other would be asked endlessly.
+void Replicator::rewind(const Sent& sent, const NotTaken& why, Target& target) {
+    const bool knows = why.leader != NodeId{} && !MUTANT(replication_asks_who_led_before);
+    const bool is_new = knows && why.leader == sent.to;  // It has just been elected.
+    const bool names_another = knows && !is_new && sent.to == parts_.leader_of(sent.group);
+    ++target.round;
+    target.has = knows ? target.has : std::nullopt;
+    target.sent = target.has > std::uint64_t{0} ? target.has : std::nullopt;
+    target.refused = names_another ? sent.to : NodeId{};
+    target.led_by = names_another ? why.leader : NodeId{};
+    target.again = parts_.world.mono_now() + (names_another ? 0ms : is_new ? kSoon : kAgainAfter);
+    wake();
+}
+
+void Replicator::keep_logs() {
+    struct Needed {
+        std::uint64_t kept = UINT64_MAX;
+        std::uint64_t pinned = UINT64_MAX;
+    };
+    std::map<GroupId, Needed> needed;
+    for (const auto& [follower, target] : targets_) {
+        Needed& from = needed[target.source];
+        const std::uint64_t taken = target.taken.value_or(0);
+        from.kept = std::min(from.kept, taken);
+        from.pinned = target.copies ? std::min(from.pinned, taken) : from.pinned;
+    }
+    for (const auto& [source, from] : needed) {
+        CHECK(from.kept <= from.pinned);
+        parts_.host.keep_log(source, from.kept);
+        parts_.host.pin_log(source, from.pinned);
+    }
+}
+
+std::optional<partition::Progress> Replicator::progress_of(GroupId follower) const {
+    const auto found = targets_.find(follower);
+    const multiraft::GroupView* const source =
+        found == targets_.end() ? nullptr : parts_.host.find(found->second.source);
+    if (source == nullptr) {
+        return std::nullopt;
+    }
+    const Target& target = found->second;
+    return partition::Progress{.taken = target.has,
+                               .committed = source->applied.at.index,
+                               .lag = parts_.world.mono_now() - target.current_at,
+                               .caught_up = target.caught_up,
+                               .closed = target.closed};
+}
+
+std::optional<partition::Progress> Replicator::progress_of(GroupId follower, time::Hlc cut) const {
+    std::optional<partition::Progress> progress = progress_of(follower);
+    if (!progress || progress->closed <= cut) {
+        return progress;
+    }
+    const auto history = histories_.find(targets_.at(follower).source);
+    const auto step = history == histories_.end() ? std::nullopt : history->second.before(cut);
+    if (!step) {
+        return std::nullopt;
+    }
+    progress->taken = std::min(progress->taken, std::optional(step->index));
+    progress->lag = std::max(progress->lag, parts_.world.mono_now() - step->at);
+    return progress;
+}
+
+}  // namespace distkv::replication
