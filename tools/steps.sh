@@ -81,7 +81,7 @@ step_planted() { build release distkv_planted; }
 
 # The suites that simulate for minutes, or that look for planted bugs.
 DEEP_SUITES='*Long.*:*Bug.*:*Bugs.*:*Mutants.*'
-OS_TESTS='^(cli|gateway|os|wal|rocks_engine)_test$'
+OS_TESTS='^(cli|resp|http|os|wal|rocks_engine)_test$'
 run_unit_tests() {
     [[ ${DEEP:-} ]] || export GTEST_FILTER=-$DEEP_SUITES
     run_ctest release "$@"

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Compares real nodes with a real Redis: the same commands must get the same answers.
 
-    ./dev build release distkv gateway_test && tests/system/same_as_redis.py [LINES [SEED]]
+    ./dev build release distkv resp_test && tests/system/same_as_redis.py [LINES [SEED]]
 
-The grammars of src/front/gateway/testdata/redis run against one node, against three, and against three
+The grammars of src/front/resp/testdata/redis run against one node, against three, and against three
 as a cluster client. Stories that need several connections are in tests/clients/stories.txt. They
 are played on one node, on the first of three, and spread over three.
 """
@@ -23,7 +23,7 @@ from real_nodes import (PATIENCE, ROOT, Redis, expect, free_ports, is_free, sett
 def compare_grammars(what, port, **more):
     given = dict(zip(("DISTKV_COMPARE_LINES", "DISTKV_COMPARE_SEED"), sys.argv[1:] or ["600"]))
     done = subprocess.run(
-        [ROOT / "build/release/bin/gateway_test", "--gtest_filter=*Redis*Same*", "--gtest_brief=1"],
+        [ROOT / "build/release/bin/resp_test", "--gtest_filter=*Redis*Same*", "--gtest_brief=1"],
         env={**os.environ, "DISTKV_COMPARE": f"127.0.0.1:{port}", **given, **more},
         stdout=subprocess.PIPE, text=True, errors="replace", check=False)
     print(done.stdout, end="")

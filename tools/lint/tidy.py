@@ -71,6 +71,8 @@ LIBRARIES = [(re.compile(header), may, may_in_header) for header, may, may_in_he
 # The only headers of these modules that other modules may include.
 PUBLIC_HEADERS = {
     "multiraft": {"host.h", "group_view.h", "machine.h", "blob_machine.h", "refound.h"},
+    "resp": {"server.h", "service.h"},
+    "http": {"server.h", "route.h", "problem.h", "routes/planet.h", "routes/past.h"},
 }
 
 # (file, what it may use): the reason for the exemption. Keep this list short.

@@ -1,5 +1,5 @@
 // Commands that wait for a key, such as BLPOP. They never wait in a partition: one that finds
-// nothing says how long its client wants to wait, and the gateway asks again when a key changes.
+// nothing says how long its client wants to wait, and its node asks again when a key changes.
 // In a transaction or a script they answer at once, as after their timeout.
 //
 // A key of another type is an error only at first. Once the client waits, it counts as missing.

@@ -25,7 +25,7 @@ std::int64_t receivers_of(const Invocation& call, bool is_sharded) {
     return static_cast<std::int64_t>(count);
 }
 
-// Subscribers are known only to their nodes. A gateway adds the number of its own as a last word.
+// Subscribers are known only to their nodes. A node adds the number of its own as a last word.
 // It cannot know the channel of a script, so it sends the audiences along.
 template <Event::Kind Kind>
 Result<void> publish(Invocation& call) {

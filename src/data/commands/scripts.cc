@@ -122,7 +122,7 @@ Result<void> script_time(Invocation& call) {
     return {};
 }
 
-// For clients, rows of the gateway replace all these.
+// For clients, rows of resp/command_table.cc replace all these.
 // clang-format off: a table is read by its columns.
 constexpr Command kScriptCommands[] = {
     {"echo", 2, kFast, kNoKeys, "connection", "1.0.0",

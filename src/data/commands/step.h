@@ -1,5 +1,5 @@
 // What the commands of a family hand to evaluate(), and the errors that they share, in the words of
-// Redis: a gateway passes them on as they are.
+// Redis: clients get them as they are.
 #pragma once
 
 #include <optional>

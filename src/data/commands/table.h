@@ -1,4 +1,4 @@
-// The commands on keys, one row each. Gateways dispatch by these rows and tell clients about them;
+// The commands on keys, one row each. Sessions dispatch by these rows and tell clients about them;
 // partitions and scripts evaluate by them. A command is done in one of two ways:
 //
 //     MakePlan   its words become actions on single keys (plan.h), which HTTP uses too

@@ -1,4 +1,4 @@
-// The sandbox and the bounds. What scripts answer is compared with Redis in the gateway's tests.
+// The sandbox and the bounds. What scripts answer is compared with Redis in resp/redis_test.cc.
 #include "lua/interpreter.h"
 
 #include <string>

@@ -1,7 +1,7 @@
-# The files of the page at "/", as text in the program: page.cc has them from this header.
-set(page_header ${CMAKE_CURRENT_BINARY_DIR}/generated/gateway/page_files.h)
+# Compiles the files of console/ into the program: routes/console.cc includes this header.
+set(page_header ${CMAKE_CURRENT_BINARY_DIR}/generated/http/console_files.h)
 set(page_files "")
-file(GLOB files CONFIGURE_DEPENDS page/*)
+file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/console/*)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${files})
 foreach(file IN LISTS files)
   file(READ ${file} text)
@@ -12,4 +12,4 @@ file(WRITE ${page_header}.new "inline constexpr PageFile kPageFiles[] = {\n${pag
 file(COPY_FILE ${page_header}.new ${page_header} ONLY_IF_DIFFERENT)
 include_directories(${CMAKE_CURRENT_BINARY_DIR}/generated)
 
-distkv_module(gateway TEST_DEPS sim os)
+distkv_module(http TEST_DEPS memory_cluster sim os)

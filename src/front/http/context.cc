@@ -1,14 +1,17 @@
-#include "gateway/http_context.h"
+#include "http/context.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 #include "model/session_token.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using base::Result;
+using service::Cluster;
+using service::Consistency;
+using service::Service;
 using wire::Json;
 
 namespace {
@@ -35,7 +38,7 @@ Result<model::SessionToken> seen_by(Cluster& cluster, wire::HttpFields fields) {
         if (wire::same_name(field.name, kSession)) {
             base::ByteView tokens = field.value;
             do {
-                seen = TRY(seen_with(cluster, seen, wire::take_item(tokens)));
+                seen = TRY(service::seen_with(cluster, seen, wire::take_item(tokens)));
             } while (!tokens.empty());
         }
     }
@@ -45,7 +48,7 @@ Result<model::SessionToken> seen_by(Cluster& cluster, wire::HttpFields fields) {
 Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
                                       base::ByteView keyspace_name) {
     Cluster& cluster = service.cluster();
-    const Keyspace keyspace = TRY(cluster.find_keyspace(keyspace_name));
+    const service::Keyspace keyspace = TRY(cluster.find_keyspace(keyspace_name));
     const model::SessionToken session = TRY(seen_by(cluster, turn.request.fields));
     auto at_stake = std::make_unique<model::SessionToken>(session);
     model::SessionToken* const kept = at_stake.get();
@@ -109,7 +112,7 @@ Result<Consistency> http_read_level(const HttpTurn& turn, Consistency said,
                               "how recent the answer must be stands in the query or in the field "
                               "Consistency, not in both");
         }
-        said = TRY(parse_consistency(*field));
+        said = TRY(service::parse_consistency(*field));
     }
     TRY(check(said));
     if (wire::find_field(turn.request.fields, kSession)) {
@@ -131,13 +134,13 @@ Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
 }
 
 Result<wire::HttpTarget> http_write_options(const HttpTurn& turn, model::Context& context) {
-    Consistency said =
-        TRY(parse_consistency(wire::find_field(turn.request.fields, "Consistency").value_or("")));
+    Consistency said = TRY(service::parse_consistency(
+        wire::find_field(turn.request.fields, "Consistency").value_or("")));
     wire::HttpTarget rest;
     for (const wire::HttpTarget::Parameter& each : turn.target.query) {
         if (each.name != "write_level") {
             rest.query.push_back(each);
-        } else if (!TRY(take_parameter(each.name, each.value, said))) {
+        } else if (!TRY(service::take_parameter(each.name, each.value, said))) {
             return base::fail(base::Errc::kInvalid,
                               "the level of the write is named twice; name it once");
         }
@@ -174,4 +177,4 @@ Json json_of(const model::Certificate& certificate, Service& service, const Http
                         {"session", token_of(cluster, context)}};
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

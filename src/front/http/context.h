@@ -10,12 +10,12 @@
 #include <memory>
 #include <optional>
 
-#include "gateway/http_query.h"
-#include "gateway/http_route.h"
-#include "gateway/service.h"
+#include "http/query.h"
+#include "http/route.h"
+#include "service/service.h"
 #include "wire/json.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 struct HttpContext : model::Context {
     std::unique_ptr<model::SessionToken> at_stake;  // Owns `session`, which must not move.
@@ -24,15 +24,15 @@ struct HttpContext : model::Context {
 };
 
 // The context gets the keyspace's level. An error is the answer to the request.
-std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpTurn& turn,
+std::expected<HttpContext, HttpReply> http_context(service::Service& service, const HttpTurn& turn,
                                                    base::ByteView keyspace);
 
 // Returns the answer if the session must hear of a loss, and counts it as told (model/losses.h).
 // A query for versions carries no session, so its caller asks again afterwards.
-std::optional<HttpReply> http_loss(Service& service, HttpContext& context);
+std::optional<HttpReply> http_loss(service::Service& service, HttpContext& context);
 
 // Returns the answer to a request that the cluster has failed.
-HttpReply http_failure(Service& service, HttpContext& context, const base::Error& error,
+HttpReply http_failure(service::Service& service, HttpContext& context, const base::Error& error,
                        bool writes);
 
 // Reads what a GET asks for, and sets the level in `context`: the one that the request names, else
@@ -41,8 +41,8 @@ base::Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime no
                                          model::Context& context);
 
 // Only sets the level, in the same way. `said` is what the query names.
-base::Result<Consistency> http_read_level(const HttpTurn& turn, Consistency said,
-                                          model::Context& context);
+base::Result<service::Consistency> http_read_level(const HttpTurn& turn, service::Consistency said,
+                                                   model::Context& context);
 
 // Makes `context` that of a write, at the write level that the request names. Returns a target
 // with the rest of the query.
@@ -52,10 +52,10 @@ base::Result<wire::HttpTarget> http_write_options(const HttpTurn& turn, model::C
 void note_seen(HttpContext& context, time::Hlc at);
 
 // Adds the session token for the client's next request, unless the reply has it.
-void add_session(HttpReply& reply, Service& service, const HttpContext& context);
+void add_session(HttpReply& reply, service::Service& service, const HttpContext& context);
 
 wire::Json age_of(const model::Certificate& certificate);  // In milliseconds; null: not known.
-wire::Json json_of(const model::Certificate& certificate, Service& service,
+wire::Json json_of(const model::Certificate& certificate, service::Service& service,
                    const HttpContext& context);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

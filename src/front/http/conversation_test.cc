@@ -1,11 +1,12 @@
-#include "gateway/http_conversation_test.h"
+#include "http/conversation_test.h"
 
 #include <gtest/gtest.h>
 
-#include "gateway/http_planet.h"
+#include "http/routes/planet.h"
+#include "sim/one_node.h"
 #include "wire/http/http_writer.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using world::Task;
 
@@ -89,12 +90,12 @@ Task<HttpClient> HttpStage::connect() {
     co_return HttpClient(*std::move(stream));
 }
 
-void play_http(const HttpStory& story, Server::Options options) {
+void play_http(const HttpStory& story, service::Server::Options options) {
     options.endpoint = "node-1:8009";
-    run_on_a_planet([&](world::World& world) -> Task<void> {
-        MemoryCluster cluster(world);
-        MemoryRegions regions;
-        Service service(world, cluster);
+    const auto program = [&](world::World& world) -> Task<void> {
+        memory_cluster::MemoryCluster cluster(world);
+        memory_cluster::MemoryRegions regions;
+        service::Service service(world, cluster);
         std::string waits_for;
         std::string warning;
         HttpServer server(
@@ -107,7 +108,8 @@ void play_http(const HttpStory& story, Server::Options options) {
         co_await server.stop();
         EXPECT_EQ(server.connections(), 0U);
         EXPECT_EQ(service.http_counters().connections_open, 0U);
-    });
+    };
+    EXPECT_TRUE(sim::run_on_one_node(program)) << "the story has no end";
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,16 +1,16 @@
-// A gateway for HTTP on the simulated planet, and clients that talk to it.
+// An HTTP server on the simulated planet, and clients that talk to it.
 #pragma once
 
 #include <functional>
 #include <memory>
 #include <string>
 
-#include "gateway/conversation_test.h"
-#include "gateway/http_server.h"
-#include "gateway/memory_regions_test.h"
+#include "http/server.h"
+#include "memory_cluster/memory_cluster.h"
+#include "memory_cluster/memory_regions.h"
 #include "wire/http/http_response.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 class HttpClient {
 public:
@@ -37,9 +37,9 @@ private:
 
 struct HttpStage {
     world::World& world;
-    MemoryCluster& cluster;
-    MemoryRegions& regions;
-    Service& service;
+    memory_cluster::MemoryCluster& cluster;
+    memory_cluster::MemoryRegions& regions;
+    service::Service& service;
     HttpServer& server;
     std::string& waits_for;  // What /health reports as missing.
     std::string& warning;    // The warning in /health.
@@ -49,6 +49,6 @@ struct HttpStage {
 using HttpStory = std::function<world::Task<void>(HttpStage& stage)>;
 
 // Runs the story to its end.
-void play_http(const HttpStory& story, Server::Options options = {});
+void play_http(const HttpStory& story, service::Server::Options options = {});
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,9 +1,9 @@
-#include "gateway/http_date.h"
+#include "http/date.h"
 
 #include <string_view>
 #include <utility>
 
-namespace distkv::gateway {
+namespace distkv::http {
 namespace {
 
 constexpr std::string_view kDays = "SunMonTueWedThuFriSat";
@@ -44,4 +44,4 @@ base::Bytes http_date(time::WallTime wall) {
     return out + " GMT";
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

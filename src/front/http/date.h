@@ -4,8 +4,8 @@
 #include "base/bytes.h"
 #include "time/instant.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 base::Bytes http_date(time::WallTime wall);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

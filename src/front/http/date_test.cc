@@ -1,8 +1,8 @@
-#include "gateway/http_date.h"
+#include "http/date.h"
 
 #include <gtest/gtest.h>
 
-namespace distkv::gateway {
+namespace distkv::http {
 namespace {
 
 TEST(HttpDate, IsWrittenAsTheStandardHasIt) {
@@ -22,4 +22,4 @@ TEST(HttpDate, IsWrittenAsTheStandardHasIt) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,4 +1,4 @@
-#include "gateway/openapi.h"
+#include "http/openapi.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,7 +7,7 @@
 #include "wire/http/http_target.h"
 #include "wire/json.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using wire::Json;
 
@@ -115,4 +115,4 @@ base::Bytes openapi(const std::vector<const HttpRoute*>& routes) {
            '\n';
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

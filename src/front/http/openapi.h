@@ -3,10 +3,10 @@
 
 #include <vector>
 
-#include "gateway/http_route.h"
+#include "http/route.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 base::Bytes openapi(const std::vector<const HttpRoute*>& routes);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,4 +1,4 @@
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 
 #include <algorithm>
 #include <array>
@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "wire/http/problem.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using base::Bytes;
 using base::ByteView;
@@ -113,4 +113,4 @@ HttpReply http_problem(const wire::HttpError& error) {
     return problem_as(*kind, error.what);
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

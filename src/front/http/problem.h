@@ -3,17 +3,17 @@
 //     {"type":"/v1/problems/unknown-outcome","title":"The outcome is unknown","status":503,
 //      "detail":"..."}
 //
-// One table (http_problem.cc) says what the kinds are, for programs, people and the reference.
+// One table (problem.cc) says what the kinds are, for programs, people and the reference.
 #pragma once
 
 #include <cstdint>
 #include <span>
 
 #include "base/result.h"
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "wire/http.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 enum class Problem : std::uint8_t {
     kMalformed,
@@ -61,4 +61,4 @@ HttpReply http_problem(const base::Error& error, bool writes);
 // For a request that the decoder refuses.
 HttpReply http_problem(const wire::HttpError& error);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,4 +1,4 @@
-#include "gateway/http_query.h"
+#include "http/query.h"
 
 #include <algorithm>
 #include <charconv>
@@ -8,7 +8,7 @@
 #include "model/past.h"
 #include "time/moment_text.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using base::Result;
 
@@ -69,7 +69,7 @@ Result<HttpView> http_view(const wire::HttpTarget& target, time::WallTime now) {
                 return wrong("limit is a number from 1 to " +
                              std::to_string(model::kPastVersionsMax));
             }
-        } else if (!TRY(take_parameter(name, value, view.consistency))) {
+        } else if (!TRY(service::take_parameter(name, value, view.consistency))) {
             return wrong(
                 "the query has level=strong, session, eventual or bounded with "
                 "max_staleness=500ms, on_lag=redirect, wait, downgrade or fail, certificate=true, "
@@ -88,4 +88,4 @@ Result<void> http_no_query(const wire::HttpTarget& target) {
                                 : wrong("the only parameter here is write_level=quorum or strong");
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

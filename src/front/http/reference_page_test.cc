@@ -11,16 +11,16 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/http_planet.h"
-#include "gateway/http_problem.h"
-#include "gateway/http_server.h"
-#include "gateway/memory_cluster_test.h"
-#include "gateway/memory_regions_test.h"
+#include "http/problem.h"
+#include "http/routes/planet.h"
+#include "http/server.h"
+#include "memory_cluster/memory_cluster.h"
+#include "memory_cluster/memory_regions.h"
 #include "os/node.h"
 #include "os/run_program.h"
 #include "world/off_reactor.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 namespace {
 
 using world::Task;
@@ -145,14 +145,14 @@ TEST(HttpPage, EveryExampleSaysWhatItPrints) {
     auto node = os::Node::make({.node = {1}, .log_lines = [](auto) {}});
     ASSERT_TRUE(node.has_value());
     (*node)->start([&](world::World& world) -> Task<void> {
-        MemoryCluster cluster(world);
-        Service service(world, cluster);
+        memory_cluster::MemoryCluster cluster(world);
+        service::Service service(world, cluster);
         // Act as the home region of `distkv dev`, which answers clients that name no region.
-        MemoryRegions regions;
+        memory_cluster::MemoryRegions regions;
         regions.region = "us-east";
         regions.spread = {.primary = "us-east", .on_the_way = {"eu-west", "asia-pac"}};
         std::ranges::reverse(regions.planet.regions);  // The home comes first.
-        for (RegionFacts& region : regions.planet.regions) {
+        for (service::RegionFacts& region : regions.planet.regions) {
             region.healthy = true;
             region.records = 1;
         }
@@ -173,4 +173,4 @@ TEST(HttpPage, EveryExampleSaysWhatItPrints) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::http

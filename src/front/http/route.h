@@ -11,7 +11,7 @@
 //         co_return http_json(...);  // or http_problem(Problem::kNoSuchPath, "...")
 //     }
 //
-// A route for GET answers HEAD, too. An error is a problem: http_problem.h.
+// A route for GET answers HEAD, too. An error is a problem: problem.h.
 #pragma once
 
 #include <functional>
@@ -19,13 +19,13 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "gateway/counters.h"
+#include "service/counters.h"
 #include "time/budget.h"
 #include "wire/http/http_request.h"
 #include "wire/http/http_target.h"
 #include "world/task.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 // One request, while it is answered. Its target has as many segments as the route's path.
 struct HttpTurn {
@@ -56,7 +56,7 @@ struct HttpRoute {
     // refusal, or nullopt to go on.
     std::function<std::optional<HttpReply>(const HttpTurn& turn)> refuse = nullptr;
     std::size_t body_bytes_max = 0;  // A longer body is refused.
-    Measured measured = Measured::kNot;
+    service::Measured measured = service::Measured::kNot;
 
     // Examples for programs (openapi.h) and people.
     struct Parameter {
@@ -73,4 +73,4 @@ struct HttpRoute {
 HttpReply http_json(base::Bytes json);
 HttpReply http_text(base::Bytes text);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

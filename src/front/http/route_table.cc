@@ -1,17 +1,17 @@
-#include "gateway/http_routes.h"
+#include "http/route_table.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "base/suggestion.h"
-#include "gateway/browser_page.h"
-#include "gateway/http_problem.h"
-#include "gateway/openapi.h"
+#include "http/openapi.h"
+#include "http/problem.h"
+#include "http/routes/console.h"
 #include "wire/http.h"
 #include "wire/json_string.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using base::Bytes;
 using base::ByteView;
@@ -181,7 +181,7 @@ Bytes HttpRoutes::openapi() const {
     for (const Entry& entry : entries_) {
         routes.push_back(&entry.route);
     }
-    return gateway::openapi(routes);
+    return http::openapi(routes);
 }
 
 Bytes HttpRoutes::json() const {
@@ -198,4 +198,4 @@ Bytes HttpRoutes::json() const {
     return json + "]}\n";
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -4,9 +4,9 @@
 #include <expected>
 #include <vector>
 
-#include "gateway/http_route.h"
+#include "http/route.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 class HttpRoutes {
 public:
@@ -34,4 +34,4 @@ private:
     std::vector<Entry> entries_;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

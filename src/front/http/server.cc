@@ -1,18 +1,21 @@
-#include "gateway/http_server.h"
+#include "http/server.h"
 
 #include <iterator>
 #include <utility>
 
-#include "gateway/browser_page.h"
-#include "gateway/http_keys.h"
-#include "gateway/http_kv.h"
-#include "gateway/http_problem.h"
-#include "gateway/http_session.h"
+#include "http/date.h"
+#include "http/problem.h"
+#include "http/routes/console.h"
+#include "http/routes/keys.h"
+#include "http/routes/kv.h"
+#include "http/session.h"
+#include "wire/http/http_writer.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 namespace {
 
-std::vector<HttpRoute> all_routes(Service& service, NodeTold node, std::vector<HttpRoute> more) {
+std::vector<HttpRoute> all_routes(service::Service& service, NodeTold node,
+                                  std::vector<HttpRoute> more) {
     std::vector<HttpRoute> all = node_routes(service, std::move(node));
     all.push_back(page_files_route());
     all.push_back(keys_route(service));
@@ -31,7 +34,7 @@ base::Bytes refusal(world::World& world) {
 
 }  // namespace
 
-HttpServer::HttpServer(Service& service, Server::Options options, NodeTold node,
+HttpServer::HttpServer(service::Service& service, service::Server::Options options, NodeTold node,
                        std::vector<HttpRoute> more_routes)
     : routes_(all_routes(service, std::move(node), std::move(more_routes))),
       server_(service.world(), std::move(options),
@@ -43,4 +46,16 @@ HttpServer::HttpServer(Service& service, Server::Options options, NodeTold node,
                        return std::make_unique<HttpSession>(service, routes_, stream);
                    }}) {}
 
-}  // namespace distkv::gateway
+void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
+                       time::WallTime now) {
+    const base::Bytes date = http_date(now);
+    // A cache may keep an answer, but has to ask whether it still holds.
+    std::vector<wire::HttpField> fields = {{"Date", date}, {"Cache-Control", "no-cache"}};
+    for (const HttpReply::Field& field : reply.fields) {
+        fields.push_back({field.name, field.value});
+    }
+    wire::append_http_answer(
+        out, {.status = reply.status, .fields = fields, .body = reply.body, .manner = manner});
+}
+
+}  // namespace distkv::http

@@ -9,16 +9,17 @@
 
 #include <vector>
 
-#include "gateway/http_node.h"
-#include "gateway/http_routes.h"
-#include "gateway/server.h"
+#include "http/route_table.h"
+#include "http/routes/node.h"
+#include "service/server.h"
+#include "wire/http/http_request.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 class HttpServer {
 public:
     // The service must outlive the server.
-    HttpServer(Service& service, Server::Options options, NodeTold node,
+    HttpServer(service::Service& service, service::Server::Options options, NodeTold node,
                std::vector<HttpRoute> more_routes = {});
 
     // See Server.
@@ -30,7 +31,11 @@ public:
 
 private:
     HttpRoutes routes_;  // Sessions refer to it, so it is declared before the server.
-    Server server_;
+    service::Server server_;
 };
 
-}  // namespace distkv::gateway
+// Appends an answer of this server, dated `now`.
+void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
+                       time::WallTime now);
+
+}  // namespace distkv::http

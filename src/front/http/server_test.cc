@@ -1,11 +1,12 @@
-#include "gateway/http_server.h"
+#include "http/server.h"
 
 #include <gtest/gtest.h>
 
-#include "gateway/http_conversation_test.h"
-#include "gateway/http_problem.h"
+#include "http/conversation_test.h"
+#include "http/problem.h"
+#include "sim/one_node.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 namespace {
 
 using world::Task;
@@ -69,11 +70,11 @@ TEST(HttpServer, CountsWhatItDoes) {
     });
 }
 
-// Adds routes and metrics from outside the gateway, as a node's assembly does.
+// Adds routes and metrics from outside the module, as a node's assembly does.
 TEST(HttpServer, AnswersWhatOthersAdd) {
-    run_on_a_planet([](world::World& world) -> Task<void> {
-        MemoryCluster cluster(world);
-        Service service(world, cluster);
+    const auto program = [](world::World& world) -> Task<void> {
+        memory_cluster::MemoryCluster cluster(world);
+        service::Service service(world, cluster);
         HttpServer server(service, {.endpoint = "node-1:8009"},
                           {.add_metrics = [](metrics::MetricsText& text) -> Task<void> {
                               text.family("distkv_nodes", metrics::Kind::kGauge,
@@ -103,7 +104,8 @@ TEST(HttpServer, AnswersWhatOthersAdd) {
         EXPECT_TRUE((co_await client.ask("POST /v1/cluster/bob", "", "hello!")).starts_with("413"));
         EXPECT_EQ(co_await client.rest(), "");
         co_await server.stop();
-    });
+    };
+    EXPECT_TRUE(sim::run_on_one_node(program)) << "the story has no end";
 }
 
 TEST(HttpServer, ConnectionsAreBounded) {
@@ -204,4 +206,4 @@ TEST(HttpProblems, EveryErrorOfADecoderIsOfAKind) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::http

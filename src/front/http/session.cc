@@ -1,15 +1,15 @@
-#include "gateway/http_session.h"
+#include "http/session.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/mutant.h"
-#include "gateway/http_date.h"
-#include "gateway/http_problem.h"
+#include "http/problem.h"
+#include "http/server.h"
 #include "time/duration_text.h"
 #include "wire/http/http_writer.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using base::ByteView;
 using base::Result;
@@ -50,7 +50,7 @@ Result<time::Duration> patience_in(const HttpRequest& request) {
     return *patience;
 }
 
-time::Budget budget_of(const HttpRequest& request, Service& service) {
+time::Budget budget_of(const HttpRequest& request, service::Service& service) {
     const time::MonoTime now = service.world().mono_now();
     const time::Duration left = service.budget().left(now);
     return time::Budget::starting(now, std::min(left, patience_in(request).value_or(left)));
@@ -65,7 +65,7 @@ HttpReply too_long(const HttpRoute& route) {
 
 }  // namespace
 
-HttpSession::HttpSession(Service& service, const HttpRoutes& routes, world::Stream& stream)
+HttpSession::HttpSession(service::Service& service, const HttpRoutes& routes, world::Stream& stream)
     : service_(service), routes_(routes), stream_(stream), peer_(stream.peer()) {}
 
 Task<void> HttpSession::run() {
@@ -90,7 +90,7 @@ Task<void> HttpSession::run() {
         decoder_.feed(*received);
     }
     idle_ = true;
-    co_await send_away(service_.world(), stream_);
+    co_await service::send_away(service_.world(), stream_);
 }
 
 // Returns false if the connection is to be closed.
@@ -183,7 +183,7 @@ std::optional<HttpReply> HttpSession::judge(const HttpRequest& head) {
 }
 
 void HttpSession::append(const HttpReply& reply, const HttpManner& manner) {
-    HttpCounters& counters = service_.http_counters();
+    service::HttpCounters& counters = service_.http_counters();
     ++counters.answers[reply.status];
     counters.errors += reply.status >= 400 ? 1 : 0;
     append_http_reply(replies_, reply, manner, service_.world().wall_now());
@@ -201,16 +201,4 @@ Task<bool> HttpSession::send() {
     co_return sent.has_value();
 }
 
-void append_http_reply(base::Bytes& out, const HttpReply& reply, const HttpManner& manner,
-                       time::WallTime now) {
-    const base::Bytes date = http_date(now);
-    // A cache may keep an answer, but has to ask whether it still holds.
-    std::vector<wire::HttpField> fields = {{"Date", date}, {"Cache-Control", "no-cache"}};
-    for (const HttpReply::Field& field : reply.fields) {
-        fields.push_back({field.name, field.value});
-    }
-    wire::append_http_answer(
-        out, {.status = reply.status, .fields = fields, .body = reply.body, .manner = manner});
-}
-
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -11,21 +11,21 @@
 
 #include <optional>
 
-#include "gateway/http_routes.h"
-#include "gateway/service.h"
-#include "gateway/session.h"
+#include "http/route_table.h"
+#include "service/service.h"
+#include "service/session.h"
 #include "wire/http/http_request.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
-class HttpSession final : public Session {
+class HttpSession final : public service::Session {
 public:
     // Beyond this, answers are sent before the next request is looked at.
     static constexpr std::size_t kRepliesBytesMax = std::size_t{64} << 10;
     static constexpr std::size_t kReadBytes = std::size_t{64} << 10;
 
     // The arguments must outlive the session.
-    HttpSession(Service& service, const HttpRoutes& routes, world::Stream& stream);
+    HttpSession(service::Service& service, const HttpRoutes& routes, world::Stream& stream);
 
     world::Task<void> run() override;
     [[nodiscard]] bool is_idle() const override { return idle_; }
@@ -40,13 +40,13 @@ private:
     void append(const HttpReply& reply, const wire::HttpManner& manner);
     world::Task<bool> send();
 
-    Service& service_;
+    service::Service& service_;
     const HttpRoutes& routes_;
     world::Stream& stream_;
     const std::string peer_;
     wire::HttpRequestDecoder decoder_;
     base::Bytes replies_;
-    Stopwatch stopwatch_;
+    service::Stopwatch stopwatch_;
     // These two belong to the request that was judged last.
     wire::HttpTarget target_;
     const HttpRoute* route_ = nullptr;
@@ -54,8 +54,4 @@ private:
     bool leaving_ = false;
 };
 
-// Appends an answer of this server, dated `now`.
-void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
-                       time::WallTime now);
-
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,6 +1,6 @@
 // A client sends arbitrary bytes, in pieces whose size the first byte sets. However the input is
 // split, every request gets one valid HTTP answer, and the unsent output stays bounded.
-#include "gateway/http_session.h"
+#include "http/session.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -8,13 +8,16 @@
 #include <utility>
 
 #include "base/check.h"
-#include "gateway/any_cluster_test.h"
-#include "gateway/http_kv.h"
-#include "gateway/http_node.h"
+#include "http/routes/kv.h"
+#include "http/routes/node.h"
+#include "memory_cluster/any_cluster_test.h"
 #include "wire/http/http_response.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 namespace {
+
+using base::Bytes;
+using base::ByteView;
 
 // One answer may exceed the limit: the metrics, or a value.
 constexpr std::size_t kWriteBytesMax = HttpSession::kRepliesBytesMax + (std::size_t{1} << 20);
@@ -45,7 +48,7 @@ std::vector<bool> heads_asked(ByteView input) {
     }
 }
 
-void check_answers(ByteView input, ByteView output, const HttpCounters& counters) {
+void check_answers(ByteView input, ByteView output, const service::HttpCounters& counters) {
     const std::vector<bool> heads = heads_asked(input);
     wire::HttpResponseDecoder decoder;
     decoder.feed(output);
@@ -71,15 +74,15 @@ void check_answers(ByteView input, ByteView output, const HttpCounters& counters
 }
 
 Bytes answered(ByteView input, std::size_t piece) {
-    EmptyWorld world;
-    AnyCluster cluster(world);
-    Service service(world, cluster);
+    memory_cluster::EmptyWorld world;
+    memory_cluster::AnyCluster cluster(world);
+    service::Service service(world, cluster);
     std::vector<HttpRoute> all = kv_routes(service);
     for (HttpRoute& route : node_routes(service, {})) {
         all.push_back(std::move(route));
     }
     const HttpRoutes routes(std::move(all));
-    Recorded stream(input, piece, kWriteBytesMax);
+    memory_cluster::Recorded stream(input, piece, kWriteBytesMax);
     HttpSession session(service, routes, stream);
     world::Scope scope(world.scheduler());
     scope.spawn("session", session.run());
@@ -90,15 +93,15 @@ Bytes answered(ByteView input, std::size_t piece) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::http
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     if (size == 0) {
         return 0;
     }
     const distkv::base::ByteView input(reinterpret_cast<const char*>(data) + 1, size - 1);
-    const auto whole = distkv::gateway::answered(input, input.size());
-    const auto cut = distkv::gateway::answered(input, std::size_t{data[0]} + 1);
+    const auto whole = distkv::http::answered(input, input.size());
+    const auto cut = distkv::http::answered(input, std::size_t{data[0]} + 1);
     // The reported durations depend on which requests arrived together.
     CHECK(whole == cut || whole.contains("distkv_request_seconds"));
     return 0;

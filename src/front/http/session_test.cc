@@ -1,12 +1,12 @@
-#include "gateway/http_session.h"
+#include "http/session.h"
 
 #include <gtest/gtest.h>
 
 #include "base/limits.h"
 #include "base/mutant.h"
-#include "gateway/http_conversation_test.h"
+#include "http/conversation_test.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 namespace {
 
 using world::Task;
@@ -243,5 +243,24 @@ TEST(HttpSession, AForeignPageThatWritesIsNoticed) {
 }
 #endif
 
+TEST(Losses, ARequestGetsATokenToGoOnWith) {
+    play_http([](HttpStage& stage) -> Task<void> {
+        const auto token_in = [](const std::string& answer) {
+            const std::string rest = answer.substr(answer.find("X-DistKV-Session"));
+            return rest.substr(0, rest.find('\n')) + "\r\n";
+        };
+        HttpClient client = co_await stage.connect();
+        const std::string before = co_await client.ask("PUT /v1/kv/default/a", "", "1");
+        stage.cluster.lost = {.all = {{9, "default", {100}}}, .latest = 9, .keyspaces = 1};
+        const std::string told = co_await client.ask("GET /read/a", token_in(before));
+        EXPECT_TRUE(told.contains("lost-in-failover")) << told;
+        const std::string later = co_await client.ask("PUT /v1/kv/default/a", "", "2");
+        for (const std::string& answer : {told, later}) {
+            const std::string read = co_await client.ask("GET /read/a", token_in(answer));
+            EXPECT_TRUE(read.contains(R"("value":"2")")) << read;
+        }
+    });
+}
+
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::http

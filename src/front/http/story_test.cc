@@ -21,9 +21,9 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/http_conversation_test.h"
+#include "http/conversation_test.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 namespace {
 
 using world::Task;
@@ -175,4 +175,4 @@ TEST(HttpStories, WhatIsAnsweredIsWhatIsTold) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,15 +1,15 @@
-#include "gateway/answer.h"
+#include "resp/answer.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "base/mutant.h"
-#include "gateway/error_text.h"
-#include "gateway/losses.h"
 #include "model/slot.h"
+#include "resp/error_text.h"
+#include "resp/losses.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using base::Errc;
 using base::Result;
@@ -127,7 +127,7 @@ model::Level level_of(const Connection& client) {
 
 Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
     if (!turn.client.keyspace) {
-        turn.client.keyspace = TRY(turn.service.cluster().find_keyspace(kDefaultKeyspace));
+        turn.client.keyspace = TRY(turn.service.cluster().find_keyspace(service::kDefaultKeyspace));
     }
     return turn.client.keyspace->id;
 }
@@ -239,7 +239,7 @@ bool answer_at_once(Turn& turn, const Plan& plan, const model::Context& context)
 world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context context) {
     const bool writes = plan.writes();
     const std::size_t ops = plan.ops.size();
-    Cluster& cluster = turn.service.cluster();
+    service::Cluster& cluster = turn.service.cluster();
     if (writes) {
         context.level = model::Level::kStrong;
     }
@@ -260,4 +260,4 @@ world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context co
     say_reply(turn, plan, reply, writes);
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

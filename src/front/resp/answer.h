@@ -6,9 +6,9 @@
 #include <span>
 #include <string>
 
-#include "gateway/command.h"
+#include "resp/command.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 // Fills an empty plan for a command that is_planned(). kInvalid has the text for the client.
 base::Result<void> make_plan(const Turn& turn, const Command& command, Plan& plan);
@@ -47,4 +47,4 @@ bool answer_at_once(Turn& turn, const Plan& plan, const model::Context& context)
 // Takes the operations out of the plan.
 world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context context);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,16 +1,17 @@
 // How a connection waits in a blocking command.
+#include "commands/blocking.h"
+
 #include <algorithm>
 
-#include "commands/blocking.h"
-#include "gateway/answer.h"
-#include "gateway/handlers.h"
-#include "gateway/losses.h"
-#include "gateway/resp_session.h"
-#include "gateway/words.h"
 #include "model/slot.h"
+#include "resp/answer.h"
+#include "resp/handlers/handlers.h"
+#include "resp/losses.h"
+#include "resp/session.h"
+#include "resp/words.h"
 #include "world/deadline.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using Release = Waiters::Waiter::Release;
 using world::Task;
@@ -134,4 +135,4 @@ void answer::client_unblock(Turn& turn) {
     }
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

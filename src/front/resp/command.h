@@ -10,15 +10,15 @@
 #include <variant>
 
 #include "commands/table.h"
-#include "gateway/connection.h"
-#include "gateway/service.h"
+#include "resp/connection.h"
+#include "resp/service.h"
 #include "world/task.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 // One request, while it is answered. The words stay in place until then.
 struct Turn {
-    Service& service;
+    RespService& service;
     Connection& client;
     wire::RespArguments words;
     wire::RespWriter& out;
@@ -43,10 +43,10 @@ inline bool is_planned(const Command& command) {
 }
 
 // Commands about all keys are not measured: their time depends only on the number of keys.
-inline Measured measured(const Command& command) {
-    return command.keys.first == 0 && command.keys.find == nullptr ? Measured::kNot
-           : (command.flags & flag::kWrite) != 0                   ? Measured::kWrite
-                                                                   : Measured::kRead;
+inline service::Measured measured(const Command& command) {
+    return command.keys.first == 0 && command.keys.find == nullptr ? service::Measured::kNot
+           : (command.flags & flag::kWrite) != 0                   ? service::Measured::kWrite
+                                                                   : service::Measured::kRead;
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

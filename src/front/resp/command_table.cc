@@ -1,14 +1,14 @@
-// The commands that the gateway answers itself. Those on keys come from commands/table.h.
+// The commands that this node answers itself. Those on keys come from commands/table.h.
 // One row a command, in the order of names: name, arity, flags, keys, group, since, summary, how.
-#include "gateway/command_table.h"
+#include "resp/command_table.h"
 
 #include <algorithm>
 
 #include "commands/not_built.h"
-#include "gateway/handlers.h"
-#include "gateway/words.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using base::ByteView;
 using namespace flag;
@@ -268,7 +268,7 @@ static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
 
 using commands::kNameBytesMax;
 
-// A row of the gateway replaces the row of the same name that scripts use.
+// A row above replaces the row of the same name that scripts use.
 std::vector<Command> all_rows() {
     std::vector<Command> rows;
     for (const Row& each : kCommands) {
@@ -355,4 +355,4 @@ std::span<const Command> subcommands_of(const Command& container) {
     return {first, last};
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -4,9 +4,9 @@
 #include <span>
 #include <string>
 
-#include "gateway/command.h"
+#include "resp/command.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 // Sorted by name; a container's subcommands follow it.
 std::span<const Command> all_commands();
@@ -30,4 +30,4 @@ std::vector<std::string> category_names(const Command& command);  // "@read", ..
 // The table of docs/reference/commands.md.
 std::string commands_page();
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -5,9 +5,9 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/command_table.h"
+#include "resp/command_table.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
 constexpr std::string_view kPage = "docs/reference/commands.md";
@@ -32,4 +32,4 @@ TEST(CommandsPage, HoldsTheTable) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,9 +1,9 @@
 // Tests the commands on keys, as dialogues with a client.
 #include <gtest/gtest.h>
 
-#include "gateway/conversation_test.h"
+#include "resp/conversation_test.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
 using world::Task;
@@ -271,7 +271,8 @@ TEST(Commands, APartlyDoneWriteIsUnknown) {
         Client client = co_await stage.connect();
         co_await speak(client, {{"MSET a 1 b 2", "OK"}});
         stage.cluster.broken = {
-            model::partition_of(model::slot_of("b"), MemoryCluster::kPartitions).value};
+            model::partition_of(model::slot_of("b"), memory_cluster::MemoryCluster::kPartitions)
+                .value};
         co_await speak(
             client,
             {{"DEL a b",
@@ -283,5 +284,19 @@ TEST(Commands, APartlyDoneWriteIsUnknown) {
     });
 }
 
+TEST(Commands, HelpNamesTheSubcommands) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        EXPECT_TRUE((co_await client.ask("XGROUP HELP")).contains("XGROUP CREATECONSUMER"));
+        EXPECT_TRUE((co_await client.ask("xinfo help")).starts_with("[XINFO CONSUMERS"));
+        EXPECT_TRUE((co_await client.ask("OBJECT HELP")).contains("OBJECT IDLETIME"));
+    });
+}
+
+TEST(Commands, SortStaysInThePartitionOfItsKey) {
+    expect_dialogue(
+        {{"SADD {t}s 1", "1"}, {"SORT {t}s BY {b}*", "(error) " + std::string(model::kCrossSlot)}});
+}
+
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -13,12 +13,12 @@
 #include <vector>
 
 #include "commands/plan.h"
-#include "gateway/consistency.h"
-#include "gateway/own_writes.h"
+#include "resp/own_writes.h"
+#include "service/consistency.h"
 #include "time/instant.h"
 #include "wire/resp.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 struct Command;
 
@@ -82,12 +82,13 @@ struct Connection {
     std::string name;
     std::string library;
     std::string library_version;
-    std::optional<Keyspace> keyspace;      // nullopt: the default one, set on first use.
-    std::set<model::KeyspaceId> selected;  // Every keyspace that it has ever selected.
-    Consistency consistency;               // For its reads; the keyspace supplies what is not set.
-    time::Hlc seen;                        // The latest stamp that its answers have shown.
-    OwnWrites written;             // By commands whose answers show no other client's writes.
-    std::optional<Region> region;  // Where it is. nullopt: looked up by its address on first use.
+    std::optional<service::Keyspace> keyspace;  // nullopt: the default one, set on first use.
+    std::set<model::KeyspaceId> selected;       // Every keyspace that it has ever selected.
+    service::Consistency consistency;  // For its reads; the keyspace supplies what is not set.
+    time::Hlc seen;                    // The latest stamp that its answers have shown.
+    OwnWrites written;                 // By commands whose answers show no other client's writes.
+    std::optional<service::Region>
+        region;  // Where it is. nullopt: looked up by its address on first use.
 
     // What a failover could take from it (model::Context::session). Each request renews `seen`.
     model::SessionToken at_stake;
@@ -149,4 +150,4 @@ struct Connection {
     }
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,9 +1,9 @@
 // Tests the commands about the connection, the node and the cluster.
 #include <gtest/gtest.h>
 
-#include "gateway/conversation_test.h"
+#include "resp/conversation_test.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
 using world::Task;
@@ -214,4 +214,4 @@ TEST(Connections, TheCluster) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

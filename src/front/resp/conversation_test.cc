@@ -1,10 +1,10 @@
-#include "gateway/conversation_test.h"
+#include "resp/conversation_test.h"
 
 #include <gtest/gtest.h>
 
 #include "sim/one_node.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using world::Task;
 
@@ -57,15 +57,11 @@ Task<Client> Stage::connect() {
     co_return Client(*std::move(stream));
 }
 
-void run_on_a_planet(const sim::Program& program) {
-    EXPECT_TRUE(sim::run_on_one_node(program)) << "the story has no end";
-}
-
 void play(const Story& story, RespServer::Options options, Clients clients) {
     options.endpoint = "node-1:6379";
-    run_on_a_planet([&](world::World& world) -> Task<void> {
-        MemoryCluster cluster(world);
-        Service service(world, cluster);
+    const auto program = [&](world::World& world) -> Task<void> {
+        memory_cluster::MemoryCluster cluster(world);
+        RespService service(world, cluster);
         RespServer server(service, options, clients);
         EXPECT_TRUE((co_await server.start()).has_value());
         Stage stage{world, cluster, service, server};
@@ -73,7 +69,8 @@ void play(const Story& story, RespServer::Options options, Clients clients) {
         co_await server.stop();
         EXPECT_EQ(server.connections(), 0U);
         EXPECT_EQ(service.counters().connections_open, 0U);
-    });
+    };
+    EXPECT_TRUE(sim::run_on_one_node(program)) << "the story has no end";
 }
 
 Task<void> speak(Client& client, Dialogue dialogue) {
@@ -93,4 +90,4 @@ void expect_dialogue(const Dialogue& dialogue) {
     }
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

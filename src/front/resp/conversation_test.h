@@ -1,4 +1,4 @@
-// A gateway on the simulated planet, and clients that talk to it in typed lines.
+// A RESP server on the simulated planet, and clients that talk to it in typed lines.
 #pragma once
 
 #include <functional>
@@ -7,11 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "gateway/memory_cluster_test.h"
-#include "gateway/resp_server.h"
+#include "memory_cluster/memory_cluster.h"
+#include "resp/server.h"
 #include "wire/resp/resp_reply.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 class Client {
 public:
@@ -35,16 +35,13 @@ private:
 
 struct Stage {
     world::World& world;
-    MemoryCluster& cluster;
-    Service& service;
+    memory_cluster::MemoryCluster& cluster;
+    RespService& service;
     RespServer& server;
 
     world::Task<Client> connect();
 };
 using Story = std::function<world::Task<void>(Stage& stage)>;
-
-// Runs a program to its end, on one node of a calm planet.
-void run_on_a_planet(const std::function<world::Task<void>(world::World& world)>& program);
 
 // Runs the story to its end.
 void play(const Story& story, RespServer::Options options = {}, Clients clients = Clients::kAny);
@@ -54,4 +51,4 @@ using Dialogue = std::vector<std::pair<std::string, std::string>>;
 void expect_dialogue(const Dialogue& dialogue);
 world::Task<void> speak(Client& client, Dialogue dialogue);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

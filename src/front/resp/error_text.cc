@@ -1,9 +1,9 @@
-#include "gateway/error_text.h"
+#include "resp/error_text.h"
 
 #include <algorithm>
 #include <string_view>
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using base::Errc;
 
@@ -46,4 +46,4 @@ std::string error_text(const base::Error& error, bool writes) {
     return "ERR what is stored cannot be read: " + error.detail;
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -16,8 +16,8 @@
 
 #include "base/result.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 std::string error_text(const base::Error& error, bool writes);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,4 +1,4 @@
-#include "gateway/grammar_test.h"
+#include "resp/grammar_test.h"
 
 #include <algorithm>
 #include <cmath>
@@ -10,7 +10,7 @@
 
 #include "base/check.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using wire::RespValue;
 
@@ -194,4 +194,4 @@ bool are_alike(RespValue one, RespValue other, const std::set<std::string>& mark
     return are_alike_in_order(one, other, marks);
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -26,7 +26,7 @@
 #include "base/rng.h"
 #include "wire/resp/resp_reply.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 struct Line {
     std::string text;
@@ -55,4 +55,4 @@ private:
 
 bool are_alike(wire::RespValue one, wire::RespValue other, const std::set<std::string>& marks);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

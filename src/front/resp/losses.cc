@@ -1,16 +1,16 @@
-#include "gateway/losses.h"
+#include "resp/losses.h"
 
 #include <optional>
 
-#include "gateway/answer.h"
-#include "gateway/error_text.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 namespace {
 
 // Returns the refusal if the connection must hear of a loss, and counts it as told.
-std::optional<base::Error> take_loss(Service& service, Connection& client) {
+std::optional<base::Error> take_loss(RespService& service, Connection& client) {
     model::SessionToken session = client.token();
     const model::Losses& losses = service.cluster().losses();
     if (!client.keyspace || client.cleared() >= losses.latest) {
@@ -49,7 +49,7 @@ bool tells_loss(Turn& turn, const Command& command) {
     return true;
 }
 
-void note_failure(Service& service, Connection& client, base::Error& error) {
+void note_failure(RespService& service, Connection& client, base::Error& error) {
     if (model::is_lost_in_failover(error)) {
         error = take_loss(service, client).value_or(error);
     }
@@ -60,4 +60,4 @@ void say_failure(Turn& turn, base::Error error, bool writes) {
     turn.out.error(error_text(error, writes));
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,16 +1,16 @@
 // Tells a connection that a failover may have lost what it has written or read (model/losses.h).
 #pragma once
 
-#include "gateway/command.h"
+#include "resp/command.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 // Answers LOST, and returns true, if the connection must hear of a loss before that command.
 bool tells_loss(Turn& turn, const Command& command);
 
 // Call it with each error of the cluster that the client will get. A LOST then counts as told.
-void note_failure(Service& service, Connection& client, base::Error& error);
+void note_failure(RespService& service, Connection& client, base::Error& error);
 // The same, and answers with the error.
 void say_failure(Turn& turn, base::Error error, bool writes);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

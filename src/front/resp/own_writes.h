@@ -9,7 +9,7 @@
 #include "model/key_name.h"
 #include "time/hlc.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 class OwnWrites {
 public:
@@ -28,4 +28,4 @@ private:
     time::Hlc latest_;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,15 +1,15 @@
-#include "gateway/pipeline.h"
+#include "resp/pipeline.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
-#include "gateway/answer.h"
-#include "gateway/error_text.h"
-#include "gateway/losses.h"
 #include "model/slot.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/losses.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using base::Errc;
 using base::Result;
@@ -58,7 +58,7 @@ bool Pipeline::is_full() const {
            answered_.size() >= kAnsweredBytesMax;
 }
 
-Task<void> Pipeline::run(Service& service, model::Context context, Connection& client) {
+Task<void> Pipeline::run(RespService& service, model::Context context, Connection& client) {
     done_ = co_await service.cluster().run_each(context, ops_);
     CHECK(done_.size() == ops_.size());
     if (!std::ranges::all_of(done_, &Result<Done>::has_value)) {
@@ -87,7 +87,7 @@ Task<void> Pipeline::run(Service& service, model::Context context, Connection& c
 }
 
 // A partition without room refuses all its operations together, also the reads and removals.
-Task<void> Pipeline::repeat_what_needs_no_room(Service& service, model::Context context) {
+Task<void> Pipeline::repeat_what_needs_no_room(RespService& service, model::Context context) {
     std::vector<std::size_t> places;
     std::vector<model::Op> ops;
     for (std::size_t i = 0; i < ops_.size(); ++i) {
@@ -132,4 +132,4 @@ std::optional<base::ByteView> Pipeline::say_next(wire::RespWriter& out) {
     return base::ByteView(answered_).substr(from, until - from);
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -12,11 +12,11 @@
 #include <span>
 #include <vector>
 
-#include "gateway/command.h"
-#include "gateway/connection.h"
-#include "gateway/service.h"
+#include "resp/command.h"
+#include "resp/connection.h"
+#include "resp/service.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 class Pipeline {
 public:
@@ -36,7 +36,7 @@ public:
     [[nodiscard]] std::span<const model::Op> ops() const { return ops_; }
 
     // Runs the operations, and adds each result to the client's session.
-    world::Task<void> run(Service& service, model::Context context, Connection& client);
+    world::Task<void> run(RespService& service, model::Context context, Connection& client);
 
     // Writes the reply to the next command of the pipeline, and returns the held replies that
     // follow it. Returns nullopt once all are written; the pipeline is then empty.
@@ -50,7 +50,7 @@ private:
         std::size_t answered_from;  // Where the replies after its own begin in `answered_`.
     };
 
-    world::Task<void> repeat_what_needs_no_room(Service& service, model::Context context);
+    world::Task<void> repeat_what_needs_no_room(RespService& service, model::Context context);
 
     std::vector<model::Op> ops_;
     std::vector<Waiting> waiting_;
@@ -62,4 +62,4 @@ private:
     std::size_t values_ = 0;  // Operations that may answer with a whole value.
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,31 +1,31 @@
-// Runs redis-cli and redis-benchmark against the gateway, over real sockets.
+// Runs redis-cli and redis-benchmark against the server, over real sockets.
 #include <array>
 #include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
 
-#include "gateway/memory_cluster_test.h"
-#include "gateway/resp_server.h"
+#include "memory_cluster/memory_cluster.h"
 #include "os/node.h"
 #include "os/run_program.h"
+#include "resp/server.h"
 #include "world/off_reactor.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
-// Starts a gateway and runs the command, with "-p PORT" inserted after the program's name.
-std::string run_beside_a_gateway(std::vector<std::string> words) {
+// Starts a server and runs the command, with "-p PORT" inserted after the program's name.
+std::string run_beside_a_server(std::vector<std::string> words) {
     std::string output;
     auto node = os::Node::make({.node = {1}, .log_lines = [](auto) {}});
     EXPECT_TRUE(node.has_value());
     (*node)->start([&](World& world) -> Task<void> {
-        MemoryCluster cluster(world);
-        Service service(world, cluster);
+        memory_cluster::MemoryCluster cluster(world);
+        RespService service(world, cluster);
         RespServer server(service, {.endpoint = "127.0.0.1:0"});
         EXPECT_TRUE((co_await server.start()).has_value());
         words.insert(words.begin() + 1, {"-p", std::to_string(server.port())});
@@ -54,14 +54,14 @@ TEST(RealWorld, RedisCliIsAtHome) {
     for (const auto& [arguments, printed] : kTable) {
         std::vector<std::string> words = {"redis-cli"};
         words.insert(words.end(), arguments.begin(), arguments.end());
-        EXPECT_EQ(run_beside_a_gateway(words), printed) << arguments[0];
+        EXPECT_EQ(run_beside_a_server(words), printed) << arguments[0];
     }
 }
 
 TEST(RealWorld, RedisBenchmarkRuns) {
     const std::string output =
-        run_beside_a_gateway({"redis-benchmark", "-t", "ping,set,get,incr,mset", "-n", "500", "-P",
-                              "8", "-c", "5", "-q"});
+        run_beside_a_server({"redis-benchmark", "-t", "ping,set,get,incr,mset", "-n", "500", "-P",
+                             "8", "-c", "5", "-q"});
     for (const char* test : {"PING_INLINE: ", "PING_MBULK: ", "SET: ", "GET: ", "INCR: ", "MSET"}) {
         EXPECT_NE(output.find(test), std::string::npos) << test << " in " << output;
     }
@@ -69,4 +69,4 @@ TEST(RealWorld, RedisBenchmarkRuns) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

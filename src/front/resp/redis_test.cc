@@ -1,4 +1,4 @@
-// Sends thousands of random commands to a gateway and to Redis, and compares the answers. The known
+// Sends thousands of random commands to our server and to Redis, and compares the answers. The known
 // differences are in docs/reference/commands.md, and are not tested here.
 //
 // DISTKV_COMPARE=127.0.0.1:7001 tests a running server instead, and empties it.
@@ -13,14 +13,14 @@
 
 #include "base/rng.h"
 #include "commands/not_built.h"
-#include "gateway/command_table.h"
-#include "gateway/conversation_test.h"
-#include "gateway/grammar_test.h"
 #include "os/child.h"
 #include "os/endpoint.h"
 #include "os/node.h"
+#include "resp/command_table.h"
+#include "resp/conversation_test.h"
+#include "resp/grammar_test.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
 using base::Rng;
@@ -176,8 +176,8 @@ void beside_redis(const std::function<Task<void>(World&, Client& ours, Client& r
     auto node = os::Node::make({.node = {1}, .log_lines = [](auto) {}});
     ASSERT_TRUE(node.has_value());
     (*node)->start([&](World& world) -> Task<void> {
-        MemoryCluster cluster(world);
-        Service service(world, cluster);
+        memory_cluster::MemoryCluster cluster(world);
+        RespService service(world, cluster);
         RespServer server(service, {.endpoint = "127.0.0.1:0"});
         EXPECT_TRUE((co_await server.start()).has_value());
         const char* const running = std::getenv("DISTKV_COMPARE");
@@ -235,4 +235,4 @@ TEST(Redis, HasNoCommandThatIsUnknownHere) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

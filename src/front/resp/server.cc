@@ -1,12 +1,12 @@
-#include "gateway/resp_server.h"
+#include "resp/server.h"
 
 #include <utility>
 
-#include "gateway/resp_session.h"
+#include "resp/session.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
-RespServer::RespServer(Service& service, Options options, Clients clients)
+RespServer::RespServer(RespService& service, Options options, Clients clients)
     : Server(service.world(), std::move(options),
              {.name = "resp",
               .counters = service.counters(),
@@ -17,4 +17,4 @@ RespServer::RespServer(Service& service, Options options, Clients clients)
                                                            clients == Clients::kWhoChooseNodes);
                   }}) {}
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,18 +1,18 @@
-#include "gateway/resp_session.h"
+#include "resp/session.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/limits.h"
 #include "base/mutant.h"
-#include "gateway/answer.h"
-#include "gateway/command_table.h"
-#include "gateway/losses.h"
-#include "gateway/transaction.h"
-#include "gateway/words.h"
 #include "model/slot.h"
+#include "resp/answer.h"
+#include "resp/command_table.h"
+#include "resp/handlers/transaction.h"
+#include "resp/losses.h"
+#include "resp/words.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using wire::RespArguments;
 using wire::RespRequestDecoder;
@@ -39,7 +39,7 @@ bool blocks(const Command& command) {
 
 }  // namespace
 
-RespSession::RespSession(Service& service, world::Stream& stream, bool chooses_nodes)
+RespSession::RespSession(RespService& service, world::Stream& stream, bool chooses_nodes)
     : service_(service),
       stream_(stream),
       decoder_(wire::RespLimits{}),
@@ -95,7 +95,7 @@ Task<void> RespSession::run() {
     pushing_.reset();
     sending_pushes_.cancel();
     co_await sending_pushes_.join();
-    co_await send_away(service_.world(), stream_);
+    co_await service::send_away(service_.world(), stream_);
 }
 
 // Returns false if the connection is to be closed.
@@ -381,4 +381,4 @@ Task<void> RespSession::push_notices() {
     }
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

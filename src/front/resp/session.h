@@ -12,16 +12,16 @@
 #include <cstdint>
 #include <optional>
 
-#include "gateway/command.h"
-#include "gateway/pipeline.h"
-#include "gateway/session.h"
+#include "resp/command.h"
+#include "resp/pipeline.h"
+#include "service/session.h"
 #include "wire/resp/resp_request.h"
 #include "world/scope.h"
 #include "world/stream.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
-class RespSession final : public Session {
+class RespSession final : public service::Session {
 public:
     // Beyond this, replies are sent before the next request is executed.
     static constexpr std::size_t kRepliesBytesMax = std::size_t{64} << 10;
@@ -29,7 +29,7 @@ public:
     static constexpr std::size_t kEarlyBytesMax = std::size_t{1} << 20;
 
     // The arguments must outlive the session.
-    RespSession(Service& service, world::Stream& stream, bool chooses_nodes = false);
+    RespSession(RespService& service, world::Stream& stream, bool chooses_nodes = false);
     ~RespSession() override;
 
     [[nodiscard]] Connection& client() { return client_; }
@@ -59,12 +59,12 @@ private:
     void become_idle();
     world::Task<void> send_pushes();
 
-    // resp_blocking.cc
+    // blocking.cc
     world::Task<void> block(Turn& turn);
     world::Task<bool> pause(Waiters::Waiter& waiter, time::MonoTime due);
     world::Task<void> watch_client(Waiters::Waiter& waiter);
 
-    Service& service_;
+    RespService& service_;
     world::Stream& stream_;
     Connection client_;
     wire::RespRequestDecoder decoder_;
@@ -74,7 +74,7 @@ private:
     Plan plan_;
     Pipeline pipeline_;
     std::vector<base::Bytes> awaited_;  // Keys that the pipeline will offer to waiters.
-    Stopwatch stopwatch_;
+    service::Stopwatch stopwatch_;
     CommandWatch watch_{service_.world(), service_.statistics()};
     const Command* command_ = nullptr;  // The command that is being waited for.
     bool idle_ = false;
@@ -88,4 +88,4 @@ private:
     std::optional<world::Scope> pushing_;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,6 +1,6 @@
 // A client sends arbitrary bytes, in pieces whose size the first byte sets. However the input is
 // split, every request gets one valid RESP reply, and the unsent output stays bounded.
-#include "gateway/resp_session.h"
+#include "resp/session.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -8,20 +8,23 @@
 
 #include "base/check.h"
 #include "commands/words.h"
-#include "gateway/any_cluster_test.h"
+#include "memory_cluster/any_cluster_test.h"
 #include "wire/resp/resp_reply.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
+
+using base::Bytes;
+using base::ByteView;
 
 // One reply may exceed the limit: an echo of the input, or the description of all commands.
 constexpr std::size_t kWriteBytesMax = RespSession::kRepliesBytesMax + (std::size_t{1} << 20);
 
 Bytes answered(ByteView input, std::size_t piece) {
-    EmptyWorld world;
-    AnyCluster cluster(world);
-    Service service(world, cluster);
-    Recorded stream(input, piece, kWriteBytesMax);
+    memory_cluster::EmptyWorld world;
+    memory_cluster::AnyCluster cluster(world);
+    RespService service(world, cluster);
+    memory_cluster::Recorded stream(input, piece, kWriteBytesMax);
     RespSession session(service, stream);
     world::Scope scope(world.scheduler());
     scope.spawn("session", session.run());
@@ -47,15 +50,15 @@ Bytes answered(ByteView input, std::size_t piece) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     if (size == 0) {
         return 0;
     }
     const distkv::base::ByteView input(reinterpret_cast<const char*>(data) + 1, size - 1);
-    const auto whole = distkv::gateway::answered(input, input.size());
-    const auto cut = distkv::gateway::answered(input, std::size_t{data[0]} + 1);
+    const auto whole = distkv::resp::answered(input, input.size());
+    const auto cut = distkv::resp::answered(input, std::size_t{data[0]} + 1);
     // The reported durations depend on which commands arrived together.
     CHECK(cut == whole || whole.contains("usec=") ||
           distkv::commands::lower_case(input).contains("slowlog"));

@@ -1,12 +1,12 @@
-#include "gateway/resp_session.h"
+#include "resp/session.h"
 
 #include <gtest/gtest.h>
 
 #include "base/limits.h"
 #include "base/mutant.h"
-#include "gateway/conversation_test.h"
+#include "resp/conversation_test.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
 using world::Task;
@@ -323,4 +323,4 @@ TEST(RespSession, WhoIsSilentForTooLongIsSentAway) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

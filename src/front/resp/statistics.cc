@@ -1,10 +1,10 @@
-#include "gateway/statistics.h"
+#include "resp/statistics.h"
 
 #include <algorithm>
 
-#include "gateway/command_table.h"
+#include "resp/command_table.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 namespace {
 
@@ -91,4 +91,4 @@ std::vector<std::string> CommandWatch::words_for_log() const {
     return words;
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

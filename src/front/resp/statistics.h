@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "gateway/counters.h"
+#include "service/counters.h"
 #include "wire/resp/resp_request.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 struct Command;
 struct Connection;
@@ -46,7 +46,8 @@ struct Statistics {
 
     std::vector<Calls> calls;  // In the order of all_commands().
     std::map<std::string, std::uint64_t> errors;
-    Counters at_reset;  // A baseline, so CONFIG RESETSTAT does not reset what Prometheus reads.
+    service::Counters
+        at_reset;  // A baseline, so CONFIG RESETSTAT does not reset what Prometheus reads.
     SlowLog slow;
 };
 
@@ -80,4 +81,4 @@ private:
     std::size_t word_count_ = 0;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,9 +1,9 @@
-// The gateway reads words as commands do.
+// Handlers read words as commands do.
 #pragma once
 
 #include "commands/words.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using commands::integer_in;
 using commands::kNotAnInteger;
@@ -14,4 +14,4 @@ using commands::quoted;
 using commands::refuse;
 using commands::says;
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,8 +1,8 @@
-// The gateway's interface to everything behind it: the keyspaces of the whole cluster, wherever
-// they are. The gateway knows words and connections; leaders, retries and hops are behind this.
+// The protocols' interface to everything behind it: the keyspaces of the whole cluster, wherever
+// they are. The protocols know words and connections; leaders, retries and hops are behind this.
 // node/served_cluster.cc implements it: it finds a database's keyspace, and calls the coordinator.
 //
-// Errors, and what clients are told (error_text.h):
+// Errors, and what clients are told (resp/error_text.h):
 //     kInvalid    the request is wrong; the text is sent as it is. Or its session must hear
 //                 of a loss first (model::lost_in_failover)
 //     kNotFound   there is no such keyspace
@@ -35,7 +35,7 @@
 #include "time/budget.h"
 #include "world/task.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 // The keyspace of a client that has chosen none.
 inline constexpr base::ByteView kDefaultKeyspace = "default";
@@ -193,4 +193,4 @@ public:
     virtual Region region_of_client(base::ByteView address) = 0;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

@@ -1,19 +1,23 @@
-#include "gateway/consistency.h"
+#include "service/consistency.h"
 
 #include <algorithm>
 #include <charconv>
 #include <string>
 #include <utility>
 
-#include "gateway/words.h"
+#include "commands/words.h"
 #include "model/session_token.h"
 #include "time/skew_guard.h"
 #include "wire/http.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 using base::ByteView;
 using base::Result;
+using commands::lower_case;
+using commands::quoted;
+using commands::refuse;
+using commands::says;
 
 namespace {
 
@@ -135,4 +139,4 @@ Result<model::SessionToken> seen_with(Cluster& cluster, model::SessionToken sess
     return cluster.losses().join(session, said);
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

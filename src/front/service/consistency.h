@@ -14,11 +14,11 @@
 #include <optional>
 
 #include "base/result.h"
-#include "gateway/cluster.h"
 #include "model/context.h"
+#include "service/cluster.h"
 #include "wire/resp/resp_request.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 struct Consistency {
     std::optional<model::Level> level;
@@ -50,4 +50,4 @@ base::Result<void> check(const Consistency& consistency);
 base::Result<model::SessionToken> seen_with(Cluster& cluster, model::SessionToken session,
                                             base::ByteView token);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

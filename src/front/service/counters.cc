@@ -1,6 +1,6 @@
-#include "gateway/counters.h"
+#include "service/counters.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 using metrics::Kind;
 using metrics::MetricsText;
@@ -52,4 +52,4 @@ void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& 
     text.sample({{"protocol", "http"}, {"kind", "write"}}, http.writes);
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

@@ -1,4 +1,4 @@
-// What a gateway counts about the clients of one protocol.
+// What a node counts about the clients of one protocol.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 #include "metrics/metrics_text.h"
 #include "world/world.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 // Which latency histogram a request counts in.
 enum class Measured : std::uint8_t { kNot, kRead, kWrite };
@@ -69,4 +69,4 @@ private:
     std::uint64_t writes_ = 0;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

@@ -1,8 +1,8 @@
-#include "gateway/database.h"
+#include "service/database.h"
 
-#include "gateway/cluster.h"
+#include "service/cluster.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 std::string database_name(std::uint64_t number) {
     return number == 0 ? std::string(kDefaultKeyspace) : "db" + std::to_string(number);
@@ -17,4 +17,4 @@ std::optional<std::uint64_t> database_named(base::ByteView name) {
     return std::nullopt;
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

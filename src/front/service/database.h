@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 inline constexpr std::uint64_t kDatabases = 16;  // The default of Redis.
 
@@ -20,4 +20,4 @@ std::string database_name(std::uint64_t number);
 // Returns nullopt if the keyspace is no database.
 std::optional<std::uint64_t> database_named(base::ByteView name);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

@@ -1,8 +1,8 @@
-#include "gateway/database.h"
+#include "service/database.h"
 
 #include <gtest/gtest.h>
 
-namespace distkv::gateway {
+namespace distkv::service {
 namespace {
 
 TEST(Database, HasANameThatIsNoNumber) {
@@ -17,4 +17,4 @@ TEST(Database, HasANameThatIsNoNumber) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::service

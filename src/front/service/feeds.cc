@@ -1,11 +1,11 @@
-#include "gateway/feeds.h"
+#include "service/feeds.h"
 
 #include <algorithm>
 
 #include "base/mutant.h"
 #include "world/deadline.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 using base::Result;
 using model::KeyspaceId;
@@ -135,4 +135,4 @@ Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {
     begun_.wake_all();
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

@@ -4,12 +4,12 @@
 
 #include <map>
 
-#include "gateway/cluster.h"
+#include "service/cluster.h"
 #include "world/scope.h"
 #include "world/signal.h"
 #include "world/world.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 class Feeds {
 public:
@@ -63,4 +63,4 @@ private:
     world::Scope loops_;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

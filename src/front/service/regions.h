@@ -1,4 +1,4 @@
-// What the gateway asks about regions, besides what it asks of the cluster (cluster.h): which
+// What HTTP asks about regions, besides what it asks of the cluster (cluster.h): which
 // exist, and which has what. What is not known is reported to clients as unknown.
 #pragma once
 
@@ -12,7 +12,7 @@
 #include "time/budget.h"
 #include "world/task.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 struct RegionFacts {
     std::string name;      // "us-east"
@@ -50,4 +50,4 @@ public:
     virtual world::Task<PlanetFacts> facts(time::Budget budget) = 0;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

@@ -1,10 +1,10 @@
-#include "gateway/server.h"
+#include "service/server.h"
 
 #include <utility>
 
 #include "world/deadline.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 using base::Result;
 using world::Stream;
@@ -128,4 +128,4 @@ Task<void> Server::stop() {
     listener_.reset();
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

@@ -1,5 +1,5 @@
 // Serves clients at one endpoint: a session for each connection, up to a limit. A Protocol says
-// what they speak; see resp_server.h, http_server.h.
+// what they speak; see resp/server.h, http/server.h.
 //
 // Without an endpoint it does nothing.
 //
@@ -13,12 +13,12 @@
 #include <memory>
 #include <string>
 
-#include "gateway/service.h"
-#include "gateway/session.h"
+#include "service/service.h"
+#include "service/session.h"
 #include "world/scope.h"
 #include "world/stream.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 class Server {
 public:
@@ -81,4 +81,4 @@ private:
     world::Scope accepting_;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

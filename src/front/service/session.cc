@@ -1,8 +1,8 @@
-#include "gateway/session.h"
+#include "service/session.h"
 
 #include "world/deadline.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 using base::Result;
 using world::Task;
@@ -25,4 +25,4 @@ Task<void> send_away(world::World& world, world::Stream& stream) {
                                                     drain(stream)));
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

@@ -7,7 +7,7 @@
 #include "world/stream.h"
 #include "world/world.h"
 
-namespace distkv::gateway {
+namespace distkv::service {
 
 class Session {
 public:
@@ -49,4 +49,4 @@ private:
 // stream, then for a while reads and discards what the client sends until it closes.
 world::Task<void> send_away(world::World& world, world::Stream& stream);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::service

@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "base/check.h"
-#include "gateway/cluster.h"
+#include "service/cluster.h"
 #include "world/world.h"
 
-namespace distkv::gateway {
+namespace distkv::memory_cluster {
 
 using base::Bytes;
 using base::ByteView;
@@ -87,7 +87,7 @@ struct AnyAnswer {
         return {.answer = model::KeyInfo{.type = static_cast<std::uint8_t>(size % 13),
                                          .expires_ms = static_cast<std::int64_t>(size)}};
     }
-    // A call writes its own reply, which the gateway passes on.
+    // A call writes its own reply, which the session passes on.
     OpReply operator()(const model::Call& /*call*/) const {
         return {.answer = model::MaybeBytes(":" + std::to_string(size) + "\r\n")};
     }
@@ -107,7 +107,7 @@ struct AnyAnswer {
     }
 };
 
-class AnyCluster : public Cluster {
+class AnyCluster : public service::Cluster {
 public:
     explicit AnyCluster(world::World& world) : world_(world) {}
 
@@ -155,10 +155,11 @@ public:
         page.versions.resize(std::min<std::size_t>(versions_max, key.size()));
         co_return page;
     }
-    Task<Result<ScanPage>> scan(model::Context /*context*/, ScanFrom from) override {
-        co_return ScanPage{.next = from.cursor < 3 ? from.cursor + 1 : 0,
-                           .keys = {{.key = "abc", .type = 1}, {.key = "b", .type = 99}},
-                           .at = {}};
+    Task<Result<service::ScanPage>> scan(model::Context /*context*/,
+                                         service::ScanFrom from) override {
+        co_return service::ScanPage{.next = from.cursor < 3 ? from.cursor + 1 : 0,
+                                    .keys = {{.key = "abc", .type = 1}, {.key = "b", .type = 99}},
+                                    .at = {}};
     }
     Task<Result<time::Hlc>> walk_keys(model::Context /*context*/, TakeKey take) override {
         CO_TRY(take("abc"));
@@ -172,28 +173,29 @@ public:
     Task<Result<model::EventPage>> listen(model::EventQuery /*query*/) override {
         CHECK(false, "a cluster without partitions was listened to");
     }
-    Result<Keyspace> find_keyspace(ByteView name) override {
+    Result<service::Keyspace> find_keyspace(ByteView name) override {
         if (name.size() > 8) {
             return base::fail(base::Errc::kNotFound, "no such keyspace");
         }
-        return Keyspace{.id = {1}, .name = Bytes(name)};
+        return service::Keyspace{.id = {1}, .name = Bytes(name)};
     }
     model::MemoryLimit limit_of(model::KeyspaceId /*keyspace*/) override { return {}; }
-    Task<Result<void>> set_limit(model::KeyspaceId /*keyspace*/, LimitChange /*change*/,
+    Task<Result<void>> set_limit(model::KeyspaceId /*keyspace*/, service::LimitChange /*change*/,
                                  time::Budget /*budget*/) override {
         co_return Result<void>();
     }
     std::uint64_t copies_certain(model::KeyspaceId /*keyspace*/) override { return 1; }
-    Result<std::vector<ServedSlots>> topology(model::KeyspaceId /*keyspace*/) override {
-        return std::vector<ServedSlots>{{.slots = {.from = {0}, .until = {16384}},
-                                         .members = {{.id = {1}, .host = "host", .port = 1}},
-                                         .led = true}};
+    Result<std::vector<service::ServedSlots>> topology(model::KeyspaceId /*keyspace*/) override {
+        return std::vector<service::ServedSlots>{
+            {.slots = {.from = {0}, .until = {16384}},
+             .members = {{.id = {1}, .host = "host", .port = 1}},
+             .led = true}};
     }
-    std::optional<Member> led_elsewhere(model::KeyspaceId /*keyspace*/,
-                                        model::SlotId /*slot*/) override {
+    std::optional<service::Member> led_elsewhere(model::KeyspaceId /*keyspace*/,
+                                                 model::SlotId /*slot*/) override {
         return std::nullopt;
     }
-    NodeFacts facts() override { return {.id = {1}, .version = "any", .members = 1}; }
+    service::NodeFacts facts() override { return {.id = {1}, .version = "any", .members = 1}; }
     const model::SharedSettings& settings() override { return settings_; }
     Task<Result<void>> change_settings(std::vector<model::SettingChange> changes,
                                        time::Budget /*budget*/) override {
@@ -206,11 +208,12 @@ public:
     }
     time::Hlc now() override { return time::Hlc::at(world_.wall_now()); }
     std::string region_of(base::NodeId /*node*/) override { return "here"; }
-    Result<Region> find_region(ByteView name) override {
-        return name.size() % 2 == 0 ? Result<Region>(Region{.id = {1}, .name = "here"})
-                                    : base::fail(base::Errc::kInvalid, "no such region");
+    Result<service::Region> find_region(ByteView name) override {
+        return name.size() % 2 == 0
+                   ? Result<service::Region>(service::Region{.id = {1}, .name = "here"})
+                   : base::fail(base::Errc::kInvalid, "no such region");
     }
-    Region region_of_client(ByteView /*address*/) override { return {}; }
+    service::Region region_of_client(ByteView /*address*/) override { return {}; }
 
 private:
     static bool refuses(const model::Op& op) { return op.key.size() % 7 == 6; }
@@ -225,4 +228,4 @@ private:
     model::SharedSettings settings_;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::memory_cluster

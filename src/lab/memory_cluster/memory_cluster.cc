@@ -1,15 +1,14 @@
-#include "gateway/memory_cluster_test.h"
+#include "memory_cluster/memory_cluster.h"
 
 #include <algorithm>
 
-#include <gtest/gtest.h>
-
+#include "base/check.h"
 #include "commands/evaluate.h"
 #include "commands/workspace.h"
 #include "model/layer.h"
 #include "storage/change_set.h"
 
-namespace distkv::gateway {
+namespace distkv::memory_cluster {
 
 using base::Bytes;
 using base::Errc;
@@ -18,6 +17,13 @@ using model::KeyspaceId;
 using model::Op;
 using model::OpReply;
 using model::Reply;
+using service::Keyspace;
+using service::Member;
+using service::Region;
+using service::ScanFrom;
+using service::ScannedKey;
+using service::ScanPage;
+using service::ServedSlots;
 using world::Task;
 
 namespace {
@@ -49,7 +55,7 @@ model::Dot MemoryCluster::next_dot() {
 
 void MemoryCluster::make_hash(const Bytes& key, KeyspaceId keyspace) {
     const Op op{key, model::Call{.words = {"HSET", key, "f", "v"}, .writes = true}};
-    EXPECT_TRUE(run(keyspace, {&op, 1}).has_value());
+    CHECK(run(keyspace, {&op, 1}).has_value());
 }
 
 // Keeps only the newest version of each cell.
@@ -153,7 +159,7 @@ Task<Result<Reply>> MemoryCluster::run(model::Context context, std::vector<Op> o
 
 std::optional<Result<Reply>> MemoryCluster::read_now(const model::Context& context,
                                                      std::span<const Op> ops) {
-    EXPECT_TRUE(std::ranges::none_of(ops, [](const Op& op) { return model::writes(op.action); }));
+    CHECK(std::ranges::none_of(ops, [](const Op& op) { return model::writes(op.action); }));
     if (!answers_at_once || fails) {
         return std::nullopt;
     }
@@ -230,7 +236,7 @@ Task<std::vector<Result<model::Done>>> MemoryCluster::run_each(model::Context co
 // Returns only the current version.
 Task<Result<model::PastPage>> MemoryCluster::versions(model::Context context, Bytes key,
                                                       time::Hlc until, std::uint64_t versions_max) {
-    EXPECT_GE(versions_max, 1U);
+    CHECK(versions_max >= 1);
     const auto seen = CO_TRY(carry_out(
         context.keyspace, std::vector<Op>{{key, model::Look{}}, {key, model::Get{}}}, {}));
     model::PastPage page{.kept_from = {1}, .goes_on = until != time::Hlc{}};
@@ -337,14 +343,14 @@ Task<Result<void>> MemoryCluster::change_settings(std::vector<model::SettingChan
     co_return settings_.change(changes);
 }
 
-Task<Result<void>> MemoryCluster::set_limit(KeyspaceId keyspace, LimitChange change,
+Task<Result<void>> MemoryCluster::set_limit(KeyspaceId keyspace, service::LimitChange change,
                                             time::Budget /*budget*/) {
     limits_[keyspace] = change.of(limits_[keyspace]);
     co_return Result<void>();
 }
 
 Result<Keyspace> MemoryCluster::find_keyspace(base::ByteView name) {
-    if (name == kDefaultKeyspace) {
+    if (name == service::kDefaultKeyspace) {
         return Keyspace{.id = {1}, .name = "default"};
     }
     if (name == "other" || name == "db1") {
@@ -374,4 +380,4 @@ std::optional<Member> MemoryCluster::led_elsewhere(KeyspaceId /*keyspace*/, mode
     return std::nullopt;
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::memory_cluster

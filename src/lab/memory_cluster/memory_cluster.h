@@ -8,14 +8,14 @@
 #include <vector>
 
 #include "crdt/key_state.h"
-#include "gateway/cluster.h"
 #include "model/slot.h"
+#include "service/cluster.h"
 #include "world/signal.h"
 #include "world/world.h"
 
-namespace distkv::gateway {
+namespace distkv::memory_cluster {
 
-class MemoryCluster : public Cluster {
+class MemoryCluster : public service::Cluster {
 public:
     static constexpr std::uint64_t kPartitions = 16;
 
@@ -30,8 +30,8 @@ public:
     std::set<std::uint64_t> broken;     // Partitions that answer `kRetry`.
     std::size_t together_max = 1000;    // The most operations in one request.
     std::uint64_t requests = 0;         // Counts the requests that waited.
-    std::vector<ServedSlots> served;
-    Region clients_are_in;  // The region of all client addresses.
+    std::vector<service::ServedSlots> served;
+    service::Region clients_are_in;  // The region of all client addresses.
     base::ClusterId own_id{7};
     model::Losses lost;
     time::Hlc forgotten;  // Events up to this stamp are gone.
@@ -48,22 +48,25 @@ public:
     world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
                                                         time::Hlc until,
                                                         std::uint64_t versions_max) override;
-    world::Task<base::Result<ScanPage>> scan(model::Context context, ScanFrom from) override;
+    world::Task<base::Result<service::ScanPage>> scan(model::Context context,
+                                                      service::ScanFrom from) override;
     world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
     world::Task<base::Result<model::KeyCount>> count_keys(model::Context context) override;
     world::Task<base::Result<time::Hlc>> flush(model::Context context) override;
     std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
     world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
-    base::Result<Keyspace> find_keyspace(base::ByteView name) override;
+    base::Result<service::Keyspace> find_keyspace(base::ByteView name) override;
     model::MemoryLimit limit_of(model::KeyspaceId keyspace) override { return limits_[keyspace]; }
-    world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace, LimitChange change,
+    world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
+                                              service::LimitChange change,
                                               time::Budget budget) override;
     std::uint64_t copies_certain(model::KeyspaceId keyspace) override {
         return keyspace.value == 3 ? 1 : 2;
     }
-    base::Result<std::vector<ServedSlots>> topology(model::KeyspaceId keyspace) override;
-    std::optional<Member> led_elsewhere(model::KeyspaceId keyspace, model::SlotId slot) override;
-    NodeFacts facts() override {
+    base::Result<std::vector<service::ServedSlots>> topology(model::KeyspaceId keyspace) override;
+    std::optional<service::Member> led_elsewhere(model::KeyspaceId keyspace,
+                                                 model::SlotId slot) override;
+    service::NodeFacts facts() override {
         return {.id = {1}, .version = "test", .members = 3, .databases = {0, 1}};
     }
     const model::SharedSettings& settings() override { return settings_; }
@@ -75,8 +78,8 @@ public:
     std::string region_of(base::NodeId node) override {
         return node == base::NodeId{} ? "" : node == base::NodeId{1} ? "eu-west" : "us-east";
     }
-    base::Result<Region> find_region(base::ByteView name) override;
-    Region region_of_client(base::ByteView /*address*/) override { return clients_are_in; }
+    base::Result<service::Region> find_region(base::ByteView name) override;
+    service::Region region_of_client(base::ByteView /*address*/) override { return clients_are_in; }
 
 private:
     using Keys = std::map<base::Bytes, crdt::KeyState>;
@@ -93,7 +96,7 @@ private:
     base::Result<std::vector<model::OpReply>> run(model::KeyspaceId keyspace,
                                                   std::span<const model::Op> ops);
     bool is_as_it_was(Keys& keys, const model::Watched& watched);
-    std::vector<ScannedKey> living(model::KeyspaceId keyspace);
+    std::vector<service::ScannedKey> living(model::KeyspaceId keyspace);
 
     world::World& world_;
     std::map<model::KeyspaceId, Keys> keyspaces_;
@@ -114,4 +117,4 @@ private:
     std::map<model::KeyspaceId, model::MemoryLimit> limits_;  // Stored, but not enforced.
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::memory_cluster

@@ -1,26 +1,28 @@
 // Three fake regions, whose state the tests set.
 #pragma once
 
-#include "gateway/regions.h"
+#include "service/regions.h"
 
-namespace distkv::gateway {
+namespace distkv::memory_cluster {
 
-class MemoryRegions : public Regions {
+class MemoryRegions : public service::Regions {
 public:
-    Spread spread{.primary = "us-east", .acknowledged = {"eu-west"}, .on_the_way = {"asia-pac"}};
-    PlanetFacts planet{.regions = {{.name = "asia-pac", .healthy = false, .records = std::nullopt},
-                                   {.name = "eu-west", .healthy = true, .records = 2},
-                                   {.name = "us-east", .healthy = true, .records = 2}},
-                       .replicates = true};
+    service::Spread spread{
+        .primary = "us-east", .acknowledged = {"eu-west"}, .on_the_way = {"asia-pac"}};
+    service::PlanetFacts planet{
+        .regions = {{.name = "asia-pac", .healthy = false, .records = std::nullopt},
+                    {.name = "eu-west", .healthy = true, .records = 2},
+                    {.name = "us-east", .healthy = true, .records = 2}},
+        .replicates = true};
 
     std::string region = "eu-west";  // Of the node that answers.
 
     std::string here() override { return region; }
-    Spread spread_of(model::KeyspaceId /*keyspace*/, base::ByteView /*key*/,
-                     std::uint64_t /*replicated_to*/) override {
+    service::Spread spread_of(model::KeyspaceId /*keyspace*/, base::ByteView /*key*/,
+                              std::uint64_t /*replicated_to*/) override {
         return spread;
     }
-    world::Task<PlanetFacts> facts(time::Budget /*budget*/) override { co_return planet; }
+    world::Task<service::PlanetFacts> facts(time::Budget /*budget*/) override { co_return planet; }
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::memory_cluster

@@ -1,22 +1,17 @@
 // Tests hashes and sets where a comparison with Redis cannot: cursors, randomness and limits.
+#include "commands/collections/collection.h"
+
 #include <map>
 #include <set>
 
 #include <gtest/gtest.h>
 
-#include "commands/collections/collection.h"
-#include "gateway/conversation_test.h"
+#include "commands/dialogue_test.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 namespace {
 
 using wire::RespValue;
-using world::Task;
-
-Task<RespValue> value_of(Client& client, std::string line) {
-    co_await client.send(line + "\r\n");
-    co_return co_await client.value();
-}
 
 // " f0 v f1 v ..."
 std::string numbered(const std::string& stem, int count, const std::string& behind = "") {
@@ -31,37 +26,35 @@ const std::string kTooMany =
     "(error) ERR the request walks over more than 250000 elements; ask for a range, or scan";
 
 TEST(Hashes, AScanShowsWhatStaysOnceWhileOtherFieldsComeAndGo) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        co_await client.ask("HSET h" + numbered("stays", 500, " v") + numbered("goes", 500, " v"));
-        std::multiset<std::string> seen;
-        std::string cursor = "0";
-        int pages = 0;
-        do {
-            const RespValue page = co_await value_of(client, "HSCAN h " + cursor + " MATCH s*");
-            cursor = page.items.at(0).text;
-            for (const RespValue& item : page.items.at(1).items) {
-                seen.insert(item.text);
-            }
-            const std::string round = std::to_string(++pages);
-            co_await client.ask("HDEL h" + numbered("goes" + round, 10));
-            co_await client.ask("HSET h" + numbered("new" + round + "-", 5, " v"));
-        } while (cursor != "0");
-        EXPECT_GT(pages, 50);
-        EXPECT_EQ(seen.count("v"), 500U);
-        EXPECT_EQ(seen.size(), 1000U);
-        EXPECT_EQ(std::set(seen.begin(), seen.end()).size(), 501U);
-    });
+    Client client;
+    client.ask("HSET h" + numbered("stays", 500, " v") + numbered("goes", 500, " v"));
+    std::multiset<std::string> seen;
+    std::string cursor = "0";
+    int pages = 0;
+    do {
+        const RespValue page = client.value("HSCAN h " + cursor + " MATCH s*");
+        cursor = page.items.at(0).text;
+        for (const RespValue& item : page.items.at(1).items) {
+            seen.insert(item.text);
+        }
+        const std::string round = std::to_string(++pages);
+        client.ask("HDEL h" + numbered("goes" + round, 10));
+        client.ask("HSET h" + numbered("new" + round + "-", 5, " v"));
+    } while (cursor != "0");
+    EXPECT_GT(pages, 50);
+    EXPECT_EQ(seen.count("v"), 500U);
+    EXPECT_EQ(seen.size(), 1000U);
+    EXPECT_EQ(std::set(seen.begin(), seen.end()).size(), 501U);
 }
 
 TEST(Hashes, APageDoesNotEndBetweenEqualHashes) {
     std::map<std::uint32_t, std::string> names;
     std::string name = "0";
-    for (int i = 1; names.emplace(commands::hash_of_element(name), name).second; ++i) {
+    for (int i = 1; names.emplace(hash_of_element(name), name).second; ++i) {
         name = std::to_string(i);
     }
-    const auto [one, other] = std::minmax(name, names.at(commands::hash_of_element(name)));
-    const std::string value(commands::kSmallBytesMax / 2, 'v');
+    const auto [one, other] = std::minmax(name, names.at(hash_of_element(name)));
+    const std::string value(kSmallBytesMax / 2, 'v');
     expect_dialogue({
         {"HSET h " + one + " " + value, "1"},
         {"HSET h " + other + " " + value, "1"},
@@ -83,45 +76,41 @@ TEST(Hashes, ASmallOneKeepsTheOrderOfCreation) {
 
 // By the number of its fields, or by a value that grows.
 TEST(Hashes, OneThatOutgrowsItsOrderKeepsItsFields) {
-    const std::string value(commands::kSmallBytesMax - 1000, 'v');
+    const std::string value(kSmallBytesMax - 1000, 'v');
     for (const std::string& growth :
          {"HSET h" + numbered("more", 20, " v"), "HSET h f7 " + value}) {
-        play([&](Stage& stage) -> Task<void> {
-            Client client = co_await stage.connect();
-            co_await client.ask("HSET h" + numbered("f", 500, " v"));
-            EXPECT_EQ((co_await value_of(client, "HSCAN h 0")).items.at(0).text, "0");
-            co_await client.ask(growth);
-            EXPECT_NE((co_await value_of(client, "HSCAN h 0")).items.at(0).text, "0");
-            co_await client.ask("HDEL h" + numbered("more", 20));
-            co_await speak(client, {{"HSET h last v", "1"},
-                                    {"HDEL h" + numbered("f", 500), "500"},
-                                    {"HGETALL h", R"(["last", "v"])"}});
-        });
+        Client client;
+        client.ask("HSET h" + numbered("f", 500, " v"));
+        EXPECT_EQ(client.value("HSCAN h 0").items.at(0).text, "0");
+        client.ask(growth);
+        EXPECT_NE(client.value("HSCAN h 0").items.at(0).text, "0");
+        client.ask("HDEL h" + numbered("more", 20));
+        speak(client, {{"HSET h last v", "1"},
+                       {"HDEL h" + numbered("f", 500), "500"},
+                       {"HGETALL h", R"(["last", "v"])"}});
     }
 }
 
 TEST(Hashes, RandomFieldsAreEquallyLikely) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        co_await client.ask("HSET h" + numbered("a-field-with-a-long-name-", 50, " v"));
-        for (const std::string count : {"20", "-20"}) {
-            std::map<std::string, int> times;
-            bool repeated = false;
-            for (int i = 0; i < 500; ++i) {
-                const RespValue picks = co_await value_of(client, "HRANDFIELD h " + count);
-                std::set<std::string> different;
-                for (const RespValue& field : picks.items) {
-                    ++times[field.text];
-                    repeated = !different.insert(field.text).second || repeated;
-                }
-            }
-            EXPECT_EQ(repeated, count == "-20");
-            EXPECT_EQ(times.size(), 50U);
-            for (const auto& [field, picked] : times) {
-                EXPECT_NEAR(picked, 200, 70) << field;
+    Client client;
+    client.ask("HSET h" + numbered("a-field-with-a-long-name-", 50, " v"));
+    for (const std::string count : {"20", "-20"}) {
+        std::map<std::string, int> times;
+        bool repeated = false;
+        for (int i = 0; i < 500; ++i) {
+            const RespValue picks = client.value("HRANDFIELD h " + count);
+            std::set<std::string> different;
+            for (const RespValue& field : picks.items) {
+                ++times[field.text];
+                repeated = !different.insert(field.text).second || repeated;
             }
         }
-    });
+        EXPECT_EQ(repeated, count == "-20");
+        EXPECT_EQ(times.size(), 50U);
+        for (const auto& [field, picked] : times) {
+            EXPECT_NEAR(picked, 200, 70) << field;
+        }
+    }
 }
 
 TEST(Hashes, AFewWordsCannotAskForEndlessWork) {
@@ -147,20 +136,18 @@ TEST(Sets, ASmallOneOfIntegersIsSorted) {
 }
 
 TEST(Sets, PopsTakeEachMemberOnce) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        co_await client.ask("SADD s" + numbered("member", 400));
-        std::set<std::string> popped;
-        for (int i = 0; i < 50; ++i) {
-            popped.insert((co_await value_of(client, "SPOP s")).text);
-            const RespValue several = co_await value_of(client, "SPOP s 7");
-            for (const RespValue& member : several.items) {
-                popped.insert(member.text);
-            }
+    Client client;
+    client.ask("SADD s" + numbered("member", 400));
+    std::set<std::string> popped;
+    for (int i = 0; i < 50; ++i) {
+        popped.insert(client.value("SPOP s").text);
+        const RespValue several = client.value("SPOP s 7");
+        for (const RespValue& member : several.items) {
+            popped.insert(member.text);
         }
-        EXPECT_EQ(popped.size(), 400U);
-        EXPECT_EQ(co_await client.ask("EXISTS s"), "0");
-    });
+    }
+    EXPECT_EQ(popped.size(), 400U);
+    EXPECT_EQ(client.ask("EXISTS s"), "0");
 }
 
 // Thirty walks over the large set would exceed the limit of a request.
@@ -179,4 +166,4 @@ TEST(Sets, AnIntersectionWalksNoMoreThanItNeeds) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

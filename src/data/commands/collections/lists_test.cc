@@ -1,60 +1,53 @@
 // Tests lists where a comparison with Redis cannot: time and limits.
 #include <gtest/gtest.h>
 
-#include "gateway/conversation_test.h"
+#include "commands/dialogue_test.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 namespace {
 
-using world::Task;
-
 TEST(Lists, ARotatedListKeepsItsExpiryAndAnEmptiedOneLosesIt) {
-    expect_dialogue({{"RPUSH l a", "1"},
-                     {"EXPIRE l 100", "1"},
-                     {"LMOVE l l LEFT RIGHT", "\"a\""},
-                     {"TTL l", "100"},
-                     {"MULTI", "OK"},
-                     {"LPOP l", "QUEUED"},
-                     {"RPUSH l b", "QUEUED"},
-                     {"TTL l", "QUEUED"},
-                     {"EXEC", "[\"a\", 1, -1]"}});
+    Client client;
+    speak(client, {{"RPUSH l a", "1"},
+                   {"EXPIRE l 100", "1"},
+                   {"LMOVE l l LEFT RIGHT", "\"a\""},
+                   {"TTL l", "100"}});
+    const auto replies = client.run({{"LPOP", "l"}, {"RPUSH", "l", "b"}, {"TTL", "l"}});
+    EXPECT_EQ(replies.at(0).text, "a");
+    EXPECT_EQ(replies.at(1).integer, 1);
+    EXPECT_EQ(replies.at(2).integer, -1);
 }
 
 // Each insertion goes between the two before it.
 TEST(Lists, InsertionsInsideOfOneAnotherComeToALimit) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        std::string answer = co_await client.ask("RPUSH l first 0");
-        int inserted = 0;
-        for (; inserted < 2000 && !answer.starts_with("(error)"); ++inserted) {
-            answer =
-                co_await client.ask((inserted % 2 == 0 ? "LINSERT l BEFORE " : "LINSERT l AFTER ") +
-                                    std::to_string(inserted) + " " + std::to_string(inserted + 1));
-        }
-        EXPECT_GT(inserted, 500);
-        EXPECT_TRUE(answer.starts_with("(error) ERR too many insertions")) << answer;
-        EXPECT_EQ(co_await client.ask("RPUSH l last"), std::to_string(inserted + 2));
-    });
+    Client client;
+    std::string answer = client.ask("RPUSH l first 0");
+    int inserted = 0;
+    for (; inserted < 2000 && !answer.starts_with("(error)"); ++inserted) {
+        answer = client.ask((inserted % 2 == 0 ? "LINSERT l BEFORE " : "LINSERT l AFTER ") +
+                            std::to_string(inserted) + " " + std::to_string(inserted + 1));
+    }
+    EXPECT_GT(inserted, 500);
+    EXPECT_TRUE(answer.starts_with("(error) ERR too many insertions")) << answer;
+    EXPECT_EQ(client.ask("RPUSH l last"), std::to_string(inserted + 2));
 }
 
 // Every change contains the long key, so a few removals fill an entry.
 TEST(Lists, ATrimThatIsTooLargeChangesNothingButAllCanBeTrimmed) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        const std::string key(60'000, 'k');
-        std::string push = "RPUSH " + key;
-        for (int i = 0; i < 200; ++i) {
-            push += " v";
-        }
-        EXPECT_EQ(co_await client.ask(push), "200");
-        EXPECT_EQ(co_await client.ask(push), "400");
-        EXPECT_EQ(co_await client.ask("LTRIM " + key + " 0 0"),
-                  "(error) ERR the request changes more at once than an entry of the log holds");
-        EXPECT_EQ(co_await client.ask("LLEN " + key), "400");
-        EXPECT_EQ(co_await client.ask("LTRIM " + key + " 1 0"), "OK");
-        EXPECT_EQ(co_await client.ask("EXISTS " + key), "0");
-    });
+    Client client;
+    const std::string key(60'000, 'k');
+    std::string push = "RPUSH " + key;
+    for (int i = 0; i < 200; ++i) {
+        push += " v";
+    }
+    EXPECT_EQ(client.ask(push), "200");
+    EXPECT_EQ(client.ask(push), "400");
+    EXPECT_EQ(client.ask("LTRIM " + key + " 0 0"),
+              "(error) ERR the request changes more at once than an entry of the log holds");
+    EXPECT_EQ(client.ask("LLEN " + key), "400");
+    EXPECT_EQ(client.ask("LTRIM " + key + " 1 0"), "OK");
+    EXPECT_EQ(client.ask("EXISTS " + key), "0");
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

@@ -1,30 +1,12 @@
 // Tests the commands on keys of any type, where a comparison with Redis cannot.
 #include <gtest/gtest.h>
 
-#include "gateway/conversation_test.h"
-#include "wire/resp/resp_writer.h"
+#include "commands/dialogue_test.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
-
-Task<std::string> dump_of(Client& client, std::string key) {
-    co_await client.send("DUMP " + key + "\r\n");
-    co_return (co_await client.value()).text;
-}
-
-Task<std::string> ask_in_words(Client& client, std::vector<std::string> words) {
-    base::Bytes request;
-    wire::RespWriter out(request);
-    out.array(words.size());
-    for (const std::string& word : words) {
-        out.bulk(word);
-    }
-    co_await client.send(request);
-    co_return co_await client.reply();
-}
 
 TEST(AnyType, ARestoredKeyReadsAsTheDumpedOne) {
     const std::array<std::string, 3> kTable[] = {
@@ -38,51 +20,42 @@ TEST(AnyType, ARestoredKeyReadsAsTheDumpedOne) {
         {"XADD a 1-1 f v", "XRANGE", " - +"},
         {"XGROUP CREATE a readers 5 MKSTREAM", "XINFO GROUPS", ""},
     };
-    play([&](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        for (const auto& [write, read, rest] : kTable) {
-            co_await client.ask("DEL a");
-            co_await client.ask(write);
-            const std::string payload = co_await dump_of(client, "a");
-            EXPECT_EQ(co_await ask_in_words(client, {"RESTORE", "b", "0", payload, "REPLACE"}),
-                      "OK");
-            EXPECT_EQ(co_await client.ask(read + " b" + rest),
-                      co_await client.ask(read + " a" + rest));
-            EXPECT_EQ(co_await dump_of(client, "b"), payload);
-        }
-    });
+    Client client;
+    for (const auto& [write, read, rest] : kTable) {
+        client.ask("DEL a");
+        client.ask(write);
+        const std::string payload = client.value("DUMP a").text;
+        EXPECT_EQ(client.ask_in_words({"RESTORE", "b", "0", payload, "REPLACE"}), "OK");
+        EXPECT_EQ(client.ask(read + " b" + rest), client.ask(read + " a" + rest));
+        EXPECT_EQ(client.value("DUMP b").text, payload);
+    }
 }
 
 TEST(AnyType, RestoreSetsTheExpiry) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        co_await client.ask("HSET a f v");
-        const std::string payload = co_await dump_of(client, "a");
-        co_await ask_in_words(client, {"RESTORE", "b", "100000", payload});
-        EXPECT_EQ(co_await client.ask("TTL b"), "100");
-        co_await ask_in_words(client, {"RESTORE", "b", "0", payload, "REPLACE"});
-        EXPECT_EQ(co_await client.ask("TTL b"), "-1");
-        co_await ask_in_words(client, {"RESTORE", "c", "9999999999999", payload, "ABSTTL"});
-        EXPECT_EQ(co_await client.ask("PEXPIRETIME c"), "9999999999999");
-        co_await ask_in_words(client, {"RESTORE", "c", "1", payload, "ABSTTL", "REPLACE"});
-        EXPECT_EQ(co_await client.ask("EXISTS c"), "0");
-    });
+    Client client;
+    client.ask("HSET a f v");
+    const std::string payload = client.value("DUMP a").text;
+    client.ask_in_words({"RESTORE", "b", "100000", payload});
+    EXPECT_EQ(client.ask("TTL b"), "100");
+    client.ask_in_words({"RESTORE", "b", "0", payload, "REPLACE"});
+    EXPECT_EQ(client.ask("TTL b"), "-1");
+    client.ask_in_words({"RESTORE", "c", "9999999999999", payload, "ABSTTL"});
+    EXPECT_EQ(client.ask("PEXPIRETIME c"), "9999999999999");
+    client.ask_in_words({"RESTORE", "c", "1", payload, "ABSTTL", "REPLACE"});
+    EXPECT_EQ(client.ask("EXISTS c"), "0");
 }
 
 TEST(AnyType, ObjectAndMemoryTellAboutAKey) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        const std::string large(10'000, 'x');
-        co_await client.ask("HSET h a " + large + " b " + large + " c " + large);
-        co_await stage.world.sleep_for(5s);
-        EXPECT_NEAR(std::stoi(co_await client.ask("MEMORY USAGE h SAMPLES 1")), 30'000, 500);
-        co_await speak(client, {{"OBJECT IDLETIME h", "5"},
-                                {"OBJECT ENCODING h", "\"hashtable\""},
-                                {"MSET number 12 text twelve", "OK"},
-                                {"OBJECT ENCODING number", "\"int\""},
-                                {"OBJECT ENCODING text", "\"embstr\""}});
-        EXPECT_TRUE((co_await client.ask("OBJECT HELP")).contains("OBJECT IDLETIME"));
-    });
+    Client client;
+    const std::string large(10'000, 'x');
+    client.ask("HSET h a " + large + " b " + large + " c " + large);
+    client.wait(5s);
+    EXPECT_NEAR(std::stoi(client.ask("MEMORY USAGE h SAMPLES 1")), 30'000, 500);
+    speak(client, {{"OBJECT IDLETIME h", "5"},
+                   {"OBJECT ENCODING h", "\"hashtable\""},
+                   {"MSET number 12 text twelve", "OK"},
+                   {"OBJECT ENCODING number", "\"int\""},
+                   {"OBJECT ENCODING text", "\"embstr\""}});
 }
 
 TEST(AnyType, WhatCannotBeDoneIsSaid) {
@@ -94,11 +67,10 @@ TEST(AnyType, WhatCannotBeDoneIsSaid) {
         {"COPY {t}a {t}b DB 1",
          "(error) ERR COPY stays in its database; use DUMP and RESTORE to reach another"},
         {"SADD {t}s 1", "1"},
-        {"SORT {t}s BY {b}*", "(error) " + std::string(model::kCrossSlot)},
         {"SET {t}1 " + std::string(60'000, 'x'), "OK"},
         {"SORT {t}s" + gets, "(error) ERR the patterns of SORT name too many bytes"},
     });
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

@@ -3,13 +3,12 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/conversation_test.h"
+#include "commands/dialogue_test.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 namespace {
 
 using wire::RespValue;
-using world::Task;
 
 // All scores are equal, so a score could not be the cursor.
 std::string adding(const std::string& suffix, int first, int step) {
@@ -21,59 +20,52 @@ std::string adding(const std::string& suffix, int first, int step) {
 }
 
 // Scans for the members that end in "stays". `meanwhile` gives a command to run after each page.
-Task<std::multiset<std::string>> scan(Client& client, std::string (*meanwhile)(int page)) {
+std::multiset<std::string> scan(Client& client, std::string (*meanwhile)(int page)) {
     std::multiset<std::string> seen;
     std::string cursor = "0";
     int pages = 0;
     do {
-        co_await client.send("ZSCAN z " + cursor + " MATCH *stays\r\n");
-        const RespValue page = co_await client.value();
+        const RespValue page = client.value("ZSCAN z " + cursor + " MATCH *stays");
         cursor = page.items.at(0).text;
         for (std::size_t i = 0; i < page.items.at(1).items.size(); i += 2) {
             seen.insert(page.items[1].items[i].text);
         }
-        co_await client.ask(meanwhile(++pages));
+        client.ask(meanwhile(++pages));
     } while (cursor != "0");
     EXPECT_GT(pages, 10);
-    co_return seen;
+    return seen;
 }
 
 // Debian's Redis 7.0 lacks WITHSCORE, but clients send it to a server that reports 7.2.
 TEST(SortedSets, RanksComeWithScores) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        co_await speak(client, {{"ZADD z 1.5 a 2 b", "2"},
-                                {"ZRANK z b WITHSCORE", R"([1, "2"])"},
-                                {"ZREVRANK z a withscore", R"([1, "1.5"])"},
-                                {"ZRANK z c WITHSCORE", "(nil)"},
-                                {"ZRANK z a WITHSCORES", "(error) ERR syntax error"}});
-    });
+    Client client;
+    speak(client, {{"ZADD z 1.5 a 2 b", "2"},
+                   {"ZRANK z b WITHSCORE", R"([1, "2"])"},
+                   {"ZREVRANK z a withscore", R"([1, "1.5"])"},
+                   {"ZRANK z c WITHSCORE", "(nil)"},
+                   {"ZRANK z a WITHSCORES", "(error) ERR syntax error"}});
 }
 
 TEST(SortedSets, AScanShowsWhatStaysOnceWhileLeavesSplit) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        co_await client.ask(adding("stays", 1000, 2) + adding("too", 1001, 20).substr(6));
-        const auto seen = co_await scan(client, [](int page) {
-            return page < 10 ? adding("new", 1000 + page, 10) : "ZREM z member-1001new";
-        });
-        EXPECT_EQ(seen.size(), 500U);
-        EXPECT_EQ(std::set(seen.begin(), seen.end()).size(), 500U);
+    Client client;
+    client.ask(adding("stays", 1000, 2) + adding("too", 1001, 20).substr(6));
+    const auto seen = scan(client, [](int page) {
+        return page < 10 ? adding("new", 1000 + page, 10) : "ZREM z member-1001new";
     });
+    EXPECT_EQ(seen.size(), 500U);
+    EXPECT_EQ(std::set(seen.begin(), seen.end()).size(), 500U);
 }
 
 TEST(SortedSets, AScanBeginsAnewWhenItsLeafIsGone) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        co_await client.ask(adding("goes", 1000, 1));
-        co_await client.ask(adding("stays", 1500, 1) + " 0 it-stays");
-        co_await client.ask(adding("too", 1900, 1));  // So that it does not become small.
-        const auto seen = co_await scan(client, [](int page) -> std::string {
-            return page == 3 ? "ZREMRANGEBYLEX z [member (member-1500" : "PING";
-        });
-        EXPECT_EQ(seen.count("it-stays"), 2U);
-        EXPECT_EQ(seen.size(), 502U);
+    Client client;
+    client.ask(adding("goes", 1000, 1));
+    client.ask(adding("stays", 1500, 1) + " 0 it-stays");
+    client.ask(adding("too", 1900, 1));  // So that it does not become small.
+    const auto seen = scan(client, [](int page) -> std::string {
+        return page == 3 ? "ZREMRANGEBYLEX z [member (member-1500" : "PING";
     });
+    EXPECT_EQ(seen.count("it-stays"), 2U);
+    EXPECT_EQ(seen.size(), 502U);
 }
 
 TEST(SortedSets, RandomMembersComeWithTheirScores) {
@@ -92,4 +84,4 @@ TEST(SortedSets, RangesOfNamesWorkWhereScoresDiffer) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

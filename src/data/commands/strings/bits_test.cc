@@ -1,9 +1,9 @@
 // The limits of the commands on bits and of LCS, which are lower than those of Redis.
 #include <gtest/gtest.h>
 
-#include "gateway/conversation_test.h"
+#include "commands/dialogue_test.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 namespace {
 
 TEST(Bits, AStringGrowsNoFurtherThanAnyValue) {
@@ -32,4 +32,4 @@ TEST(Bits, LcsIsBoundedByTheProductOfTheLengths) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

@@ -1,39 +1,34 @@
 // Tests HyperLogLogs where a comparison with Redis cannot: large counts, time and our differences.
 #include <gtest/gtest.h>
 
-#include "gateway/conversation_test.h"
+#include "commands/dialogue_test.h"
 
-namespace distkv::gateway {
+namespace distkv::commands {
 namespace {
 
-using world::Task;
 using namespace std::chrono_literals;
 
 TEST(HyperLogLogs, OverlappingCountsMergeWithinTheirError) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        for (int thousand = 0; thousand < 60; ++thousand) {
-            std::string elements;
-            for (int i = 0; i < 1000; ++i) {
-                elements += " " + std::to_string((thousand * 1000) + i);
-            }
-            co_await client.ask((thousand < 40 ? "PFADD {t}a" : "PFADD {t}b") + elements);
-            co_await client.ask((thousand < 20 ? "PFADD {t}a" : "PFADD {t}b") + elements);
+    Client client;
+    for (int thousand = 0; thousand < 60; ++thousand) {
+        std::string elements;
+        for (int i = 0; i < 1000; ++i) {
+            elements += " " + std::to_string((thousand * 1000) + i);
         }
-        EXPECT_NEAR(std::stoi(co_await client.ask("PFCOUNT {t}a")), 40'000, 1000);
-        const std::string both = co_await client.ask("PFCOUNT {t}a {t}b");
-        EXPECT_NEAR(std::stoi(both), 60'000, 1500);
-        co_await speak(client, {{"PFMERGE {t}a {t}b", "OK"}, {"PFCOUNT {t}a", both}});
-    });
+        client.ask((thousand < 40 ? "PFADD {t}a" : "PFADD {t}b") + elements);
+        client.ask((thousand < 20 ? "PFADD {t}a" : "PFADD {t}b") + elements);
+    }
+    EXPECT_NEAR(std::stoi(client.ask("PFCOUNT {t}a")), 40'000, 1000);
+    const std::string both = client.ask("PFCOUNT {t}a {t}b");
+    EXPECT_NEAR(std::stoi(both), 60'000, 1500);
+    speak(client, {{"PFMERGE {t}a {t}b", "OK"}, {"PFCOUNT {t}a", both}});
 }
 
 TEST(HyperLogLogs, AnExpiredOneBeginsAnew) {
-    play([](Stage& stage) -> Task<void> {
-        Client client = co_await stage.connect();
-        co_await speak(client, {{"PFADD a x y", "1"}, {"EXPIRE a 1", "1"}});
-        co_await stage.world.sleep_for(2s);
-        co_await speak(client, {{"PFADD a x", "1"}, {"PFCOUNT a", "1"}, {"TTL a", "-1"}});
-    });
+    Client client;
+    speak(client, {{"PFADD a x y", "1"}, {"EXPIRE a 1", "1"}});
+    client.wait(2s);
+    speak(client, {{"PFADD a x", "1"}, {"PFCOUNT a", "1"}, {"TTL a", "-1"}});
 }
 
 TEST(HyperLogLogs, OneIsCalledAStringButCannotBeReadAsOne) {
@@ -45,4 +40,4 @@ TEST(HyperLogLogs, OneIsCalledAStringButCannotBeReadAsOne) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::commands

@@ -1,6 +1,6 @@
-#include "gateway/http_condition.h"
+#include "http/routes/condition.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 HttpCondition::Verdict HttpCondition::judge(const model::Version& now) const {
     const base::Bytes text = to_string(now);
@@ -22,4 +22,4 @@ base::Result<HttpCondition> http_condition(wire::HttpFields fields) {
     return condition;
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

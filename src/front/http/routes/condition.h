@@ -8,7 +8,7 @@
 #include "model/op.h"
 #include "wire/http/entity_tag.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 struct HttpCondition {
     std::optional<wire::EntityTags> match;  // Both are views of the request's fields.
@@ -23,4 +23,4 @@ struct HttpCondition {
 
 base::Result<HttpCondition> http_condition(wire::HttpFields fields);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,19 +1,19 @@
-#include "gateway/browser_page.h"
+#include "http/routes/console.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 #include "wire/http.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 namespace {
 
 struct PageFile {
     base::ByteView name;
     base::ByteView text;
 };
-#include "gateway/page_files.h"
+#include "http/console_files.h"
 
 base::Bytes type_of(base::ByteView name) {
     return name.ends_with(".html")  ? "text/html; charset=utf-8"
@@ -57,4 +57,4 @@ HttpRoute page_files_route() {
             }};
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

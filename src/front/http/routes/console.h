@@ -1,13 +1,13 @@
 // Serves the page that browsers get at "/": it shows the planet, and lets users try it. Its files
-// are in page/ and are compiled into the program. They load nothing from elsewhere, and browsers
+// are in console/ and are compiled into the program. They load nothing from elsewhere, and browsers
 // are told to enforce that.
 #pragma once
 
 #include <functional>
 
-#include "gateway/http_route.h"
+#include "http/route.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using HttpAnswer = std::function<world::Task<HttpReply>(const HttpTurn& turn)>;
 
@@ -17,4 +17,4 @@ HttpAnswer for_browsers(HttpAnswer for_programs);
 // GET /page/{file}: the files of the page.
 HttpRoute page_files_route();
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

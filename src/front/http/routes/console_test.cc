@@ -1,4 +1,4 @@
-#include "gateway/browser_page.h"
+#include "http/routes/console.h"
 
 #include <regex>
 #include <set>
@@ -7,16 +7,16 @@
 
 #include <gtest/gtest.h>
 
-#include "gateway/http_conversation_test.h"
+#include "http/conversation_test.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 namespace {
 
 using world::Task;
 
 constexpr const char* kBrowser = "Accept: text/html,application/xhtml+xml,*/*;q=0.8\r\n";
 
-TEST(BrowserPage, BrowsersGetThePageAndProgramsTheList) {
+TEST(Console, BrowsersGetThePageAndProgramsTheList) {
     play_http([](HttpStage& stage) -> Task<void> {
         HttpClient client = co_await stage.connect();
         const std::string page = co_await client.ask("GET /", kBrowser);
@@ -28,7 +28,7 @@ TEST(BrowserPage, BrowsersGetThePageAndProgramsTheList) {
 }
 
 // The page's security policy forbids outside resources and inline scripts.
-TEST(BrowserPage, HasAllThatItNames) {
+TEST(Console, HasAllThatItNames) {
     play_http([](HttpStage& stage) -> Task<void> {
         HttpClient client = co_await stage.connect();
         std::vector<std::string> unread{"index.html"};
@@ -53,4 +53,4 @@ TEST(BrowserPage, HasAllThatItNames) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,14 +1,14 @@
-#include "gateway/http_keys.h"
+#include "http/routes/keys.h"
 
 #include <algorithm>
 #include <charconv>
 
 #include "commands/plan.h"
-#include "gateway/http_context.h"
-#include "gateway/http_past.h"
-#include "gateway/http_problem.h"
+#include "http/context.h"
+#include "http/problem.h"
+#include "http/routes/past.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using base::Result;
 using wire::Json;
@@ -21,8 +21,8 @@ constexpr std::size_t kKeysUsual = 100;
 constexpr std::size_t kKeysMax = 1000;
 
 // ?after=PLACE&limit=N, and the level.
-Result<ScanFrom> page_in(const wire::HttpTarget& target, Consistency& said) {
-    ScanFrom from{.keys_max = kKeysUsual};
+Result<service::ScanFrom> page_in(const wire::HttpTarget& target, service::Consistency& said) {
+    service::ScanFrom from{.keys_max = kKeysUsual};
     for (const auto& [name, value] : target.query) {
         std::uint64_t number = 0;
         const char* const end = value.data() + value.size();
@@ -32,7 +32,7 @@ Result<ScanFrom> page_in(const wire::HttpTarget& target, Consistency& said) {
             from.cursor = number;
         } else if (name == "limit" && is_number && number >= 1 && number <= kKeysMax) {
             from.keys_max = number;
-        } else if (!TRY(take_parameter(name, value, said))) {
+        } else if (!TRY(service::take_parameter(name, value, said))) {
             return base::fail(
                 base::Errc::kInvalid,
                 "the query is after=PLACE, which `next` of another page has said, and "
@@ -44,8 +44,8 @@ Result<ScanFrom> page_in(const wire::HttpTarget& target, Consistency& said) {
     return from;
 }
 
-Task<HttpReply> tell(Service& service, const HttpTurn& turn) {
-    Consistency said;
+Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
+    service::Consistency said;
     auto from = page_in(turn.target, said);
     if (!from) {
         co_return http_problem(from.error(), false);
@@ -67,7 +67,7 @@ Task<HttpReply> tell(Service& service, const HttpTurn& turn) {
             co_return http_failure(service, *context, page.error(), false);
         }
         note_seen(*context, page->at);
-        for (const ScannedKey& each : page->keys) {
+        for (const service::ScannedKey& each : page->keys) {
             Json::Object key;
             add_bytes(key, "key", each.key);
             key.emplace_back("type", commands::type_name(each.type));
@@ -87,7 +87,7 @@ Task<HttpReply> tell(Service& service, const HttpTurn& turn) {
 
 }  // namespace
 
-HttpRoute keys_route(Service& service) {
+HttpRoute keys_route(service::Service& service) {
     return {.method = "GET",
             .path = "/v1/keyspaces/{name}/keys",
             .what =
@@ -97,4 +97,4 @@ HttpRoute keys_route(Service& service) {
             .query = {{"after", "0"}, {"limit", "100"}}};
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

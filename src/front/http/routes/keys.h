@@ -1,12 +1,12 @@
 // The keys of a keyspace over HTTP, in pages.
 #pragma once
 
-#include "gateway/http_route.h"
-#include "gateway/service.h"
+#include "http/route.h"
+#include "service/service.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 // The service must outlive the route.
-HttpRoute keys_route(Service& service);
+HttpRoute keys_route(service::Service& service);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,4 +1,4 @@
-#include "gateway/http_kv.h"
+#include "http/routes/kv.h"
 
 #include <algorithm>
 #include <expected>
@@ -8,19 +8,20 @@
 #include "base/limits.h"
 #include "base/mutant.h"
 #include "commands/plan.h"
-#include "gateway/http_condition.h"
-#include "gateway/http_context.h"
-#include "gateway/http_past.h"
-#include "gateway/http_problem.h"
-#include "gateway/http_query.h"
-#include "gateway/http_read.h"
+#include "http/context.h"
+#include "http/problem.h"
+#include "http/query.h"
+#include "http/routes/condition.h"
+#include "http/routes/past.h"
+#include "http/routes/read.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using base::Bytes;
 using model::KeyInfo;
 using model::Op;
 using model::Reply;
+using service::Service;
 using world::Task;
 
 namespace {
@@ -302,7 +303,7 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .what = "Answers the value of a key, and its version as ETag; ?level= says how recent, "
                  "?as_of=MOMENT as it was, ?history=true all that is kept of it.",
          .answer = by(get),
-         .measured = Measured::kRead,
+         .measured = service::Measured::kRead,
          .query = {{"level", "eventual"}, {"as_of", "-1s"}, {"history", "true"}, {"limit", "10"}}},
         {.method = "PUT",
          .path = Bytes(kPath),
@@ -310,14 +311,14 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .answer = by(put),
          .refuse = refuse,
          .body_bytes_max = base::limits::kValueBytesMax,
-         .measured = Measured::kWrite,
+         .measured = service::Measured::kWrite,
          .query = {{"ttl", "1800"}, {"ttl_ms", "500"}, {"write_level", "quorum"}}},
         {.method = "DELETE",
          .path = Bytes(kPath),
          .what = "Removes a key.",
          .answer = by(remove),
-         .measured = Measured::kWrite,
+         .measured = service::Measured::kWrite,
          .query = {{"write_level", "quorum"}}}};
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -3,12 +3,12 @@
 
 #include <vector>
 
-#include "gateway/http_route.h"
-#include "gateway/service.h"
+#include "http/route.h"
+#include "service/service.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 // The service must outlive the routes.
-std::vector<HttpRoute> kv_routes(Service& service);
+std::vector<HttpRoute> kv_routes(service::Service& service);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

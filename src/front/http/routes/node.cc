@@ -1,20 +1,20 @@
-#include "gateway/http_node.h"
+#include "http/routes/node.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 #include "wire/json_string.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using base::Bytes;
 using world::Task;
 
 namespace {
 
-Bytes ready(Service& service, const std::string& warning) {
-    const NodeFacts facts = service.cluster().facts();
+Bytes ready(service::Service& service, const std::string& warning) {
+    const service::NodeFacts facts = service.cluster().facts();
     const auto up = std::chrono::duration_cast<std::chrono::seconds>(service.up_for());
     Bytes json = R"({"status":"ready","node":)" + std::to_string(facts.id.value) + R"(,"version":)";
     wire::append_json_string(json, facts.version);
@@ -43,7 +43,7 @@ HttpReply explain(const HttpTurn& turn) {
 
 }  // namespace
 
-std::vector<HttpRoute> node_routes(Service& service, NodeTold node) {
+std::vector<HttpRoute> node_routes(service::Service& service, NodeTold node) {
     const auto tell_health = [&service, waits_for = std::move(node.waits_for),
                               warning =
                                   std::move(node.warning)](const HttpTurn&) -> Task<HttpReply> {
@@ -54,7 +54,7 @@ std::vector<HttpRoute> node_routes(Service& service, NodeTold node) {
     const auto tell_metrics =
         [&service, add = std::move(node.add_metrics)](const HttpTurn&) -> Task<HttpReply> {
         metrics::MetricsText text;
-        write_metrics(service.counters(), service.http_counters(), text);
+        service::write_metrics(service.counters(), service.http_counters(), text);
         if (add) {
             co_await add(text);
         }
@@ -75,4 +75,4 @@ std::vector<HttpRoute> node_routes(Service& service, NodeTold node) {
              .answer = [](const HttpTurn& turn) -> Task<HttpReply> { co_return explain(turn); }}};
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -5,23 +5,23 @@
 #include <string>
 #include <vector>
 
-#include "gateway/http_route.h"
-#include "gateway/service.h"
+#include "http/route.h"
 #include "metrics/metrics_text.h"
+#include "service/service.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
-// What the gateway cannot know about its node. Any member may be null.
+// What the server cannot know about its node. Any member may be null.
 struct NodeTold {
     // Says what is missing before clients can be served; empty if nothing.
     std::function<std::string()> waits_for = nullptr;
     // Says what operators should look at although the node serves; empty if nothing.
     std::function<std::string()> warning = nullptr;
-    // Adds families to those of the gateway.
+    // Adds families to those of the server.
     std::function<world::Task<void>(metrics::MetricsText& text)> add_metrics = nullptr;
 };
 
 // The service must outlive the routes.
-std::vector<HttpRoute> node_routes(Service& service, NodeTold node);
+std::vector<HttpRoute> node_routes(service::Service& service, NodeTold node);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

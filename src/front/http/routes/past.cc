@@ -1,11 +1,11 @@
-#include "gateway/http_past.h"
+#include "http/routes/past.h"
 
 #include "commands/plan.h"
 #include "wire/base64.h"
 #include "wire/json.h"
 #include "wire/json_string.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using wire::Json;
 
@@ -54,4 +54,4 @@ HttpReply say_past(base::ByteView key, const model::PastPage& page) {
     return http_json(Json(std::move(json)).line() + '\n');
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

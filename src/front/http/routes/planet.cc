@@ -1,4 +1,4 @@
-#include "gateway/http_planet.h"
+#include "http/routes/planet.h"
 
 #include <algorithm>
 #include <chrono>
@@ -7,15 +7,15 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "commands/plan.h"
-#include "gateway/http_context.h"
-#include "gateway/http_problem.h"
-#include "gateway/http_read.h"
+#include "http/context.h"
+#include "http/problem.h"
+#include "http/routes/read.h"
 #include "model/layer.h"
 #include "wire/base64.h"
 #include "wire/json.h"
 #include "wire/json_string.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 using base::Bytes;
 using base::Result;
@@ -129,12 +129,13 @@ HttpReply say_value(const Reply& found, Json::Object facts) {
 
 class Planet {
 public:
-    Planet(Service& service, Regions& regions) : service_(service), regions_(regions) {}
+    Planet(service::Service& service, service::Regions& regions)
+        : service_(service), regions_(regions) {}
 
     [[nodiscard]] Task<HttpReply> write(const HttpTurn& turn) const {
         const time::MonoTime began = service_.world().pass_began();
         const auto asked = parse_write(turn.request.body);
-        auto context = asked ? http_context(service_, turn, kDefaultKeyspace)
+        auto context = asked ? http_context(service_, turn, service::kDefaultKeyspace)
                              : std::unexpected(http_problem(asked.error(), true));
         if (!context) {
             co_return context.error();
@@ -150,7 +151,7 @@ public:
         if (const auto* error = std::get_if<base::Error>(&done->answers.at(0).answer)) {
             co_return http_problem(*error, true);
         }
-        const Spread spread =
+        const service::Spread spread =
             regions_.spread_of(context->keyspace, asked->key, done->replicated_to);
         HttpReply reply = said({{"primary_region", shown(spread.primary)},
                                 {"replicated_to", shown(spread.acknowledged)},
@@ -166,7 +167,7 @@ public:
     [[nodiscard]] Task<HttpReply> read(const HttpTurn& turn) const {
         const time::MonoTime began = service_.world().pass_began();
         const Bytes& key = turn.target.segments[1];
-        auto context = http_context(service_, turn, kDefaultKeyspace);
+        auto context = http_context(service_, turn, service::kDefaultKeyspace);
         if (!context) {
             co_return context.error();
         }
@@ -197,10 +198,10 @@ public:
     }
 
     [[nodiscard]] Task<HttpReply> tell_stats(const HttpTurn& turn) const {
-        const PlanetFacts facts = co_await regions_.facts(turn.budget);
+        const service::PlanetFacts facts = co_await regions_.facts(turn.budget);
         Json::Array regions;
         std::uint64_t healthy = 0;
-        for (const RegionFacts& region : facts.regions) {
+        for (const service::RegionFacts& region : facts.regions) {
             healthy += region.healthy ? 1 : 0;
             regions.emplace_back(
                 Json::Object{{"region", shown(region.name)},
@@ -221,13 +222,13 @@ private:
         return view;
     }
 
-    Service& service_;
-    Regions& regions_;
+    service::Service& service_;
+    service::Regions& regions_;
 };
 
 }  // namespace
 
-std::vector<HttpRoute> planet_routes(Service& service, Regions& regions) {
+std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions& regions) {
     const auto by =
         [planet = Planet(service, regions)](Task<HttpReply> (Planet::*how)(const HttpTurn&) const) {
             return [planet, how](const HttpTurn& turn) { return (planet.*how)(turn); };
@@ -237,14 +238,14 @@ std::vector<HttpRoute> planet_routes(Service& service, Regions& regions) {
              .what = "Writes a key, and says which regions have it.",
              .answer = by(&Planet::write),
              .body_bytes_max = kWriteBytesMax,
-             .measured = Measured::kWrite,
+             .measured = service::Measured::kWrite,
              .json = R"({"key":"user:123","value":"data"})"},
             {.method = "GET",
              .path = "/read/{key}",
              .what = "Answers a key at the level of its keyspace, and how old that may be; "
                      "?level= says how recent it must be.",
              .answer = by(&Planet::read),
-             .measured = Measured::kRead,
+             .measured = service::Measured::kRead,
              .query = {{"level", "strong"}}},
             {.method = "GET",
              .path = "/stats",
@@ -252,4 +253,4 @@ std::vector<HttpRoute> planet_routes(Service& service, Regions& regions) {
              .answer = by(&Planet::tell_stats)}};
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,16 +1,16 @@
 // The simplest API: POST /write, GET /read/{key}, GET /stats. Keys of the default keyspace and
-// values are text in JSON; answers say which region did what. http_kv.h has the rest.
+// values are text in JSON; answers say which region did what. kv.h has the rest.
 #pragma once
 
 #include <vector>
 
-#include "gateway/http_route.h"
-#include "gateway/regions.h"
-#include "gateway/service.h"
+#include "http/route.h"
+#include "service/regions.h"
+#include "service/service.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 // The arguments must outlive the routes.
-std::vector<HttpRoute> planet_routes(Service& service, Regions& regions);
+std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions& regions);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -1,12 +1,12 @@
-#include "gateway/http_read.h"
+#include "http/routes/read.h"
 
 #include <utility>
 
-namespace distkv::gateway {
+namespace distkv::http {
 
-world::Task<base::Result<model::Reply>> http_read(Service& service, model::Context context,
+world::Task<base::Result<model::Reply>> http_read(service::Service& service, model::Context context,
                                                   std::vector<model::Op> ops) {
-    Cluster& cluster = service.cluster();
+    service::Cluster& cluster = service.cluster();
     if (auto reply = cluster.read_now(context, ops)) {
         ++service.http_counters().answered_at_once;
         co_return *std::move(reply);
@@ -24,4 +24,4 @@ world::Task<base::Result<model::Reply>> http_read(Service& service, model::Conte
     co_return reply;
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

@@ -3,12 +3,12 @@
 
 #include <vector>
 
-#include "gateway/service.h"
+#include "service/service.h"
 
-namespace distkv::gateway {
+namespace distkv::http {
 
 // All answers are of one moment. The service must outlive the task.
-world::Task<base::Result<model::Reply>> http_read(Service& service, model::Context context,
+world::Task<base::Result<model::Reply>> http_read(service::Service& service, model::Context context,
                                                   std::vector<model::Op> ops);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::http

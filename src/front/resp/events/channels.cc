@@ -1,16 +1,17 @@
-#include "gateway/channels.h"
+#include "resp/events/channels.h"
 
 #include <algorithm>
 
-#include "gateway/database.h"
-#include "gateway/words.h"
+#include "resp/words.h"
+#include "service/database.h"
 #include "wire/resp/resp_writer.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using base::Bytes;
 using base::ByteView;
 using model::KeyspaceId;
+using service::Keyspace;
 using Kind = Channels::Kind;
 
 namespace {
@@ -40,7 +41,7 @@ void deliver(const Channels::Subscribers& subscribers, ByteView word, ByteView c
 }  // namespace
 
 KeyspaceId Channels::space_of(const Keyspace& keyspace) {
-    return database_named(keyspace.name) ? KeyspaceId{} : keyspace.id;
+    return service::database_named(keyspace.name) ? KeyspaceId{} : keyspace.id;
 }
 
 world::Task<base::Result<void>> Channels::prepare(const Keyspace& keyspace, time::Budget budget) {
@@ -50,8 +51,8 @@ world::Task<base::Result<void>> Channels::prepare(const Keyspace& keyspace, time
         return feeds_.begun({space}, budget);
     }
     std::vector<KeyspaceId> databases;
-    for (std::uint64_t number = 0; number < kDatabases; ++number) {
-        if (const auto database = cluster_.find_keyspace(database_name(number))) {
+    for (std::uint64_t number = 0; number < service::kDatabases; ++number) {
+        if (const auto database = cluster_.find_keyspace(service::database_name(number))) {
             heard_[database->id] = {space, std::to_string(number)};
             databases.push_back(database->id);
         }
@@ -188,4 +189,4 @@ void Channels::miss(KeyspaceId keyspace, model::SlotRange /*slots*/) {
     }
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

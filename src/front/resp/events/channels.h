@@ -9,39 +9,40 @@
 #include <set>
 #include <string>
 
-#include "gateway/connection.h"
-#include "gateway/feeds.h"
+#include "resp/connection.h"
+#include "service/feeds.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
-class Channels final : Feeds::Listener {
+class Channels final : service::Feeds::Listener {
 public:
     using Kind = Subscriptions::Kind;
     using Subscribers = std::map<base::Bytes, std::map<std::uint64_t, Connection*>, std::less<>>;
 
-    Channels(world::World& world, Cluster& cluster)
+    Channels(world::World& world, service::Cluster& cluster)
         : cluster_(cluster), feeds_(world, cluster, model::Topic::kMessages, *this) {}
 
     // Keyspaces with the same space share their channels. All numbered databases have the same.
-    static model::KeyspaceId space_of(const Keyspace& keyspace);
+    static model::KeyspaceId space_of(const service::Keyspace& keyspace);
 
     // Returns when every later message for clients of that keyspace will be heard.
-    world::Task<base::Result<void>> prepare(const Keyspace& keyspace, time::Budget budget);
+    world::Task<base::Result<void>> prepare(const service::Keyspace& keyspace, time::Budget budget);
 
     // The client must have chosen its keyspace, and prepare() must have succeeded for it.
     void subscribe(Connection& client, Kind kind, base::ByteView name);
     void unsubscribe(Connection& client, Kind kind, base::ByteView name);
     void unsubscribe_all(Connection& client);
 
-    [[nodiscard]] const Subscribers& subscribers(const Keyspace& keyspace, Kind kind) const;
+    [[nodiscard]] const Subscribers& subscribers(const service::Keyspace& keyspace,
+                                                 Kind kind) const;
     // Returns how many pushes a message would cause on this node.
-    [[nodiscard]] std::size_t receivers(const Keyspace& keyspace, bool is_sharded,
+    [[nodiscard]] std::size_t receivers(const service::Keyspace& keyspace, bool is_sharded,
                                         base::ByteView channel) const;
     // Returns the subscriptions of this node, for a script. If they are too many to travel with it,
     // the channels among `named` come first, then the patterns.
-    [[nodiscard]] std::vector<model::Audience> audiences(const Keyspace& keyspace,
+    [[nodiscard]] std::vector<model::Audience> audiences(const service::Keyspace& keyspace,
                                                          wire::RespArguments named) const;
-    [[nodiscard]] bool has_subscribers(const Keyspace& keyspace) const;
+    [[nodiscard]] bool has_subscribers(const service::Keyspace& keyspace) const;
 
 private:
     struct Heard {
@@ -54,11 +55,11 @@ private:
     void hear(model::KeyspaceId keyspace, const model::Event& event) override;
     void miss(model::KeyspaceId keyspace, model::SlotRange slots) override;
 
-    Cluster& cluster_;
+    service::Cluster& cluster_;
     std::map<model::KeyspaceId, Heard> heard_;
     std::map<model::KeyspaceId, Space> spaces_;  // 0 stands for all databases.
     Subscribers nobody_;
-    Feeds feeds_;
+    service::Feeds feeds_;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,11 +1,11 @@
-#include "gateway/departure.h"
+#include "resp/events/departure.h"
 
 #include <utility>
 
-#include "gateway/connection.h"
+#include "resp/connection.h"
 #include "wire/resp/resp_writer.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using world::Task;
 
@@ -53,4 +53,4 @@ Task<base::Bytes> Departure::Listener::next() {
     co_return push;
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -14,7 +14,7 @@
 #include "world/signal.h"
 #include "world/task.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 struct Connection;
 
@@ -55,4 +55,4 @@ private:
     world::Signal left_;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,11 +1,11 @@
-#include "gateway/departure.h"
+#include "resp/events/departure.h"
 
 #include <gtest/gtest.h>
 
-#include "gateway/conversation_test.h"
+#include "resp/conversation_test.h"
 #include "world/deadline.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
 using world::Task;
@@ -102,4 +102,4 @@ TEST(Departure, RefusesWhatItCannotDo) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,13 +1,13 @@
-#include "gateway/tracking.h"
+#include "resp/events/tracking.h"
 
 #include <algorithm>
 
 #include "base/mutant.h"
 #include "commands/table.h"
-#include "gateway/resp_session.h"
 #include "model/slot.h"
+#include "resp/session.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using base::ByteView;
 using model::KeyspaceId;
@@ -188,4 +188,4 @@ void Tracking::invalidate(std::uint64_t id, std::optional<ByteView> key, ByteVie
     }
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

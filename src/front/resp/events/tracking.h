@@ -9,16 +9,16 @@
 #include <set>
 #include <span>
 
-#include "gateway/connection.h"
-#include "gateway/feeds.h"
+#include "resp/connection.h"
+#include "service/feeds.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 struct RespSessions;
 
-class Tracking final : Feeds::Listener {
+class Tracking final : service::Feeds::Listener {
 public:
-    Tracking(world::World& world, Cluster& cluster, const RespSessions& sessions)
+    Tracking(world::World& world, service::Cluster& cluster, const RespSessions& sessions)
         : cluster_(cluster),
           sessions_(sessions),
           feeds_(world, cluster, model::Topic::kChanges, *this) {}
@@ -62,11 +62,11 @@ private:
     void forget(Watch& watch, Readers::iterator key, base::ByteView writer);
     void invalidate(std::uint64_t id, std::optional<base::ByteView> key, base::ByteView writer);
 
-    Cluster& cluster_;
+    service::Cluster& cluster_;
     const RespSessions& sessions_;
     std::map<std::uint64_t, Connection*> clients_;
     std::map<model::KeyspaceId, Watch> watches_;
-    Feeds feeds_;
+    service::Feeds feeds_;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,4 +1,4 @@
-#include "gateway/waiters.h"
+#include "resp/events/waiters.h"
 
 #include <utility>
 
@@ -7,7 +7,7 @@
 #include "model/slot.h"
 #include "world/deadline.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using base::ByteView;
 using model::KeyspaceId;
@@ -249,4 +249,4 @@ void Waiters::Waiter::release(Release how) {
     woken_.wake_all();
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -18,16 +18,16 @@
 #include <span>
 #include <vector>
 
-#include "gateway/feeds.h"
+#include "service/feeds.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
-class Waiters final : Feeds::Listener {
+class Waiters final : service::Feeds::Listener {
 public:
     class Waiter;
     enum class Kind : std::uint8_t { kList, kSortedSet, kStream };
 
-    Waiters(world::World& world, Cluster& cluster)
+    Waiters(world::World& world, service::Cluster& cluster)
         : world_(world), feeds_(world, cluster, model::Topic::kChanges, *this) {}
 
     // Returns the client's waiter if it has found nothing and is blocked; else null.
@@ -67,7 +67,7 @@ private:
     std::size_t takers_ = 0;  // Waiters that get offers.
     std::uint64_t last_offer_ = 0;
     std::map<std::uint64_t, Offer*> offers_;  // Those whose clients still wait.
-    Feeds feeds_;
+    service::Feeds feeds_;
 };
 
 // A waiter is in line from before its first attempt, so that it misses no change.
@@ -120,4 +120,4 @@ private:
     world::Signal woken_;
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

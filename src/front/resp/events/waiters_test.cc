@@ -2,9 +2,9 @@
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
-#include "gateway/conversation_test.h"
+#include "resp/conversation_test.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
 using world::Task;
@@ -221,4 +221,4 @@ TEST(WaitersMutants, OneThatFailsKeepsItsTurn) {
 #endif
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

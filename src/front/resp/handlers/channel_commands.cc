@@ -1,11 +1,11 @@
 // SUBSCRIBE, PUBLISH, PUBSUB and their kin.
 #include "base/limits.h"
-#include "gateway/answer.h"
-#include "gateway/error_text.h"
-#include "gateway/handlers.h"
-#include "gateway/words.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using base::ByteView;
 using Kind = Subscriptions::Kind;
@@ -71,8 +71,9 @@ void unsubscribe_from(Turn& turn, Kind kind) {
 }
 
 const Channels::Subscribers& subscribers_of(const Turn& turn, Kind kind) {
-    return turn.service.channels().subscribers(
-        turn.client.keyspace.value_or(Keyspace{.name = std::string(kDefaultKeyspace)}), kind);
+    return turn.service.channels().subscribers(turn.client.keyspace.value_or(service::Keyspace{
+                                                   .name = std::string(service::kDefaultKeyspace)}),
+                                               kind);
 }
 
 void list_channels(Turn& turn, Kind kind) {
@@ -156,4 +157,4 @@ base::Result<void> publish(const Turn& turn, Plan& plan) {
     return {};
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

@@ -2,12 +2,12 @@
 #include <algorithm>
 #include <set>
 
-#include "gateway/database.h"
-#include "gateway/handlers.h"
-#include "gateway/resp_session.h"
-#include "gateway/words.h"
+#include "resp/handlers/handlers.h"
+#include "resp/session.h"
+#include "resp/words.h"
+#include "service/database.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using base::ByteView;
 using base::Result;
@@ -18,18 +18,18 @@ std::string seconds_since(distkv::time::MonoTime then, distkv::time::MonoTime no
     return std::to_string(std::chrono::duration_cast<std::chrono::seconds>(now - then).count());
 }
 
-std::string flags_of(Service& service, const Connection& client) {
+std::string flags_of(RespService& service, const Connection& client) {
     const std::string flags =
         std::string(client.subscribed.empty() ? "" : "P") + (client.transaction ? "x" : "") +
         (service.waiters().find(client.id) == nullptr ? "" : "b") + (client.tracked ? "t" : "");
     return flags.empty() ? "N" : flags;
 }
 
-std::string line_of(Service& service, RespSession& session, distkv::time::MonoTime now) {
+std::string line_of(RespService& service, RespSession& session, distkv::time::MonoTime now) {
     const Connection& client = session.client();
     const std::string keyspace(client.keyspace ? ByteView(client.keyspace->name)
-                                               : kDefaultKeyspace);
-    const auto database = database_named(keyspace);
+                                               : service::kDefaultKeyspace);
+    const auto database = service::database_named(keyspace);
     const Command* const last = session.watch().last();
     const auto count = [&client](Subscriptions::Kind kind) {
         return std::to_string(client.subscribed.names.at(kind).size());
@@ -179,4 +179,4 @@ void client_kill(Turn& turn) {
     }
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

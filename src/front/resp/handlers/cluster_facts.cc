@@ -3,14 +3,16 @@
 #include <algorithm>
 #include <map>
 
-#include "gateway/answer.h"
-#include "gateway/error_text.h"
-#include "gateway/handlers.h"
 #include "model/slot.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using base::ByteView;
+using service::Member;
+using service::ServedSlots;
 using wire::RespWriter;
 
 namespace {
@@ -192,4 +194,4 @@ void cluster_keyslot(Turn& turn) {
     turn.out.integer(static_cast<std::int64_t>(model::slot_of(turn.words[2]).value));
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

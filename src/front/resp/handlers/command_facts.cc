@@ -1,11 +1,11 @@
 // What clients and readers are told about the commands: COMMAND, and the reference page.
 #include <algorithm>
 
-#include "gateway/command_table.h"
-#include "gateway/handlers.h"
-#include "gateway/words.h"
+#include "resp/command_table.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using base::ByteView;
 using wire::RespWriter;
@@ -248,4 +248,4 @@ void command_getkeys(Turn& turn) {
 }
 
 }  // namespace answer
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

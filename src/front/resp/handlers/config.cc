@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "base/limits.h"
-#include "gateway/answer.h"
-#include "gateway/database.h"
-#include "gateway/error_text.h"
-#include "gateway/handlers.h"
-#include "gateway/words.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
+#include "service/database.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using base::ByteView;
 using base::Result;
@@ -19,7 +19,7 @@ namespace {
 // What one CONFIG SET asks for. Nothing is done unless all its words are right.
 struct Changes {
     std::optional<std::string> events;
-    LimitChange limit;
+    service::LimitChange limit;
     std::optional<std::int64_t> slower_than_us;
     std::optional<std::int64_t> slow_entries_max;
 };
@@ -58,7 +58,7 @@ Result<void> parse_policy(ByteView value, Changes& changes) {
     return {};
 }
 
-template <auto Member, std::int64_t Least, std::int64_t Most>
+template <auto Field, std::int64_t Least, std::int64_t Most>
 Result<void> parse_number(ByteView value, Changes& changes) {
     const auto number = integer_in(value);
     if (!number) {
@@ -68,23 +68,23 @@ Result<void> parse_number(ByteView value, Changes& changes) {
         return refuse("argument must be between " + std::to_string(Least) + " and " +
                       std::to_string(Most) + " inclusive");
     }
-    changes.*Member = *number;
+    changes.*Field = *number;
     return {};
 }
 
 std::vector<Setting> settings_of(Turn& turn) {
-    Cluster& cluster = turn.service.cluster();
+    service::Cluster& cluster = turn.service.cluster();
     const auto keyspace = keyspace_of(turn);
     const model::MemoryLimit limit = keyspace ? cluster.limit_of(*keyspace) : model::MemoryLimit();
     const std::string events(cluster.settings().text_of(model::kNotifiedSetting));
     const SlowLog& slow = turn.service.statistics().slow;
-    const Counters& counters = turn.service.counters();
+    const service::Counters& counters = turn.service.counters();
     constexpr ByteView kLogged = "every write is on disk before it is acknowledged";
     constexpr ByteView kBuiltIn = "it is built in";
     return {
         {"appendfsync", "always", nullptr, kLogged},
         {"appendonly", "yes", nullptr, kLogged},
-        {"databases", std::to_string(kDatabases), nullptr,
+        {"databases", std::to_string(service::kDatabases), nullptr,
          "make more with `distkv keyspace create`"},
         {"maxclients", std::to_string(counters.connections_max), nullptr,
          "it is limits.connections in the node's settings file"},
@@ -144,7 +144,7 @@ Result<Changes> changes_in(wire::RespArguments words, const std::vector<Setting>
 
 Task<Result<void>> carry_out(Turn& turn) {
     const Changes changes = CO_TRY(changes_in(turn.words.subspan(2), settings_of(turn)));
-    Cluster& cluster = turn.service.cluster();
+    service::Cluster& cluster = turn.service.cluster();
     const distkv::time::Budget budget = turn.service.budget();
     if (changes.limit.bytes || changes.limit.eviction) {
         const model::KeyspaceId keyspace = CO_TRY(keyspace_of(turn));
@@ -194,4 +194,4 @@ void config_resetstat(Turn& turn) {
     turn.out.simple("OK");
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

@@ -3,13 +3,13 @@
 #include <string>
 #include <utility>
 
-#include "gateway/answer.h"
-#include "gateway/error_text.h"
-#include "gateway/handlers.h"
-#include "gateway/words.h"
 #include "model/session_token.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 // From now on any replica may answer this client's reads.
 void readonly(Turn& turn) {
@@ -39,17 +39,17 @@ void consistency(Turn& turn) {
                     ? " onlag " + std::string(name_of(context->on_lag))
                     : "";
         if (context->write_level != model::WriteLevel::kKeyspace) {
-            said += " write " + std::string(word_for(context->write_level));
+            said += " write " + std::string(service::word_for(context->write_level));
         }
         turn.out.bulk(said);
         return;
     }
-    Consistency wanted;
+    service::Consistency wanted;
     if (says(words[0], "DEFAULT")) {
         words = words.subspan(1);
-    } else if (const auto said = take_consistency(words)) {
+    } else if (const auto said = service::take_consistency(words)) {
         // Words about reads leave writes as they are, and the other way round.
-        const Consistency& before = turn.client.consistency;
+        const service::Consistency& before = turn.client.consistency;
         wanted = said->level || said->on_lag ? *said : before;
         wanted.write_level = said->write_level ? said->write_level : before.write_level;
     } else {
@@ -67,7 +67,7 @@ void consistency(Turn& turn) {
 
 // SESSION [token]
 void session(Turn& turn) {
-    Cluster& cluster = turn.service.cluster();
+    service::Cluster& cluster = turn.service.cluster();
     if (turn.words.size() > 2) {
         turn.out.error("ERR SESSION takes one token, or nothing");
         return;
@@ -81,7 +81,7 @@ void session(Turn& turn) {
         turn.out.bulk(model::to_token(cluster.id(), turn.client.token()));
         return;
     }
-    const auto seen = seen_with(cluster, turn.client.token(), turn.words[1]);
+    const auto seen = service::seen_with(cluster, turn.client.token(), turn.words[1]);
     if (!seen) {
         turn.out.error(error_text(seen.error(), false));
         return;
@@ -96,13 +96,13 @@ void session(Turn& turn) {
 
 // REGION [name]: where the client is, and so which region answers what it reads.
 void region(Turn& turn) {
-    Cluster& cluster = turn.service.cluster();
+    service::Cluster& cluster = turn.service.cluster();
     if (turn.words.size() > 2) {
         turn.out.error("ERR REGION takes one name, or nothing");
         return;
     }
     if (turn.words.size() == 1) {
-        const Region region =
+        const service::Region region =
             turn.client.region ? *turn.client.region : cluster.region_of_client(turn.client.peer);
         turn.out.bulk(region.name.empty() ? cluster.region_of(turn.service.world().node())
                                           : region.name);
@@ -117,4 +117,4 @@ void region(Turn& turn) {
     say_ok(turn);
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

@@ -1,43 +1,17 @@
-// Tests consistency levels over RESP. testdata/http_levels.txt covers HTTP.
-#include "gateway/consistency.h"
-
+// Tests consistency levels over RESP. http/testdata/http_levels.txt covers HTTP.
 #include <gtest/gtest.h>
 
-#include "gateway/conversation_test.h"
 #include "model/session_token.h"
+#include "resp/conversation_test.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
-using model::Level;
-using model::OnLag;
+using service::Consistency;
 using world::Task;
 using namespace std::chrono_literals;
 
-std::string refusal(const base::Result<Consistency>& said) {
-    return said ? "" : said.error().detail;
-}
-
-TEST(Consistency, IsSaidInAField) {
-    const Consistency bounded{.level = Level::kBounded, .age_max_ms = 500, .on_lag = OnLag::kFail};
-    EXPECT_EQ(parse_consistency("bounded; max-staleness=500ms; on-lag=fail").value(), bounded);
-    EXPECT_EQ(parse_consistency("on-lag=fail;level=bounded;max_staleness=500").value(), bounded);
-    EXPECT_EQ(parse_consistency("session").value(), Consistency{.level = Level::kSession});
-    EXPECT_EQ(parse_consistency("bounded;max-staleness=2s").value().age_max_ms, 2000U);
-    EXPECT_TRUE(refusal(parse_consistency("quorum")).contains("comes later; use strong"));
-    EXPECT_TRUE(refusal(parse_consistency("strong; weak")).contains("not understood"));
-    EXPECT_TRUE(refusal(parse_consistency("strong; max-age=5")).contains("not understood"));
-    for (const std::string_view wrong :
-         {"", "ms", "-1", "5m", "1.5s", "86401s", "99999999999999999999"}) {
-        EXPECT_TRUE(refusal(parse_consistency("bounded; max-staleness=" + std::string(wrong)))
-                        .contains("like 500ms or 2s"))
-            << wrong;
-    }
-}
-
 TEST(Consistency, WritesHaveALevelOfTheirOwn) {
-    EXPECT_EQ(parse_consistency("write-level=quorum").value(),
-              Consistency{.write_level = model::WriteLevel::kQuorum});
     expect_dialogue({
         {"CONSISTENCY eventual", "OK"},
         {"CONSISTENCY WRITE quorum", "OK"},
@@ -247,4 +221,4 @@ TEST(Consistency, AClientWhoDoesNotIsWhereItsAddressSays) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -6,11 +6,11 @@
 
 #include "base/codec.h"
 #include "base/crc32c.h"
-#include "gateway/error_text.h"
-#include "gateway/handlers.h"
-#include "gateway/words.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using base::ByteView;
 using base::Result;
@@ -140,7 +140,7 @@ Result<Changes> decide_restore(Turn& turn) {
 
 // Calls `decide` on up-to-date settings. Returns false if it has answered with an error.
 Task<bool> change_libraries(Turn& turn, Decide decide) {
-    Cluster& cluster = turn.service.cluster();
+    service::Cluster& cluster = turn.service.cluster();
     const time::Budget budget = turn.service.budget();
     if (const auto fresh = co_await cluster.change_settings({}, budget); !fresh) {
         turn.out.error(error_text(fresh.error(), false));
@@ -274,4 +274,4 @@ void function_stats(Turn& turn) {
     out.integer(functions);
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

@@ -2,14 +2,13 @@
 #include <algorithm>
 
 #include "base/limits.h"
-#include "gateway/answer.h"
-#include "gateway/database.h"
-#include "gateway/error_text.h"
-#include "gateway/handlers.h"
-#include "gateway/server_facts.h"
-#include "gateway/words.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
+#include "service/database.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using base::ByteView;
 using wire::RespVersion;
@@ -170,11 +169,11 @@ void auth(Turn& turn) {
 void select(Turn& turn) {
     std::string name(turn.words[1]);
     if (const auto number = integer_in(name)) {
-        if (*number < 0 || *number >= static_cast<std::int64_t>(kDatabases)) {
+        if (*number < 0 || *number >= static_cast<std::int64_t>(service::kDatabases)) {
             turn.out.error("ERR DB index is out of range");
             return;
         }
-        name = database_name(static_cast<std::uint64_t>(*number));
+        name = service::database_name(static_cast<std::uint64_t>(*number));
     }
     auto found = turn.service.cluster().find_keyspace(name);
     if (!found) {
@@ -266,4 +265,4 @@ void client_on_or_off(Turn& turn) {
     }
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

@@ -1,9 +1,12 @@
 // The handlers of the commands; command_table.cc maps names to them.
 #pragma once
 
-#include "gateway/command.h"
+#include "resp/command.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
+
+// The version of Redis whose commands are served. Clients decide by it what they may send.
+inline constexpr base::ByteView kRedisVersion = "7.2.0";
 
 namespace answer {
 using world::Task;
@@ -89,7 +92,7 @@ void client_caching(Turn& turn);
 void client_getredir(Turn& turn);
 void client_trackinginfo(Turn& turn);
 
-// resp_blocking.cc
+// ../blocking.cc
 void client_unblock(Turn& turn);
 
 // clients.cc
@@ -132,4 +135,4 @@ void cluster_myid(Turn& turn);
 void cluster_keyslot(Turn& turn);
 }  // namespace answer
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -3,18 +3,18 @@
 #include <algorithm>
 #include <vector>
 
-#include "gateway/answer.h"
-#include "gateway/command_table.h"
-#include "gateway/database.h"
-#include "gateway/handlers.h"
-#include "gateway/resp_session.h"
-#include "gateway/server_facts.h"
-#include "gateway/words.h"
+#include "resp/answer.h"
+#include "resp/command_table.h"
+#include "resp/handlers/handlers.h"
+#include "resp/session.h"
+#include "resp/words.h"
+#include "service/database.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using base::ByteView;
 using distkv::time::Duration;
+using service::Counters;
 using namespace std::chrono_literals;
 
 namespace {
@@ -25,8 +25,8 @@ constexpr Duration kPatience = 500ms;
 // Facts that are gathered once for all sections.
 struct Facts {
     Turn& turn;
-    NodeFacts node;
-    std::optional<ProcessFacts> process;
+    service::NodeFacts node;
+    std::optional<service::ProcessFacts> process;
     std::optional<model::KeyCount> selected = {};
     std::map<std::uint64_t, model::KeyCount> databases = {};
 };
@@ -57,7 +57,7 @@ std::string size_lines(const std::string& name, std::uint64_t bytes) {
 }
 
 std::string server(const Facts& facts) {
-    Service& service = facts.turn.service;
+    RespService& service = facts.turn.service;
     return line("redis_version", kRedisVersion) +
            line("redis_mode", facts.turn.client.chooses_nodes ? "cluster" : "standalone") +
            line("distkv_version", facts.node.version) + line("node_id", facts.node.id.value) +
@@ -69,7 +69,7 @@ std::string server(const Facts& facts) {
 }
 
 std::string clients(const Facts& facts) {
-    Service& service = facts.turn.service;
+    RespService& service = facts.turn.service;
     std::uint64_t blocked = 0;
     std::uint64_t subscribed = 0;
     std::uint64_t tracked = 0;
@@ -99,7 +99,7 @@ std::string memory(const Facts& facts) {
 
 // Clients wait until a server that is loading has its data.
 std::string persistence(const Facts& facts) {
-    const auto found = facts.turn.service.cluster().find_keyspace(kDefaultKeyspace);
+    const auto found = facts.turn.service.cluster().find_keyspace(service::kDefaultKeyspace);
     const auto now = facts.turn.service.world().wall_now().time_since_epoch() / 1s;
     return line("loading", !found && found.error().code == base::Errc::kRetry ? 1 : 0) +
            line("rdb_bgsave_in_progress", 0) + line("rdb_last_save_time", now) +
@@ -107,7 +107,7 @@ std::string persistence(const Facts& facts) {
 }
 
 std::string stats(const Facts& facts) {
-    Service& service = facts.turn.service;
+    RespService& service = facts.turn.service;
     const auto since_reset = [&](ByteView name, std::uint64_t Counters::* what) {
         return line(name, service.counters().*what - service.statistics().at_reset.*what);
     };
@@ -202,10 +202,10 @@ bool is_wanted(const Turn& turn, ByteView section) {
 
 Task<void> count_keys(Facts& facts) {
     Turn& turn = facts.turn;
-    Cluster& all = turn.service.cluster();
+    service::Cluster& all = turn.service.cluster();
     const auto budget = distkv::time::Budget::starting(turn.service.world().mono_now(), kPatience);
     const auto selected = context_of(turn);
-    const auto count_in = [&](const Keyspace& keyspace) {
+    const auto count_in = [&](const service::Keyspace& keyspace) {
         model::Context context = selected.value_or(model::Context());
         context.keyspace = keyspace.id;
         context.level = turn.client.consistency.level.value_or(keyspace.level);
@@ -219,7 +219,7 @@ Task<void> count_keys(Facts& facts) {
         }
     }
     for (const std::uint64_t number : facts.node.databases) {
-        const auto database = all.find_keyspace(database_name(number));
+        const auto database = all.find_keyspace(service::database_name(number));
         if (!database || !is_wanted(turn, "Keyspace")) {
             continue;
         }
@@ -246,4 +246,4 @@ Task<void> info(Turn& turn) {
     turn.out.verbatim("txt", text);
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

@@ -5,14 +5,14 @@
 
 #include "base/limits.h"
 #include "commands/scan.h"
-#include "gateway/answer.h"
-#include "gateway/database.h"
-#include "gateway/error_text.h"
-#include "gateway/handlers.h"
-#include "gateway/losses.h"
-#include "gateway/words.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/losses.h"
+#include "resp/words.h"
+#include "service/database.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using base::Bytes;
 using base::ByteView;
@@ -22,7 +22,7 @@ namespace {
 
 // What SCAN was asked.
 struct ScanWords {
-    ScanFrom from;
+    service::ScanFrom from;
     commands::ScanOptions options;
 };
 
@@ -34,7 +34,7 @@ Result<ScanWords> scan_words(wire::RespArguments words) {
     return scan;
 }
 
-bool fits(const commands::ScanOptions& scan, const ScannedKey& key) {
+bool fits(const commands::ScanOptions& scan, const service::ScannedKey& key) {
     return (!scan.pattern || matches(*scan.pattern, key.key)) &&
            (!scan.type || commands::type_name(key.type) == *scan.type);
 }
@@ -59,12 +59,12 @@ Task<Result<void>> flush_selected(Turn& turn, model::Context context) {
 }
 
 Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
-    Cluster& cluster = turn.service.cluster();
+    service::Cluster& cluster = turn.service.cluster();
     // Another node may have made a database just now.
     CO_TRY(co_await cluster.change_settings({}, context.budget));
     const std::vector<std::uint64_t> databases = cluster.facts().databases;
     for (const std::uint64_t number : databases) {
-        context.keyspace = CO_TRY(cluster.find_keyspace(database_name(number))).id;
+        context.keyspace = CO_TRY(cluster.find_keyspace(service::database_name(number))).id;
         const Result<void> done = co_await flush_selected(turn, context);
         if (!done && number != databases.front()) {
             co_return base::fail(base::Errc::kUnknown,
@@ -114,7 +114,7 @@ Task<void> scan(Turn& turn) {
     turn.out.bulk(std::to_string(page->next));
     turn.out.array(std::ranges::count_if(
         page->keys, [&](const auto& each) { return fits(scan->options, each); }));
-    for (const ScannedKey& each : page->keys) {
+    for (const service::ScannedKey& each : page->keys) {
         if (fits(scan->options, each)) {
             turn.out.bulk(each.key);
         }
@@ -129,7 +129,7 @@ Task<void> keys(Turn& turn) {
     }
     std::vector<Bytes> found;
     std::size_t bytes = 0;
-    const Cluster::TakeKey take = [&](Bytes key) -> Result<void> {
+    const service::Cluster::TakeKey take = [&](Bytes key) -> Result<void> {
         if (bytes <= base::limits::kRequestBytesMax && matches(turn.words[1], key)) {
             bytes += key.size() + sizeof(Bytes);
             found.push_back(std::move(key));
@@ -171,7 +171,7 @@ Task<void> randomkey(Turn& turn) {
     if (said_error(turn, context)) {
         co_return;
     }
-    const ScanFrom from{.keys_max = 16, .is_anywhere = true};
+    const service::ScanFrom from{.keys_max = 16, .is_anywhere = true};
     const auto page = co_await turn.service.cluster().scan(*context, from);
     if (said_error(turn, page)) {
         co_return;
@@ -192,4 +192,4 @@ Task<void> flushall(Turn& turn) {
     return flush(turn, flush_databases);
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

@@ -3,15 +3,15 @@
 //     ASOF moment command ...   what only reads, as it would have been answered then
 //     EXPLAIN command ...       does it, and tells how, instead of the answer
 //     WITH level command ...    what it reads is as recent as that (consistency.h)
-#include "gateway/answer.h"
-#include "gateway/command_table.h"
-#include "gateway/error_text.h"
-#include "gateway/handlers.h"
-#include "gateway/words.h"
 #include "model/session_token.h"
+#include "resp/answer.h"
+#include "resp/command_table.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
 #include "time/moment_text.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using base::Result;
 
@@ -44,7 +44,7 @@ void say(const model::Certificate& certificate, Turn& turn) {
         turn.out.null();  // The command failed.
         return;
     }
-    Cluster& cluster = turn.service.cluster();
+    service::Cluster& cluster = turn.service.cluster();
     const auto pair = [&turn](base::ByteView name, base::ByteView value) {
         turn.out.bulk(name);
         turn.out.bulk(value);
@@ -62,7 +62,7 @@ void say(const model::Certificate& certificate, Turn& turn) {
     pair("time", to_string(certificate.at));
     pair("session", model::to_token(cluster.id(), turn.client.token()));
     if (certificate.write_level) {
-        pair("write_level", word_for(*certificate.write_level));
+        pair("write_level", service::word_for(*certificate.write_level));
     }
 }
 
@@ -71,9 +71,9 @@ void say(const model::Certificate& certificate, Turn& turn) {
 // WITH [level] [ONLAG word] [WRITE level] [CERTIFICATE] command ...
 Task<void> with(Turn& turn) {
     auto words = turn.words.subspan(1);
-    Result<Consistency> wanted = Consistency{};
+    Result<service::Consistency> wanted = service::Consistency{};
     if (!says(words[0], "CERTIFICATE")) {
-        wanted = take_consistency(words);
+        wanted = service::take_consistency(words);
     }
     auto context = wanted ? context_of(turn) : std::unexpected(wanted.error());
     if (!context) {
@@ -156,4 +156,4 @@ Task<void> explain(Turn& turn) {
     }
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

@@ -1,12 +1,12 @@
-// EVAL, EVALSHA, FCALL and SCRIPT. The gateway finds the code, and sends it to the partition.
+// EVAL, EVALSHA, FCALL and SCRIPT. This node finds the code, and sends it to the partition.
 #include "commands/scripts.h"
 
-#include "gateway/answer.h"
-#include "gateway/command_table.h"
-#include "gateway/handlers.h"
-#include "gateway/words.h"
+#include "resp/answer.h"
+#include "resp/command_table.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using base::ByteView;
 using base::Result;
@@ -133,4 +133,4 @@ void script_kill(Turn& turn) {
     turn.out.error("NOTBUSY No scripts in execution right now.");
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

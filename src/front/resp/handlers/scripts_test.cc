@@ -2,10 +2,10 @@
 // in testdata/redis/scripts.txt.
 #include <gtest/gtest.h>
 
-#include "gateway/conversation_test.h"
+#include "resp/conversation_test.h"
 #include "wire/digest.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
 using world::Task;
@@ -102,4 +102,4 @@ TEST(Functions, AreRestoredFromADump) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

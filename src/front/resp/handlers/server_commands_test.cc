@@ -1,9 +1,9 @@
 // Tests the server's commands where a comparison with Redis cannot.
 #include <gtest/gtest.h>
 
-#include "gateway/conversation_test.h"
+#include "resp/conversation_test.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
 using world::Task;
@@ -106,4 +106,4 @@ TEST(ServerCommands, WaitAnswersForTheWeakestKeyspaceThatWasSelected) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

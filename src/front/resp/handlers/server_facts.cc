@@ -1,12 +1,11 @@
 // Small questions about the server: TIME, ROLE, LASTSAVE, WAIT, SLOWLOG.
-#include "gateway/server_facts.h"
 
 #include <algorithm>
 
-#include "gateway/handlers.h"
-#include "gateway/words.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using namespace std::chrono_literals;
 
@@ -43,8 +42,8 @@ void wait(Turn& turn) {
                                : "ERR timeout is not an integer or out of range");
         return;
     }
-    Cluster& cluster = turn.service.cluster();
-    const auto first = cluster.find_keyspace(kDefaultKeyspace);
+    service::Cluster& cluster = turn.service.cluster();
+    const auto first = cluster.find_keyspace(service::kDefaultKeyspace);
     std::uint64_t copies = first ? cluster.copies_certain(first->id) : 1;
     for (const model::KeyspaceId keyspace : turn.client.selected) {
         copies = std::min(copies, cluster.copies_certain(keyspace));
@@ -92,4 +91,4 @@ void slowlog_reset(Turn& turn) {
     turn.out.simple("OK");
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

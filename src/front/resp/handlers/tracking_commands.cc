@@ -1,10 +1,10 @@
 // CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO.
-#include "gateway/answer.h"
-#include "gateway/error_text.h"
-#include "gateway/handlers.h"
-#include "gateway/words.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
 
-namespace distkv::gateway::answer {
+namespace distkv::resp::answer {
 
 using base::ByteView;
 using base::Result;
@@ -172,4 +172,4 @@ void client_trackinginfo(Turn& turn) {
     std::ranges::for_each(how.prefixes, say);
 }
 
-}  // namespace distkv::gateway::answer
+}  // namespace distkv::resp::answer

@@ -1,6 +1,6 @@
 // MULTI, EXEC, DISCARD, WATCH, UNWATCH. A transaction is one request to one partition: its
 // operations take effect together, or, when a watched key has changed, not at all.
-#include "gateway/transaction.h"
+#include "resp/handlers/transaction.h"
 
 #include <algorithm>
 #include <utility>
@@ -8,13 +8,13 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mutant.h"
-#include "gateway/answer.h"
-#include "gateway/error_text.h"
-#include "gateway/handlers.h"
-#include "gateway/losses.h"
-#include "gateway/words.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/losses.h"
+#include "resp/words.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using base::Bytes;
 using base::limits::kCommandElementsMax;
@@ -236,4 +236,4 @@ Task<void> watch(Turn& turn) {
 }
 
 }  // namespace answer
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,11 +1,11 @@
 // Handles a command between MULTI and EXEC.
 #pragma once
 
-#include "gateway/command.h"
+#include "resp/command.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 // Queues the command and replies. If it replies with an error, EXEC will do nothing.
 void queue(Turn& turn, const Command& command);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -2,9 +2,9 @@
 
 #include "base/limits.h"
 #include "base/mutant.h"
-#include "gateway/conversation_test.h"
+#include "resp/conversation_test.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 namespace {
 
 using world::Task;
@@ -169,4 +169,4 @@ TEST(Transaction, IsBounded) {
 }
 
 }  // namespace
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

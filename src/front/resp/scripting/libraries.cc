@@ -1,12 +1,12 @@
-#include "gateway/libraries.h"
+#include "resp/scripting/libraries.h"
 
 #include <utility>
 
-#include "gateway/script_cache.h"
-#include "gateway/words.h"
+#include "resp/scripting/script_cache.h"
+#include "resp/words.h"
 #include "wire/digest.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using base::Bytes;
 using base::ByteView;
@@ -84,4 +84,4 @@ std::optional<Libraries::Found> Libraries::find_function(ByteView name) const {
     return found == functions_.end() ? std::nullopt : std::optional(found->second);
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -10,7 +10,7 @@
 #include "lua/interpreter.h"
 #include "model/shared_settings.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 // The name of a library's setting is this prefix, then the library's name.
 inline constexpr base::ByteView kLibrarySetting = "library:";
@@ -47,4 +47,4 @@ private:
     std::map<std::string, Found> functions_;  // By name in lower case.
 };
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

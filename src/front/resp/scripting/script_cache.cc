@@ -1,12 +1,12 @@
-#include "gateway/script_cache.h"
+#include "resp/scripting/script_cache.h"
 
 #include <utility>
 
-#include "gateway/words.h"
+#include "resp/words.h"
 #include "wire/digest.h"
 #include "wire/resp/inline_words.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 using base::Bytes;
 using base::ByteView;
@@ -96,4 +96,4 @@ const KnownScript* ScriptCache::keep(KnownScript script) {
     return &place;
 }
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -9,7 +9,7 @@
 
 #include "lua/interpreter.h"
 
-namespace distkv::gateway {
+namespace distkv::resp {
 
 // Kept small, because the code travels with every call.
 inline constexpr std::size_t kScriptBytesMax = std::size_t{1} << 20;
@@ -41,4 +41,4 @@ private:
 // Returns the words of the first line, or none if it has no end or its quotes are unbalanced.
 std::vector<base::Bytes> words_of_first_line(base::ByteView code);
 
-}  // namespace distkv::gateway
+}  // namespace distkv::resp

@@ -1,0 +1,40 @@
+// Runs commands, as a person would type them, on one partition in memory.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "commands/source.h"
+#include "time/hlc.h"
+#include "wire/resp/resp_reply.h"
+
+namespace distkv::commands {
+
+class Client {
+public:
+    using Words = std::vector<std::string>;
+
+    // Returns the reply as one line.
+    std::string ask(std::string line) { return to_string(value(std::move(line))); }
+    std::string ask_in_words(const Words& words) { return to_string(run({words}).front()); }
+    wire::RespValue value(std::string line);
+    // Runs the commands as one request, as EXEC does. Each request takes a millisecond.
+    std::vector<wire::RespValue> run(const std::vector<Words>& commands);
+    void wait(time::Duration span) { now_ = now_.ahead_by(span); }
+
+private:
+    base::Result<base::Bytes> evaluate(const std::vector<Words>& commands);
+
+    std::map<base::Bytes, crdt::KeyState> keys_;
+    model::VersionVector seen_;
+    time::Hlc now_ = time::Hlc::at(time::WallTime(std::chrono::seconds(1'800'000'000)));
+};
+
+// Sends each line, and checks its reply.
+using Dialogue = std::vector<std::pair<std::string, std::string>>;
+void speak(Client& client, const Dialogue& dialogue);
+void expect_dialogue(const Dialogue& dialogue);
+
+}  // namespace distkv::commands

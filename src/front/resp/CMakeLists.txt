@@ -1,0 +1,1 @@
+distkv_module(resp TEST_DEPS memory_cluster sim os)

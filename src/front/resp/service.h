@@ -1,0 +1,76 @@
+// What the RESP connections of a node share: scripts, subscribers, blocked clients, statistics.
+#pragma once
+
+#include <map>
+
+#include "resp/events/channels.h"
+#include "resp/events/departure.h"
+#include "resp/events/tracking.h"
+#include "resp/events/waiters.h"
+#include "resp/scripting/libraries.h"
+#include "resp/scripting/script_cache.h"
+#include "resp/statistics.h"
+#include "service/service.h"
+#include "wire/resp/resp_writer.h"
+
+namespace distkv::resp {
+
+class RespSession;
+
+// The RESP connections of a node, on both of its ports. Each adds and removes itself.
+struct RespSessions {
+    std::map<std::uint64_t, RespSession*> by_id;
+    std::uint64_t last_id = 0;
+
+    // Returns null if it has closed. The pointer is valid until the caller waits.
+    [[nodiscard]] RespSession* find(std::uint64_t id) const {
+        const auto found = by_id.find(id);
+        return found == by_id.end() ? nullptr : found->second;
+    }
+};
+
+class RespService : public service::Service {
+public:
+    RespService(world::World& world, service::Cluster& cluster,
+                time::Duration timeout = time::kPatience)
+        : Service(world, cluster, timeout),
+          departure_(world.scheduler()),
+          interpreter_([&world] { return world.mono_now(); }),
+          waiters_(world, cluster),
+          channels_(world, cluster),
+          tracking_(world, cluster, sessions_) {}
+
+    [[nodiscard]] Departure& departure() { return departure_; }
+    [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }  // It only checks code.
+    [[nodiscard]] ScriptCache& scripts() { return scripts_; }
+    // Follows this node's copy of the settings. The result is valid until the caller waits.
+    [[nodiscard]] const Libraries& libraries() {
+        libraries_.follow(cluster().settings(), interpreter_);
+        return libraries_;
+    }
+    [[nodiscard]] RespSessions& sessions() { return sessions_; }
+    [[nodiscard]] Waiters& waiters() { return waiters_; }
+    [[nodiscard]] Channels& channels() { return channels_; }
+    [[nodiscard]] Tracking& tracking() { return tracking_; }
+    [[nodiscard]] Statistics& statistics() { return statistics_; }
+
+    void count_errors(const wire::RespWriter& out) {
+        for (const base::Bytes& code : out.error_codes()) {
+            ++counters().errors;
+            statistics_.count_error(code);
+        }
+    }
+
+private:
+    Departure departure_;
+    lua::Interpreter interpreter_;
+    ScriptCache scripts_;
+    Libraries libraries_;
+    RespSessions sessions_;
+    Waiters waiters_;
+    Channels channels_;
+    Tracking tracking_;
+    Statistics statistics_;
+};
+
+}  // namespace distkv::resp

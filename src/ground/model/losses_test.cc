@@ -1,0 +1,44 @@
+#include "model/losses.h"
+
+#include <gtest/gtest.h>
+
+namespace distkv::model {
+namespace {
+
+Losses loss_of_default(std::size_t keyspaces = 1) {
+    return {.all = {{9, "default", {100}}}, .latest = 9, .keyspaces = keyspaces};
+}
+
+TEST(Losses, OnlyASessionBeyondTheCutoffIsToldAndCutBack) {
+    for (const std::uint64_t seen : {100, 101}) {
+        SessionToken session{{seen}, 0};
+        EXPECT_EQ(loss_of_default().check(session, "default").has_value(), seen == 101);
+        EXPECT_EQ(session, (SessionToken{{100}, 9}));
+    }
+}
+
+TEST(Losses, OtherKeyspacesKeepTheirPromise) {
+    SessionToken session{{200}, 0};
+    EXPECT_FALSE(loss_of_default(2).check(session, "bank"));
+    EXPECT_TRUE(loss_of_default(2).check(session, "default"));
+    EXPECT_EQ(session, (SessionToken{{200}, 9}));
+}
+
+TEST(Losses, JoiningTokensNeitherHidesNorInventsALoss) {
+    EXPECT_EQ(loss_of_default().join({{50}, 0}, {{300}, 9}), (SessionToken{{300}, 9}));
+    EXPECT_EQ(loss_of_default().join({{150}, 0}, {{300}, 9}), (SessionToken{{300}, 0}));
+    // This node has not heard of the failover yet.
+    EXPECT_EQ(Losses().join({}, {{300}, 9}), (SessionToken{{300}, 9}));
+}
+
+TEST(Losses, AStandbyThatTakesOverConcernsOnlyWritesAtTheLevelQuorum) {
+    const Losses losses{.all = {{9, "default", {100}, true}}, .latest = 9, .keyspaces = 1};
+    for (const std::uint64_t unprotected : {0, 100, 101}) {
+        SessionToken session = losses.join({{200}, 0}, {{150}, 0, {unprotected}});
+        EXPECT_EQ(losses.check(session, "default").has_value(), unprotected == 101);
+        EXPECT_EQ(session, (SessionToken{{200}, 9, {unprotected}})) << "protected writes stay seen";
+    }
+}
+
+}  // namespace
+}  // namespace distkv::model

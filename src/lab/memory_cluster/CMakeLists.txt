@@ -1,0 +1,1 @@
+distkv_module(memory_cluster)
