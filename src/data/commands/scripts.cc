@@ -2,7 +2,7 @@
 #include "commands/scripts.h"
 
 #include "commands/families.h"
-#include "commands/not_built.h"
+#include "commands/gate.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
 
@@ -23,8 +23,8 @@ constexpr int kLostCommandsMax = 5000;
 
 class ScriptCommands final : public lua::Commands {
 public:
-    ScriptCommands(const Invocation& script, bool may_write)
-        : keys_(script.keys), audiences_(script.audiences), may_write_(may_write) {}
+    ScriptCommands(const Invocation& script, Caller caller)
+        : keys_(script.keys), audiences_(script.audiences), caller_(caller) {}
 
     Result<void> run(RespArguments words, wire::RespVersion version, base::Bytes& reply) override {
         answer(keys_, words, version, reply);
@@ -58,28 +58,16 @@ private:
     }
 
     Result<void> run_row(Invocation& call) const {
-        const Command* const row = row_for(call.words);
-        if (row == nullptr) {
-            return is_not_built(lower_case(call.words[0]))
-                       ? refuse("ERR " + quoted(call.words[0]) + " is not built yet")
-                       : refuse("ERR Unknown Redis command called from script");
-        }
-        // Only a gateway may give PUBLISH a fourth word (publish.cc).
-        if (!row->takes(call.words.size()) || (row->group == "pubsub" && call.words.size() > 3)) {
-            return refuse("ERR Wrong number of args calling Redis command from script");
-        }
-        if ((row->flags & kNoScript) != 0) {
-            return refuse("ERR This Redis command is not allowed from script");
-        }
-        if ((row->flags & kWrite) != 0 && !may_write_) {
-            return refuse("ERR Write commands are not allowed from read-only scripts.");
+        const Command* const row = TRY(admit(table(), call.words, caller_));
+        if (row->group == "pubsub" && call.words.size() > 3) {
+            return wrong_arity(row->name, caller_);  // Only a node adds a fourth word (publish.cc).
         }
         return call.keys.run(*row, call);
     }
 
     Workspace& keys_;
     std::span<const model::Audience> audiences_;
-    bool may_write_;
+    Caller caller_;
     int lost_ = 0;
 };
 
@@ -95,7 +83,7 @@ Result<void> run_script(Invocation& call) {
                              .keys = keys,
                              .arguments = words.subspan(3 + keys.size()),
                              .seed = call.keys.rng().next()};
-    ScriptCommands commands(call, kMayWrite);
+    ScriptCommands commands(call, kMayWrite ? Caller::kScript : Caller::kReadOnlyScript);
     auto ran = call.keys.source().interpreter().run(script, commands, call.keys.spent_by_scripts(),
                                                     call.out);
     return ran ? Result<void>() : call.keys.spoil(std::move(ran).error());

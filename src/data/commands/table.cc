@@ -63,16 +63,6 @@ const Table<Command>& table() {
     return kTable;
 }
 
-const Command* row_for(RespArguments words) {
-    const Command* const row =
-        words.empty() || words[0].contains('|') ? nullptr : table().find(words[0]);
-    if (row == nullptr || !std::holds_alternative<Container>(row->how) || words.size() < 2) {
-        return row;
-    }
-    return table().find(base::Bytes(row->name) + "|" +
-                        base::Bytes(words[1].substr(0, kNameBytesMax)));
-}
-
 std::unexpected<base::Error> wrong_arity(ByteView name) {
     return refuse("ERR wrong number of arguments for '" + lower_case(name) + "' command");
 }

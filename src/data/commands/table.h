@@ -108,6 +108,26 @@ public:
     [[nodiscard]] const Each* find(base::ByteView name) const {
         return name.size() > kNameBytesMax ? nullptr : places_[place_of(name)];
     }
+    // Returns the row that the words ask for, a subcommand where there are some; else null.
+    [[nodiscard]] const Each* row_for(wire::RespArguments words) const {
+        const Each* const row = words.empty() ? nullptr : find(words[0]);
+        if (row == nullptr || row->name.contains('|')) {
+            return nullptr;
+        }
+        return words.size() < 2 || subcommands_of(*row).empty()
+                   ? row
+                   : find(base::Bytes(row->name) + "|" +
+                          base::Bytes(words[1].substr(0, kNameBytesMax)));
+    }
+    [[nodiscard]] std::span<const Each> subcommands_of(const Each& row) const {
+        const std::size_t bar = row.name.size();
+        const Each* last = &row + 1;
+        while (last != std::to_address(rows_.end()) && last->name.size() > bar &&
+               last->name[bar] == '|' && last->name.starts_with(row.name)) {
+            ++last;
+        }
+        return {&row + 1, last};
+    }
 
 private:
     [[nodiscard]] std::size_t place_of(base::ByteView name) const {
@@ -132,8 +152,10 @@ private:
 
 const Table<Command>& table();
 
-// Returns the row that the words ask for, a subcommand where there are some; null if there is none.
-const Command* row_for(wire::RespArguments words);
+// For the words of a model::Call, which have passed the gate (gate.h).
+inline const Command* row_for(wire::RespArguments words) {
+    return table().row_for(words);
+}
 std::unexpected<base::Error> wrong_arity(base::ByteView name);
 
 // Returns the operation that runs these words at the partition of their first key.

@@ -98,7 +98,8 @@ bool is_keyless(const model::Op& op) {
     return op.key.empty() && std::holds_alternative<model::Call>(op.action);
 }
 
-Result<void> make_plan(const Turn& turn, const Command& command, Plan& plan) {
+Result<void> make_plan(const Turn& turn, Plan& plan) {
+    const Command& command = turn.command;
     if (const auto* const make = std::get_if<MakePlan>(&command.how)) {
         return (*make)(turn.words, plan);
     }

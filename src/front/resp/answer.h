@@ -11,7 +11,7 @@
 namespace distkv::resp {
 
 // Fills an empty plan for a command that is_planned(). kInvalid has the text for the client.
-base::Result<void> make_plan(const Turn& turn, const Command& command, Plan& plan);
+base::Result<void> make_plan(const Turn& turn, Plan& plan);
 
 // PUBLISH, or a script without keys: any node and any partition may run it.
 bool is_keyless(const model::Op& op);

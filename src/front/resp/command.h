@@ -16,10 +16,11 @@
 
 namespace distkv::resp {
 
-// One request, while it is answered. The words stay in place until then.
+// One command that has passed admit(), while it is answered. The words stay in place until then.
 struct Turn {
     RespService& service;
     Connection& client;
+    const Command& command;
     wire::RespArguments words;
     wire::RespWriter& out;
 };

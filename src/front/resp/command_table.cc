@@ -4,13 +4,10 @@
 
 #include <algorithm>
 
-#include "commands/not_built.h"
 #include "resp/handlers/handlers.h"
-#include "resp/words.h"
 
 namespace distkv::resp {
 
-using base::ByteView;
 using namespace flag;
 
 namespace {
@@ -266,8 +263,6 @@ static_assert(std::ranges::all_of(kCommands, [](const Row& each) {
            (each.flags & (kNoMulti | kEndsOrSteers)) != 0;
 }));
 
-using commands::kNameBytesMax;
-
 // A row above replaces the row of the same name that scripts use.
 std::vector<Command> all_rows() {
     std::vector<Command> rows;
@@ -284,75 +279,11 @@ std::vector<Command> all_rows() {
     return rows;
 }
 
-const commands::Table<Command>& table() {
-    static const commands::Table<Command> kTable(all_rows());
-    return kTable;
-}
-
-std::unexpected<base::Error> not_built(ByteView name) {
-    return base::fail(base::Errc::kInvalid,
-                      "ERR " + quoted(name) + " is not built yet. COMMAND LIST has what is.");
-}
-
-std::unexpected<base::Error> unknown_command(wire::RespArguments words) {
-    if (!words[0].contains('|') &&
-        commands::is_not_built(lower_case(words[0].substr(0, kNameBytesMax)))) {
-        return not_built(words[0]);
-    }
-    std::string text = "ERR unknown command " + quoted(words[0]) + ", with args beginning with: ";
-    constexpr std::size_t kShownMax = 128;  // As Redis.
-    std::size_t shown = 0;
-    for (std::size_t i = 1; i < words.size() && shown < kShownMax; ++i) {
-        const std::string next = "'" + std::string(words[i].substr(0, kShownMax - shown)) + "' ";
-        shown += next.size();
-        text += next;
-    }
-    return base::fail(base::Errc::kInvalid, std::move(text));
-}
-
 }  // namespace
 
-std::span<const Command> all_commands() {
-    return table().all();
-}
-
-const Command* find_command(ByteView name) {
-    return table().find(name);
-}
-
-base::Result<const Command*> command_for(wire::RespArguments words) {
-    const Command* command = find_command(words[0]);
-    if (command == nullptr || is_subcommand(*command)) {
-        return unknown_command(words);
-    }
-    if (words.size() > 1 && !subcommands_of(*command).empty()) {
-        const std::string name =
-            std::string(command->name) + "|" + lower_case(words[1].substr(0, kNameBytesMax));
-        const Command* part = find_command(name);
-        if (part == nullptr && commands::is_not_built(name)) {
-            return not_built(name);
-        }
-        if (part == nullptr) {
-            return base::fail(base::Errc::kInvalid,
-                              "ERR unknown subcommand " + quoted(words[1]) + ". Try " +
-                                  commands::upper_case(command->name) + " HELP.");
-        }
-        command = part;
-    }
-    if (!command->takes(words.size())) {
-        return commands::wrong_arity(command->name);
-    }
-    return command;
-}
-
-std::span<const Command> subcommands_of(const Command& container) {
-    const auto* first = &container + 1;
-    const auto* last = first;
-    while (last != std::to_address(all_commands().end()) && is_subcommand(*last) &&
-           last->name.starts_with(container.name) && last->name[container.name.size()] == '|') {
-        ++last;
-    }
-    return {first, last};
+const commands::Table<Command>& command_table() {
+    static const commands::Table<Command> kTable(all_rows());
+    return kTable;
 }
 
 }  // namespace distkv::resp

@@ -4,24 +4,31 @@
 #include <span>
 #include <string>
 
+#include "commands/gate.h"
 #include "resp/command.h"
 
 namespace distkv::resp {
 
+// Describes commands. To run one, get its row from admit().
+const commands::Table<Command>& command_table();
+
+// The gate (commands/gate.h) for the commands of a connection.
+inline base::Result<const Command*> admit(const Connection& client, wire::RespArguments words) {
+    using commands::Caller;
+    const Caller caller = client.transaction      ? Caller::kTransaction
+                          : client.only_listens() ? Caller::kSubscriber
+                                                  : Caller::kClient;
+    return commands::admit(command_table(), words, caller);
+}
+
 // Sorted by name; a container's subcommands follow it.
-std::span<const Command> all_commands();
-
-// Ignores case. Returns null if there is no such command.
-const Command* find_command(base::ByteView name);
-
-// Returns the command or subcommand that the words ask for, and checks their number. kInvalid has
-// the text for the client.
-base::Result<const Command*> command_for(wire::RespArguments words);
+inline std::span<const Command> all_commands() {
+    return command_table().all();
+}
 
 inline bool is_subcommand(const Command& command) {
     return command.name.find('|') != base::ByteView::npos;
 }
-std::span<const Command> subcommands_of(const Command& container);
 
 // "fast", "write", ...: what Redis calls these.
 std::vector<base::ByteView> flag_names(const Command& command);

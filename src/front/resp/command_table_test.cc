@@ -21,16 +21,16 @@ TEST(ErrorText, BeginsWithACode) {
 
 TEST(CommandTable, IsFoundByName) {
     for (const Command& command : all_commands()) {
-        EXPECT_EQ(find_command(command.name), &command) << command.name;
+        EXPECT_EQ(command_table().find(command.name), &command) << command.name;
         EXPECT_NE(command.arity, 0) << command.name;
         EXPECT_TRUE(command.summary.ends_with('.')) << command.name;
         const bool is_about_keys = command.keys.step != 0;
         const bool has_plan = std::holds_alternative<MakePlan>(command.how);
         EXPECT_TRUE(is_about_keys || !has_plan) << command.name;
     }
-    EXPECT_EQ(find_command("gEt"), find_command("get"));
-    EXPECT_EQ(find_command(""), nullptr);
-    EXPECT_EQ(find_command(std::string(100'000, 'x')), nullptr);
+    EXPECT_EQ(command_table().find("gEt"), command_table().find("get"));
+    EXPECT_EQ(command_table().find(""), nullptr);
+    EXPECT_EQ(command_table().find(std::string(100'000, 'x')), nullptr);
 }
 
 // Clients find the keys of a command through the table, so the table must match the plan.

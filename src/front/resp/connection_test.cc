@@ -106,7 +106,7 @@ TEST(Connections, UnknownCommandsSayWhatTheyWere) {
 }
 
 TEST(Connections, WhatRedisHasAndIsNotHereIsSaid) {
-    const std::string is_not = " is not built yet. COMMAND LIST has what is.";
+    const std::string is_not = " is not implemented yet; COMMAND LIST shows what is";
     expect_dialogue({
         {"LOLWUT", "(error) ERR 'LOLWUT'" + is_not},
         {"swapdb 0 1", "(error) ERR 'swapdb'" + is_not},
@@ -197,7 +197,7 @@ TEST(Connections, TheCluster) {
                                    "0-8191\n" + one +
                                    "2 10.0.0.2:7001@0 master - 0 0 0 connected 8192-16383\n\""},
              {"CLUSTER MEET x",
-              "(error) ERR 'cluster|meet' is not built yet. COMMAND LIST has what is."}});
+              "(error) ERR 'cluster|meet' is not implemented yet; COMMAND LIST shows what is"}});
         stage.cluster.served[1].led = false;
         const std::string info = co_await client.ask("CLUSTER INFO");
         EXPECT_TRUE(info.contains("cluster_state:fail\r\n")) << info;

@@ -28,11 +28,11 @@ std::optional<base::Error> take_loss(RespService& service, Connection& client) {
 
 }  // namespace
 
-bool tells_loss(Turn& turn, const Command& command) {
+bool tells_loss(Turn& turn) {
     Connection& client = turn.client;
     const model::Losses& losses = turn.service.cluster().losses();
-    if (client.at_stake.checked >= losses.latest || command.name == "info" || !keyspace_of(turn) ||
-        client.cleared() == losses.latest) {
+    if (client.at_stake.checked >= losses.latest || turn.command.name == "info" ||
+        !keyspace_of(turn) || client.cleared() == losses.latest) {
         return false;
     }
     client.at_stake.checked = losses.checked_for(client.token());
@@ -41,7 +41,7 @@ bool tells_loss(Turn& turn, const Command& command) {
     if (!lost) {
         return false;
     }
-    if (command.name == "exec") {
+    if (turn.command.name == "exec") {
         client.transaction.reset();
         client.watched.clear();
     }

@@ -5,8 +5,8 @@
 
 namespace distkv::resp {
 
-// Answers LOST, and returns true, if the connection must hear of a loss before that command.
-bool tells_loss(Turn& turn, const Command& command);
+// Answers LOST, and returns true, if the connection must hear of a loss before this command.
+bool tells_loss(Turn& turn);
 
 // Call it with each error of the cluster that the client will get. A LOST then counts as told.
 void note_failure(RespService& service, Connection& client, base::Error& error);

@@ -225,10 +225,11 @@ TEST(Redis, HasNoCommandThatIsUnknownHere) {
             const std::size_t bar = each.text.find('|');
             const bool of_another =
                 bar != std::string::npos && commands::is_not_built(each.text.substr(0, bar));
-            EXPECT_TRUE(find_command(each.text) != nullptr || commands::is_not_built(each.text) ||
-                        of_another)
+            EXPECT_TRUE(command_table().find(each.text) != nullptr ||
+                        commands::is_not_built(each.text) || of_another)
                 << each.text;
-            EXPECT_FALSE(find_command(each.text) != nullptr && commands::is_not_built(each.text))
+            EXPECT_FALSE(command_table().find(each.text) != nullptr &&
+                         commands::is_not_built(each.text))
                 << each.text;
         }
     });

@@ -29,10 +29,6 @@ bool is_http(RespArguments words) {
     return says(words[0], "POST") || says(words[0], "HOST:");
 }
 
-bool is_for_listeners(base::ByteView name) {
-    return name.ends_with("subscribe") || name == "ping" || name == "quit" || name == "reset";
-}
-
 bool blocks(const Command& command) {
     return (command.flags & flag::kBlocking) != 0;
 }
@@ -101,27 +97,18 @@ Task<void> RespSession::run() {
 // Returns false if the connection is to be closed.
 Task<bool> RespSession::answer_all() {
     RespArguments words;
-    for (;;) {
-        const RespRequestDecoder::Found found = decoder_.find(words);
+    RespRequestDecoder::Found found{};
+    while ((found = decoder_.find(words)) == RespRequestDecoder::Found::kRequest) {
+        const base::Result<const Command*> command = admit(client_, words);
         if (!pipeline_.is_empty()) {
-            if (found == RespRequestDecoder::Found::kRequest && join_pipeline(words)) {
+            if (command && join_pipeline(**command, words)) {
                 continue;
             }
             if (!co_await answer_pipeline()) {
                 co_return false;
             }
         }
-        switch (found) {
-            case RespRequestDecoder::Found::kNothingYet:
-                take_pushes();  // In one write with the replies, so a cache acts on both at once.
-                co_return true;
-            case RespRequestDecoder::Found::kError:
-                answer_protocol_error();
-                co_return false;
-            case RespRequestDecoder::Found::kRequest:
-                break;
-        }
-        if (is_http(words)) {
+        if (!command && is_http(words)) {
             ++service_.counters().protocol_errors;
             service_.world().log().warn("http_refused", {{"peer", client_.peer}});
             co_return false;
@@ -129,9 +116,14 @@ Task<bool> RespSession::answer_all() {
         take_pushes();
         begin_command();
         RespWriter out(replies_, client_.version);
-        Turn turn{service_, client_, words, out};
         ++service_.counters().commands;
-        if (begin(turn) == Begun::kMustWait) {
+        if (!command) {
+            if (client_.transaction) {
+                client_.transaction->refused = true;
+            }
+            out.error(command.error().detail);
+        } else if (Turn turn{service_, client_, **command, words, out};
+                   begin(turn) == Begun::kMustWait) {
             if (can_join_pipeline()) {
                 add_to_pipeline();
                 continue;
@@ -139,57 +131,45 @@ Task<bool> RespSession::answer_all() {
             co_await wait_for(turn);
         }
         service_.count_errors(out);
-        if (client_.closing) {
-            co_return false;
-        }
-        if (replies_.size() >= kRepliesBytesMax && !co_await send()) {
+        if (client_.closing || (replies_.size() >= kRepliesBytesMax && !co_await send())) {
             co_return false;
         }
     }
+    if (!pipeline_.is_empty() && !co_await answer_pipeline()) {
+        co_return false;
+    }
+    if (found == RespRequestDecoder::Found::kError) {
+        answer_protocol_error();
+        co_return false;
+    }
+    take_pushes();  // In one write with the replies, so a cache acts on both at once.
+    co_return true;
 }
 
 RespSession::Begun RespSession::begin(Turn& turn) {
-    const auto found = command_for(turn.words);
-    if (!found) {
-        if (client_.transaction) {
-            client_.transaction->refused = true;
-        }
-        turn.out.error(found.error().detail);
-        return Begun::kAnswered;
-    }
-    const Command& command = **found;
-    if (client_.only_listens() && !is_for_listeners(command.name)) {
-        turn.out.error("ERR Can't execute '" + std::string(command.name) +
-                       "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
-                       "allowed in this context");
-        return Begun::kAnswered;
-    }
+    const Command& command = turn.command;
     watch_.begin(command, turn.words);
     if (client_.transaction && (command.flags & flag::kEndsOrSteers) == 0) {
-        queue(turn, command);
+        queue(turn);
         return Begun::kAnswered;
     }
-    return begin(turn, command);
-}
-
-RespSession::Begun RespSession::begin(Turn& turn, const Command& command) {
     command_ = &command;
     stopwatch_.count(measured(command));
     if (const auto* now = std::get_if<AnswerNow>(&command.how)) {
         (*now)(turn);
         return Begun::kAnswered;
     }
-    if (tells_loss(turn, command)) {
+    if (tells_loss(turn)) {
         return Begun::kAnswered;
     }
     if (!is_planned(command)) {
         return Begun::kMustWait;
     }
-    if (answers_get(turn, command)) {
+    if (answers_get(turn)) {
         return Begun::kAnswered;
     }
     plan_.clear();
-    if (const auto made = make_plan(turn, command, plan_); !made) {
+    if (const auto made = make_plan(turn, plan_); !made) {
         turn.out.error(made.error().detail);
         return Begun::kAnswered;
     }
@@ -208,8 +188,8 @@ RespSession::Begun RespSession::begin(Turn& turn, const Command& command) {
     return answer_at_once(turn, plan_) ? Begun::kAnswered : Begun::kMustWait;
 }
 
-bool RespSession::answers_get(Turn& turn, const Command& command) const {
-    if (command.name != "get") {
+bool RespSession::answers_get(Turn& turn) const {
+    if (turn.command.name != "get") {
         return false;
     }
     const model::SlotId slot = model::slot_of(turn.words[1]);
@@ -221,26 +201,24 @@ bool RespSession::can_join_pipeline() const {
 }
 
 // Adds the command to the pipeline. Returns false, without any effect, if it cannot join.
-bool RespSession::join_pipeline(RespArguments words) {
-    const auto found = command_for(words);
-    if (pipeline_.is_full() || !found) {
+bool RespSession::join_pipeline(const Command& command, RespArguments words) {
+    if (pipeline_.is_full()) {
         return false;
     }
     plan_.clear();
     RespWriter out(pipeline_.answered(), client_.version);
-    Turn turn{service_, client_, words, out};
-    const bool is_answered = answers_get(turn, **found);
-    if (!is_answered &&
-        (!is_planned(**found) || blocks(**found) || !make_plan(turn, **found, plan_) ||
-         !Pipeline::takes(plan_) || moved(turn, plan_) ||
-         (!awaited_.empty() && !may_precede_offer(**found)))) {
+    Turn turn{service_, client_, command, words, out};
+    const bool is_answered = answers_get(turn);
+    if (!is_answered && (!is_planned(command) || blocks(command) || !make_plan(turn, plan_) ||
+                         !Pipeline::takes(plan_) || moved(turn, plan_) ||
+                         (!awaited_.empty() && !may_precede_offer(command)))) {
         return false;
     }
     ++service_.counters().commands;
-    stopwatch_.count(measured(**found));
+    stopwatch_.count(measured(command));
     begin_command();
     service_.tracking().note_reads(client_, plan_.ops);
-    watch_.begin(**found, words);
+    watch_.begin(command, words);
     if (!is_answered && (pipeline_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_))) {
         add_to_pipeline();
     }
@@ -267,8 +245,8 @@ void RespSession::add_to_pipeline() {
 Task<bool> RespSession::answer_pipeline() {
     RespWriter out(replies_, client_.version);
     // The command that began the pipeline has found the keyspace.
-    co_await pipeline_.run(service_, *context_of(Turn{service_, client_, {}, out}, pipeline_.ops()),
-                           client_);
+    const Turn first{service_, client_, *command_, {}, out};
+    co_await pipeline_.run(service_, *context_of(first, pipeline_.ops()), client_);
     if (!awaited_.empty()) {
         co_await service_.waiters().offer(client_.keyspace->id, std::exchange(awaited_, {}));
     }

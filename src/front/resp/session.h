@@ -42,10 +42,9 @@ public:
 private:
     enum class Begun : std::uint8_t { kAnswered, kMustWait };
     Begun begin(Turn& turn);
-    Begun begin(Turn& turn, const Command& command);
-    bool answers_get(Turn& turn, const Command& command) const;
+    bool answers_get(Turn& turn) const;
     [[nodiscard]] bool can_join_pipeline() const;
-    bool join_pipeline(wire::RespArguments words);
+    bool join_pipeline(const Command& command, wire::RespArguments words);
     [[nodiscard]] bool may_precede_offer(const Command& command) const;
     void add_to_pipeline();
     world::Task<bool> answer_pipeline();

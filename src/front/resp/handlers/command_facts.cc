@@ -109,8 +109,7 @@ void write_facts(const Command& command, RespWriter& out) {
     }
     out.array(0);  // Tips.
     out.array(0);  // Key specifications: the three numbers above say it all.
-    const auto parts =
-        is_subcommand(command) ? std::span<const Command>() : subcommands_of(command);
+    const auto parts = command_table().subcommands_of(command);
     out.array(parts.size());
     for (const Command& part : parts) {
         write_facts(part, out);
@@ -118,8 +117,7 @@ void write_facts(const Command& command, RespWriter& out) {
 }
 
 void write_docs(const Command& command, RespWriter& out) {
-    const auto parts =
-        is_subcommand(command) ? std::span<const Command>() : subcommands_of(command);
+    const auto parts = command_table().subcommands_of(command);
     out.bulk(command.name);
     out.map(parts.empty() ? 3 : 4);
     out.bulk("summary");
@@ -150,7 +148,7 @@ void command(Turn& turn) {
 
 // HELP, for any command that has subcommands.
 void help(Turn& turn) {
-    const auto subcommands = subcommands_of(*find_command(turn.words[0]));
+    const auto subcommands = command_table().subcommands_of(*command_table().find(turn.words[0]));
     turn.out.array(2 * subcommands.size());
     for (const Command& each : subcommands) {
         std::string name = commands::upper_case(each.name);
@@ -172,7 +170,7 @@ void command_info(Turn& turn) {
     }
     turn.out.array(names.size());
     for (const ByteView name : names) {
-        if (const Command* found = find_command(name)) {
+        if (const Command* found = command_table().find(name)) {
             write_facts(*found, turn.out);
         } else {
             turn.out.null();
@@ -190,7 +188,7 @@ void command_docs(Turn& turn) {
         }
     }
     for (const ByteView name : turn.words.subspan(2)) {
-        if (const Command* found = find_command(name)) {
+        if (const Command* found = command_table().find(name)) {
             wanted.push_back(found);
         }
     }
@@ -229,14 +227,14 @@ void command_list(Turn& turn) {
 
 void command_getkeys(Turn& turn) {
     const auto words = turn.words.subspan(2);
-    const auto asked = command_for(words);
-    if (!asked) {
-        turn.out.error(find_command(words[0]) == nullptr
+    const Command* const asked = command_table().row_for(words);
+    if (asked == nullptr || !asked->takes(words.size())) {
+        turn.out.error(command_table().find(words[0]) == nullptr
                            ? "ERR Invalid command specified"
                            : "ERR Invalid number of arguments specified for command");
         return;
     }
-    const auto keys = (*asked)->keys.in(words);
+    const auto keys = asked->keys.in(words);
     if (keys.empty()) {
         turn.out.error("ERR The command has no key arguments");
         return;

@@ -3,6 +3,7 @@
 //     ASOF moment command ...   what only reads, as it would have been answered then
 //     EXPLAIN command ...       does it, and tells how, instead of the answer
 //     WITH level command ...    what it reads is as recent as that (consistency.h)
+#include "base/format.h"
 #include "model/session_token.h"
 #include "resp/answer.h"
 #include "resp/command_table.h"
@@ -17,26 +18,24 @@ using base::Result;
 
 namespace {
 
-// Returns the plan of the inner command; nullopt if it has replied with an error.
-std::optional<Plan> inner_plan(Turn& inner, bool only_reads) {
-    const auto command = command_for(inner.words);
-    if (!command) {
-        inner.out.error(command.error().detail);
-        return std::nullopt;
-    }
-    if (!is_planned(**command) || (only_reads && ((*command)->flags & flag::kReadonly) == 0)) {
-        inner.out.error(std::string("ERR here goes a command that ") +
-                        (only_reads ? "reads keys, such as GET, MGET or TTL"
-                                    : "works on keys, such as GET or SET") +
-                        ", not '" + std::string((*command)->name) + "'");
-        return std::nullopt;
-    }
+// The command behind a prefix.
+struct Inner {
+    Turn turn;
     Plan plan;
-    if (const auto made = make_plan(inner, **command, plan); !made) {
-        inner.out.error(made.error().detail);
-        return std::nullopt;
+};
+
+Result<Inner> plan_inner(const Turn& outer, wire::RespArguments words, bool only_reads) {
+    const Command& command = *TRY(admit(outer.client, words));
+    if (!is_planned(command) || (only_reads && (command.flags & flag::kReadonly) == 0)) {
+        return refuse(fmt::format("ERR {} needs a command that {}, not '{}'",
+                                  commands::upper_case(outer.command.name),
+                                  only_reads ? "reads keys, such as GET, MGET or TTL"
+                                             : "works on keys, such as GET or SET",
+                                  command.name));
     }
-    return plan;
+    Inner inner{.turn = {outer.service, outer.client, command, words, outer.out}};
+    TRY(make_plan(inner.turn, inner.plan));
+    return inner;
 }
 
 void say(const model::Certificate& certificate, Turn& turn) {
@@ -87,22 +86,22 @@ Task<void> with(Turn& turn) {
         turn.out.error("ERR WITH stands before a command, like: WITH strong GET greeting");
         co_return;
     }
-    Turn inner{turn.service, turn.client, words, turn.out};
-    auto plan = inner_plan(inner, false);
-    if (!plan) {
+    auto inner = plan_inner(turn, words, false);
+    if (!inner) {
+        turn.out.error(inner.error().detail);
         co_return;
     }
     if (turn.client.tracked) {
-        turn.service.tracking().note_reads(turn.client, plan->ops);
-        turn.service.tracking().adjust(turn.client, plan->ops, *context);
+        turn.service.tracking().note_reads(turn.client, inner->plan.ops);
+        turn.service.tracking().adjust(turn.client, inner->plan.ops, *context);
     }
     model::Certificate certificate;
     if (certified) {
         context->certificate = &certificate;
         turn.out.array(2);
     }
-    if (!answer_at_once(inner, *plan, *context)) {
-        co_await answer_after_waiting(inner, *plan, *context);
+    if (!answer_at_once(inner->turn, inner->plan, *context)) {
+        co_await answer_after_waiting(inner->turn, inner->plan, *context);
     }
     if (certified) {
         say(certificate, turn);
@@ -115,9 +114,9 @@ Task<void> asof(Turn& turn) {
         turn.out.error("ERR " + moment.error().detail);
         co_return;
     }
-    Turn inner{turn.service, turn.client, turn.words.subspan(2), turn.out};
-    auto plan = inner_plan(inner, true);
-    if (!plan) {
+    auto inner = plan_inner(turn, turn.words.subspan(2), true);
+    if (!inner) {
+        turn.out.error(inner.error().detail);
         co_return;
     }
     auto context = context_of(turn);
@@ -126,15 +125,15 @@ Task<void> asof(Turn& turn) {
         co_return;
     }
     context->as_of = *moment;
-    co_await answer_after_waiting(inner, *plan, *std::move(context));
+    co_await answer_after_waiting(inner->turn, inner->plan, *std::move(context));
 }
 
 Task<void> explain(Turn& turn) {
     base::Bytes answer;
     wire::RespWriter unsaid(answer, turn.client.version);
-    Turn inner{turn.service, turn.client, turn.words.subspan(1), turn.out};
-    auto plan = inner_plan(inner, false);
-    if (!plan) {
+    auto inner = plan_inner(turn, turn.words.subspan(1), false);
+    if (!inner) {
+        turn.out.error(inner.error().detail);
         co_return;
     }
     auto context = context_of(turn);
@@ -144,8 +143,8 @@ Task<void> explain(Turn& turn) {
     }
     model::Explanation how;
     context->explanation = &how;
-    Turn quiet{turn.service, turn.client, inner.words, unsaid};
-    co_await answer_after_waiting(quiet, *plan, *std::move(context));
+    Turn quiet{turn.service, turn.client, inner->turn.command, inner->turn.words, unsaid};
+    co_await answer_after_waiting(quiet, inner->plan, *std::move(context));
     const bool failed = unsaid.errors() > 0;
     turn.out.array(how.steps().size() + (failed ? 1 : 0));
     for (const model::Explanation::Step& step : how.steps()) {

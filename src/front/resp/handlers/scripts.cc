@@ -2,7 +2,6 @@
 #include "commands/scripts.h"
 
 #include "resp/answer.h"
-#include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
 #include "resp/words.h"
 
@@ -47,7 +46,7 @@ std::vector<model::Audience> audiences_for(const Turn& turn, const lua::Script& 
 // Code that declares no flags may be run by the _RO commands, and fails if it writes.
 Result<void> plan_script(const Turn& turn, const lua::Script& script,
                          std::optional<unsigned> declared, Plan& plan) {
-    const bool only_reads = (find_command(turn.words[0])->flags & flag::kReadonly) != 0;
+    const bool only_reads = (turn.command.flags & flag::kReadonly) != 0;
     const unsigned flags = declared.value_or(only_reads ? lua::kNoWrites : 0);
     if (only_reads && (flags & lua::kNoWrites) == 0) {
         return refuse("ERR Can not execute a script with write flag using *_ro command.");

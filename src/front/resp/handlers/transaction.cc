@@ -75,7 +75,7 @@ void say_replies(Turn& turn, const Transaction& transaction, const Reply& reply)
             answers = answers.subspan(queued.answers);
         } else {
             words.assign(queued.words.begin(), queued.words.end());
-            Turn part{turn.service, turn.client, words, turn.out};
+            Turn part{turn.service, turn.client, *queued.command, words, turn.out};
             std::get<AnswerNow>(queued.command->how)(part);
         }
     }
@@ -83,19 +83,15 @@ void say_replies(Turn& turn, const Transaction& transaction, const Reply& reply)
 
 }  // namespace
 
-void queue(Turn& turn, const Command& command) {
+void queue(Turn& turn) {
     Transaction& transaction = *turn.client.transaction;
     const auto refuse_because = [&](base::ByteView why) {
         transaction.refused = true;
         turn.out.error(why);
     };
-    if ((command.flags & flag::kNoMulti) != 0) {
-        refuse_because("ERR Command not allowed inside a transaction");
-        return;
-    }
-    Queued queued{.command = &command};
-    if (is_planned(command)) {
-        if (auto made = make_plan(turn, command, queued.plan); !made) {
+    Queued queued{.command = &turn.command};
+    if (is_planned(turn.command)) {
+        if (auto made = make_plan(turn, queued.plan); !made) {
             queued.refusal = std::move(made).error().detail;
             queued.plan.clear();
         }

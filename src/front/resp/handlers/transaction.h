@@ -6,6 +6,6 @@
 namespace distkv::resp {
 
 // Queues the command and replies. If it replies with an error, EXEC will do nothing.
-void queue(Turn& turn, const Command& command);
+void queue(Turn& turn);
 
 }  // namespace distkv::resp

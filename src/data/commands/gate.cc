@@ -1,0 +1,73 @@
+#include "commands/gate.h"
+
+#include "base/format.h"
+#include "commands/not_built.h"
+#include "commands/words.h"
+
+namespace distkv::commands {
+
+using base::ByteView;
+
+namespace {
+
+bool is_script(Caller caller) {
+    return caller == Caller::kScript || caller == Caller::kReadOnlyScript;
+}
+
+bool is_for_subscribers(ByteView name) {
+    return name.ends_with("subscribe") || name == "ping" || name == "quit" || name == "reset";
+}
+
+}  // namespace
+
+std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_subcommand,
+                                             Caller caller) {
+    std::string name = lower_case(words[0].substr(0, kNameBytesMax));
+    if (is_subcommand) {
+        name += "|" + lower_case(words[1].substr(0, kNameBytesMax));
+    }
+    if (!words[0].contains('|') && is_not_built(name)) {
+        return refuse(fmt::format("ERR {} is not implemented yet; COMMAND LIST shows what is",
+                                  quoted(is_subcommand ? ByteView(name) : words[0])));
+    }
+    if (is_script(caller)) {
+        return refuse("ERR Unknown Redis command called from script");
+    }
+    if (is_subcommand) {
+        return refuse(fmt::format("ERR unknown subcommand {}. Try {} HELP.", quoted(words[1]),
+                                  upper_case(words[0])));
+    }
+    constexpr std::size_t kShownMax = 128;  // As Redis.
+    std::string shown;
+    for (std::size_t i = 1; i < words.size() && shown.size() < kShownMax; ++i) {
+        shown += fmt::format("'{}' ", words[i].substr(0, kShownMax - shown.size()));
+    }
+    return refuse(fmt::format("ERR unknown command {}, with args beginning with: {}",
+                              quoted(words[0]), shown));
+}
+
+std::unexpected<base::Error> wrong_arity(ByteView name, Caller caller) {
+    return is_script(caller) ? refuse("ERR Wrong number of args calling Redis command from script")
+                             : wrong_arity(name);
+}
+
+base::Result<void> check_caller(ByteView name, unsigned flags, Caller caller) {
+    if (caller == Caller::kSubscriber && !is_for_subscribers(name)) {
+        return refuse(
+            fmt::format("ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / "
+                        "QUIT / RESET are allowed in this context",
+                        name));
+    }
+    if (caller == Caller::kTransaction && (flags & flag::kNoMulti) != 0) {
+        return refuse("ERR Command not allowed inside a transaction");
+    }
+    if (is_script(caller) && (flags & flag::kNoScript) != 0) {
+        return refuse("ERR This Redis command is not allowed from script");
+    }
+    if (caller == Caller::kReadOnlyScript && (flags & flag::kWrite) != 0) {
+        return refuse("ERR Write commands are not allowed from read-only scripts.");
+    }
+    return {};
+}
+
+}  // namespace distkv::commands

@@ -1,0 +1,44 @@
+// The gate. Every command passes admit() before it is queued, planned or run, whether it comes
+// alone, in a pipeline, in MULTI, behind WITH, ASOF or EXPLAIN, or from a script, so this is the one
+// place where a caller's rights are to be checked.
+#pragma once
+
+#include <cstdint>
+
+#include "commands/table.h"
+
+namespace distkv::commands {
+
+enum class Caller : std::uint8_t {
+    kClient,
+    kSubscriber,   // In RESP2 it cannot tell messages from replies, so it may use few commands.
+    kTransaction,  // A client between MULTI and EXEC.
+    kScript,
+    kReadOnlyScript,
+};
+
+// The parts of admit() that do not depend on the table.
+std::unexpected<base::Error> unknown_command(wire::RespArguments words, bool is_subcommand,
+                                             Caller caller);
+std::unexpected<base::Error> wrong_arity(base::ByteView name, Caller caller);
+base::Result<void> check_caller(base::ByteView name, unsigned flags, Caller caller);
+
+// Returns the row of the command if the caller may use it with so many words. kInvalid has Redis's
+// text for the caller. `words` must not be empty.
+template <class Each>
+base::Result<const Each*> admit(const Table<Each>& table, wire::RespArguments words,
+                                Caller caller) {
+    const Each* const row = table.row_for(words);
+    if (row == nullptr) {
+        return unknown_command(words, table.row_for(words.first(1)) != nullptr, caller);
+    }
+    if (!row->takes(words.size())) {
+        return wrong_arity(row->name, caller);
+    }
+    if (caller != Caller::kClient) {
+        TRY(check_caller(row->name, row->flags, caller));
+    }
+    return row;
+}
+
+}  // namespace distkv::commands
