@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/fields.h"
+#include "base/format.h"
 #include "time/duration_text.h"
 
 namespace distkv::model {
@@ -18,19 +19,56 @@ std::uint64_t micros_since(time::MonoTime began, time::MonoTime now) {
         std::chrono::duration_cast<std::chrono::microseconds>(now - began).count());
 }
 
-std::string to_string(const Explanation::Step& step) {
-    return step.layer + ": " + step.what + " (" +
-           time::to_text(std::chrono::microseconds(step.took_us)) + ")";
+std::string to_string(const Step& step) {
+    const std::string took = time::to_text(std::chrono::microseconds(step.took_us));
+    const auto by_replica = [&](std::string_view what) {
+        return fmt::format("partition: node {}, group {}: {} ({})", step.node, step.group, what,
+                           took);
+    };
+    switch (step.kind) {
+        case StepKind::kAsked:
+            return fmt::format("coordinator: node {} asked node {} for group {}{}{} ({})",
+                               step.node, step.asked, step.group, step.error.empty() ? "" : ": ",
+                               step.error, took);
+        case StepKind::kConfirmedLeader:
+            return by_replica("confirmed that it is still the leader");
+        case StepKind::kCaughtUp:
+            return by_replica("caught up with the client's session");
+        case StepKind::kFoundInMemory:
+            return fmt::format("memory: node {} found the keys in memory ({})", step.node, took);
+        case StepKind::kFoundInStore:
+            return fmt::format("store: node {} read the keys from the store ({})", step.node, took);
+        case StepKind::kRead:
+            return by_replica("read the applied state");
+        case StepKind::kCommitted:
+            return by_replica(fmt::format(
+                "committed entry {} of term {}; a majority has it on disk", step.index, step.term));
+        case StepKind::kReplicated:
+            return by_replica("waited for another region to acknowledge the write");
+        case StepKind::kLoadedKeys:
+            return by_replica("loaded keys from disk");
+        case StepKind::kAwaitedWrite:
+            return by_replica("waited for an earlier write");
+        case StepKind::kAwaitedCeiling:
+            return by_replica("waited for the group to raise its timestamp ceiling");
+        case StepKind::kAwaitedClock:
+            return by_replica("waited for the node to raise its clock ceiling");
+        case StepKind::kAwaitedStandby:
+            return by_replica("waited for the standby to acknowledge the value");
+        case StepKind::kYielded:
+            return by_replica("yielded to other requests");
+    }
+    std::unreachable();
 }
 
-void fields(auto& f, base::Like<std::vector<Explanation::Step>> auto& steps) {
-    constexpr std::size_t kTextBytesMax = 1024;
+void fields(auto& f, base::Like<std::vector<Step>> auto& steps) {
+    constexpr std::size_t kErrorBytesMax = 1024;
     f.version(1);
     f.list(steps, Explanation::kStepsMax, "step", [](auto& f, auto& step) {
-        f.clipped(step.layer, kTextBytesMax, "layer");
-        f.clipped(step.what, kTextBytesMax, "what");
-        f.field(step.took_us, "microseconds");
-        f.field(step.at, "stamp");
+        f.choice(step.kind, StepKind::kYielded, "kind of step");
+        f(step.node, step.group, step.asked);
+        f.clipped(step.error, kErrorBytesMax, "error");
+        f(step.index, step.term, step.took_us, step.at);
     });
 }
 
@@ -39,9 +77,9 @@ base::Bytes encode(const Explanation& explanation) {
 }
 
 base::Result<Explanation> decode_explanation(base::ByteView bytes) {
-    auto steps = TRY(base::from_bytes<std::vector<Explanation::Step>>(bytes));
+    auto steps = TRY(base::from_bytes<std::vector<Step>>(bytes));
     Explanation explanation;
-    for (Explanation::Step& step : steps) {
+    for (Step& step : steps) {
         explanation.add(std::move(step));
     }
     return explanation;

@@ -1,33 +1,54 @@
-// A trace of a request, step by step: each layer adds what it decided and how long that took. A
+// A trace of a request, step by step: each layer adds what it did and how long that took. A
 // request carries one only if its client asked for it.
 //
-//     byte    version, 1
-//     varint  steps, at most kStepsMax, then of each: bytes layer, bytes what, varint microseconds,
-//             8 bytes stamp, 0: none
+// Steps are data; to_string() alone turns them into words.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
+#include "base/id.h"
 #include "base/result.h"
 #include "time/hlc.h"
 #include "time/instant.h"
 
 namespace distkv::model {
 
+enum class StepKind : std::uint8_t {
+    kAsked,  // The coordinator made one attempt. All later kinds are steps of a replica.
+    kConfirmedLeader,
+    kCaughtUp,
+    kFoundInMemory,  // The memory tier had all keys of a read.
+    kFoundInStore,
+    kRead,
+    kCommitted,
+    kReplicated,
+    kLoadedKeys,
+    kAwaitedWrite,
+    kAwaitedCeiling,
+    kAwaitedClock,
+    kAwaitedStandby,
+    kYielded,
+};
+
+struct Step {
+    StepKind kind = StepKind::kAsked;
+    base::NodeId node = {};    // Where the step was taken.
+    base::GroupId group = {};  // 0 for kFoundInMemory and kFoundInStore.
+    base::NodeId asked = {};   // For kAsked: where the attempt went,
+    std::string error = {};    // and why it failed; empty if it did not.
+    std::uint64_t index = 0;   // For kCommitted: the entry,
+    std::uint64_t term = 0;    // and its term.
+    std::uint64_t took_us = 0;
+    time::Hlc at = {};  // When it took effect; 0: it has no stamp.
+
+    bool operator==(const Step&) const = default;
+};
+
 class Explanation {
 public:
     static constexpr std::size_t kStepsMax = 256;
-
-    struct Step {
-        std::string layer;  // "partition"
-        std::string what;   // "node 2, group 7: waited for the disk to bring in the keys"
-        std::uint64_t took_us = 0;
-        time::Hlc at;  // When it took effect; 0: it has no stamp.
-
-        bool operator==(const Step&) const = default;
-    };
 
     // Steps beyond kStepsMax are dropped.
     void add(Step step) {
@@ -47,7 +68,7 @@ private:
 std::uint64_t micros_since(time::MonoTime began, time::MonoTime now);
 
 // "partition: node 2, group 7: ... (1.204 ms)"
-std::string to_string(const Explanation::Step& step);
+std::string to_string(const Step& step);
 
 base::Bytes encode(const Explanation& explanation);
 base::Result<Explanation> decode_explanation(base::ByteView bytes);

@@ -9,11 +9,13 @@ using base::Bytes;
 
 TEST(Explanation, GoldenBytesAndText) {
     Explanation explanation;
-    explanation.add({.layer = "log", .what = "synced", .took_us = 1204, .at = time::Hlc{16}});
-    const Bytes golden("\x01\x01\x03log\x06synced\xb4\x09\x10\0\0\0\0\0\0\0", 23);
+    explanation.add({StepKind::kCommitted, {2}, {7}, {3}, "no", 9, 4, 1204, time::Hlc{16}});
+    const Bytes golden("\1\1\6\2\7\3\2no\x09\4\xb4\x09\x10\0\0\0\0\0\0\0", 21);
     EXPECT_EQ(encode(explanation), golden);
     EXPECT_EQ(decode_explanation(golden).value(), explanation);
-    EXPECT_EQ(to_string(explanation.steps().front()), "log: synced (1.204ms)");
+    EXPECT_EQ(to_string(explanation.steps().front()),
+              "partition: node 2, group 7: committed entry 9 of term 4; a majority has it on disk "
+              "(1.204ms)");
     for (std::size_t size = 0; size < golden.size(); ++size) {
         EXPECT_FALSE(decode_explanation(base::ByteView(golden).substr(0, size)).has_value());
     }
@@ -22,7 +24,7 @@ TEST(Explanation, GoldenBytesAndText) {
 TEST(Explanation, HasABound) {
     Explanation explanation;
     for (std::size_t i = 0; i < 2 * Explanation::kStepsMax; ++i) {
-        explanation.add({.layer = "a", .what = "b"});
+        explanation.add(Step{});
     }
     Explanation both;
     both.add(explanation);

@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "commands/evaluate.h"
 #include "commands/workspace.h"
-#include "model/layer.h"
 #include "storage/change_set.h"
 
 namespace distkv::memory_cluster {
@@ -169,7 +168,7 @@ std::optional<Result<Reply>> MemoryCluster::read_now(const model::Context& conte
         return std::nullopt;
     }
     if (context.explanation != nullptr) {
-        context.explanation->add({.layer = std::string(model::kMemoryLayer), .what = "all of it"});
+        context.explanation->add({.kind = model::StepKind::kFoundInMemory, .node = {1}});
     }
     auto reply = carry_out(replicas_lag && *by_replica ? kNothingYet : context.keyspace, ops, {});
     if (reply && *by_replica) {

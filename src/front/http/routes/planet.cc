@@ -10,7 +10,6 @@
 #include "http/context.h"
 #include "http/problem.h"
 #include "http/routes/read.h"
-#include "model/layer.h"
 #include "wire/base64.h"
 #include "wire/json.h"
 #include "wire/json_string.h"
@@ -89,10 +88,10 @@ HttpReply said(Json::Object members) {
 
 Json source_of(const model::Explanation& how) {
     Json source;
-    for (const model::Explanation::Step& step : how.steps()) {
-        source = step.layer == model::kMemoryLayer  ? Json("cache")
-                 : step.layer == model::kStoreLayer ? Json("db")
-                                                    : std::move(source);
+    for (const model::Step& step : how.steps()) {
+        source = step.kind == model::StepKind::kFoundInMemory  ? Json("cache")
+                 : step.kind == model::StepKind::kFoundInStore ? Json("db")
+                                                               : std::move(source);
     }
     return source;
 }

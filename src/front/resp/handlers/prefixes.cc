@@ -147,7 +147,7 @@ Task<void> explain(Turn& turn) {
     co_await answer_after_waiting(quiet, inner->plan, *std::move(context));
     const bool failed = unsaid.errors() > 0;
     turn.out.array(how.steps().size() + (failed ? 1 : 0));
-    for (const model::Explanation::Step& step : how.steps()) {
+    for (const model::Step& step : how.steps()) {
         turn.out.bulk(to_string(step));
     }
     if (failed) {
