@@ -11,7 +11,7 @@ function growthOf({rpo_cut_off_ms: ms, rpo_cut_off_writes: writes}) {
 
 function lossOf({rpo_ms: ms, rpo_writes: writes}) {
   const count = writes === null ? '' : ` (${writes} ${writes === 1 ? 'write' : 'writes'})`;
-  return ms === null ? 'It is unknown what a failover would lose.'
+  return ms === null ? 'The possible data loss is unknown.'
     : ms === 0 ? 'A failover loses nothing.'
     : `A failover loses at most the last ${span(ms)}${count}.`;
 }
@@ -19,7 +19,7 @@ function lossOf({rpo_ms: ms, rpo_writes: writes}) {
 function keyspaceRow(keyspace) {
   const {name, protection, home, standbys} = keyspace;
   const standby = standbys.length > 0 ? `, standby ${standbys.join(' and ')}` : '';
-  const loss = protection === 'one region' ? 'No other region has a copy.'
+  const loss = protection === 'one region' ? 'No other region has a replica.'
     : lossOf(keyspace) + growthOf(keyspace);
   return {tone: {protected: 'good', async: '', 'one region': ''}[protection] ?? 'bad',
           title: `${name}: ${protection}`,
@@ -29,16 +29,16 @@ function keyspaceRow(keyspace) {
 function failoverRow(failover) {
   const {keyspace, cause, from, to, state, settled, partitions, lossy} = failover;
   const clock = (moment) => new Date(moment).toLocaleTimeString('en-GB');
-  const why = cause === 'planned' ? 'An operator asked for it.'
+  const why = cause === 'planned' ? 'An operator requested it.'
     : cause === 'old disk' ? `${from} was started on an older copy of its disk.`
     : cause === 'cannot write' ? `${from} could not write to its disks.`
-    : `${from} was silent for ${span(failover.silent_ms)}.`;
+    : `${from} was unreachable for ${span(failover.silent_ms)}.`;
   const quorum = failover.quorum_kept_until;
   const loss = lossy === 0 && !quorum ? 'Nothing was lost.'
     : lossy === 0 && failover.unverified
-      ? `Writes after ${clock(quorum)} may be lost: those at the level quorum, and all others if ` +
+      ? `Writes after ${clock(quorum)} may be lost: those at write level quorum, and all others if ` +
         'the standby was started on an old disk.'
-    : lossy === 0 ? `Nothing was lost, unless written at the level quorum after ${clock(quorum)}.`
+    : lossy === 0 ? `Nothing was lost, unless written at level quorum after ${clock(quorum)}.`
     : failover.kept_until === null ? 'Any write may be lost.'
     : `Writes after ${clock(failover.kept_until)} may be lost.`;
   const outcome = state === 'finished' ? `The failover took ${span(failover.took_ms)}. ${loss}`

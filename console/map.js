@@ -73,12 +73,12 @@ function drawRegion(svg, region, {x, y}, planet) {
   const copies = copiesIn(region.name, planet.keyspaces);
   const isHome = region.home_of.length > 0;
   const state = region.dead ? 'dead' : !region.healthy ? 'down' : isHome ? 'home' : 'copy';
-  const age = copies && copies.age_ms !== null ? `${span(copies.age_ms)} old` : '';
+  const age = copies && copies.age_ms !== null ? `${span(copies.age_ms)} lag` : '';
   svg.append(element('circle', {class: `halo ${state}`, cx: x, cy: y, r: 13}),
              element('circle', {class: `region ${state}`, cx: x, cy: y, r: 6}),
              element('text', {class: 'name', x, y: y + 29}, region.name),
              element('text', {class: 'age', x, y: y + 44},
-                     region.dead ? 'dead' : !region.healthy ? 'silent' : isHome ? 'home' : age));
+                     region.dead ? 'dead' : !region.healthy ? 'unreachable' : isHome ? 'home' : age));
 }
 
 // Draws everything anew where the map, or what it shows, has changed.

@@ -40,12 +40,12 @@ function faultButton(button, isOn, make, heal) {
   button.onclick = () => (isOn ? heal() : make()).then(refresh, sayWhatFailed);
 }
 
-// Requests of clients a second, since the last look. Nothing: not known yet.
+// Requests of clients a second, since the last look. Null if not known yet.
 function rateOf(region) {
   const rates = planet.traffic.filter((node) => node.region === region.name).map((node) => {
     const was = before?.traffic.find((each) => each.node === node.node);
     const since = node.reads + node.writes - (was?.reads + was?.writes);
-    // Who has not answered has null, and who has begun anew counts from 0.
+    // A node that did not answer has null, and one that restarted counts from 0.
     return node.reads === null || was?.reads === null ? NaN : Math.max(0, since);
   }).filter((since) => !Number.isNaN(since));
   const seconds = (planet.at - before?.at) / 1000;
@@ -63,9 +63,9 @@ function showData(item, region) {
   const isHome = region.home_of.length > 0;
   const age = copies?.age_ms ?? null;
   const [figure, words] = region.dead ? ['dead', 'its nodes were killed']
-    : !region.healthy ? ['silent', 'nobody there is heard']
-    : isHome ? ['home', 'takes the writes'] : !copies ? ['no copy', '']
-    : age === null ? [copies.state, 'age not known'] : [span(age), 'behind, at most'];
+    : !region.healthy ? ['unreachable', 'no node responds']
+    : isHome ? ['home', 'accepts writes'] : !copies ? ['no replica', '']
+    : age === null ? [copies.state, 'lag unknown'] : [span(age), 'max. replication lag'];
   setText(find('.data strong', item), figure);
   const isOdd = copies && !['following', 'silent'].includes(copies.state);
   setText(find('.data span', item), isOdd ? `${words}, ${copies.state}` : words);
@@ -89,7 +89,7 @@ function showRegion(item, region) {
           rate === null ? '' : `${Math.round(rate).toLocaleString('en')} requests/s`);
   const nodes = planet.nodes.filter((node) => node.region === region.name);
   find('.nodes', item).replaceChildren(...nodes.map((node) => {
-    const state = region.dead ? 'dead' : !node.up ? 'silent' : node.clock_is_off ? 'clock off'
+    const state = region.dead ? 'dead' : !node.up ? 'unreachable' : node.clock_is_off ? 'clock skew'
       : node.disk_is_full ? 'disk full' : node.state === 'active' ? 'up' : node.state;
     const shown = document.createElement('li');
     shown.className = state === 'up' ? 'up' : 'trouble';
@@ -114,8 +114,8 @@ function showLink(item, link) {
   const ends = [link.from, link.to];
   const isCut = hasFault(planet.faults, 'cut', ends);
   setText(find('.ends', item), ends.join(' – '));
-  setText(find('strong', item), isCut ? 'cut' : link.ms === null ? 'not known' : span(link.ms));
-  setText(find('.floor', item), link.floor_ms ? `light: ${span(link.floor_ms)}` : '');
+  setText(find('strong', item), isCut ? 'cut' : link.ms === null ? 'unknown' : span(link.ms));
+  setText(find('.floor', item), link.floor_ms ? `speed of light: ${span(link.floor_ms)}` : '');
   item.className = isCut ? 'cut' : '';
   find('.buttons', item).hidden = !planet.faults;
   faultButton(find('.cut', item), isCut,
@@ -142,7 +142,7 @@ function show() {
 async function refresh() {
   const now = await look();
   if (!now) {
-    sayWhatFailed(new Error('Nobody answers at this address; trying again.'));
+    sayWhatFailed(new Error('The server is not responding; retrying.'));
     return;
   }
   [before, planet] = [planet, now];

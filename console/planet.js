@@ -1,11 +1,11 @@
-// What the cluster says of itself, and what people do to it, over the same paths that anybody uses.
+// Reads the state of the cluster and injects faults, through the public HTTP API.
 
-const patienceMs = 4000;
+const timeoutMs = 4000;
 
 // The answer's JSON; an error says what the cluster said, or that it said nothing.
 async function ask(path, {region, ...options} = {}) {
   const headers = region ? {'X-Region': region} : {};
-  const signal = AbortSignal.timeout(patienceMs);
+  const signal = AbortSignal.timeout(timeoutMs);
   const response = await fetch(path, {headers, signal, ...options});
   const answer = await response.json();
   if (!response.ok && !('region' in answer)) { // A key that is not there is an answer.
@@ -17,7 +17,7 @@ async function ask(path, {region, ...options} = {}) {
 // Nothing, if it cannot be asked now.
 const askOrNothing = (path) => ask(path).catch(() => null);
 
-// All that the page shows; nothing if nobody answers. Only planets of `distkv dev` have `faults`.
+// All that the page shows; null if the server does not respond. Only planets of `distkv dev` have `faults`.
 export async function look() {
   const [planet, lag, cluster, traffic, faults, promised, past] = await Promise.all(
       ['/v1/regions', '/v1/lag', '/v1/cluster', '/v1/traffic', '/v1/dev/faults', '/v1/keyspaces',

@@ -6,7 +6,7 @@ const table = document.querySelector('#try table');
 const said = document.querySelector('#written');
 const followForMs = 60_000;
 const askAgainMs = {first: 10, last: 500};
-let rounds = 0; // Whoever tries again is done with what was before.
+let rounds = 0; // A new attempt ends the earlier ones.
 
 export function offerRegions(names) {
   const select = form.elements.region;
@@ -36,7 +36,7 @@ async function follow(row, region, key, version, round) {
     const answer = await read(region, key).catch((error) => ({failed: error.message}));
     const took = performance.now() - began;
     value.textContent = answer.failed ?? answer.value ??
-        (answer.value_base64 ? 'bytes' : 'no such key');
+        (answer.value_base64 ? 'binary value' : 'no such key');
     age.textContent = typeof answer.age_ms === 'number' ? span(answer.age_ms) : '';
     if (answer.region && answer.region.toLowerCase() !== region) {
       age.textContent += ` (${answer.region.toLowerCase()} answered)`;
@@ -62,7 +62,7 @@ async function tryIt(action) {
     const written = await write(here, key, form.elements.value.value);
     version = written.version;
     said.textContent = `Written from ${here} in ${span(performance.now() - began)}; ` +
-        `${(written.primary_region ?? 'nobody').toLowerCase()} decided.`;
+        `the home region is ${(written.primary_region ?? 'unknown').toLowerCase()}.`;
   }
   [...form.elements.region.options].forEach((option, i) => {
     follow(table.tBodies[0].rows[i], option.value, key, version, round);

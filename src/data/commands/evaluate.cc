@@ -20,7 +20,7 @@ model::OpReply read_reply(const model::Action& action, const KeyView& key_view) 
             if constexpr (Reads<std::decay_t<decltype(each)>>) {
                 return read(each, key_view);
             } else {
-                CHECK(false, "an action that writes was asked as a question");
+                CHECK(false, "a write action was evaluated as a read");
             }
         },
         action);
@@ -42,7 +42,7 @@ Result<Evaluated> evaluate(const model::Action& action, const crdt::KeyState& st
             if constexpr (requires { write(each, key_view, writer); }) {
                 return write(each, key_view, writer);
             } else {
-                CHECK(false, "an action that reads was asked to write");
+                CHECK(false, "a read action was evaluated as a write");
             }
         },
         action));

@@ -1,4 +1,4 @@
-// Commands of Redis 7 that DistKV lacks. Clients hear "not built" for them, and not "unknown".
+// Commands of Redis 7 that DistKV lacks. Clients get "not implemented" for them, not "unknown".
 #pragma once
 
 #include "base/bytes.h"

@@ -31,7 +31,8 @@ template <Event::Kind Kind>
 Result<void> publish(Invocation& call) {
     if (call.words[1].size() > base::limits::kKeyBytesMax ||
         call.words[2].size() > base::limits::kValueBytesMax) {
-        return refuse("ERR a channel may be as long as a key, and a message as long as a value");
+        return refuse(
+            "ERR the channel name exceeds the key size limit, or the message the value size limit");
     }
     const std::int64_t receivers = call.words.size() > 3
                                        ? TRY(integer_in(call.words[3]))
@@ -42,8 +43,11 @@ Result<void> publish(Invocation& call) {
 }
 
 constexpr Command kPublishCommands[] = {
-    {"publish", -3, kWrite, kNoKeys, "pubsub", "2.0.0", "", publish<Event::Kind::kPublished>},
-    {"spublish", -3, kWrite, kNoKeys, "pubsub", "7.0.0", "", publish<Event::Kind::kShardPublished>},
+    {"publish", -3, kWrite, kNoKeys, "pubsub", "2.0.0",
+     "Publishes a message; returns the number of receivers on this node.",
+     publish<Event::Kind::kPublished>},
+    {"spublish", -3, kWrite, kNoKeys, "pubsub", "7.0.0", "Publishes a message to a shard channel.",
+     publish<Event::Kind::kShardPublished>},
 };
 
 }  // namespace

@@ -114,19 +114,19 @@ Result<void> script_time(Invocation& call) {
 // clang-format off: a table is read by its columns.
 constexpr Command kScriptCommands[] = {
     {"echo", 2, kFast, kNoKeys, "connection", "1.0.0",
-     "Answers what it is given.", script_echo},
+     "Returns its argument.", script_echo},
     {"eval", -4, kWrite | kNoScript | kAnyKeys, kScriptKeys, "scripting", "2.6.0",
      "Runs a script.", run_script<false, true>},
     {"eval_ro", -4, kReadonly | kNoScript | kAnyKeys, kScriptKeys, "scripting", "7.0.0",
-     "Runs a script that only reads.", run_script<false, false>},
+     "Runs a read-only Lua script.", run_script<false, false>},
     {"fcall", -5, kWrite | kNoScript | kAnyKeys, kScriptKeys, "scripting", "7.0.0",
      "Calls a function.", run_script<true, true>},
     {"fcall_ro", -5, kReadonly | kNoScript | kAnyKeys, kScriptKeys, "scripting", "7.0.0",
-     "Calls a function that only reads.", run_script<true, false>},
+     "Calls a read-only function.", run_script<true, false>},
     {"ping", -1, kFast, kNoKeys, "connection", "1.0.0",
-     "Answers PONG, or what it is given.", script_ping},
+     "Returns PONG, or its argument.", script_ping},
     {"time", 1, kFast, kNoKeys, "server", "2.6.0",
-     "Answers the time by which the keys of the request live.", script_time},
+     "Returns the current time.", script_time},
 };
 // clang-format on
 

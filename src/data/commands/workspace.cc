@@ -92,7 +92,7 @@ Result<void> Workspace::count_walked(std::uint64_t elements) {
     constexpr std::uint64_t kMost = base::limits::kElementsWalkedMax;
     walked_ += std::min(elements, kMost + 1);
     if (walked_ > kMost) {
-        return spoil({Errc::kInvalid, "the request walks over more than " + std::to_string(kMost) +
+        return spoil({Errc::kInvalid, "the request visits more than " + std::to_string(kMost) +
                                           " elements; ask for a range, or scan"});
     }
     return check_unspoiled();
@@ -111,12 +111,12 @@ Result<void> Workspace::count_read(std::size_t bytes) {
 // A few bytes may ask for a large value in each of thousands of keys.
 Result<void> Workspace::count_written(std::size_t bytes) {
     if (first_ == time::Hlc{}) {
-        return spoil({Errc::kInvalid, "a request that only reads has tried to write"});
+        return spoil({Errc::kInvalid, "a read-only request tried to write"});
     }
     bytes_ += bytes;
     if (bytes_ > base::limits::kFrameBytesMax) {
         return spoil(
-            {Errc::kInvalid, "the request changes more at once than an entry of the log holds"});
+            {Errc::kInvalid, "the request's changes do not fit in one log entry; split it"});
     }
     ++steps_;
     return {};
@@ -348,7 +348,7 @@ Result<OpReply> Workspace::call(ByteView name, const model::Call& call) {
     const std::vector<ByteView> words(call.words.begin(), call.words.end());
     const Command* const command = row_for(words);
     if (command == nullptr || !command->takes(words.size())) {
-        return refuse("ERR the node that has the key does not know this command; upgrade it");
+        return refuse("ERR the node that holds the key does not support this command; upgrade it");
     }
     if (call.is_wide) {
         for (const ByteView key : command->keys.in(words)) {

@@ -16,7 +16,7 @@ constexpr std::size_t kBytesPerWork = 32;
 
 void note_bound(Run& run, const char* what) {
     note_stop(run, {base::Errc::kInvalid, std::string("ERR the script ") + what +
-                                              "; it was ended, and has changed nothing"});
+                                              "; it was aborted, and its writes were rolled back"});
 }
 
 // `work` and `bytes` are about to be added.

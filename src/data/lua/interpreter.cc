@@ -183,7 +183,7 @@ Result<Run> perform(State& state, lua_CFunction what, Run run, Spent& spent) {
     state.run = std::move(run);
     count_instructions(state.lua);
     if (lua_cpcall(state.lua, what, nullptr) != 0) {
-        note_stop(state.run, {base::Errc::kInvalid, "ERR the script has failed outside its code"});
+        note_stop(state.run, {base::Errc::kInvalid, "ERR the script failed outside its own code"});
     }
     lua_settop(state.lua, 0);
     run = std::exchange(state.run, {});

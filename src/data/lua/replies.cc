@@ -119,7 +119,7 @@ void write_table(lua_State* lua, Run& run, int depth) {
 void check_length(Run& run) {
     if (run.out->bytes() > base::limits::kValueBytesMax) {
         note_stop(run, {base::Errc::kInvalid,
-                        "ERR the reply of the script is too long; it has changed nothing"});
+                        "ERR the script's reply is too long; its writes were rolled back"});
     }
 }
 

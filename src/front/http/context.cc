@@ -109,8 +109,8 @@ Result<Consistency> http_read_level(const HttpTurn& turn, Consistency said,
     if (const auto field = wire::find_field(turn.request.fields, "Consistency")) {
         if (said != Consistency{}) {
             return base::fail(base::Errc::kInvalid,
-                              "how recent the answer must be stands in the query or in the field "
-                              "Consistency, not in both");
+                              "the consistency level is given twice; use either the query or the "
+                              "Consistency header");
         }
         said = TRY(service::parse_consistency(*field));
     }
@@ -141,8 +141,7 @@ Result<wire::HttpTarget> http_write_options(const HttpTurn& turn, model::Context
         if (each.name != "write_level") {
             rest.query.push_back(each);
         } else if (!TRY(service::take_parameter(each.name, each.value, said))) {
-            return base::fail(base::Errc::kInvalid,
-                              "the level of the write is named twice; name it once");
+            return base::fail(base::Errc::kInvalid, "the write level is given twice; give it once");
         }
     }
     context.level = model::Level::kStrong;

@@ -28,7 +28,7 @@ Result<model::Lifetime> lifetime_in(const wire::HttpTarget::Parameter& said, dou
         std::from_chars(said.value.data(), end, amount, std::chars_format::fixed);
     const double millis = std::ceil(amount * millis_each);
     if (error != std::errc() || stopped != end || !(millis >= 1 && millis <= kMillisMax)) {
-        return wrong(said.name + " is a number above 0, at most a thousand years");
+        return wrong(said.name + " must be a number above 0, at most a thousand years");
     }
     return model::Lifetime{model::Lifetime::Kind::kFor, static_cast<std::int64_t>(millis)};
 }
@@ -42,7 +42,7 @@ Result<model::Lifetime> http_ttl(const wire::HttpTarget& target) {
     const wire::HttpTarget::Parameter& said = target.query.front();
     if (target.query.size() > 1 || (said.name != "ttl" && said.name != "ttl_ms")) {
         return wrong(
-            "the query is one of ttl=SECONDS and ttl_ms=MILLISECONDS, and may have "
+            "invalid query; PUT takes either ttl=SECONDS or ttl_ms=MILLISECONDS, and "
             "write_level=quorum or strong");
     }
     return lifetime_in(said, said.name == "ttl" ? 1000 : 1);
@@ -66,26 +66,27 @@ Result<HttpView> http_view(const wire::HttpTarget& target, time::WallTime now) {
             const auto read = std::from_chars(value.data(), end, limit);
             if (read.ec != std::errc() || read.ptr != end || limit == 0 ||
                 limit > model::kPastVersionsMax) {
-                return wrong("limit is a number from 1 to " +
+                return wrong("limit must be a number from 1 to " +
                              std::to_string(model::kPastVersionsMax));
             }
         } else if (!TRY(service::take_parameter(name, value, view.consistency))) {
             return wrong(
-                "the query has level=strong, session, eventual or bounded with "
+                "invalid query; GET takes level=strong, session, eventual or bounded with "
                 "max_staleness=500ms, on_lag=redirect, wait, downgrade or fail, certificate=true, "
                 "as_of=MOMENT, and history=true with limit=NUMBER");
         }
     }
     if (limit > 0 && view.versions_max == 0) {
-        return wrong("limit goes with history=true");
+        return wrong("limit requires history=true");
     }
     view.versions_max = limit > 0 ? limit : view.versions_max;
     return view;
 }
 
 Result<void> http_no_query(const wire::HttpTarget& target) {
-    return target.query.empty() ? Result<void>()
-                                : wrong("the only parameter here is write_level=quorum or strong");
+    return target.query.empty()
+               ? Result<void>()
+               : wrong("invalid query; the only parameter here is write_level=quorum|strong");
 }
 
 }  // namespace distkv::http

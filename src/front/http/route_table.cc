@@ -102,15 +102,15 @@ HttpRoutes::HttpRoutes(std::vector<HttpRoute> routes) {
     };
     routes.insert(routes.begin(), {{.method = "GET",
                                     .path = "/",
-                                    .what = "Lists what can be asked here; browsers get a page.",
+                                    .what = "Lists all routes; browsers get the console.",
                                     .answer = for_browsers(list(http_text, &HttpRoutes::text))},
                                    {.method = "GET",
                                     .path = "/v1",
-                                    .what = "Lists the same as JSON.",
+                                    .what = "Lists all routes as JSON.",
                                     .answer = list(http_json, &HttpRoutes::json)},
                                    {.method = "GET",
                                     .path = "/openapi.json",
-                                    .what = "Describes all of it for programs (OpenAPI 3.1).",
+                                    .what = "Describes all routes in OpenAPI 3.1.",
                                     .answer = list(http_json, &HttpRoutes::openapi)}});
     for (HttpRoute& route : routes) {
         CHECK(wire::is_token(route.method) && route.answer, route.path);
@@ -135,7 +135,7 @@ std::expected<const HttpRoute*, HttpReply> HttpRoutes::find(ByteView method,
         return std::unexpected(http_problem(
             Problem::kNoSuchPath, "There is no " + path_of(target) +
                                       "; nearest: " + nearest(target) +
-                                      ". GET / lists all; a '/' in a name is written %2F."));
+                                      ". GET / lists all paths; write a '/' in a name as %2F."));
     }
     HttpReply reply = http_problem(Problem::kWrongMethod, path_of(target) + " takes " + methods);
     reply.fields.push_back({"Allow", methods});

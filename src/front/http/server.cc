@@ -14,7 +14,7 @@
 namespace distkv::http {
 namespace {
 
-std::vector<HttpRoute> all_routes(service::Service& service, NodeTold node,
+std::vector<HttpRoute> all_routes(service::Service& service, NodeHooks node,
                                   std::vector<HttpRoute> more) {
     std::vector<HttpRoute> all = node_routes(service, std::move(node));
     all.push_back(page_files_route());
@@ -34,7 +34,7 @@ base::Bytes refusal(world::World& world) {
 
 }  // namespace
 
-HttpServer::HttpServer(service::Service& service, service::Server::Options options, NodeTold node,
+HttpServer::HttpServer(service::Service& service, service::Server::Options options, NodeHooks node,
                        std::vector<HttpRoute> more_routes)
     : routes_(all_routes(service, std::move(node), std::move(more_routes))),
       server_(service.world(), std::move(options),

@@ -19,7 +19,7 @@ namespace distkv::http {
 class HttpServer {
 public:
     // The service must outlive the server.
-    HttpServer(service::Service& service, service::Server::Options options, NodeTold node,
+    HttpServer(service::Service& service, service::Server::Options options, NodeHooks node,
                std::vector<HttpRoute> more_routes = {});
 
     // See Server.

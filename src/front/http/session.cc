@@ -36,24 +36,24 @@ bool is_foreign(const HttpRequest& request) {
 }
 
 // "X-DistKV-Timeout: 250ms": how long the client waits.
-Result<time::Duration> patience_in(const HttpRequest& request) {
+Result<time::Duration> timeout_in(const HttpRequest& request) {
     const auto said = wire::find_field(request.fields, "X-DistKV-Timeout");
     if (!said) {
         return time::kPatience;
     }
-    const auto patience = time::parse_duration(*said);
-    if (!patience || *patience <= time::Duration::zero() || *patience > time::kPatience) {
-        return base::fail(base::Errc::kInvalid, "X-DistKV-Timeout is a time above 0, at most " +
-                                                    time::to_text(time::kPatience) +
-                                                    ", like 250ms or 1.5s");
+    const auto timeout = time::parse_duration(*said);
+    if (!timeout || *timeout <= time::Duration::zero() || *timeout > time::kPatience) {
+        return base::fail(base::Errc::kInvalid,
+                          "X-DistKV-Timeout must be a duration above 0, at most " +
+                              time::to_text(time::kPatience) + ", like 250ms or 1.5s");
     }
-    return *patience;
+    return *timeout;
 }
 
 time::Budget budget_of(const HttpRequest& request, service::Service& service) {
     const time::MonoTime now = service.world().mono_now();
     const time::Duration left = service.budget().left(now);
-    return time::Budget::starting(now, std::min(left, patience_in(request).value_or(left)));
+    return time::Budget::starting(now, std::min(left, timeout_in(request).value_or(left)));
 }
 
 HttpReply too_long(const HttpRoute& route) {
@@ -162,8 +162,8 @@ std::optional<HttpReply> HttpSession::judge(const HttpRequest& head) {
     if (!target) {
         return http_problem(Problem::kMalformed, target.error().detail);
     }
-    if (const auto patience = patience_in(head); !patience) {
-        return http_problem(Problem::kMalformed, patience.error().detail);
+    if (const auto timeout = timeout_in(head); !timeout) {
+        return http_problem(Problem::kMalformed, timeout.error().detail);
     }
     target_ = *std::move(target);
     auto found = routes_.find(head.method, target_);

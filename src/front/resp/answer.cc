@@ -66,7 +66,7 @@ base::Error failure_of(std::span<const Result<Done>> results, bool writes) {
     if (writes && done > 0) {
         return {.code = Errc::kUnknown,
                 .detail = std::to_string(done) + " of " + std::to_string(results.size()) +
-                          " keys are done; " + first->detail};
+                          " keys were written; " + first->detail};
     }
     return unknown != nullptr ? *unknown : *first;
 }

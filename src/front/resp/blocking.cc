@@ -18,7 +18,7 @@ using world::Task;
 
 namespace {
 
-constexpr std::uint64_t kForEverMs = std::uint64_t{1} << 40;  // 35 years.
+constexpr std::uint64_t kForeverMs = std::uint64_t{1} << 40;  // 35 years.
 
 Waiters::Kind kind_of(const Command& command) {
     return command.group == "stream" ? Waiters::Kind::kStream
@@ -67,7 +67,7 @@ Task<void> RespSession::block(Turn& turn) {
             if (is_first) {
                 watching.spawn("watch_client", watch_client(waiter));
             }
-            const std::uint64_t ms = std::min(wait.timeout_ms - 1, kForEverMs) + 1;
+            const std::uint64_t ms = std::min(wait.timeout_ms - 1, kForeverMs) + 1;
             if (co_await pause(waiter, began + std::chrono::milliseconds(ms))) {
                 continue;
             }

@@ -15,9 +15,9 @@ const commands::Table<Command>& command_table();
 // The gate (commands/gate.h) for the commands of a connection.
 inline base::Result<const Command*> admit(const Connection& client, wire::RespArguments words) {
     using commands::Caller;
-    const Caller caller = client.transaction      ? Caller::kTransaction
-                          : client.only_listens() ? Caller::kSubscriber
-                                                  : Caller::kClient;
+    const Caller caller = client.transaction             ? Caller::kTransaction
+                          : client.is_resp2_subscriber() ? Caller::kSubscriber
+                                                         : Caller::kClient;
     return commands::admit(command_table(), words, caller);
 }
 

@@ -239,14 +239,14 @@ TEST(Commands, WhatTheClusterCannotDoIsSaid) {
          "TRYAGAIN nothing happened, try again later: why"},
         {Errc::kRedirect, "TRYAGAIN nothing happened, try again later: why",
          "LAGGING nothing happened, the nearest region lags: why"},
-        {Errc::kUnknown, "UNKNOWN the outcome of the write is not known: why",
+        {Errc::kUnknown, "UNKNOWN the outcome of the write is unknown: why",
          "TRYAGAIN the read was not answered: why"},
         {Errc::kFull, "OOM nothing happened, there is no room for writes: why",
          "OOM nothing happened, there is no room for writes: why"},
         {Errc::kInvalid, "ERR why", "ERR why"},
         {Errc::kNotFound, "ERR why", "ERR why"},
-        {Errc::kCorrupt, "ERR what is stored cannot be read: why",
-         "ERR what is stored cannot be read: why"},
+        {Errc::kCorrupt, "ERR the stored data is corrupt: why",
+         "ERR the stored data is corrupt: why"},
     };
     for (const auto& [code, write, read] : kTable) {
         play([&](Stage& stage) -> Task<void> {
@@ -276,7 +276,7 @@ TEST(Commands, APartlyDoneWriteIsUnknown) {
         co_await speak(
             client,
             {{"DEL a b",
-              "(error) UNKNOWN the outcome of the write is not known: 1 of 2 keys are done; no "
+              "(error) UNKNOWN the outcome of the write is unknown: 1 of 2 keys were written; no "
               "leader"},
              {"DEL b {b}c", "(error) TRYAGAIN nothing happened, try again later: no leader"},
              {"MGET a b", "(error) TRYAGAIN nothing happened, try again later: no leader"},

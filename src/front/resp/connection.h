@@ -118,7 +118,7 @@ struct Connection {
     }
 
     // In RESP2 a subscriber cannot tell messages from replies, so it may use only a few commands.
-    [[nodiscard]] bool only_listens() const {
+    [[nodiscard]] bool is_resp2_subscriber() const {
         return !subscribed.empty() && version == wire::RespVersion::k2;
     }
 

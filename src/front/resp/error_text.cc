@@ -33,7 +33,7 @@ std::string error_text(const base::Error& error, bool writes) {
         case Errc::kRetry:
             return "TRYAGAIN nothing happened, try again later: " + error.detail;
         case Errc::kUnknown:
-            return (writes ? "UNKNOWN the outcome of the write is not known: "
+            return (writes ? "UNKNOWN the outcome of the write is unknown: "
                            : "TRYAGAIN the read was not answered: ") +
                    error.detail;
         case Errc::kFull:
@@ -43,7 +43,7 @@ std::string error_text(const base::Error& error, bool writes) {
         case Errc::kCorrupt:
             break;
     }
-    return "ERR what is stored cannot be read: " + error.detail;
+    return "ERR the stored data is corrupt: " + error.detail;
 }
 
 }  // namespace distkv::resp

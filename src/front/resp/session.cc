@@ -149,7 +149,7 @@ Task<bool> RespSession::answer_all() {
 RespSession::Begun RespSession::begin(Turn& turn) {
     const Command& command = turn.command;
     watch_.begin(command, turn.words);
-    if (client_.transaction && (command.flags & flag::kEndsOrSteers) == 0) {
+    if (client_.transaction && (command.flags & flag::kNotQueued) == 0) {
         queue(turn);
         return Begun::kAnswered;
     }

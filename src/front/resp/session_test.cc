@@ -136,7 +136,7 @@ TEST(RespSession, ALargeValueGoesBothWays) {
 TEST(RespSession, WhoDoesNotSpeakRespIsSentAway) {
     const std::vector<std::pair<std::string, std::string>> kTable = {
         {"PING\r\n*x\r\n",
-         "+PONG\r\n-ERR Protocol error: invalid multibulk length, it is no integer\r\n"},
+         "+PONG\r\n-ERR Protocol error: invalid multibulk length, not an integer\r\n"},
         {"PING\r\nQUIT\r\nPING\r\n", "+PONG\r\n+OK\r\n"},
         {"PING\r\nPOST / HTTP/1.1\r\nSET a 1\r\n", "+PONG\r\n"},
         {"Host: here\r\nSET a 1\r\n", ""},

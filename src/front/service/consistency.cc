@@ -31,8 +31,9 @@ Result<std::uint64_t> parse_age(ByteView text) {
     const std::uint64_t each = unit == "s" ? 1000 : 1;
     if (error != std::errc() || (each == 1 && !unit.empty() && unit != "ms") ||
         amount > kDayMs / each) {
-        return refuse("how old an answer may be is said like 500ms or 2s, up to a day, not " +
-                      quoted(text));
+        return refuse(
+            "the maximum staleness must be a duration like 500ms or 2s, up to a day, not " +
+            quoted(text));
     }
     return amount * each;
 }
@@ -42,7 +43,7 @@ constexpr ByteView kWriteLevels[] = {"default", "quorum", "strong"};  // As mode
 Result<model::WriteLevel> parse_write_level(ByteView word) {
     const auto* const found = std::ranges::find(kWriteLevels, word);
     if (found == std::end(kWriteLevels)) {
-        return refuse("the level of a write is quorum, strong or default, not " + quoted(word));
+        return refuse("the write level must be quorum, strong or default, not " + quoted(word));
     }
     return static_cast<model::WriteLevel>(found - kWriteLevels);
 }
@@ -69,7 +70,7 @@ Result<Consistency> take_consistency(wire::RespArguments& words) {
         words = words.subspan(1);
         if (said.level == model::Level::kBounded) {
             if (words.empty()) {
-                return refuse("bounded says how old an answer may be, like: bounded 500ms");
+                return refuse("bounded needs a maximum staleness, for example: bounded 500ms");
             }
             said.age_max_ms = TRY(parse_age(words[0]));
             words = words.subspan(1);
@@ -112,9 +113,9 @@ Result<Consistency> parse_consistency(ByteView field) {
         std::ranges::replace(name, '-', '_');
         if (!TRY(take_parameter(name, equals == ByteView::npos ? part : part.substr(equals + 1),
                                 said))) {
-            return refuse("Consistency: " + quoted(part) +
-                          " is not understood here; right is, for example: bounded; "
-                          "max-staleness=500ms; on-lag=fail");
+            return refuse(
+                "Consistency: " + quoted(part) +
+                " is unknown or repeated; for example: bounded; max-staleness=500ms; on-lag=fail");
         }
     }
     return said;
@@ -124,8 +125,8 @@ Result<void> check(const Consistency& consistency) {
     const bool bounded = consistency.level == model::Level::kBounded;
     if (bounded != (consistency.age_max_ms > 0)) {
         return refuse(
-            "bounded and how old an answer may be go together: level=bounded with "
-            "max_staleness=500ms");
+            "level=bounded and max_staleness require each other, for example: "
+            "level=bounded&max_staleness=500ms");
     }
     return {};
 }

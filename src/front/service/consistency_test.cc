@@ -20,9 +20,10 @@ TEST(Consistency, IsSaidInAField) {
     EXPECT_EQ(parse_consistency("bounded;max-staleness=2s").value().age_max_ms, 2000U);
     EXPECT_EQ(parse_consistency("write-level=quorum").value(),
               Consistency{.write_level = model::WriteLevel::kQuorum});
-    EXPECT_TRUE(refusal(parse_consistency("quorum")).contains("comes later; use strong"));
-    EXPECT_TRUE(refusal(parse_consistency("strong; weak")).contains("not understood"));
-    EXPECT_TRUE(refusal(parse_consistency("strong; max-age=5")).contains("not understood"));
+    EXPECT_TRUE(
+        refusal(parse_consistency("quorum")).contains("is not implemented yet; use strong"));
+    EXPECT_TRUE(refusal(parse_consistency("strong; weak")).contains("unknown or repeated"));
+    EXPECT_TRUE(refusal(parse_consistency("strong; max-age=5")).contains("unknown or repeated"));
     for (const std::string_view wrong :
          {"", "ms", "-1", "5m", "1.5s", "86401s", "99999999999999999999"}) {
         EXPECT_TRUE(refusal(parse_consistency("bounded; max-staleness=" + std::string(wrong)))

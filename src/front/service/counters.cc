@@ -13,39 +13,33 @@ void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& 
         std::uint64_t Counters::* value;
     };
     constexpr Family kFamilies[] = {
-        {"distkv_clients", Kind::kGauge, "Clients that are connected.",
-         &Counters::connections_open},
-        {"distkv_clients_accepted_total", Kind::kCounter, "Clients that have connected.",
+        {"distkv_clients", Kind::kGauge, "Open client connections.", &Counters::connections_open},
+        {"distkv_clients_accepted_total", Kind::kCounter, "Client connections accepted.",
          &Counters::connections_accepted},
         {"distkv_clients_refused_total", Kind::kCounter,
-         "Clients that were sent away because there were too many.",
-         &Counters::connections_refused},
-        {"distkv_clients_silent_total", Kind::kCounter,
-         "Clients that were sent away because they said nothing for too long.",
+         "Connections refused at the connection limit.", &Counters::connections_refused},
+        {"distkv_clients_silent_total", Kind::kCounter, "Connections closed by the idle timeout.",
          &Counters::connections_silent},
-        {"distkv_requests_total", Kind::kCounter, "Requests and commands of clients.",
+        {"distkv_requests_total", Kind::kCounter, "Client requests and commands.",
          &Counters::commands},
         {"distkv_requests_answered_at_once_total", Kind::kCounter,
-         "Reads that this node could answer without waiting for anybody.",
-         &Counters::answered_at_once},
+         "Reads served locally without waiting.", &Counters::answered_at_once},
         {"distkv_request_errors_total", Kind::kCounter,
-         "Answers that are an error; over HTTP those with status 400 and above.",
-         &Counters::errors},
+         "Error replies; over HTTP, those with status 400 and above.", &Counters::errors},
         {"distkv_protocol_errors_total", Kind::kCounter,
-         "Clients that were sent away because they did not speak the protocol.",
-         &Counters::protocol_errors},
+         "Connections closed after a protocol error.", &Counters::protocol_errors},
     };
     for (const Family& family : kFamilies) {
         text.family(family.name, family.kind, family.help);
         text.sample({{"protocol", "resp"}}, resp.*family.value);
         text.sample({{"protocol", "http"}}, http.*family.value);
     }
-    text.family("distkv_http_answers_total", Kind::kCounter, "Answers over HTTP.");
+    text.family("distkv_http_answers_total", Kind::kCounter, "HTTP responses by status.");
     for (const auto& [status, answers] : http.answers) {
         text.sample({{"status", std::to_string(status)}}, answers);
     }
     text.family("distkv_request_seconds", Kind::kHistogram,
-                "From when a request had arrived until its answer was handed to the system.");
+                "Latency from receiving a request to writing its reply to the socket.");
     text.sample({{"protocol", "resp"}, {"kind", "read"}}, resp.reads);
     text.sample({{"protocol", "resp"}, {"kind", "write"}}, resp.writes);
     text.sample({{"protocol", "http"}, {"kind", "read"}}, http.reads);

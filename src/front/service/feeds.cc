@@ -90,7 +90,9 @@ Task<Result<void>> Feeds::wait_until_begun(std::vector<KeyspaceId> keyspaces) {
 Task<Result<void>> Feeds::begun(std::vector<KeyspaceId> keyspaces, time::Budget budget) {
     const auto done = co_await world::with_deadline(world_.scheduler(), budget.deadline(),
                                                     wait_until_begun(std::move(keyspaces)));
-    co_return done ? done : base::fail(base::Errc::kRetry, "a partition does not answer listeners");
+    co_return done
+        ? done
+        : base::fail(base::Errc::kRetry, "timed out subscribing to a partition's events");
 }
 
 Task<void> Feeds::run(KeyspaceId keyspace, Feed& feed) {

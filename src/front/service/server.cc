@@ -53,15 +53,15 @@ Task<Result<void>> Server::start() {
 
 // Checks all sessions periodically: a timer for each read would slow every client.
 Task<void> Server::watch_silence() {
-    constexpr int kLooks = 4;
+    constexpr int kChecks = 4;
     for (;;) {
-        co_await world_.sleep_for(options_.silence_max / kLooks);
+        co_await world_.sleep_for(options_.silence_max / kChecks);
         for (const auto& [id, served] : sessions_) {
             const std::uint64_t turns = served->session->turns();
             const bool is_silent = served->session->waits_for_client() && turns == served->turns;
-            served->looks_since = is_silent ? served->looks_since + 1 : 0;
+            served->silent_checks = is_silent ? served->silent_checks + 1 : 0;
             served->turns = turns;
-            if (served->looks_since > kLooks) {
+            if (served->silent_checks > kChecks) {
                 ++protocol_.counters.connections_silent;
                 served->scope.cancel();
             }
@@ -73,7 +73,7 @@ Task<void> Server::accept_all() {
     for (;;) {
         auto stream = co_await listener_->accept();
         if (!stream) {
-            world_.log().error("no_more_clients",
+            world_.log().error("accept_failed",
                                {{"protocol", protocol_.name}, {"why", stream.error()}});
             co_return;
         }

@@ -60,7 +60,7 @@ private:
         std::unique_ptr<Session> session;
         world::Scope scope;
         std::uint64_t turns = 0;  // The session's turns() at the last check.
-        int looks_since = 0;      // Checks in a row that found it silent.
+        int silent_checks = 0;    // Checks in a row that found it silent.
     };
     class Seat;
 

@@ -53,19 +53,20 @@ Result<Level> parse_level(std::string_view name) {
     for (const auto& [later, meanwhile] : kLater) {
         if (name == later) {
             return base::fail(Errc::kInvalid, "the level '" + std::string(name) +
-                                                  "' comes later; use " + std::string(meanwhile));
+                                                  "' is not implemented yet; use " +
+                                                  std::string(meanwhile));
         }
     }
-    return base::fail(Errc::kInvalid, "there is no level '" + std::string(name.substr(0, 64)) +
-                                          "'; there are strong, session, bounded and eventual");
+    return base::fail(Errc::kInvalid, "unknown consistency level '" +
+                                          std::string(name.substr(0, 64)) +
+                                          "'; use strong, session, bounded or eventual");
 }
 
 Result<OnLag> parse_on_lag(std::string_view name) {
     const auto* const found = std::ranges::find(kOnLag, name);
     if (found == kOnLag.end()) {
         return base::fail(Errc::kInvalid,
-                          "when the nearest region lags, one can redirect, wait, "
-                          "downgrade or fail, not '" +
+                          "the on-lag policy must be redirect, wait, downgrade or fail, not '" +
                               std::string(name.substr(0, 64)) + "'");
     }
     return static_cast<OnLag>(found - kOnLag.begin());

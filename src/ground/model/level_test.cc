@@ -12,7 +12,8 @@ TEST(Level, HasOneNameEverywhere) {
     for (const OnLag on_lag : {OnLag::kRedirect, OnLag::kWait, OnLag::kDowngrade, OnLag::kFail}) {
         EXPECT_EQ(parse_on_lag(name_of(on_lag)).value(), on_lag);
     }
-    EXPECT_EQ(parse_level("causal").error().detail, "the level 'causal' comes later; use session");
+    EXPECT_EQ(parse_level("causal").error().detail,
+              "the level 'causal' is not implemented yet; use session");
     EXPECT_TRUE(parse_level("Strong").error().detail.contains("there are strong, session"));
     EXPECT_TRUE(parse_on_lag("").error().detail.contains("redirect, wait"));
 }

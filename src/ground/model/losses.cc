@@ -62,8 +62,9 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
         session.seen = kept;
     }
     session.checked = latest;
-    return "what this session wrote or read " + where +
-           " may be lost in failover; this request was not carried out, and the session goes on";
+    return "data that this session wrote or read " + where +
+           " may be lost in failover; this request was not executed, and the session remains "
+           "usable";
 }
 
 base::Error lost_in_failover(std::string_view text) {

@@ -88,18 +88,18 @@ std::size_t bytes_of(const Op& op) {
 Result<void> check(const Request& request) {
     const Context& context = request.context;
     if (context.keyspace.value == 0 || context.keyspace.value > kKeyspaceIdMax) {
-        return fail(Errc::kInvalid,
-                    "keyspace " + std::to_string(context.keyspace.value) + " cannot be");
+        return fail(Errc::kInvalid, "invalid keyspace id " + to_string(context.keyspace));
     }
     if (context.as_of && request.writes()) {
-        return fail(Errc::kInvalid, "the past can be read, not written");
+        return fail(Errc::kInvalid, "a request with an as-of time cannot write");
     }
     if (context.client.name.size() > kClientNameBytesMax) {
         return too_large("a client's name", context.client.name.size(), kClientNameBytesMax);
     }
     if (request.clears &&
         (*request.clears >= SlotId{kSlots} || !request.ops.empty() || !request.watched.empty())) {
-        return fail(Errc::kInvalid, "to clear a partition is a request of its own, for a slot");
+        return fail(Errc::kInvalid,
+                    "a request that clears a partition must name a slot and nothing else");
     }
     TRY(check_count("watched keys", request.watched.size()));
     TRY(check_count("operations", request.ops.size()));

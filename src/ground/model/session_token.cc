@@ -112,11 +112,11 @@ Result<SessionToken> parse_token(base::ClusterId cluster, std::string_view text)
     const auto bytes = from_base64url(text.substr(0, kTextMax));
     if (!bytes || bytes->empty() || static_cast<std::uint8_t>(bytes->front()) != kVersion) {
         return base::fail(Errc::kInvalid,
-                          "this is no session token; one is what SESSION answers, or the field "
-                          "X-DistKV-Session of an answer");
+                          "invalid session token; get one from SESSION, or from the "
+                          "X-DistKV-Session header of a response");
     }
     const std::unexpected damaged =
-        base::fail(Errc::kInvalid, "the session token is damaged: take it as it was answered");
+        base::fail(Errc::kInvalid, "the session token is corrupt; pass it on unchanged");
     if (bytes->size() <= kChecksumBytes || to_base64url(*bytes) != text) {
         return damaged;
     }
@@ -129,7 +129,7 @@ Result<SessionToken> parse_token(base::ClusterId cluster, std::string_view text)
     }
     if (token->cluster != short_name(cluster)) {
         return base::fail(Errc::kInvalid,
-                          "the session token is of another cluster: begin without one here");
+                          "the session token belongs to another cluster; start a new session here");
     }
     return SessionToken{token->seen, token->checked, token->unprotected};
 }

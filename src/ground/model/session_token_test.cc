@@ -38,7 +38,7 @@ TEST(SessionToken, SaysWhatIsWrong) {
     const std::string token = to_token(kCluster, {Hlc{5}});
     EXPECT_TRUE(refusal(token, ClusterId{8}).contains("another cluster"));
     for (const std::string_view wrong : {"", "hello", "eyJhbGciOiJIUzI1NiJ9", "AQ==", "A", "B"}) {
-        EXPECT_TRUE(refusal(wrong).contains("no session token")) << wrong;
+        EXPECT_TRUE(refusal(wrong).contains("invalid session token")) << wrong;
     }
     for (std::size_t i = 2; i < token.size(); ++i) {
         std::string changed = token;

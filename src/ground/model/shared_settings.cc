@@ -11,7 +11,7 @@ base::Result<void> SharedSettings::change(std::span<const SettingChange> changes
         if (only == (is_there ? SettingChange::Only::kIfAbsent : SettingChange::Only::kIfPresent)) {
             return base::fail(base::Errc::kNotFound,
                               "the setting '" + name.substr(0, 64) +
-                                  (is_there ? "' is there already" : "' is not there"));
+                                  (is_there ? "' already exists" : "' does not exist"));
         }
         if (text) {
             next.texts[name] = *text;

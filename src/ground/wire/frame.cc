@@ -68,13 +68,13 @@ base::Error FrameDecoder::damage() const {
         const base::ByteView begin{buffer_.data(), 2};
         if (begin == "\x16\x03" || begin == "\x15\x03") {
             return {base::Errc::kCorrupt,
-                    "the peer speaks TLS, and this node does not; the same [tls] in the settings "
-                    "of all nodes, or of none, would be right"};
+                    "the peer speaks TLS, and this node does not; configure [tls] on all nodes or "
+                    "on none"};
         }
         return {base::Errc::kCorrupt,
                 what + "; at most " + std::to_string(payload_bytes_max_) + " are allowed"};
     }
-    return {base::Errc::kCorrupt, what + " has the sum " + std::to_string(sum()) +
+    return {base::Errc::kCorrupt, what + " has the checksum " + std::to_string(sum()) +
                                       ", its header says " + std::to_string(word_at(kLengthBytes))};
 }
 

@@ -23,7 +23,7 @@ std::string numbered(const std::string& stem, int count, const std::string& behi
 }
 
 const std::string kTooMany =
-    "(error) ERR the request walks over more than 250000 elements; ask for a range, or scan";
+    "(error) ERR the request visits more than 250000 elements; ask for a range, or scan";
 
 TEST(Hashes, AScanShowsWhatStaysOnceWhileOtherFieldsComeAndGo) {
     Client client;

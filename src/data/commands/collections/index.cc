@@ -70,7 +70,8 @@ std::size_t place_to_split(const Index::Node& node) {
 }
 
 std::unexpected<base::Error> broken_index() {
-    return base::fail(base::Errc::kCorrupt, "the index of a collection does not fit its elements");
+    return base::fail(base::Errc::kCorrupt,
+                      "the index of a collection does not match its elements");
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ TEST(Lists, ATrimThatIsTooLargeChangesNothingButAllCanBeTrimmed) {
     EXPECT_EQ(client.ask(push), "200");
     EXPECT_EQ(client.ask(push), "400");
     EXPECT_EQ(client.ask("LTRIM " + key + " 0 0"),
-              "(error) ERR the request changes more at once than an entry of the log holds");
+              "(error) ERR the request's changes do not fit in one log entry; split it");
     EXPECT_EQ(client.ask("LLEN " + key), "400");
     EXPECT_EQ(client.ask("LTRIM " + key + " 1 0"), "OK");
     EXPECT_EQ(client.ask("EXISTS " + key), "0");

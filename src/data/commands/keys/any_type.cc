@@ -64,7 +64,7 @@ Result<void> renamenx(Invocation& call) {
 Result<void> copy(Invocation& call) {
     for (std::size_t i = 3; i < call.words.size(); ++i) {
         if (says(call.words[i], "DB") && i + 1 < call.words.size()) {
-            return refuse("ERR COPY stays in its database; use DUMP and RESTORE to reach another");
+            return refuse("ERR COPY to another database is not supported; use DUMP and RESTORE");
         }
         if (!says(call.words[i], "REPLACE")) {
             return refuse(kSyntaxError);
@@ -183,29 +183,29 @@ constexpr Command kKeyCommands[] = {
     {"copy", -3, kWrite | kDenyOom, kTwoKeys, "generic", "6.2.0",
      "Copies a key, with its expiry.", copy},
     {"dump", 2, kReadonly, kOneKey, "generic", "2.6.0",
-     "Answers the value of a key as RESTORE takes it.", dump},
+     "Serializes the value of a key for RESTORE.", dump},
     {"memory", -2, 0, kNoKeys, "server", "4.0.0",
-     "Talks about the room that data takes.", Container{}},
+     "A container for memory commands.", Container{}},
     {"memory|usage", -3, kReadonly, kKeyOfSubcommand, "server", "4.0.0",
      "Estimates the bytes that a key takes in the store.", memory_usage},
     {"msetnx", -3, kWrite | kDenyOom, kPairs, "string", "1.0.1",
      "Sets several strings of one partition if none of the keys exists.", msetnx},
     {"object", -2, 0, kNoKeys, "generic", "2.2.3",
-     "Talks about how a key is stored.", Container{}},
+     "A container for commands that inspect a key.", Container{}},
     {"object|encoding", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
-     "Answers Redis's name for the form of a value.", object_encoding},
+     "Returns Redis's name for the encoding of a value.", object_encoding},
     {"object|freq", 3, kReadonly, kKeyOfSubcommand, "generic", "4.0.0",
-     "Refused, as by a Redis that does not count accesses.", object_freq},
+     "Fails, as in a Redis without an LFU policy.", object_freq},
     {"object|idletime", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
-     "Answers the seconds since a key was written.", object_idletime},
+     "Returns the seconds since a key was written.", object_idletime},
     {"object|refcount", 3, kReadonly, kKeyOfSubcommand, "generic", "2.2.3",
-     "Answers 1: keys share no values.", object_refcount},
+     "Returns 1: keys share no values.", object_refcount},
     {"rename", 3, kWrite, kTwoKeys, "generic", "1.0.0",
-     "Gives a key another name.", rename},
+     "Renames a key.", rename},
     {"renamenx", 3, kWrite | kFast, kTwoKeys, "generic", "1.0.0",
-     "Gives a key another name if no key has that name.", renamenx},
+     "Renames a key if the new name does not exist.", renamenx},
     {"restore", -4, kWrite | kDenyOom, kOneKey, "generic", "2.6.0",
-     "Makes a key of what DUMP has answered.", restore},
+     "Creates a key from the output of DUMP.", restore},
     {"sort", -2, kWrite | kDenyOom | kAnyKeys, kKeysOfSort, "generic", "1.0.0",
      "Sorts a list, set or sorted set; can store the result as a list.", sort},
     {"sort_ro", -2, kReadonly | kAnyKeys, kOneKey, "generic", "7.0.0",

@@ -65,10 +65,10 @@ TEST(AnyType, WhatCannotBeDoneIsSaid) {
     }
     expect_dialogue({
         {"COPY {t}a {t}b DB 1",
-         "(error) ERR COPY stays in its database; use DUMP and RESTORE to reach another"},
+         "(error) ERR COPY to another database is not supported; use DUMP and RESTORE"},
         {"SADD {t}s 1", "1"},
         {"SET {t}1 " + std::string(60'000, 'x'), "OK"},
-        {"SORT {t}s" + gets, "(error) ERR the patterns of SORT name too many bytes"},
+        {"SORT {t}s" + gets, "(error) ERR the BY and GET patterns of SORT read too many bytes"},
     });
 }
 

@@ -44,7 +44,7 @@ bool looks_like_redis(ByteView payload) {
 Result<ByteView> content_of(ByteView payload) {
     constexpr std::size_t kFrontBytes = kMagic.size() + 1;
     if (looks_like_redis(payload)) {
-        return refuse("ERR this payload is from Redis; RESTORE takes only what DistKV has dumped");
+        return refuse("ERR this payload is from Redis; RESTORE accepts only DistKV dumps");
     }
     if (payload.size() >= kFrontBytes + kChecksumBytes && payload.starts_with(kMagic) &&
         payload[kMagic.size()] == kVersion) {

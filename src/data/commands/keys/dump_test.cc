@@ -80,7 +80,7 @@ TEST(Dump, ARightChecksumDoesNotExcuseWrongContent) {
 // The payload is Redis 7.0's dump of the string "10".
 TEST(Dump, APayloadOfRedisIsNamed) {
     EXPECT_EQ(refusal_of("\0\xc0\n\n\0n\x9fWE\x0e\xae\x63\xbb"s),
-              "ERR this payload is from Redis; RESTORE takes only what DistKV has dumped");
+              "ERR this payload is from Redis; RESTORE accepts only DistKV dumps");
 }
 
 }  // namespace

@@ -85,7 +85,8 @@ Result<void> object_encoding(Invocation& call) {
 
 Result<void> object_freq(Invocation& call) {
     if (TRY(type_or_say_null(call)) != Type::kNone) {
-        return refuse("ERR 'object|freq' is not built yet: uses are counted only for eviction");
+        return refuse(
+            "ERR 'object|freq' is not implemented yet; accesses are counted only for eviction");
     }
     return {};
 }

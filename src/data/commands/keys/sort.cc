@@ -92,7 +92,7 @@ public:
                 values.push_back(find(pattern, element).value_or(std::nullopt));
                 bytes_ += pattern.size() + element.size() + values.back().value_or("").size();
                 if (bytes_ > base::limits::kRespRequestBytesMax) {
-                    return refuse("ERR the patterns of SORT name too many bytes");
+                    return refuse("ERR the BY and GET patterns of SORT read too many bytes");
                 }
             }
         }

@@ -203,22 +203,22 @@ constexpr KeyWords kKeyThenInputs{.first = 1, .last = 1, .step = 1, .find = keys
 // clang-format off: a table is read by its columns.
 constexpr Command kAlgebraCommands[] = {
     {"zdiff", -3, kReadonly, kInputs, "sorted-set", "6.2.0",
-     "Answers the members of the first sorted set that are in none of the others.",
+     "Returns the members of the first sorted set that are in none of the others.",
      combine<Operation::kDifference, Outcome::kMembers>},
     {"zdiffstore", -4, kWrite | kDenyOom, kKeyThenInputs, "sorted-set", "6.2.0",
-     "Stores what ZDIFF answers.", combine<Operation::kDifference, Outcome::kStored>},
+     "Stores the result of ZDIFF.", combine<Operation::kDifference, Outcome::kStored>},
     {"zinter", -3, kReadonly, kInputs, "sorted-set", "6.2.0",
-     "Answers the members that are in all the sorted sets.",
+     "Returns the members that are in all the sorted sets.",
      combine<Operation::kIntersection, Outcome::kMembers>},
     {"zintercard", -3, kReadonly, kInputs, "sorted-set", "7.0.0",
-     "Counts what ZINTER answers.", combine<Operation::kIntersection, Outcome::kCount>},
+     "Counts the result of ZINTER.", combine<Operation::kIntersection, Outcome::kCount>},
     {"zinterstore", -4, kWrite | kDenyOom, kKeyThenInputs, "sorted-set", "2.0.0",
-     "Stores what ZINTER answers.", combine<Operation::kIntersection, Outcome::kStored>},
+     "Stores the result of ZINTER.", combine<Operation::kIntersection, Outcome::kStored>},
     {"zunion", -3, kReadonly, kInputs, "sorted-set", "6.2.0",
-     "Answers the members that are in any of the sorted sets.",
+     "Returns the members that are in any of the sorted sets.",
      combine<Operation::kUnion, Outcome::kMembers>},
     {"zunionstore", -4, kWrite | kDenyOom, kKeyThenInputs, "sorted-set", "2.0.0",
-     "Stores what ZUNION answers.", combine<Operation::kUnion, Outcome::kStored>},
+     "Stores the result of ZUNION.", combine<Operation::kUnion, Outcome::kStored>},
 };
 // clang-format on
 

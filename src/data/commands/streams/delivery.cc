@@ -375,15 +375,15 @@ Result<void> xautoclaim(Invocation& call) {
 // clang-format off: a table is read by its columns.
 constexpr Command kDeliveryCommands[] = {
     {"xack", -4, kWrite | kFast, kOneKey, "stream", "5.0.0",
-     "Acknowledges entries for a group; answers how many were pending.", xack},
+     "Acknowledges entries for a group; returns how many were pending.", xack},
     {"xautoclaim", -6, kWrite | kFast, kOneKey, "stream", "6.2.0",
-     "Walks through pending entries, and gives the idle ones to a consumer.", xautoclaim},
+     "Scans pending entries, and transfers the idle ones to a consumer.", xautoclaim},
     {"xclaim", -6, kWrite | kFast, kOneKey, "stream", "5.0.0",
-     "Gives pending entries to a consumer, if they are idle.", xclaim},
+     "Transfers idle pending entries to a consumer.", xclaim},
     {"xpending", -3, kReadonly, kOneKey, "stream", "5.0.0",
-     "Tells which entries a group has not acknowledged.", xpending},
+     "Returns the entries that a group has not acknowledged.", xpending},
     {"xreadgroup", -7, kWrite | kBlocking, kKeysAfterStreams, "stream", "5.0.0",
-     "Gives a consumer new entries, or waits for them; or gives it its pending ones.", xreadgroup},
+     "Reads new or pending entries as a consumer; can block.", xreadgroup},
 };
 // clang-format on
 

@@ -345,21 +345,21 @@ Result<void> xread(Invocation& call) {
 // clang-format off: a table is read by its columns.
 constexpr Command kStreamCommands[] = {
     {"xadd", -5, kWrite | kDenyOom | kFast, kOneKey, "stream", "5.0.0",
-     "Appends an entry to a stream; answers its id.", xadd},
+     "Appends an entry to a stream; returns its id.", xadd},
     {"xdel", -3, kWrite | kFast, kOneKey, "stream", "5.0.0",
-     "Removes entries of a stream; answers how many there were.", xdel},
+     "Removes entries of a stream; returns how many existed.", xdel},
     {"xlen", 2, kReadonly | kFast, kOneKey, "stream", "5.0.0",
      "Counts the entries of a stream.", xlen},
     {"xrange", -4, kReadonly, kOneKey, "stream", "5.0.0",
-     "Answers the entries between two ids.", xrange<false>},
+     "Returns the entries between two ids.", xrange<false>},
     {"xread", -4, kReadonly | kBlocking, kKeysAfterStreams, "stream", "5.0.0",
-     "Answers the entries of streams that follow some ids, or waits for them.", xread},
+     "Returns the entries of streams after given ids; can block.", xread},
     {"xrevrange", -4, kReadonly, kOneKey, "stream", "5.0.0",
-     "Answers the entries between two ids, the latest first.", xrange<true>},
+     "Returns the entries between two ids, the latest first.", xrange<true>},
     {"xsetid", -3, kWrite | kDenyOom | kFast, kOneKey, "stream", "5.0.0",
      "Sets the last id of a stream.", xsetid},
     {"xtrim", -4, kWrite, kOneKey, "stream", "5.0.0",
-     "Removes the oldest entries of a stream; answers how many.", xtrim},
+     "Removes the oldest entries of a stream; returns how many.", xtrim},
 };
 // clang-format on
 

@@ -41,7 +41,7 @@ Bytes EntryId::bytes() const {
 }
 
 std::unexpected<base::Error> damaged_stream() {
-    return refuse("ERR the stream is damaged, or was written by a later version");
+    return refuse("ERR the stream is corrupt, or was written by a newer version");
 }
 
 Result<EntryId> id_at_end_of(ByteView element) {

@@ -239,13 +239,13 @@ constexpr Command kBitCommands[] = {
     {"bitop", -4, kWrite | kDenyOom, {.first = 2, .last = -1, .step = 1}, "bitmap", "2.6.0",
      "Stores the AND, OR, XOR or NOT of strings.", bitop},
     {"bitpos", -3, kReadonly, kOneKey, "bitmap", "2.8.7",
-     "Finds the first bit of a string that is set, or that is not.", bitpos},
+     "Finds the first set or clear bit of a string.", bitpos},
     {"getbit", 3, kReadonly | kFast, kOneKey, "bitmap", "2.2.0",
-     "Answers one bit of a string.", getbit},
+     "Returns one bit of a string.", getbit},
     {"lcs", -3, kReadonly, kTwoKeys, "string", "7.0.0",
      "Finds the longest common subsequence of two strings.", lcs},
     {"setbit", 4, kWrite | kDenyOom, kOneKey, "bitmap", "2.2.0",
-     "Sets one bit of a string; answers the one before.", setbit},
+     "Sets one bit of a string; returns the previous bit.", setbit},
 };
 // clang-format on
 

@@ -26,8 +26,8 @@ TEST(Bits, LcsIsBoundedByTheProductOfTheLengths) {
         {"LCS a a LEN", "4096"},
         {"APPEND a x", "4097"},
         {"LCS a a LEN",
-         "(error) ERR the strings are too long for LCS; the product of their lengths may be "
-         "16777216"},
+         "(error) ERR the strings are too long for LCS; the product of their lengths must not "
+         "exceed 16777216"},
     });
 }
 

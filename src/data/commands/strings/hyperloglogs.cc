@@ -74,11 +74,11 @@ Result<void> pfmerge(Invocation& call) {
 // clang-format off: a table is read by its columns.
 constexpr Command kHyperLogLogCommands[] = {
     {"pfadd", -2, kWrite | kDenyOom | kFast, kOneKey, "hyperloglog", "2.8.9",
-     "Adds elements to a HyperLogLog; answers whether it has changed.", pfadd},
+     "Adds elements to a HyperLogLog; returns whether it has changed.", pfadd},
     {"pfcount", -2, kReadonly, kManyKeys, "hyperloglog", "2.8.9",
-     "Estimates how many different elements were added to the keys.", pfcount},
+     "Estimates the number of distinct elements in HyperLogLogs.", pfcount},
     {"pfmerge", -2, kWrite | kDenyOom, kManyKeys, "hyperloglog", "2.8.9",
-     "Adds to the first HyperLogLog what the others have counted.", pfmerge},
+     "Merges HyperLogLogs into the first one.", pfmerge},
 };
 // clang-format on
 

@@ -125,8 +125,9 @@ Result<void> lcs(Invocation& call) {
     const Bytes other = TRY(text_of(call.keys, call.words[2]));
     const LcsOptions options = TRY(lcs_options_in(call.words.subspan(3)));
     if (one.size() * other.size() > kPairsMax) {
-        return refuse("ERR the strings are too long for LCS; the product of their lengths may be " +
-                      std::to_string(kPairsMax));
+        return refuse(
+            "ERR the strings are too long for LCS; the product of their lengths must not exceed " +
+            std::to_string(kPairsMax));
     }
     TRY(call.keys.count_walked(one.size() * other.size() / kPairsOfElement));
     Common common = common_of(one, other);

@@ -28,7 +28,7 @@ constexpr base::ByteView kPolicy =
 HttpReply page_file(base::ByteView name) {
     const auto* const file = std::ranges::find(kPageFiles, name, &PageFile::name);
     if (file == std::end(kPageFiles)) {
-        return http_problem(Problem::kNoSuchPath, "the page at / has no such file");
+        return http_problem(Problem::kNoSuchPath, "the console has no such file");
     }
     return {.fields = {{"Content-Type", type_of(name)},
                        {"Content-Security-Policy", base::Bytes(kPolicy)},
@@ -51,7 +51,7 @@ HttpAnswer for_browsers(HttpAnswer for_programs) {
 HttpRoute page_files_route() {
     return {.method = "GET",
             .path = "/page/{file}",
-            .what = "Answers a file of the page for browsers.",
+            .what = "Returns a file of the console.",
             .answer = [](const HttpTurn& turn) -> world::Task<HttpReply> {
                 co_return page_file(turn.target.segments[1]);
             }};

@@ -35,10 +35,9 @@ Result<service::ScanFrom> page_in(const wire::HttpTarget& target, service::Consi
         } else if (!TRY(service::take_parameter(name, value, said))) {
             return base::fail(
                 base::Errc::kInvalid,
-                "the query is after=PLACE, which `next` of another page has said, and "
-                "limit=N, 1 to " +
+                "invalid query; use after=CURSOR (the previous page's `next`) and limit=1 to " +
                     std::to_string(kKeysMax) +
-                    "; level, max_staleness and on_lag are as for a key");
+                    "; level, max_staleness and on_lag work as for a key");
         }
     }
     return from;
@@ -91,8 +90,8 @@ HttpRoute keys_route(service::Service& service) {
     return {.method = "GET",
             .path = "/v1/keyspaces/{name}/keys",
             .what =
-                "Lists the keys of a keyspace, about 100 or ?limit= of them; ?after= is the "
-                "`next` of the page before.",
+                "Lists the keys of a keyspace in pages of about 100, or ?limit=; ?after= takes the "
+                "previous page's `next`.",
             .answer = [&service](const HttpTurn& turn) { return tell(service, turn); },
             .query = {{"after", "0"}, {"limit", "100"}}};
 }

@@ -58,7 +58,8 @@ base::Result<void> take_rest(Service& service, const HttpTurn& turn, Asked& aske
     const wire::HttpTarget rest = TRY(http_write_options(turn, asked.context));
     asked.lifetime = TRY(http_ttl(rest));
     if (wire::find_field(turn.request.fields, "Content-Range")) {
-        return base::fail(base::Errc::kInvalid, "a value is written whole, not in ranges");
+        return base::fail(base::Errc::kInvalid,
+                          "Content-Range is not supported; send the whole value");
     }
     return {};
 }
@@ -91,7 +92,7 @@ HttpReply no_such_key() {
 
 HttpReply condition_failed(const model::Version& now) {
     return http_problem(Problem::kConditionFailed, now == model::Version()
-                                                       ? "there is no such key"
+                                                       ? "the key does not exist"
                                                        : "the key has version " + to_string(now));
 }
 
@@ -228,7 +229,9 @@ Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
         }
     }
     co_return std::unexpected(
-        http_problem({.code = base::Errc::kRetry, .detail = "the key changes all the time"}, true));
+        http_problem({.code = base::Errc::kRetry,
+                      .detail = "the conditional write conflicted with other writes too often"},
+                     true));
 }
 
 Task<OrProblem<Reply>> write(Service& service, Asked& asked) {
@@ -300,14 +303,14 @@ std::vector<HttpRoute> kv_routes(Service& service) {
     return {
         {.method = "GET",
          .path = Bytes(kPath),
-         .what = "Answers the value of a key, and its version as ETag; ?level= says how recent, "
-                 "?as_of=MOMENT as it was, ?history=true all that is kept of it.",
+         .what = "Returns the value of a key, with its version as ETag; ?level= sets the "
+                 "consistency, ?as_of=MOMENT reads the past, ?history=true lists versions.",
          .answer = by(get),
          .measured = service::Measured::kRead,
          .query = {{"level", "eventual"}, {"as_of", "-1s"}, {"history", "true"}, {"limit", "10"}}},
         {.method = "PUT",
          .path = Bytes(kPath),
-         .what = "Writes a key; ?ttl=SECONDS or ?ttl_ms= says when it goes.",
+         .what = "Writes a key; ?ttl=SECONDS or ?ttl_ms= sets its expiry.",
          .answer = by(put),
          .refuse = refuse,
          .body_bytes_max = base::limits::kValueBytesMax,
@@ -315,7 +318,7 @@ std::vector<HttpRoute> kv_routes(Service& service) {
          .query = {{"ttl", "1800"}, {"ttl_ms", "500"}, {"write_level", "quorum"}}},
         {.method = "DELETE",
          .path = Bytes(kPath),
-         .what = "Removes a key.",
+         .what = "Deletes a key.",
          .answer = by(remove),
          .measured = service::Measured::kWrite,
          .query = {{"write_level", "quorum"}}}};

@@ -36,22 +36,21 @@ HttpReply explain(const HttpTurn& turn) {
             names += names.empty() ? "" : ", ";
             names += each.name;
         }
-        return http_problem(Problem::kNoSuchPath, "There are these kinds: " + names);
+        return http_problem(Problem::kNoSuchPath, "The kinds of problem are: " + names);
     }
     return http_text(Bytes(kind->title) + ".\n" + Bytes(kind->advice) + '\n');
 }
 
 }  // namespace
 
-std::vector<HttpRoute> node_routes(service::Service& service, NodeTold node) {
-    const auto tell_health = [&service, waits_for = std::move(node.waits_for),
-                              warning =
-                                  std::move(node.warning)](const HttpTurn&) -> Task<HttpReply> {
+std::vector<HttpRoute> node_routes(service::Service& service, NodeHooks node) {
+    const auto health = [&service, waits_for = std::move(node.waits_for),
+                         warning = std::move(node.warning)](const HttpTurn&) -> Task<HttpReply> {
         const std::string missing = waits_for ? waits_for() : "";
         co_return missing.empty() ? http_json(ready(service, warning ? warning() : ""))
                                   : http_problem(Problem::kNotReady, missing);
     };
-    const auto tell_metrics =
+    const auto metrics_page =
         [&service, add = std::move(node.add_metrics)](const HttpTurn&) -> Task<HttpReply> {
         metrics::MetricsText text;
         service::write_metrics(service.counters(), service.http_counters(), text);
@@ -63,12 +62,12 @@ std::vector<HttpRoute> node_routes(service::Service& service, NodeTold node) {
     };
     return {{.method = "GET",
              .path = "/health",
-             .what = "Says whether this node is ready, or what it waits for (503).",
-             .answer = tell_health},
+             .what = "Reports whether this node is ready, or what it waits for (503).",
+             .answer = health},
             {.method = "GET",
              .path = "/metrics",
-             .what = "Answers what is counted here, for Prometheus.",
-             .answer = tell_metrics},
+             .what = "Returns this node's metrics for Prometheus.",
+             .answer = metrics_page},
             {.method = "GET",
              .path = Bytes(kProblemPath) + "{kind}",
              .what = "Explains a kind of error.",

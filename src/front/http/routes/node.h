@@ -12,7 +12,7 @@
 namespace distkv::http {
 
 // What the server cannot know about its node. Any member may be null.
-struct NodeTold {
+struct NodeHooks {
     // Says what is missing before clients can be served; empty if nothing.
     std::function<std::string()> waits_for = nullptr;
     // Says what operators should look at although the node serves; empty if nothing.
@@ -22,6 +22,6 @@ struct NodeTold {
 };
 
 // The service must outlive the routes.
-std::vector<HttpRoute> node_routes(service::Service& service, NodeTold node);
+std::vector<HttpRoute> node_routes(service::Service& service, NodeHooks node);
 
 }  // namespace distkv::http

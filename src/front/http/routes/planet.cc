@@ -54,7 +54,7 @@ struct Write {
     Bytes value;
 };
 Result<Write> parse_write(base::ByteView body) {
-    constexpr const char* kRight = R"(; {"key":"user:123","value":"data"} would be right)";
+    constexpr const char* kRight = R"(; for example: {"key":"user:123","value":"data"})";
     const auto json = wire::parse_json(body);
     if (!json) {
         return base::fail(base::Errc::kInvalid, json.error().detail + kRight);
@@ -63,10 +63,10 @@ Result<Write> parse_write(base::ByteView body) {
     const Json* const value = json->find("value");
     if (key == nullptr || key->text() == nullptr || value == nullptr || value->text() == nullptr ||
         json->members()->size() != 2) {
-        return base::fail(base::Errc::kInvalid,
-                          std::string("a write has a key and a value, both of them text, and "
-                                      "nothing else") +
-                              kRight);
+        return base::fail(
+            base::Errc::kInvalid,
+            std::string("the body must have exactly two members, the strings key and value") +
+                kRight);
     }
     if (key->text()->size() > base::limits::kKeyBytesMax) {
         return base::fail(
@@ -196,7 +196,7 @@ public:
         co_return reply;
     }
 
-    [[nodiscard]] Task<HttpReply> tell_stats(const HttpTurn& turn) const {
+    [[nodiscard]] Task<HttpReply> stats(const HttpTurn& turn) const {
         const service::PlanetFacts facts = co_await regions_.facts(turn.budget);
         Json::Array regions;
         std::uint64_t healthy = 0;
@@ -216,7 +216,8 @@ private:
     [[nodiscard]] Result<HttpView> view_of(const HttpTurn& turn, model::Context& context) const {
         HttpView view = TRY(http_read_options(turn, service_.world().wall_now(), context));
         if (view.as_of || view.versions_max > 0) {
-            return base::fail(base::Errc::kInvalid, "/v1/kv/default/{key} has the past");
+            return base::fail(base::Errc::kInvalid,
+                              "as_of and history are not supported here; use /v1/kv/default/{key}");
         }
         return view;
     }
@@ -234,22 +235,22 @@ std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions
         };
     return {{.method = "POST",
              .path = "/write",
-             .what = "Writes a key, and says which regions have it.",
+             .what = "Writes a key, and reports which regions have it.",
              .answer = by(&Planet::write),
              .body_bytes_max = kWriteBytesMax,
              .measured = service::Measured::kWrite,
              .json = R"({"key":"user:123","value":"data"})"},
             {.method = "GET",
              .path = "/read/{key}",
-             .what = "Answers a key at the level of its keyspace, and how old that may be; "
-                     "?level= says how recent it must be.",
+             .what = "Returns a value and a bound on its staleness; ?level= overrides the "
+                     "keyspace's consistency level.",
              .answer = by(&Planet::read),
              .measured = service::Measured::kRead,
              .query = {{"level", "strong"}}},
             {.method = "GET",
              .path = "/stats",
-             .what = "Tells which regions there are, and how they are.",
-             .answer = by(&Planet::tell_stats)}};
+             .what = "Lists the regions with their health and key counts.",
+             .answer = by(&Planet::stats)}};
 }
 
 }  // namespace distkv::http

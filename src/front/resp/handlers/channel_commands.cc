@@ -29,8 +29,10 @@ Task<void> subscribe_to(Turn& turn, Kind kind) {
     for (const ByteView name : turn.words.subspan(1)) {
         bytes += Subscriptions::kBytesOfEach + name.size();
         if (name.size() > base::limits::kKeyBytesMax || bytes > kSubscribedBytesMax) {
-            turn.out.error("ERR a channel may be as long as a key, and a connection may have " +
-                           std::to_string(kSubscribedBytesMax) + " bytes of them");
+            turn.out.error(
+                "ERR subscription too large; a channel name has the size limit of a key, and a "
+                "connection's subscriptions may take " +
+                std::to_string(kSubscribedBytesMax) + " bytes in total");
             co_return;
         }
     }
@@ -42,8 +44,8 @@ Task<void> subscribe_to(Turn& turn, Kind kind) {
             co_await turn.service.channels().prepare(*turn.client.keyspace, turn.service.budget());
     } else if (turn.client.subscribed.space != Channels::space_of(*turn.client.keyspace)) {
         ready = base::fail(base::Errc::kInvalid,
-                           "this connection has subscribed in another "
-                           "keyspace; unsubscribe first, or open another");
+                           "this connection has subscriptions in another keyspace; unsubscribe "
+                           "first, or use another connection");
     }
     if (!ready) {
         turn.out.error(error_text(ready.error(), false));

@@ -109,7 +109,7 @@ Result<void> add_condition(ByteView name, ByteView value, Filter& filter) {
     } else if (says(name, "SKIPME") && (says(value, "YES") || says(value, "NO"))) {
         filter.skips_caller = says(value, "YES");
     } else if (says(name, "LADDR")) {
-        return refuse("ERR the local addresses of connections are not known; use ADDR or ID");
+        return refuse("ERR LADDR is not supported; use ADDR or ID");
     } else if (!says(name, "USER")) {
         return refuse(kSyntaxError);
     } else if (value != "default") {

@@ -53,7 +53,7 @@ std::vector<std::string> category_names(const Command& command) {
 }
 
 std::string commands_page() {
-    std::string page = "| command | words | keys | since | what it does |\n|---|---|---|---|---|\n";
+    std::string page = "| command | arity | keys | since | what it does |\n|---|---|---|---|---|\n";
     for (const Command& command : all_commands()) {
         if (std::holds_alternative<Container>(command.how)) {
             continue;

@@ -85,9 +85,9 @@ std::vector<Setting> settings_of(Turn& turn) {
         {"appendfsync", "always", nullptr, kLogged},
         {"appendonly", "yes", nullptr, kLogged},
         {"databases", std::to_string(service::kDatabases), nullptr,
-         "make more with `distkv keyspace create`"},
+         "create more with `distkv keyspace create`"},
         {"maxclients", std::to_string(counters.connections_max), nullptr,
-         "it is limits.connections in the node's settings file"},
+         "set limits.connections in the node's settings file"},
         {"maxmemory", std::to_string(limit.bytes), parse_bytes},
         {"maxmemory-policy", std::string(model::name_of(limit.eviction)), parse_policy},
         {model::kNotifiedSetting, events, parse_events},
@@ -98,7 +98,7 @@ std::vector<Setting> settings_of(Turn& turn) {
         {"slowlog-max-len", std::to_string(slow.entries_max),
          parse_number<&Changes::slow_entries_max, 0, SlowLog::kEntriesMax>},
         {"timeout", std::to_string(counters.silence_max / std::chrono::seconds(1)), nullptr,
-         "it is limits.idle_seconds in the node's settings file"},
+         "set limits.idle_seconds in the node's settings file"},
     };
 }
 
@@ -116,11 +116,10 @@ Result<Changes> changes_in(wire::RespArguments words, const std::vector<Setting>
     for (std::size_t i = 0; i < words.size(); i += 2) {
         const auto setting = std::ranges::find(settings, lower_case(words[i]), &Setting::name);
         if (setting == settings.end()) {
-            return refuse("ERR Unknown option or number of arguments for CONFIG SET - " +
-                          quoted(words[i]) +
-                          ". If Redis has it, it is not built. CONFIG GET * lists what is; a "
-                          "node's own settings are in its "
-                          "file, a keyspace's are set with `distkv keyspace set`");
+            return refuse(
+                "ERR Unknown option or number of arguments for CONFIG SET - " + quoted(words[i]) +
+                ". CONFIG GET * lists the supported options. Node settings are in the node's "
+                "settings file; change keyspace settings with `distkv keyspace set`");
         }
         if (std::ranges::find(named, &*setting) != named.end()) {
             return failed(words[i], "duplicate parameter");

@@ -57,8 +57,8 @@ void consistency(Turn& turn) {
         return;
     }
     if (!words.empty()) {
-        turn.out.error("ERR CONSISTENCY does not understand " + quoted(words[0]) +
-                       "; right is, for example: CONSISTENCY bounded 500ms ONLAG fail");
+        turn.out.error("ERR unknown CONSISTENCY option " + quoted(words[0]) +
+                       "; for example: CONSISTENCY bounded 500ms ONLAG fail");
         return;
     }
     turn.client.consistency = wanted;
@@ -69,7 +69,7 @@ void consistency(Turn& turn) {
 void session(Turn& turn) {
     service::Cluster& cluster = turn.service.cluster();
     if (turn.words.size() > 2) {
-        turn.out.error("ERR SESSION takes one token, or nothing");
+        turn.out.error("ERR SESSION takes at most one argument, a token");
         return;
     }
     if (cluster.id() == base::ClusterId{}) {  // A token names its cluster.
@@ -98,7 +98,7 @@ void session(Turn& turn) {
 void region(Turn& turn) {
     service::Cluster& cluster = turn.service.cluster();
     if (turn.words.size() > 2) {
-        turn.out.error("ERR REGION takes one name, or nothing");
+        turn.out.error("ERR REGION takes at most one argument, a region");
         return;
     }
     if (turn.words.size() == 1) {

@@ -19,9 +19,9 @@ TEST(Consistency, WritesHaveALevelOfTheirOwn) {
         {"CONSISTENCY strong", "OK"},
         {"WITH WRITE strong SET a 1", "OK"},
         {"CONSISTENCY WRITE all",
-         "(error) ERR the level of a write is quorum, strong or default, not 'all'"},
+         "(error) ERR the write level must be quorum, strong or default, not 'all'"},
         {"CONSISTENCY WRITE",
-         "(error) ERR the level of a write is quorum, strong or default, not ''"},
+         "(error) ERR the write level must be quorum, strong or default, not ''"},
         {"CONSISTENCY", "\"strong write quorum\""},
         {"CONSISTENCY default", "OK"},
         {"CONSISTENCY", "\"strong\""},
@@ -35,15 +35,15 @@ TEST(Consistency, IsSaidForAConnection) {
         {"CONSISTENCY", "\"bounded 500ms\""},
         {"CONSISTENCY BOUNDED 2s ONLAG fail", "OK"},
         {"CONSISTENCY", "\"bounded 2000ms onlag fail\""},
-        {"CONSISTENCY causal", "(error) ERR the level 'causal' comes later; use session"},
+        {"CONSISTENCY causal",
+         "(error) ERR the level 'causal' is not implemented yet; use session"},
         {"CONSISTENCY bounded",
-         "(error) ERR bounded says how old an answer may be, like: bounded 500ms"},
+         "(error) ERR bounded needs a maximum staleness, for example: bounded 500ms"},
         {"CONSISTENCY session ONLAG",
-         "(error) ERR when the nearest region lags, one can redirect, wait, downgrade or fail, not "
-         "''"},
+         "(error) ERR the on-lag policy must be redirect, wait, downgrade or fail, not ''"},
         {"CONSISTENCY session 5",
-         "(error) ERR CONSISTENCY does not understand '5'; right is, for example: CONSISTENCY "
-         "bounded 500ms ONLAG fail"},
+         "(error) ERR unknown CONSISTENCY option '5'; for example: CONSISTENCY bounded 500ms ONLAG "
+         "fail"},
         {"CONSISTENCY", "\"bounded 2000ms onlag fail\""},
         {"CONSISTENCY default", "OK"},
         {"CONSISTENCY", "\"strong\""},
@@ -72,11 +72,12 @@ TEST(Consistency, IsSaidForOneCommand) {
         }
         co_await speak(
             client,
-            {{"WITH prefix GET a", "(error) ERR the level 'prefix' comes later; use session"},
+            {{"WITH prefix GET a",
+              "(error) ERR the level 'prefix' is not implemented yet; use session"},
              {"WITH strong ONLAG wait",
-              "(error) ERR WITH stands before a command, like: WITH strong GET greeting"},
+              "(error) ERR WITH needs a command, for example: WITH strong GET greeting"},
              {"WITH strong PING",
-              "(error) ERR here goes a command that works on keys, such as GET or SET, not "
+              "(error) ERR WITH needs a command that works on keys, such as GET or SET, not "
               "'ping'"},
              {"MULTI", "OK"},
              {"WITH strong GET a", "(error) ERR Command not allowed inside a transaction"}});
@@ -118,17 +119,17 @@ TEST(Consistency, ASessionGoesOnElsewhere) {
         const std::string token = co_await first.ask("SESSION");
 
         Client second = co_await stage.connect();
-        co_await speak(second,
-                       {{"CONSISTENCY", "\"strong\""},
-                        {"SESSION " + token, "OK"},
-                        {"SESSION", token},
-                        {"SESSION " + nothing, "OK"},
-                        {"SESSION", token},
-                        {"CONSISTENCY", "\"session\""},
-                        {"RESET", "RESET"},
-                        {"SESSION", token},  // As before the pool passed the connection on.
-                        {"SESSION a b", "(error) ERR SESSION takes one token, or nothing"}});
-        EXPECT_TRUE((co_await second.ask("SESSION hello")).contains("no session token"));
+        co_await speak(
+            second, {{"CONSISTENCY", "\"strong\""},
+                     {"SESSION " + token, "OK"},
+                     {"SESSION", token},
+                     {"SESSION " + nothing, "OK"},
+                     {"SESSION", token},
+                     {"CONSISTENCY", "\"session\""},
+                     {"RESET", "RESET"},
+                     {"SESSION", token},  // As before the pool passed the connection on.
+                     {"SESSION a b", "(error) ERR SESSION takes at most one argument, a token"}});
+        EXPECT_TRUE((co_await second.ask("SESSION hello")).contains("invalid session token"));
         EXPECT_TRUE(
             (co_await second.ask("SESSION " + token.substr(0, 20) + "\"")).contains("is damaged"));
         const time::Hlc now = time::Hlc::at(stage.world.wall_now());
@@ -196,7 +197,7 @@ TEST(Consistency, AClientSaysWhereItIs) {
                      {"REGION us-east", "OK"},
                      {"REGION", "\"us-east\""},
                      {"REGION mars", "(error) ERR there is no such region"},
-                     {"REGION a b", "(error) ERR REGION takes one name, or nothing"},
+                     {"REGION a b", "(error) ERR REGION takes at most one argument, a region"},
                      {"RESET", "RESET"},
                      {"REGION", "\"eu-west\""}});
 }

@@ -97,8 +97,8 @@ base::Result<Notices> notices_in(wire::RespArguments words) {
         }
     }
     return refuse(
-        "ERR syntax error; ON|OFF [moving-endpoint-type "
-        "internal-ip|internal-fqdn|external-ip|external-fqdn|none] would be right");
+        "ERR syntax error; expected ON|OFF [moving-endpoint-type "
+        "internal-ip|internal-fqdn|external-ip|external-fqdn|none]");
 }
 
 }  // namespace
@@ -106,7 +106,7 @@ base::Result<Notices> notices_in(wire::RespArguments words) {
 void ping(Turn& turn) {
     if (turn.words.size() > 2) {
         turn.out.error("ERR wrong number of arguments for 'ping' command");
-    } else if (turn.client.only_listens()) {
+    } else if (turn.client.is_resp2_subscriber()) {
         turn.out.array(2);
         turn.out.bulk("pong");
         turn.out.bulk(turn.words.size() == 2 ? turn.words[1] : "");
@@ -182,7 +182,7 @@ void select(Turn& turn) {
     }
     const auto now = keyspace_of(turn);
     if (!turn.client.watched.empty() && (!now || *now != found->id)) {
-        turn.out.error("ERR SELECT of another database while keys are watched: UNWATCH first");
+        turn.out.error("ERR cannot SELECT another database while keys are watched; UNWATCH first");
         return;
     }
     turn.client.selected.insert(found->id);
@@ -248,9 +248,9 @@ void client_maint_notifications(Turn& turn) {
     if (!notices) {
         turn.out.error(notices.error().detail);
     } else if (*notices != Notices::kOff && turn.client.version != RespVersion::k3) {
-        turn.out.error("ERR notifications are pushes of RESP3: send HELLO 3 first");
+        turn.out.error("ERR notifications require RESP3; send HELLO 3 first");
     } else if (*notices != Notices::kOff && turn.client.chooses_nodes) {
-        turn.out.error("ERR the port for Redis Cluster has no notifications: it answers MOVED");
+        turn.out.error("ERR the cluster port sends no notifications; it redirects with MOVED");
     } else {
         turn.client.notices = *notices;
         turn.out.simple("OK");

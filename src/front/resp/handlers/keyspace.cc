@@ -68,7 +68,7 @@ Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
         const Result<void> done = co_await flush_selected(turn, context);
         if (!done && number != databases.front()) {
             co_return base::fail(base::Errc::kUnknown,
-                                 "some keys have gone; " + done.error().detail);
+                                 "some keys were deleted; " + done.error().detail);
         }
         CO_TRY(done);
     }

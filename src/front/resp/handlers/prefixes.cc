@@ -83,7 +83,7 @@ Task<void> with(Turn& turn) {
     const bool certified = !words.empty() && says(words[0], "CERTIFICATE");
     words = words.subspan(certified ? 1 : 0);
     if (words.empty()) {
-        turn.out.error("ERR WITH stands before a command, like: WITH strong GET greeting");
+        turn.out.error("ERR WITH needs a command, for example: WITH strong GET greeting");
         co_return;
     }
     auto inner = plan_inner(turn, words, false);

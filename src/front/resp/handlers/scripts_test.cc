@@ -18,7 +18,8 @@ std::string load_of(const std::string& library, const std::string& function) {
 TEST(Scripts, ThatPassABoundChangeNothing) {
     const std::string endless = "EVAL \"redis.call('set', 'a', 2) while true do end\" 1 a";
     const std::string ended =
-        "(error) ERR the script does too much work; it was ended, and has changed nothing";
+        "(error) ERR the script does too much work; it was aborted, and its writes were rolled "
+        "back";
     expect_dialogue({{"SET a 1", "OK"},
                      {endless, ended},
                      {"MULTI", "OK"},

@@ -55,7 +55,7 @@ Result<std::vector<base::Bytes>> joined(std::vector<base::Bytes> prefixes,
                                         const std::vector<base::Bytes>& more) {
     for (const base::Bytes& prefix : more) {
         if (prefixes.size() >= kPrefixesMax || prefix.size() > kPrefixBytesMax) {
-            return refuse("ERR a client may track " + std::to_string(kPrefixesMax) +
+            return refuse("ERR a client can track at most " + std::to_string(kPrefixesMax) +
                           " prefixes of " + std::to_string(kPrefixBytesMax) + " bytes");
         }
         for (const base::Bytes& other : prefixes) {

@@ -122,16 +122,17 @@ TEST(Transaction, WatchEndsWithIt) {
         co_await speak(first, {{"WATCH a", "OK"}});
         co_await speak(second, {{"SET a 2", "OK"}});
         co_await speak(first, {{"MULTI", "OK"}, {"EXEC", "(nil)"}});
-        co_await speak(first, {{"WATCH a", "OK"},
-                               {"SELECT 1",
-                                "(error) ERR SELECT of another database while keys are watched: "
-                                "UNWATCH first"},
-                               {"SELECT 0", "OK"},
-                               {"UNWATCH", "OK"},
-                               {"SELECT 1", "OK"},
-                               {"WATCH a b c", "OK"},
-                               {"UNWATCH", "OK"},
-                               {"SELECT 0", "OK"}});
+        co_await speak(
+            first,
+            {{"WATCH a", "OK"},
+             {"SELECT 1",
+              "(error) ERR cannot SELECT another database while keys are watched; UNWATCH first"},
+             {"SELECT 0", "OK"},
+             {"UNWATCH", "OK"},
+             {"SELECT 1", "OK"},
+             {"WATCH a b c", "OK"},
+             {"UNWATCH", "OK"},
+             {"SELECT 0", "OK"}});
         co_await speak(first, {{"WATCH a b c", "(error) " + std::string(model::kCrossSlot)}});
     });
 }
@@ -142,7 +143,7 @@ TEST(Transaction, AnUnknownOutcomeIsSaid) {
         co_await speak(client, {{"MULTI", "OK"}, {"SET a 1", "QUEUED"}});
         stage.cluster.fails = base::Error{base::Errc::kUnknown, "why"};
         co_await speak(client,
-                       {{"EXEC", "(error) UNKNOWN the outcome of the write is not known: why"},
+                       {{"EXEC", "(error) UNKNOWN the outcome of the write is unknown: why"},
                         {"MULTI", "OK"},
                         {"GET a", "QUEUED"},
                         {"EXEC", "(error) TRYAGAIN the read was not answered: why"}});

@@ -67,7 +67,7 @@ base::Result<EntityTags> parse_entity_tags(base::ByteView list) {
         if (parsed.tags.size() == base::limits::kHttpEntityTagsMax) {
             return base::fail(base::Errc::kInvalid,
                               "at most " + std::to_string(base::limits::kHttpEntityTagsMax) +
-                                  " entity tags are looked at");
+                                  " entity tags are allowed");
         }
         parsed.tags.push_back(TRY(take_tag(rest)));
         rest = trimmed(rest);

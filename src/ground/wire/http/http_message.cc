@@ -82,7 +82,7 @@ bool HttpMessageReader::read_phase() {
         case Phase::kWhole:
             break;
     }
-    CHECK(false, "a head was read, and nobody said what follows");
+    CHECK(false, "a head was read, but its framing was not set");
     return false;
 }
 
@@ -108,7 +108,7 @@ bool HttpMessageReader::take_line(const LineBound& bound, Place& line) {
     }
     line = {at_, ends_well ? length - 1 : length};
     if (view(line).contains('\r')) {
-        return refuse(400, "A CR stands inside a line.");
+        return refuse(400, "A line contains a bare CR.");
     }
     at_ += length + 1;
     return true;
@@ -186,14 +186,14 @@ std::optional<HttpFraming> HttpMessageReader::framing(bool is_1_0) {
             ++lengths;
             framing.length = parse_unsigned(field.value, 10);
             if (!framing.length) {
-                fail(400, "Content-Length is no number.");
+                fail(400, "Content-Length is not a number.");
                 return std::nullopt;
             }
         } else if (same_name(field.name, "Transfer-Encoding")) {
             ++encodings;
             framing.chunked = true;
             if (!same_name(field.value, "chunked")) {
-                fail(501, "The only Transfer-Encoding known here is chunked.");
+                fail(501, "The only supported Transfer-Encoding is chunked.");
                 return std::nullopt;
             }
         }
@@ -201,15 +201,15 @@ std::optional<HttpFraming> HttpMessageReader::framing(bool is_1_0) {
     // RFC 9112 6.3 allows two equal lengths. But no client sends two, and an intermediary may read
     // the other one.
     if (lengths > 1 || encodings > 1) {
-        fail(400, "Content-Length or Transfer-Encoding stands there twice.");
+        fail(400, "Content-Length or Transfer-Encoding is repeated.");
         return std::nullopt;
     }
     if (framing.chunked && framing.length && !MUTANT(http_takes_both_lengths)) {
-        fail(400, "Both Content-Length and Transfer-Encoding say how long the body is.");
+        fail(400, "Content-Length and Transfer-Encoding must not both be present.");
         return std::nullopt;
     }
     if (framing.chunked && is_1_0) {
-        fail(400, "HTTP/1.0 knows no Transfer-Encoding.");
+        fail(400, "HTTP/1.0 does not support Transfer-Encoding.");
         return std::nullopt;
     }
     return framing;

@@ -79,7 +79,7 @@ void HttpRequestDecoder::judge_line() {
     const Line first = line();
     if (!is_token(first.method) || first.target.empty() ||
         !std::ranges::all_of(first.target, is_target_byte) || !is_version(first.version)) {
-        reader_.fail(400, "The first line is not a method, a target and a version.");
+        reader_.fail(400, "The request line must be a method, a target and a version.");
     } else if (!first.version.starts_with("HTTP/1.")) {
         reader_.fail(505, "This server speaks HTTP/1.1.");
     }
@@ -93,7 +93,7 @@ void HttpRequestDecoder::judge_head() {
     const auto hosts = std::ranges::count_if(
         fields, [](const HttpField& field) { return same_name(field.name, "Host"); });
     if (hosts > 1 || (hosts == 0 && !is_1_0)) {  // RFC 9112 3.2
-        reader_.fail(400, "There must be one Host, exactly.");
+        reader_.fail(400, "The request must have exactly one Host header.");
         return;
     }
     const auto framing = reader_.framing(is_1_0);
@@ -119,7 +119,7 @@ void HttpRequestDecoder::check_expectation() {
         return;
     }
     if (!same_name(*expected, "100-continue")) {
-        reader_.fail(417, "The only expectation met here is 100-continue.");
+        reader_.fail(417, "The only supported expectation is 100-continue.");
         return;
     }
     waits_ = true;

@@ -102,14 +102,14 @@ TEST(HttpRequest, WhatIsAsked) {
     }
 }
 
-constexpr ByteView kNoLine = "400 The first line is not a method, a target and a version.";
+constexpr ByteView kNoLine = "400 The request line must be a method, a target and a version.";
 constexpr ByteView kNoField = "400 A header field does not begin with a name and a colon.";
 constexpr ByteView kNoChunk = "400 A chunk does not begin with its size in hexadecimal digits.";
 constexpr ByteView kNoChunkEnd = "400 A chunk does not end with CR LF where its size says.";
 constexpr ByteView kBareLf = "400 A line ends with LF alone; lines end with CR LF.";
-constexpr ByteView kTwice = "400 Content-Length or Transfer-Encoding stands there twice.";
-constexpr ByteView kNoNumber = "400 Content-Length is no number.";
-constexpr ByteView kHosts = "400 There must be one Host, exactly.";
+constexpr ByteView kTwice = "400 Content-Length or Transfer-Encoding is repeated.";
+constexpr ByteView kNoNumber = "400 Content-Length is not a number.";
+constexpr ByteView kHosts = "400 The request must have exactly one Host header.";
 
 TEST(HttpRequest, WhatIsNoRequest) {
     struct Row {
@@ -133,8 +133,8 @@ TEST(HttpRequest, WhatIsNoRequest) {
         {"GET /a HTTP/1.1\nHost: h\n\n", kBareLf},
         {"GET /a HTTP/1.1\r\nHost: h\n\r\n", kBareLf},
         {"GET /a HTTP/1.1\r\nHost: h\r\n\n", kBareLf},
-        {"GET /a HTTP/1.1\rHost: h\r\n\r\n", "400 A CR stands inside a line."},
-        {"GET /a HTTP/1.1\r\nHost: h\rX: y\r\n\r\n", "400 A CR stands inside a line."},
+        {"GET /a HTTP/1.1\rHost: h\r\n\r\n", "400 A line contains a bare CR."},
+        {"GET /a HTTP/1.1\r\nHost: h\rX: y\r\n\r\n", "400 A line contains a bare CR."},
         {"GET /a HTTP/1.1\r\n\r\n", kHosts},
         {"GET /a HTTP/1.1\r\nHost: h\r\nhost: h\r\n\r\n", kHosts},
         {"GET /a HTTP/1.1\r\nHost : h\r\n\r\n", kNoField},
@@ -158,17 +158,17 @@ TEST(HttpRequest, WhatIsNoRequest) {
          "\r\n\r\n",
          kTwice},
         {"GET /a HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: gzip, chunked\r\n\r\n",
-         "501 The only Transfer-Encoding known here is chunked."},
+         "501 The only supported Transfer-Encoding is chunked."},
         {"GET /a HTTP/1.1\r\nHost: h\r\nTransfer-Encoding: xchunked\r\n\r\n",
-         "501 The only Transfer-Encoding known here is chunked."},
+         "501 The only supported Transfer-Encoding is chunked."},
         {"GET /a HTTP/1.1\r\nHost: h\r\nContent-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n",
-         "400 Both Content-Length and Transfer-Encoding say how long the body is."},
+         "400 Content-Length and Transfer-Encoding must not both be present."},
         {"GET /a HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n",
-         "400 HTTP/1.0 knows no Transfer-Encoding."},
+         "400 HTTP/1.0 does not support Transfer-Encoding."},
         {"GET /a HTTP/1.1\r\nHost: h\r\nContent-Length: 16777217\r\n\r\n",
          "413 The body is longer than 16777216 bytes."},
         {"GET /a HTTP/1.1\r\nHost: h\r\nExpect: more\r\n\r\n",
-         "417 The only expectation met here is 100-continue."},
+         "417 The only supported expectation is 100-continue."},
     };
     for (const Row& row : rows) {
         EXPECT_EQ(asked(row.stream), (std::vector{std::string(row.error)})) << row.stream;

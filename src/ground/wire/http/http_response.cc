@@ -60,7 +60,7 @@ void HttpResponseDecoder::judge_line() {
                       status[0] != '0' &&
                       (status.size() == kStatusBytes || status[kStatusBytes] == ' ');
     if (!good) {
-        reader_.fail(400, "The first line is not a version of HTTP/1 and a status.");
+        reader_.fail(400, "The status line must be an HTTP/1 version and a status.");
         return;
     }
     is_1_0_ = line[kVersionBytes - 1] == '0';
@@ -70,7 +70,7 @@ void HttpResponseDecoder::judge_line() {
 // How long the body is, by the rules of RFC 9112 6.3.
 void HttpResponseDecoder::judge_head() {
     if (status_ == 101) {
-        reader_.fail(400, "The server switches to a protocol that nobody asked for.");
+        reader_.fail(400, "The server switched protocols without being asked.");
         return;
     }
     const auto framing = reader_.framing(is_1_0_);

@@ -86,11 +86,11 @@ TEST(HttpResponse, WhatIsNoResponse) {
          {"HTTP/2.0 200 OK", "HTTP/1.x 200 OK", "HTTP/1.1 20 OK", "HTTP/1.1 2000", "HTTP/1.1",
           "HTTP/1.1 ", "HTTP/1.1200 OK", "HTTP/1.1 099 X", "+OK", "GET / HTTP/1.1"}) {
         EXPECT_EQ(told(std::string(line) + "\r\n\r\n"),
-                  Lines{"a response: The first line is not a version of HTTP/1 and a status."})
+                  Lines{"a response: The status line must be an HTTP/1 version and a status."})
             << line;
     }
     EXPECT_EQ(told("HTTP/1.1 101 X\r\n\r\n"),
-              Lines{"a response: The server switches to a protocol that nobody asked for."});
+              Lines{"a response: The server switched protocols without being asked."});
 }
 
 TEST(HttpWriter, GoldenBytes) {

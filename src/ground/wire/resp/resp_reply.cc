@@ -168,7 +168,7 @@ base::Result<RespReplyDecoder::Step> RespReplyDecoder::read_value() {
         case RespLine::kTooLong:
             return corrupt("a line of more than " + std::to_string(bytes_max) + " bytes");
         case RespLine::kBareReturn:
-            return corrupt("a CR that no LF follows");
+            return corrupt("a CR without an LF");
         case RespLine::kWhole:
             break;
     }

@@ -88,7 +88,7 @@ TEST(RespReply, WhatIsNoReply) {
     const Row rows[] = {
         {"x", "the unknown type 120"},
         {"\r\n", "the unknown type 13"},
-        {":1\rx", "a CR that no LF follows"},
+        {":1\rx", "a CR without an LF"},
         {":x\r\n", "a value that ':' does not announce"},
         {":\r\n", "a value that ':' does not announce"},
         {"+a\nb\r\n", "a value that '+' does not announce"},

@@ -230,7 +230,7 @@ RespRequestDecoder::Step RespRequestDecoder::read_number(std::int64_t& number,
     }
     const auto parsed = parse_resp_integer(line);
     if (!parsed) {
-        return fail("invalid " + std::string(name) + ", it is no integer");
+        return fail("invalid " + std::string(name) + ", not an integer");
     }
     number = *parsed;
     at_ += 1 + next;

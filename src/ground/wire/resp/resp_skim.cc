@@ -23,7 +23,7 @@ constexpr ByteView kTypes = "+-:$*";
 
 Result<std::optional<RespSkimmer::Reply>> RespSkimmer::next(ByteView& in) {
     if (broken_) {
-        return fail(Errc::kCorrupt, "a reply behind one that was none");
+        return fail(Errc::kCorrupt, "a reply after an invalid one");
     }
     broken_ = true;  // Reset below, unless an error returns early.
     if (missing_ == 0) {
@@ -69,7 +69,7 @@ Result<bool> RespSkimmer::take_line(ByteView& in, ByteView& line) {
             case RespLine::kTooLong:
                 return fail(Errc::kCorrupt, "a reply with a line that is too long");
             case RespLine::kBareReturn:
-                return fail(Errc::kCorrupt, "a reply with a CR that no LF follows");
+                return fail(Errc::kCorrupt, "a reply with a CR without an LF");
             case RespLine::kNothingYet:
                 break;
         }
@@ -85,7 +85,7 @@ Result<bool> RespSkimmer::take_line(ByteView& in, ByteView& line) {
 // `line` is the first line of a value.
 Result<void> RespSkimmer::begin_value(ByteView line) {
     if (line.empty() || kTypes.find(line[0]) == ByteView::npos) {
-        return fail(Errc::kCorrupt, "a reply of no known type");
+        return fail(Errc::kCorrupt, "a reply of an unknown type");
     }
     const char type = line[0];
     const ByteView rest = line.substr(1);
