@@ -6,15 +6,15 @@
 #include <utility>
 
 #include "cli/arguments.h"
-#include "gateway/http_problem.h"
 #include "geo/geography.h"
+#include "http/problem.h"
 
 namespace distkv::cli {
 
 using base::Errc;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpTurn;
 using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
@@ -228,24 +228,24 @@ std::function<time::Duration()> DevFaults::clock_of(const node::Settings& node) 
     return [&ahead = clocks_ahead_.at(region)] { return time::Duration(ahead); };
 }
 
-std::vector<gateway::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take) {
+std::vector<http::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take) {
     const auto answer = [faults, take](const HttpTurn& turn) -> Task<HttpReply> {
         if (faults == nullptr) {
-            co_return gateway::http_problem(gateway::Problem::kNoSuchPath,
-                                            "faults are made only on a planet of distkv dev");
+            co_return http::http_problem(http::Problem::kNoSuchPath,
+                                         "faults are made only on a planet of distkv dev");
         }
         if (turn.request.method == "POST") {
             const auto wanted = wire::parse_json(turn.request.body);
             if (!wanted) {
-                co_return gateway::http_problem(wanted.error(), true);
+                co_return http::http_problem(wanted.error(), true);
             }
             if (const auto taken = co_await take(*wanted); !taken) {
                 co_return taken.error().code == Errc::kRedirect
-                    ? gateway::http_problem(gateway::Problem::kWrongNode, taken.error().detail)
-                    : gateway::http_problem(taken.error(), true);
+                    ? http::http_problem(http::Problem::kWrongNode, taken.error().detail)
+                    : http::http_problem(taken.error(), true);
             }
         }
-        co_return gateway::http_json(faults->json().line() + "\n");
+        co_return http::http_json(faults->json().line() + "\n");
     };
     return {{.method = "GET",
              .path = "/v1/dev/faults",

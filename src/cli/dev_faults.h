@@ -13,7 +13,7 @@
 
 #include "base/result.h"
 #include "cli/dev_plan.h"
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "os/endpoint.h"
 #include "time/instant.h"
 #include "wire/json.h"
@@ -76,6 +76,6 @@ private:
 using TakeFault = std::function<world::Task<base::Result<void>>(const wire::Json& wanted)>;
 
 // GET and POST /v1/dev/faults. With null `faults` they answer that this is no `distkv dev` planet.
-std::vector<gateway::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take);
+std::vector<http::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take);
 
 }  // namespace distkv::cli

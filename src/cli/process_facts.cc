@@ -7,7 +7,7 @@
 
 namespace distkv::cli {
 
-std::optional<gateway::ProcessFacts> ask_process() {
+std::optional<service::ProcessFacts> ask_process() {
     rusage usage{};
     std::uint64_t pages = 0;
     std::uint64_t resident_pages = 0;
@@ -18,7 +18,7 @@ std::optional<gateway::ProcessFacts> ask_process() {
     const auto span = [](timeval value) {
         return std::chrono::seconds(value.tv_sec) + std::chrono::microseconds(value.tv_usec);
     };
-    return gateway::ProcessFacts{
+    return service::ProcessFacts{
         .id = ::getpid(),
         .resident_bytes = resident_pages * static_cast<std::uint64_t>(::getpagesize()),
         .user_time = span(usage.ru_utime),

@@ -3,10 +3,10 @@
 
 #include <optional>
 
-#include "gateway/service.h"
+#include "service/service.h"
 
 namespace distkv::cli {
 
-std::optional<gateway::ProcessFacts> ask_process();
+std::optional<service::ProcessFacts> ask_process();
 
 }  // namespace distkv::cli

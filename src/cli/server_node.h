@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/log.h"
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "node/settings.h"
 #include "os/node.h"
 
@@ -35,7 +35,7 @@ struct ServerOptions {
     // See os::NetworkOptions and os::NodeOptions.
     std::function<std::optional<time::Duration>(const os::Endpoint&)> extra_delay = nullptr;
     std::function<time::Duration()> wall_ahead = nullptr;
-    std::function<std::vector<gateway::HttpRoute>(world::World&)> more_routes = nullptr;
+    std::function<std::vector<http::HttpRoute>(world::World&)> more_routes = nullptr;
 };
 
 class ServerNode {

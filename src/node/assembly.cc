@@ -9,7 +9,7 @@
 #include "control/hand_over.h"
 #include "control/planner.h"
 #include "directory/branch.h"
-#include "gateway/http_planet.h"
+#include "http/routes/planet.h"
 #include "node/announcement.h"
 #include "node/cluster_routes.h"
 #include "node/failover_routes.h"
@@ -242,7 +242,7 @@ public:
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes),
           checks_(running.world, running.directory.copy(), running.probes, watch),
           resp_(running.service, options.resp),
-          cluster_(running.service, options.cluster, gateway::Clients::kWhoChooseNodes),
+          cluster_(running.service, options.cluster, resp::Clients::kWhoChooseNodes),
           http_(running.service, options.http,
                 {.waits_for = [this] { return why_unhealthy(); },
                  .warning = [&running] { return warning(running); },
@@ -291,9 +291,9 @@ private:
         return trouble.empty() ? waits_for() : trouble;
     }
 
-    std::vector<gateway::HttpRoute> routes(Running& running, gateway::Regions& regions,
-                                           RegionWatch& watch, const AssemblyOptions& options) {
-        auto all = gateway::planet_routes(running.service, regions);
+    std::vector<http::HttpRoute> routes(Running& running, service::Regions& regions,
+                                        RegionWatch& watch, const AssemblyOptions& options) {
+        auto all = http::planet_routes(running.service, regions);
         const ClusterChange change(running.world, running.directory);
         std::ranges::move(cluster_routes(change, running.directory, running.probes),
                           std::back_inserter(all));
@@ -322,9 +322,9 @@ private:
     ServedRegions regions_;
     HealthChecks checks_;
     bool has_served_ = false;
-    gateway::RespServer resp_;
-    gateway::RespServer cluster_;
-    gateway::HttpServer http_;
+    resp::RespServer resp_;
+    resp::RespServer cluster_;
+    http::HttpServer http_;
 };
 
 // Clients that can move do so first. Leaderships move next, so that clients of other nodes need not
@@ -428,7 +428,7 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     RegionWatch watch(ground.watch_parts(*host, partitions, streams, failovers));
     ServedCluster served(world, clock, coordinator, directory, probes,
                          Databases(world, clock, directory, probes));
-    gateway::Service service(world, served);
+    resp::RespService service(world, served);
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
     Running running{world,  clock,   ground.store, *host,   partitions,  directory,

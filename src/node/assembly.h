@@ -17,8 +17,7 @@
 #include "control/probes.h"
 #include "control/reconciler.h"
 #include "coordinator/coordinator.h"
-#include "gateway/http_server.h"
-#include "gateway/resp_server.h"
+#include "http/server.h"
 #include "multiraft/host.h"
 #include "node/client_networks.h"
 #include "node/meeting.h"
@@ -27,6 +26,7 @@
 #include "node/served_cluster.h"
 #include "partition/partitions.h"
 #include "replication/streams.h"
+#include "resp/server.h"
 
 namespace distkv::node {
 
@@ -47,12 +47,12 @@ struct AssemblyOptions {
     double distance_share = 1;  // See coordinator::Coordinator::Parts.
 
     // A server without an endpoint is not started.
-    gateway::Server::Options resp;
-    gateway::Server::Options http;
-    gateway::Server::Options cluster;
-    std::vector<gateway::HttpRoute> more_routes;  // Beside those of every node.
+    service::Server::Options resp;
+    service::Server::Options http;
+    service::Server::Options cluster;
+    std::vector<http::HttpRoute> more_routes;  // Beside those of every node.
     ClientNetworks client_networks;
-    gateway::AskProcess process;  // For INFO.
+    service::AskProcess process;  // For INFO.
     // Returns where others find this node, once it listens (`peer` is not known here). If null, the
     // endpoints in `enrolment` are used.
     std::function<directory::Endpoints(Ports)> advertised;
@@ -89,7 +89,7 @@ struct Running {
     control::Failovers& failovers;
     replication::Streams& streams;
     coordinator::Coordinator& coordinator;
-    gateway::Service& service;
+    resp::RespService& service;
     ServedCluster& served;
     RoomWatch& room;
     peer::Calls& calls;

@@ -4,15 +4,15 @@
 #include <utility>
 
 #include "base/suggestion.h"
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 
 namespace distkv::node {
 
 using base::Errc;
 using base::fail;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpTurn;
 using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
@@ -44,24 +44,24 @@ Task<HttpReply> ClusterChange::make(const HttpTurn& turn, const Decide& decide) 
     // Reads the newest directory first: another node may have changed it a moment ago.
     const Result<void> fresh = co_await directory_.catch_up(budget);
     if (!fresh) {
-        co_return gateway::http_problem(fresh.error(), false);
+        co_return http::http_problem(fresh.error(), false);
     }
     if (const auto known = check_parameters(turn); !known) {
-        co_return gateway::http_problem(known.error(), false);
+        co_return http::http_problem(known.error(), false);
     }
     Result<Commands> commands = decide(turn);
     if (!commands) {
-        co_return gateway::http_problem(commands.error(), false);
+        co_return http::http_problem(commands.error(), false);
     }
     bool changed = false;
     for (directory::Command& command : *commands) {
         const auto answer = co_await directory_.submit(std::move(command), budget);
         if (!answer) {
-            co_return gateway::http_problem(answer.error(), false);
+            co_return http::http_problem(answer.error(), false);
         }
         changed = changed || answer->changed;
     }
-    co_return gateway::http_json(Json(Json::Object{{"changed", changed}}).line() + "\n");
+    co_return http::http_json(Json(Json::Object{{"changed", changed}}).line() + "\n");
 }
 
 std::function<Task<HttpReply>(const HttpTurn&)> ClusterChange::as_named(Decide decide) const {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "control/directory_client.h"
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "wire/json.h"
 
 namespace distkv::node {
@@ -30,15 +30,15 @@ public:
 
     // Decide returns the commands that the newest directory calls for. An error becomes the answer.
     using Commands = std::vector<directory::Command>;
-    using Decide = std::function<base::Result<Commands>(const gateway::HttpTurn&)>;
-    world::Task<gateway::HttpReply> make(const gateway::HttpTurn& turn, const Decide& decide) const;
+    using Decide = std::function<base::Result<Commands>(const http::HttpTurn&)>;
+    world::Task<http::HttpReply> make(const http::HttpTurn& turn, const Decide& decide) const;
 
     // Like Decide, for one command that the JSON body describes.
-    using Describe = std::function<base::Result<directory::Command>(const gateway::HttpTurn&,
+    using Describe = std::function<base::Result<directory::Command>(const http::HttpTurn&,
                                                                     const wire::Json& body)>;
-    [[nodiscard]] std::function<world::Task<gateway::HttpReply>(const gateway::HttpTurn&)> as_told(
+    [[nodiscard]] std::function<world::Task<http::HttpReply>(const http::HttpTurn&)> as_told(
         Describe describe) const;
-    [[nodiscard]] std::function<world::Task<gateway::HttpReply>(const gateway::HttpTurn&)> as_named(
+    [[nodiscard]] std::function<world::Task<http::HttpReply>(const http::HttpTurn&)> as_named(
         Decide decide) const;
 
 private:

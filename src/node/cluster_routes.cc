@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "directory/branch.h"
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 #include "node/cluster_json.h"
 
 namespace distkv::node {
@@ -15,9 +15,9 @@ using base::NodeId;
 using base::Result;
 using directory::Command;
 using directory::State;
-using gateway::HttpReply;
-using gateway::HttpRoute;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpRoute;
+using http::HttpTurn;
 using wire::Json;
 using world::Task;
 
@@ -88,10 +88,10 @@ HttpRoute told(base::Bytes path, base::Bytes what, const control::DirectoryClien
             .what = std::move(what),
             .answer = [&directory, &probes, tell](const HttpTurn&) -> Task<HttpReply> {
                 if (!directory.state().exists()) {
-                    co_return gateway::http_problem(gateway::Problem::kNotReady,
-                                                    "this node does not know its cluster yet");
+                    co_return http::http_problem(http::Problem::kNotReady,
+                                                 "this node does not know its cluster yet");
                 }
-                co_return gateway::http_json(tell(directory.state(), probes).line() + "\n");
+                co_return http::http_json(tell(directory.state(), probes).line() + "\n");
             }};
 }
 

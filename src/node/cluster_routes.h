@@ -4,14 +4,14 @@
 #include <vector>
 
 #include "control/probes.h"
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "node/cluster_change.h"
 
 namespace distkv::node {
 
 // The arguments must outlive the routes.
-std::vector<gateway::HttpRoute> cluster_routes(const ClusterChange& change,
-                                               control::DirectoryClient& directory,
-                                               const control::Probes& probes);
+std::vector<http::HttpRoute> cluster_routes(const ClusterChange& change,
+                                            control::DirectoryClient& directory,
+                                            const control::Probes& probes);
 
 }  // namespace distkv::node

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "commands/workspace.h"
-#include "gateway/database.h"
 #include "node/new_keyspace.h"
+#include "service/database.h"
 #include "world/deadline.h"
 
 namespace distkv::node {
@@ -19,7 +19,7 @@ using world::Task;
 namespace {
 
 std::string name_of(KeyspaceId stand_in) {
-    return gateway::database_name(stand_in.value - model::kKeyspaceIdMax);
+    return service::database_name(stand_in.value - model::kKeyspaceIdMax);
 }
 
 // Earlier than any write to the database.

@@ -1,4 +1,4 @@
-// The databases of gateway/database.h: which keyspaces they are, and how they are created.
+// The databases of service/database.h: which keyspaces they are, and how they are created.
 //
 // A client that has selected one holds a stand-in for the id of its keyspace: the keyspace may not
 // exist yet, and a dropped one comes back under another id. Each request looks it up again.

@@ -4,15 +4,15 @@
 #include <utility>
 
 #include "directory/region_names.h"
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 #include "node/failover_plan.h"
 
 namespace distkv::node {
 
 using base::Errc;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpTurn;
 using world::Task;
 
 namespace {
@@ -81,13 +81,13 @@ Task<HttpReply> tell_plan(const FailoverRouteParts& parts, const HttpTurn& turn)
     const Safety safety = parts.watch.safety();
     const auto plan = plan_for(parts, turn, survivors);
     if (!plan) {
-        co_return gateway::http_problem(plan.error(), false);
+        co_return http::http_problem(plan.error(), false);
     }
     const wire::Json told =
         plan_json(safety, plan->region, plan->keyspaces, reports, parts.probes.directory_group());
     wire::Json::Object all = *told.members();
     all.emplace_back("voters_settled", parts.watch.are_voters_settled());
-    co_return gateway::http_json(wire::Json(std::move(all)).line() + "\n");
+    co_return http::http_json(wire::Json(std::move(all)).line() + "\n");
 }
 
 // A region that is cut off, or has just returned, does not know of its own failover.
@@ -99,7 +99,7 @@ Task<HttpReply> tell_failovers(const FailoverRouteParts& parts) {
             return obstacle_in(parts, keyspace, region);
         });
     const wire::Json::Object all{{"failovers", *report.find("failovers")}, {"current", is_current}};
-    co_return gateway::http_json(wire::Json(all).line() + "\n");
+    co_return http::http_json(wire::Json(all).line() + "\n");
 }
 
 // Loss needs consent: the region may have died since the operator saw a plan that lost nothing.
@@ -155,7 +155,7 @@ Task<HttpReply> begin_failover(const FailoverRouteParts& parts, const HttpTurn& 
 
 }  // namespace
 
-std::vector<gateway::HttpRoute> failover_routes(const FailoverRouteParts& parts) {
+std::vector<http::HttpRoute> failover_routes(const FailoverRouteParts& parts) {
     return {{.method = "GET",
              .path = kFailoverPath,
              .what = "Tells what a failover of the region would lose, and how long it would take.",

@@ -16,6 +16,6 @@ struct FailoverRouteParts {
     RegionWatch& watch;
     const control::Probes& probes;
 };
-std::vector<gateway::HttpRoute> failover_routes(const FailoverRouteParts& parts);
+std::vector<http::HttpRoute> failover_routes(const FailoverRouteParts& parts);
 
 }  // namespace distkv::node

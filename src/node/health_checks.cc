@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "gateway/http_problem.h"
-#include "gateway/words.h"
+#include "commands/words.h"
+#include "http/problem.h"
 #include "node/availability.h"
 #include "wire/json.h"
 #include "world/endpoint.h"
@@ -15,8 +15,8 @@ namespace distkv::node {
 
 using base::Errc;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpTurn;
 using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
@@ -35,7 +35,7 @@ constexpr const char* kNoClusterYet = "this node does not know its cluster yet";
 Result<std::optional<std::chrono::milliseconds>> tolerated_in(const wire::HttpTarget& target) {
     auto tolerated = kToleratedDefault;
     for (const auto& [name, value] : target.query) {
-        const auto number = gateway::integer_in(value);
+        const auto number = commands::integer_in(value);
         if (name == "availability_lag_tolerance_ms" && number && *number >= 0) {
             tolerated = std::chrono::milliseconds(*number);
         } else if (name != "extend_check" || value != "lag") {
@@ -62,7 +62,7 @@ std::string disk_trouble(const control::Probes& probes) {
 HttpReply HealthChecks::list() const {
     const directory::Member* const self = copy_.state().find(world_.node());
     if (self == nullptr) {
-        return gateway::http_problem(gateway::Problem::kNotReady, kNoClusterYet);
+        return http::http_problem(http::Problem::kNotReady, kNoClusterYet);
     }
     Json::Array endpoints;
     for (const auto& [node, member] : copy_.state().contents().members) {
@@ -80,7 +80,7 @@ HttpReply HealthChecks::list() const {
                 Json::Object{{"uid", id.value}, {"name", keyspace.name}, {"endpoints", endpoints}});
         }
     }
-    return gateway::http_json(Json(std::move(keyspaces)).line() + "\n");
+    return http::http_json(Json(std::move(keyspaces)).line() + "\n");
 }
 
 Task<void> HealthChecks::ask_nodes() {
@@ -101,7 +101,7 @@ Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
     if (self == nullptr) {
         co_return base::fail(Errc::kRetry, kNoClusterYet);
     }
-    const std::int64_t uid = gateway::integer_in(target.segments.at(kUidSegment)).value_or(0);
+    const std::int64_t uid = commands::integer_in(target.segments.at(kUidSegment)).value_or(0);
     const KeyspaceInRegion asked{.keyspace = {static_cast<std::uint64_t>(uid)},
                                  .region = self->region};
     const directory::Keyspace* const keyspace = directory.find(asked.keyspace);
@@ -128,7 +128,7 @@ Task<Result<void>> HealthChecks::check(const wire::HttpTarget& target) {
     co_return tolerated ? check_lag(directory, group, asked, reports_, *tolerated) : Result<void>();
 }
 
-std::vector<gateway::HttpRoute> HealthChecks::routes() {
+std::vector<http::HttpRoute> HealthChecks::routes() {
     const auto tell_availability = [this](const HttpTurn& turn) -> Task<HttpReply> {
         const time::MonoTime due = world_.mono_now() + kCatchesUpWithin;
         auto available = co_await check(turn.target);
@@ -136,8 +136,8 @@ std::vector<gateway::HttpRoute> HealthChecks::routes() {
             co_await world_.sleep_for(kReportsKeptFor);
             available = co_await check(turn.target);
         }
-        co_return available ? gateway::http_json("{\"available\":true}\n")
-                            : gateway::http_problem(available.error(), false);
+        co_return available ? http::http_json("{\"available\":true}\n")
+                            : http::http_problem(available.error(), false);
     };
     return {{.method = "GET",
              .path = "/v1/bdbs",

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "node/region_watch.h"
 #include "world/scope.h"
 
@@ -21,10 +21,10 @@ public:
                  const control::Probes& probes, RegionWatch& watch)
         : world_(world), copy_(copy), probes_(probes), watch_(watch), asking_(world.scheduler()) {}
 
-    std::vector<gateway::HttpRoute> routes();
+    std::vector<http::HttpRoute> routes();
 
 private:
-    [[nodiscard]] gateway::HttpReply list() const;
+    [[nodiscard]] http::HttpReply list() const;
     world::Task<base::Result<void>> check(const wire::HttpTarget& target);
     world::Task<void> ask_nodes();
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "directory/region_names.h"
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 #include "node/http_call.h"
 #include "wire/digest.h"
 #include "wire/json.h"
@@ -14,8 +14,8 @@ namespace distkv::node {
 using base::Errc;
 using base::fail;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpTurn;
 using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
@@ -205,11 +205,11 @@ Task<Result<Membership>> let_in(control::DirectoryClient& directory, JoinAsk ask
 
 }  // namespace
 
-gateway::HttpRoute join_route(control::DirectoryClient& directory, bool peers_speak_tls) {
+http::HttpRoute join_route(control::DirectoryClient& directory, bool peers_speak_tls) {
     const auto answer = [&directory, peers_speak_tls](const HttpTurn& turn) -> Task<HttpReply> {
         auto ask = decode_join_ask(turn.request.body);
         if (!ask) {
-            co_return gateway::http_problem(gateway::Problem::kMalformed, ask.error().detail);
+            co_return http::http_problem(http::Problem::kMalformed, ask.error().detail);
         }
         if (ask->peers_speak_tls != peers_speak_tls) {
             const std::string why = peers_speak_tls
@@ -217,11 +217,11 @@ gateway::HttpRoute join_route(control::DirectoryClient& directory, bool peers_sp
                                           "with a certificate of its authority, would be right"
                                         : "nodes of this cluster speak no TLS; settings without "
                                           "[tls] would be right";
-            co_return gateway::http_problem({Errc::kInvalid, why}, false);
+            co_return http::http_problem({Errc::kInvalid, why}, false);
         }
         const auto membership = co_await let_in(directory, *std::move(ask), turn.budget);
-        co_return membership ? gateway::http_json(encode(*membership) + "\n")
-                             : gateway::http_problem(membership.error(), false);
+        co_return membership ? http::http_json(encode(*membership) + "\n")
+                             : http::http_problem(membership.error(), false);
     };
     return {.method = "POST",
             .path = "/v1/cluster/join",

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "control/directory_client.h"
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "node/identity.h"
 
 namespace distkv::node {
@@ -41,7 +41,7 @@ directory::SecretHash hash_of(std::string_view secret);
 
 // `directory` must outlive the route. A cluster whose nodes speak TLS refuses a node that does not,
 // and the other way round.
-gateway::HttpRoute join_route(control::DirectoryClient& directory, bool peers_speak_tls);
+http::HttpRoute join_route(control::DirectoryClient& directory, bool peers_speak_tls);
 
 // Tries the endpoints in turn until one answers. Returns kInvalid if the cluster refuses the node.
 world::Task<base::Result<Membership>> ask_to_join(world::World& world,

@@ -5,12 +5,12 @@
 
 #include "directory/overview.h"
 #include "directory/region_names.h"
-#include "gateway/database.h"
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 #include "node/history_text.h"
 #include "node/less_protection.h"
 #include "node/new_keyspace.h"
 #include "node/protection_words.h"
+#include "service/database.h"
 
 namespace distkv::node {
 
@@ -21,9 +21,9 @@ using directory::Command;
 using directory::KeyspaceId;
 using directory::RegionId;
 using directory::State;
-using gateway::HttpReply;
-using gateway::HttpRoute;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpRoute;
+using http::HttpTurn;
 using wire::Json;
 using world::Task;
 
@@ -106,14 +106,14 @@ Json::Object keyspace_json(const Safety& safety, KeyspaceId id, const RegionRepo
 }
 
 HttpReply say(Json json) {
-    return gateway::http_json(json.line() + "\n");
+    return http::http_json(json.line() + "\n");
 }
 
 Task<HttpReply> describe(const KeyspaceRouteParts& parts, const HttpTurn& turn) {
     const State& state = parts.directory.state();
     const auto id = find_keyspace(state, turn.target.segments.at(kNameSegment));
     if (!id) {
-        co_return gateway::http_problem(id.error(), false);
+        co_return http::http_problem(id.error(), false);
     }
     const time::MonoTime now = parts.clock.read_clocks().mono;
     const model::Context context{
@@ -122,7 +122,7 @@ Task<HttpReply> describe(const KeyspaceRouteParts& parts, const HttpTurn& turn) 
     const auto keys = co_await parts.coordinator.count_keys(context);
     const RegionReports reports = co_await reports_for_rpo(parts.watch, turn.budget);
     if (state.find(*id) == nullptr) {
-        co_return gateway::http_problem(gateway::Problem::kNoSuchKeyspace, "it has been dropped");
+        co_return http::http_problem(http::Problem::kNoSuchKeyspace, "it has been dropped");
     }
     Json::Object told = keyspace_json(parts.watch.safety(), *id, reports);
     told.emplace_back("keys", keys ? Json(keys->keys) : Json());
@@ -228,7 +228,7 @@ Result<Command> create(const KeyspaceRouteParts& parts, const Json& body) {
     if (wanted.name.starts_with("_orphans.")) {
         return fail(Errc::kInvalid, "name: '_orphans.' begins only the names of lists of orphans");
     }
-    const bool is_database = gateway::database_named(wanted.name).value_or(0) != 0;
+    const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
     wanted.partitions = TRY(number_in(body, "partitions", is_database ? 1 : wanted.partitions));
     if (is_database && wanted.partitions != 1) {
         return fail(Errc::kInvalid, "partitions: '" + wanted.name +
@@ -270,8 +270,7 @@ Task<HttpReply> change_with_consent(const ClusterChange& change, ClusterChange::
     });
     HttpReply reply = co_await make(turn);
     if (!lost.empty()) {
-        co_return gateway::http_problem(gateway::Problem::kLowersProtection,
-                                        lost.append(kConsentNeeded));
+        co_return http::http_problem(http::Problem::kLowersProtection, lost.append(kConsentNeeded));
     }
     co_return reply;
 }

@@ -5,7 +5,7 @@
 
 #include "control/probes.h"
 #include "coordinator/coordinator.h"
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "node/cluster_change.h"
 #include "node/region_watch.h"
 
@@ -20,7 +20,7 @@ struct KeyspaceRouteParts {
     coordinator::Coordinator& coordinator;
     RegionWatch& watch;
 };
-std::vector<gateway::HttpRoute> keyspace_routes(const ClusterChange& change,
-                                                const KeyspaceRouteParts& parts);
+std::vector<http::HttpRoute> keyspace_routes(const ClusterChange& change,
+                                             const KeyspaceRouteParts& parts);
 
 }  // namespace distkv::node

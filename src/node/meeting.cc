@@ -3,7 +3,7 @@
 #include <charconv>
 #include <utility>
 
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 #include "node/http_call.h"
 #include "wire/digest.h"
 #include "wire/json.h"
@@ -14,8 +14,8 @@ namespace distkv::node {
 using base::Errc;
 using base::fail;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpTurn;
 using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
@@ -77,22 +77,22 @@ Result<std::vector<control::Seat>> seats_in(const Json& body) {
 
 HttpReply meet(const Meeting& meeting, control::DirectoryClient& directory, const Json& body) {
     if (number_or_zero(body, "cluster") != meeting.cluster.value) {
-        return gateway::http_problem(gateway::Problem::kMalformed,
-                                     "this node belongs to another cluster");
+        return http::http_problem(http::Problem::kMalformed,
+                                  "this node belongs to another cluster");
     }
     if (!wire::same_digest(wire::digest_of(text_or_empty(body, "secret")),
                            wire::digest_of(meeting.secret))) {
-        return gateway::http_problem(
-            gateway::Problem::kMalformed,
+        return http::http_problem(
+            http::Problem::kMalformed,
             "the secret is not the one of this node: cluster.secret_file of every node must hold "
             "the same");
     }
     const auto seats = seats_in(body);
     if (!seats) {
-        return gateway::http_problem(gateway::Problem::kMalformed, seats.error().detail);
+        return http::http_problem(http::Problem::kMalformed, seats.error().detail);
     }
     directory.addresses().learn(*seats);
-    return gateway::http_json(
+    return http::http_json(
         Json(Json::Object{{"seats", seats_json(directory.addresses().seats())}}).line() + "\n");
 }
 
@@ -124,7 +124,7 @@ Task<std::string> ask(world::World& world, control::DirectoryClient& directory,
 
 }  // namespace
 
-gateway::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory) {
+http::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory) {
     return {
         .method = "POST",
         .path = kPath,
@@ -132,9 +132,8 @@ gateway::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directo
         .answer = [meeting = std::move(meeting),
                    &directory](const HttpTurn& turn) -> Task<HttpReply> {
             const auto body = wire::parse_json(turn.request.body);
-            co_return body
-                ? meet(meeting, directory, *body)
-                : gateway::http_problem(gateway::Problem::kMalformed, body.error().detail);
+            co_return body ? meet(meeting, directory, *body)
+                           : http::http_problem(http::Problem::kMalformed, body.error().detail);
         },
         .body_bytes_max = kBodyBytesMax};
 }

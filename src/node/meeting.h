@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "control/directory_client.h"
-#include "gateway/http_route.h"
+#include "http/route.h"
 
 namespace distkv::node {
 
@@ -25,7 +25,7 @@ struct Meeting {
 };
 
 // `directory` must outlive the route.
-gateway::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory);
+http::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory);
 
 // Keeps asking the endpoints until this node has caught up with the directory.
 world::Task<void> find_others(world::World& world, control::DirectoryClient& directory,

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "crdt/counted.h"
-#include "gateway/http_past.h"
-#include "gateway/http_problem.h"
+#include "http/problem.h"
+#include "http/routes/past.h"
 #include "node/cluster_change.h"
 #include "orphans/resolve.h"
 
@@ -14,8 +14,8 @@ namespace distkv::node {
 using base::Errc;
 using base::fail;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpTurn;
 using orphans::List;
 using orphans::Listed;
 using wire::Json;
@@ -34,12 +34,12 @@ Json orphan_json(const directory::State& state, const Listed& one) {
                       {"keyspace", keyspace == nullptr ? Json() : Json(keyspace->name)},
                       {"write", kWrites[std::to_underlying(one.kind)]}};
     if (one.has_key()) {
-        gateway::add_bytes(json, "key", one.key);
+        http::add_bytes(json, "key", one.key);
     } else {
         json.emplace_back("first_slot", one.slot.value);
     }
     if (one.kind == orphans::Kind::kSet || !one.value.empty()) {
-        gateway::add_bytes(json, "value", one.value);
+        http::add_bytes(json, "value", one.value);
         json.emplace_back("value_bytes", one.value_bytes);
     }
     if (one.kind == orphans::Kind::kIncrement) {
@@ -171,13 +171,13 @@ Task<Result<Json>> resolve_orphans(const orphans::Parts& parts, base::ByteView t
 
 Task<HttpReply> reply_with(Task<Result<Json>> task, bool writes) {
     const Result<Json> json = co_await std::move(task);
-    co_return json ? gateway::http_json(json->line() + "\n")
-                   : gateway::http_problem(json.error(), writes);
+    co_return json ? http::http_json(json->line() + "\n")
+                   : http::http_problem(json.error(), writes);
 }
 
 }  // namespace
 
-std::vector<gateway::HttpRoute> orphan_routes(const orphans::Parts& parts) {
+std::vector<http::HttpRoute> orphan_routes(const orphans::Parts& parts) {
     return {{.method = "GET",
              .path = "/v1/orphans",
              .what = "Lists the writes that failovers have lost, and what has become of them.",

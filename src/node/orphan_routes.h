@@ -3,11 +3,11 @@
 
 #include <vector>
 
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "orphans/parts.h"
 
 namespace distkv::node {
 
-std::vector<gateway::HttpRoute> orphan_routes(const orphans::Parts& parts);
+std::vector<http::HttpRoute> orphan_routes(const orphans::Parts& parts);
 
 }  // namespace distkv::node

@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 #include "node/recovery_file.h"
 
 namespace distkv::node {
 
 using base::Errc;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpTurn;
 using world::Task;
 
 namespace {
@@ -74,7 +74,7 @@ Task<Result<SurvivorState>> survivor_state_of(Running& running) {
 Task<HttpReply> tell_survivor_state(Running& running) {
     Result<SurvivorState> survivor = co_await survivor_state_of(running);
     if (!survivor) {
-        co_return gateway::http_problem(survivor.error(), false);
+        co_return http::http_problem(survivor.error(), false);
     }
     survivor->directory.cluster.join_secret = {};
     if (survivor->taken) {
@@ -92,12 +92,12 @@ public:
     Task<HttpReply> operator()(const HttpTurn& turn) {
         Result<Recovery> recovery = decode_recovery(turn.request.body);
         if (!recovery) {
-            co_return gateway::http_problem(
-                gateway::Problem::kMalformed,
+            co_return http::http_problem(
+                http::Problem::kMalformed,
                 "the body is no recovery; `distkv cluster recover` makes one");
         }
         const Result<void> taken = co_await take(*std::move(recovery));
-        co_return taken ? gateway::http_json("{}\n") : gateway::http_problem(taken.error(), false);
+        co_return taken ? http::http_json("{}\n") : http::http_problem(taken.error(), false);
     }
 
 private:
@@ -133,8 +133,7 @@ private:
 
 }  // namespace
 
-std::vector<gateway::HttpRoute> recovery_routes(Running& running,
-                                                std::function<void()> start_again) {
+std::vector<http::HttpRoute> recovery_routes(Running& running, std::function<void()> start_again) {
     return {{.method = "GET",
              .path = kRecoveryPath,
              .what = "Tells `distkv cluster recover` what this node has of the directory; binary.",

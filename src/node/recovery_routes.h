@@ -7,7 +7,6 @@
 namespace distkv::node {
 
 // `start_again`: see AssemblyOptions.
-std::vector<gateway::HttpRoute> recovery_routes(Running& running,
-                                                std::function<void()> start_again);
+std::vector<http::HttpRoute> recovery_routes(Running& running, std::function<void()> start_again);
 
 }  // namespace distkv::node

@@ -70,7 +70,7 @@ Task<void> redirect_clients_when_drained(Running& running) {
 
 Task<void> redirect_clients_before_stop(Running& running) {
     world::World& world = running.world;
-    gateway::Departure& departure = running.service.departure();
+    resp::Departure& departure = running.service.departure();
     departure.announce(successors(running), kStopNotice);
     const auto moved = co_await world::with_deadline(
         world.scheduler(), world.mono_now() + kStopNotice, departure.all_moved());

@@ -1,4 +1,4 @@
-// Sends clients to other nodes before this one goes. See gateway/departure.h.
+// Sends clients to other nodes before this one goes. See resp/events/departure.h.
 #pragma once
 
 #include "node/assembly.h"

@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
-#include "gateway/http_problem.h"
-#include "gateway/http_session.h"
+#include "http/problem.h"
+#include "http/server.h"
 #include "node/http_call.h"
 #include "wire/http/http_request.h"
 #include "wire/http/http_writer.h"
@@ -16,7 +16,7 @@ namespace distkv::node {
 
 using base::Errc;
 using base::Result;
-using gateway::Problem;
+using http::Problem;
 using wire::HttpRequest;
 using wire::HttpRequestDecoder;
 using world::Task;
@@ -54,7 +54,7 @@ bool travels(base::ByteView field) {
 }
 
 // One client's connection. A request is held until all of it has come.
-class ProxySession final : public gateway::Session {
+class ProxySession final : public service::Session {
 public:
     ProxySession(world::World& world, const std::vector<ProxiedNode>& nodes,
                  const std::function<bool()>& is_ready, std::string_view region_by_address,
@@ -69,7 +69,7 @@ public:
         while (co_await go_on()) {
         }
         idle_ = true;
-        co_await gateway::send_away(world_, stream_);
+        co_await service::send_away(world_, stream_);
     }
     [[nodiscard]] bool is_idle() const override { return idle_; }
     void leave() override { leaving_ = true; }
@@ -80,7 +80,7 @@ private:
         HttpRequest request;
         switch (decoder_.find(request)) {
             case HttpRequestDecoder::Found::kError:
-                co_await refuse(gateway::http_problem(decoder_.error()), {.keep_alive = false});
+                co_await refuse(http::http_problem(decoder_.error()), {.keep_alive = false});
                 co_return false;
             case HttpRequestDecoder::Found::kHead:
                 co_return !request.waits || co_await send(base::Bytes(wire::kHttpContinue));
@@ -109,7 +109,7 @@ private:
     Task<bool> pass_on(const HttpRequest& request) {
         if (request.target.substr(0, request.target.find('?')) == "/health" && !is_ready_()) {
             co_return co_await refuse(
-                gateway::http_problem(Problem::kNotReady, "the cluster is still forming"),
+                http::http_problem(Problem::kNotReady, "the cluster is still forming"),
                 request.manner);
         }
         std::optional<geo::Coordinates> here = place_by_address_;
@@ -117,7 +117,7 @@ private:
             const auto place = geo::locate(*said);
             if (!place) {
                 co_return co_await refuse(
-                    gateway::http_problem(Problem::kMalformed, "X-Region: " + place.error().detail),
+                    http::http_problem(Problem::kMalformed, "X-Region: " + place.error().detail),
                     request.manner);
             }
             here = *place;
@@ -132,7 +132,7 @@ private:
             }
         }
         if (!said) {
-            co_return co_await refuse(gateway::http_problem(said.error(), writes), request.manner);
+            co_return co_await refuse(http::http_problem(said.error(), writes), request.manner);
         }
         std::vector<wire::HttpField> fields;
         for (const HttpText& field : said->fields) {
@@ -166,9 +166,9 @@ private:
                                      time::Budget::starting(world_.mono_now(), time::kPatience));
     }
 
-    Task<bool> refuse(const gateway::HttpReply& reply, const wire::HttpManner& manner) {
+    Task<bool> refuse(const http::HttpReply& reply, const wire::HttpManner& manner) {
         base::Bytes out;
-        gateway::append_http_reply(out, reply, manner, world_.wall_now());
+        http::append_http_reply(out, reply, manner, world_.wall_now());
         return send(std::move(out));
     }
     Task<bool> send(base::Bytes bytes) {
@@ -190,14 +190,14 @@ private:
 
 base::Bytes refusal(world::World& world) {
     base::Bytes out;
-    gateway::append_http_reply(out, gateway::http_problem(Problem::kTooManyClients, {}),
-                               {.keep_alive = false}, world.wall_now());
+    http::append_http_reply(out, http::http_problem(Problem::kTooManyClients, {}),
+                            {.keep_alive = false}, world.wall_now());
     return out;
 }
 
 }  // namespace
 
-RegionProxy::RegionProxy(world::World& world, gateway::Server::Options options,
+RegionProxy::RegionProxy(world::World& world, service::Server::Options options,
                          std::vector<ProxiedNode> nodes, ClientNetworks networks,
                          std::function<bool()> is_ready)
     : nodes_(std::move(nodes)),

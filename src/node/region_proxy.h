@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "gateway/counters.h"
-#include "gateway/server.h"
 #include "geo/geography.h"
 #include "node/client_networks.h"
+#include "service/counters.h"
+#include "service/server.h"
 
 namespace distkv::node {
 
@@ -25,10 +25,10 @@ public:
     // A client whose place is unknown gets the first node that lives. While `is_ready` says
     // no, /health answers 503, whatever the nodes would say.
     RegionProxy(
-        world::World& world, gateway::Server::Options options, std::vector<ProxiedNode> nodes,
+        world::World& world, service::Server::Options options, std::vector<ProxiedNode> nodes,
         ClientNetworks networks, std::function<bool()> is_ready = [] { return true; });
 
-    // See gateway::Server.
+    // See service::Server.
     world::Task<base::Result<void>> start() { return server_.start(); }
     world::Task<void> stop() { return server_.stop(); }
 
@@ -36,8 +36,8 @@ private:
     std::vector<ProxiedNode> nodes_;
     ClientNetworks networks_;
     std::function<bool()> is_ready_;
-    gateway::HttpCounters counters_;
-    gateway::Server server_;
+    service::HttpCounters counters_;
+    service::Server server_;
 };
 
 }  // namespace distkv::node

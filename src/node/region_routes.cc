@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "directory/region_names.h"
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 #include "node/region_json.h"
 
 namespace distkv::node {
@@ -13,8 +13,8 @@ using base::fail;
 using base::Result;
 using directory::RegionId;
 using directory::State;
-using gateway::HttpReply;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpTurn;
 using wire::Json;
 using world::Task;
 
@@ -74,16 +74,16 @@ Result<ClusterChange::Commands> pause(const State& state, const HttpTurn& turn, 
 
 }  // namespace
 
-std::vector<gateway::HttpRoute> region_routes(const ClusterChange& change, RegionWatch& watch,
-                                              const control::Probes& probes) {
+std::vector<http::HttpRoute> region_routes(const ClusterChange& change, RegionWatch& watch,
+                                           const control::Probes& probes) {
     const auto told = [&](std::function<Json(const RegionReports&)> tell) {
         return [&watch, change, tell](const HttpTurn& turn) -> Task<HttpReply> {
             if (!change.state().exists()) {
-                co_return gateway::http_problem(gateway::Problem::kNotReady,
-                                                "this node does not know its cluster yet");
+                co_return http::http_problem(http::Problem::kNotReady,
+                                             "this node does not know its cluster yet");
             }
             const RegionReports reports = co_await watch.ask_all(turn.budget);
-            co_return gateway::http_json(tell(reports).line() + "\n");
+            co_return http::http_json(tell(reports).line() + "\n");
         };
     };
     const auto pausing = [change](bool paused) {

@@ -3,14 +3,14 @@
 
 #include <vector>
 
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "node/cluster_change.h"
 #include "node/region_watch.h"
 
 namespace distkv::node {
 
 // The arguments must outlive the routes.
-std::vector<gateway::HttpRoute> region_routes(const ClusterChange& change, RegionWatch& watch,
-                                              const control::Probes& probes);
+std::vector<http::HttpRoute> region_routes(const ClusterChange& change, RegionWatch& watch,
+                                           const control::Probes& probes);
 
 }  // namespace distkv::node

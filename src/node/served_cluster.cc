@@ -8,7 +8,7 @@
 #include "base/version.h"
 #include "directory/region_names.h"
 #include "directory/spread.h"
-#include "gateway/database.h"
+#include "service/database.h"
 
 namespace distkv::node {
 
@@ -126,18 +126,18 @@ Task<std::vector<Result<model::Done>>> ServedCluster::run_each_in_new(model::Con
     co_return co_await coordinator_.execute_each(std::move(context), ops);
 }
 
-Task<Result<gateway::ScanPage>> ServedCluster::scan(model::Context context,
-                                                    gateway::ScanFrom from) {
+Task<Result<service::ScanPage>> ServedCluster::scan(model::Context context,
+                                                    service::ScanFrom from) {
     const auto keyspace = CO_TRY(co_await databases_.find(context.keyspace, context.budget));
     if (!keyspace) {
-        co_return gateway::ScanPage{};
+        co_return service::ScanPage{};
     }
     context.keyspace = *keyspace;
     auto scan = from.is_anywhere ? coordinator_.scan_around(
                                        context, {world_.rng().below(model::kSlots)}, from.keys_max)
                                  : coordinator_.scan(context, {from.cursor}, from.keys_max);
     model::ScanPage found = CO_TRY(co_await std::move(scan));
-    gateway::ScanPage page{
+    service::ScanPage page{
         .next = found.next.value_or(model::ScanPlace()).word, .keys = {}, .at = found.at};
     page.keys.reserve(found.keys.size());
     for (model::ScannedKey& each : found.keys) {
@@ -193,15 +193,15 @@ Task<Result<model::EventPage>> ServedCluster::listen(model::EventQuery query) {
     co_return model::EventPage{.until = std::max(query.after, time::Hlc{1}), .has_gap = begins};
 }
 
-Result<gateway::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
+Result<service::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
     const directory::State& directory = copy_.state();
     if (!directory.exists()) {
         return base::fail(Errc::kRetry, "this node does not know its cluster yet");
     }
-    if (const auto number = gateway::database_named(name); number && *number != 0) {
+    if (const auto number = service::database_named(name); number && *number != 0) {
         const KeyspaceId stand_in = Databases::stand_in(*number);
         const auto known = databases_.known(stand_in);
-        return gateway::Keyspace{
+        return service::Keyspace{
             .id = stand_in,
             .name = std::string(name),
             .level =
@@ -213,7 +213,7 @@ Result<gateway::Keyspace> ServedCluster::find_keyspace(base::ByteView name) {
         return base::fail(Errc::kNotFound,
                           "there is no keyspace '" + std::string(name.substr(0, 64)) + "'");
     }
-    return gateway::Keyspace{
+    return service::Keyspace{
         .id = *found, .name = std::string(name), .level = directory.find(*found)->level};
 }
 
@@ -223,7 +223,7 @@ model::MemoryLimit ServedCluster::limit_of(KeyspaceId chosen) {
     return keyspace == nullptr ? model::MemoryLimit() : keyspace->limit;
 }
 
-Task<Result<void>> ServedCluster::set_limit(KeyspaceId chosen, gateway::LimitChange change,
+Task<Result<void>> ServedCluster::set_limit(KeyspaceId chosen, service::LimitChange change,
                                             time::Budget budget) {
     const KeyspaceId id = CO_TRY(co_await databases_.find_or_make(chosen, budget));
     CO_TRY(co_await catch_up(budget));
@@ -250,7 +250,7 @@ std::uint64_t ServedCluster::copies_certain(KeyspaceId chosen) {
 }
 
 // Returns nullopt for a node that serves no clients: they could not ask it.
-std::optional<gateway::Member> ServedCluster::member(NodeId node) {
+std::optional<service::Member> ServedCluster::member(NodeId node) {
     const directory::Member* const member = copy_.state().find(node);
     if (member == nullptr) {
         return std::nullopt;
@@ -264,22 +264,22 @@ std::optional<gateway::Member> ServedCluster::member(NodeId node) {
             std::errc()) {
         return std::nullopt;
     }
-    return gateway::Member{
+    return service::Member{
         .id = node, .host = endpoint.substr(0, colon), .port = port, .region = region_of(node)};
 }
 
 // A database that was never written to has the topology of the default keyspace. The node that gets
 // the first write creates it.
-Result<std::vector<gateway::ServedSlots>> ServedCluster::topology(KeyspaceId chosen) {
-    std::vector<gateway::ServedSlots> topology;
+Result<std::vector<service::ServedSlots>> ServedCluster::topology(KeyspaceId chosen) {
+    std::vector<service::ServedSlots> topology;
     auto keyspace = databases_.known(chosen);
     if (!keyspace) {
-        keyspace = copy_.state().keyspace_named(gateway::kDefaultKeyspace);
+        keyspace = copy_.state().keyspace_named(service::kDefaultKeyspace);
     }
     for (const base::GroupId group : copy_.state().branches_in(keyspace.value_or(KeyspaceId()))) {
         const directory::Branch& home_branch = *copy_.state().find(group);
         const NodeId leader = probes_.leader_of(group);
-        gateway::ServedSlots served{.slots = home_branch.slots, .members = {}, .led = false};
+        service::ServedSlots served{.slots = home_branch.slots, .members = {}, .led = false};
         if (auto first = member(leader)) {
             served.members.push_back(*std::move(first));
             served.led = true;
@@ -305,21 +305,21 @@ Result<std::vector<gateway::ServedSlots>> ServedCluster::topology(KeyspaceId cho
     return topology;
 }
 
-std::optional<gateway::Member> ServedCluster::led_elsewhere(KeyspaceId chosen, model::SlotId slot) {
+std::optional<service::Member> ServedCluster::led_elsewhere(KeyspaceId chosen, model::SlotId slot) {
     const auto keyspace = databases_.known(chosen);
     const auto group = keyspace ? copy_.state().branch_of(*keyspace, slot) : std::nullopt;
     const NodeId leader = group ? probes_.leader_of(*group) : NodeId();
     return leader == NodeId() || leader == world_.node() ? std::nullopt : member(leader);
 }
 
-gateway::NodeFacts ServedCluster::facts() {
+service::NodeFacts ServedCluster::facts() {
     std::uint64_t members = 0;
     for (const auto& [node, member] : copy_.state().contents().members) {
         members += member.is_removed() ? 0 : 1;
     }
     std::vector<std::uint64_t> databases;
-    for (std::uint64_t number = 0; number < gateway::kDatabases; ++number) {
-        if (copy_.state().keyspace_named(gateway::database_name(number))) {
+    for (std::uint64_t number = 0; number < service::kDatabases; ++number) {
+        if (copy_.state().keyspace_named(service::database_name(number))) {
             databases.push_back(number);
         }
     }
@@ -365,14 +365,14 @@ std::string ServedCluster::region_of(NodeId node) {
     return member == nullptr ? "" : copy_.state().cluster().regions.at(member->region).name;
 }
 
-Result<gateway::Region> ServedCluster::find_region(base::ByteView name) {
+Result<service::Region> ServedCluster::find_region(base::ByteView name) {
     const model::RegionId id = TRY(directory::nearest_region(copy_.state(), name));
-    return gateway::Region{.id = id, .name = copy_.state().cluster().regions.at(id).name};
+    return service::Region{.id = id, .name = copy_.state().cluster().regions.at(id).name};
 }
 
-gateway::Region ServedCluster::region_of_client(base::ByteView address) {
+service::Region ServedCluster::region_of_client(base::ByteView address) {
     const std::string_view name = node::region_of_client(networks_, address);
-    return name.empty() ? gateway::Region() : find_region(name).value_or(gateway::Region());
+    return name.empty() ? service::Region() : find_region(name).value_or(service::Region());
 }
 
 }  // namespace distkv::node

@@ -4,13 +4,13 @@
 
 #include "control/probes.h"
 #include "coordinator/coordinator.h"
-#include "gateway/cluster.h"
 #include "node/client_networks.h"
 #include "node/databases.h"
+#include "service/cluster.h"
 
 namespace distkv::node {
 
-class ServedCluster : public gateway::Cluster {
+class ServedCluster : public service::Cluster {
 public:
     ServedCluster(world::World& world, clock::DurableClock& clock,
                   coordinator::Coordinator& coordinator, control::DirectoryClient& directory,
@@ -38,24 +38,24 @@ public:
     world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
                                                         time::Hlc until,
                                                         std::uint64_t versions_max) override;
-    world::Task<base::Result<gateway::ScanPage>> scan(model::Context context,
-                                                      gateway::ScanFrom from) override;
+    world::Task<base::Result<service::ScanPage>> scan(model::Context context,
+                                                      service::ScanFrom from) override;
     world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
     world::Task<base::Result<model::KeyCount>> count_keys(model::Context context) override;
     world::Task<base::Result<time::Hlc>> flush(model::Context context) override;
     std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
     world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
 
-    base::Result<gateway::Keyspace> find_keyspace(base::ByteView name) override;
+    base::Result<service::Keyspace> find_keyspace(base::ByteView name) override;
     model::MemoryLimit limit_of(model::KeyspaceId keyspace) override;
     world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
-                                              gateway::LimitChange change,
+                                              service::LimitChange change,
                                               time::Budget budget) override;
     std::uint64_t copies_certain(model::KeyspaceId keyspace) override;
-    base::Result<std::vector<gateway::ServedSlots>> topology(model::KeyspaceId keyspace) override;
-    std::optional<gateway::Member> led_elsewhere(model::KeyspaceId keyspace,
+    base::Result<std::vector<service::ServedSlots>> topology(model::KeyspaceId keyspace) override;
+    std::optional<service::Member> led_elsewhere(model::KeyspaceId keyspace,
                                                  model::SlotId slot) override;
-    gateway::NodeFacts facts() override;
+    service::NodeFacts facts() override;
     const model::SharedSettings& settings() override { return copy_.state().contents().settings; }
     world::Task<base::Result<void>> change_settings(std::vector<model::SettingChange> changes,
                                                     time::Budget budget) override;
@@ -64,11 +64,11 @@ public:
     const model::Losses& losses() override { return coordinator_.losses(); }
     std::string region_of(base::NodeId node) override;
     // For a place without a region, returns the nearest region.
-    base::Result<gateway::Region> find_region(base::ByteView name) override;
-    gateway::Region region_of_client(base::ByteView address) override;
+    base::Result<service::Region> find_region(base::ByteView name) override;
+    service::Region region_of_client(base::ByteView address) override;
 
 private:
-    [[nodiscard]] std::optional<gateway::Member> member(base::NodeId node);
+    [[nodiscard]] std::optional<service::Member> member(base::NodeId node);
     world::Task<base::Result<void>> submit(directory::Command command, time::Budget budget);
     world::Task<base::Result<void>> catch_up(time::Budget budget);
     world::Task<std::vector<base::Result<model::Done>>> run_each_in_new(

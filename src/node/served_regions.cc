@@ -11,9 +11,9 @@
 
 namespace distkv::node {
 
-using gateway::PlanetFacts;
-using gateway::RegionFacts;
-using gateway::Spread;
+using service::PlanetFacts;
+using service::RegionFacts;
+using service::Spread;
 using world::Task;
 using namespace std::chrono_literals;
 

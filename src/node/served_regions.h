@@ -7,20 +7,20 @@
 
 #include "control/probes.h"
 #include "coordinator/coordinator.h"
-#include "gateway/regions.h"
+#include "service/regions.h"
 
 namespace distkv::node {
 
-class ServedRegions : public gateway::Regions {
+class ServedRegions : public service::Regions {
 public:
     ServedRegions(world::World& world, coordinator::Coordinator& coordinator,
                   const control::DirectoryCopy& copy, const control::Probes& probes)
         : world_(world), coordinator_(coordinator), copy_(copy), probes_(probes) {}
 
     std::string here() override { return region_of(world_.node()); }
-    gateway::Spread spread_of(model::KeyspaceId keyspace, base::ByteView key,
+    service::Spread spread_of(model::KeyspaceId keyspace, base::ByteView key,
                               std::uint64_t replicated_to) override;
-    world::Task<gateway::PlanetFacts> facts(time::Budget budget) override;
+    world::Task<service::PlanetFacts> facts(time::Budget budget) override;
 
 private:
     [[nodiscard]] std::string region_of(base::NodeId node) const;

@@ -10,8 +10,8 @@
 namespace distkv::node {
 
 using base::NodeId;
-using gateway::HttpReply;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpTurn;
 using wire::Json;
 using world::Task;
 using namespace std::chrono_literals;
@@ -34,9 +34,9 @@ struct Traffic {
     Json writes;
 };
 
-Traffic of_this_node(gateway::Service& service) {
-    const gateway::Counters& resp = service.counters();
-    const gateway::Counters& http = service.http_counters();
+Traffic of_this_node(resp::RespService& service) {
+    const service::Counters& resp = service.counters();
+    const service::Counters& http = service.http_counters();
     return {.reads = count(resp.reads) + count(http.reads),
             .writes = count(resp.writes) + count(http.writes)};
 }
@@ -79,12 +79,12 @@ Task<HttpReply> tell(Running& running, bool here) {
             {"reads", its.reads},
             {"writes", its.writes}});
     }
-    co_return gateway::http_json(Json(Json::Object{{"nodes", std::move(nodes)}}).line() + "\n");
+    co_return http::http_json(Json(Json::Object{{"nodes", std::move(nodes)}}).line() + "\n");
 }
 
 }  // namespace
 
-gateway::HttpRoute traffic_route(Running& running) {
+http::HttpRoute traffic_route(Running& running) {
     return {.method = "GET",
             .path = "/v1/traffic",
             .what = "Counts the reads and writes that each node has answered to clients.",

@@ -6,12 +6,12 @@
 // node can be asked, and asks the others over HTTP (with ?here=true it answers only for itself).
 #pragma once
 
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "node/assembly.h"
 
 namespace distkv::node {
 
 // `running` must outlive the route.
-gateway::HttpRoute traffic_route(Running& running);
+http::HttpRoute traffic_route(Running& running);
 
 }  // namespace distkv::node

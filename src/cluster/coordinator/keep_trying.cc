@@ -89,12 +89,12 @@ model::Explanation* explanation_of(const Asked& asked) {
 void explain_attempt(const Asked& question, NodeId here, NodeId asked, GroupId group,
                      const Result<Answered>& answer, time::Duration took) {
     if (model::Explanation* const how = explanation_of(question)) {
-        how->add({.layer = "coordinator",
-                  .what = "node " + to_string(here) + " asked node " + to_string(asked) +
-                          " for group " + to_string(group) +
-                          (answer ? "" : ": " + to_string(answer.error())),
-                  .took_us = model::micros_since({}, time::MonoTime(took)),
-                  .at = {}});
+        how->add({.kind = model::StepKind::kAsked,
+                  .node = here,
+                  .group = group,
+                  .asked = asked,
+                  .error = answer ? "" : to_string(answer.error()),
+                  .took_us = model::micros_since({}, time::MonoTime(took))});
     }
 }
 

@@ -210,7 +210,7 @@ Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
     };
     const Result<void> all = co_await in_each_partition(context.keyspace, clear_one);
     if (!all && any) {
-        co_return base::fail(Errc::kUnknown, "some keys have gone; " + all.error().detail);
+        co_return base::fail(Errc::kUnknown, "some keys were deleted; " + all.error().detail);
     }
     CO_TRY(all);
     co_return last;

@@ -180,22 +180,22 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
     if (auto* needs = std::get_if<NeedsRows>(&attempt.result)) {
         CO_TRY(co_await (needs->is_for_all ? load_rows_once(id, std::move(needs->rows))
                                            : store_.load_rows(std::move(needs->rows))));
-        explain(id, context, began, "waited for keys from the disk");
+        explain(id, context, began, {.kind = model::StepKind::kLoadedKeys});
     } else if (const auto* applied = std::get_if<AwaitApplied>(&attempt.result)) {
         // The outcome is ignored: the next attempt sees it.
         static_cast<void>(co_await host_.outcome(id, applied->at));
-        explain(id, context, began, "waited for an earlier write");
+        explain(id, context, began, {.kind = model::StepKind::kAwaitedWrite});
     } else if (const auto* ceiling = std::get_if<AwaitCeiling>(&attempt.result)) {
         host_.want_ceiling(id, ceiling_for(ceiling->moment));
         CO_TRY(co_await host_.ceiling_reaches(id, ceiling->moment));
-        explain(id, context, began, "waited for a promise of time");
+        explain(id, context, began, {.kind = model::StepKind::kAwaitedCeiling});
     } else if (std::holds_alternative<AwaitClock>(attempt.result)) {
         co_await clock_.ceiling_raised();
-        explain(id, context, began, "waited for the clock of the node");
+        explain(id, context, began, {.kind = model::StepKind::kAwaitedClock});
     } else {
         CHECK(std::holds_alternative<Yield>(attempt.result));
         co_await world_.yield();
-        explain(id, context, began, "let others go first");
+        explain(id, context, began, {.kind = model::StepKind::kYielded});
     }
     co_return Result<void>();
 }
@@ -221,13 +221,12 @@ Task<Result<void>> LocalReplicas::load_rows_once(GroupId id, std::vector<storage
 }
 
 void LocalReplicas::explain(GroupId id, const model::Context& context, time::MonoTime began,
-                            std::string_view what, time::Hlc at) const {
+                            model::Step step) const {
     if (context.explanation != nullptr) {
-        context.explanation->add({.layer = "partition",
-                                  .what = "node " + to_string(world_.node()) + ", group " +
-                                          to_string(id) + ": " + std::string(what),
-                                  .took_us = model::micros_since(began, world_.mono_now()),
-                                  .at = at});
+        step.node = world_.node();
+        step.group = id;
+        step.took_us = model::micros_since(began, world_.mono_now());
+        context.explanation->add(std::move(step));
     }
 }
 

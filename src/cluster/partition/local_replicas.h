@@ -102,7 +102,7 @@ public:
                                          const model::Context& context);
     // Adds a step to the explanation, if the client asked for one.
     void explain(base::GroupId id, const model::Context& context, time::MonoTime began,
-                 std::string_view what, time::Hlc at = {}) const;
+                 model::Step step) const;
 
     // Under a memory limit: notes that keys were used, so that eviction spares them.
     void note_read(Leading& leading, const Record& record, base::ByteView key);

@@ -73,7 +73,7 @@ TEST(Partitions, ASmallRequestWritesNoMoreThanAnEntryHolds) {
         EXPECT_FALSE(written.has_value());
         if (!written) {
             EXPECT_EQ(written.error().code, Errc::kInvalid);
-            EXPECT_NE(written.error().detail.find("changes more"), std::string::npos)
+            EXPECT_NE(written.error().detail.find("do not fit in one log entry"), std::string::npos)
                 << written.error().detail;
         }
     });

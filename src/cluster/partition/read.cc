@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "crdt/header.h"
-#include "model/layer.h"
 #include "partition/evaluation.h"
 #include "partition/reads.h"
 #include "partition/route.h"
@@ -125,22 +124,23 @@ Task<Result<Reply>> Reads::read(GroupId id, const Request& request) {
         const time::MonoTime began = world_.mono_now();
         if (strong) {
             static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
-            replicas_.explain(id, request.context, began, "was sure to lead still");
+            replicas_.explain(id, request.context, began,
+                              {.kind = model::StepKind::kConfirmedLeader});
         } else if (request.context.level == model::Level::kSession) {
             CO_TRY(co_await await_session(id, request.context));
-            replicas_.explain(id, request.context, began, "had what the client has seen");
+            replicas_.explain(id, request.context, began, {.kind = model::StepKind::kCaughtUp});
         }
         Attempt attempt = CO_TRY(try_read(id, CO_TRY(replicas_.here(id)), request, strong, seed));
         if (auto* answered = std::get_if<Answered>(&attempt.result)) {
-            replicas_.explain(id, request.context, began, "read what is applied here",
-                              answered->reply.at);
+            replicas_.explain(id, request.context, began,
+                              {.kind = model::StepKind::kRead, .at = answered->reply.at});
             co_return std::move(answered->reply);
         }
         if (auto* held = std::get_if<HeldBack>(&attempt.result)) {
             const time::MonoTime waited_from = world_.mono_now();
             CO_TRY(co_await await_held_back(id, held->reply.at, strong));
-            replicas_.explain(id, request.context, waited_from, "waited for the standby to have it",
-                              held->reply.at);
+            replicas_.explain(id, request.context, waited_from,
+                              {.kind = model::StepKind::kAwaitedStandby, .at = held->reply.at});
             co_return std::move(held->reply);
         }
         CO_TRY(co_await replicas_.wait(id, attempt, request.context));
@@ -235,9 +235,9 @@ namespace {
 // Adds a step to the explanation, if the client asked for one.
 void explain_layer(const Request& request, base::NodeId node, bool was_in_memory) {
     if (request.context.explanation != nullptr) {
-        request.context.explanation->add(
-            {.layer = std::string(was_in_memory ? model::kMemoryLayer : model::kStoreLayer),
-             .what = "node " + to_string(node) + " had the keys there"});
+        request.context.explanation->add({.kind = was_in_memory ? model::StepKind::kFoundInMemory
+                                                                : model::StepKind::kFoundInStore,
+                                          .node = node});
     }
 }
 

@@ -198,7 +198,7 @@ Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
         if (const Result<void> held = co_await await_standbys(id, reply.at, level); !held) {
             co_return unknown(held.error().detail);
         }
-        replicas_.explain(id, context, began, "waited for another region to have it");
+        replicas_.explain(id, context, began, {.kind = model::StepKind::kReplicated});
     }
     if (!options_.directory_permits(id, epoch) && !MUTANT(partition_checks_permission_once)) {
         co_return unknown("another region may have taken over");

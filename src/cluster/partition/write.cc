@@ -121,9 +121,10 @@ Task<Result<void>> Writes::await_write(GroupId id, const model::Context& context
         CO_TRY(co_await host_.outcome(id, at));
         if (explains) {
             replicas_.explain(id, context, began,
-                              "wrote entry " + std::to_string(at.index) + " of term " +
-                                  std::to_string(at.term) + "; a majority has it on disk",
-                              pending.reply.at);
+                              {.kind = model::StepKind::kCommitted,
+                               .index = at.index,
+                               .term = at.term,
+                               .at = pending.reply.at});
         }
     }
     const Result<LocalReplica> replica = replicas_.here(id);
@@ -271,7 +272,7 @@ Result<std::uint64_t> Writes::append(GroupId id, Leading& leading, const Entry& 
     const base::ByteView body = encoded_.view();
     if (body.size() > kRequestEntryBytesMax) {
         return base::fail(Errc::kInvalid,
-                          "the request changes more at once than an entry of the log holds");
+                          "the request's changes do not fit in one log entry; split it");
     }
     Leading::Bundle& bundle = leading.bundle;
     if (is_bundled && bundle.bytes + body.size() <= kBundleBytesMax &&

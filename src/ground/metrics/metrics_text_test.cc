@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 TEST(MetricsText, IsWhatPrometheusReads) {
     MetricsText text;
-    text.family("distkv_connections", Kind::kGauge, "Clients that are connected.");
+    text.family("distkv_connections", Kind::kGauge, "Open client connections.");
     text.sample({{"protocol", "resp"}}, 7U);
     text.sample({{"protocol", "http"}, {"region", "eu-west"}}, std::uint64_t{12'000'000});
     text.family("distkv_clock_offset_seconds", Kind::kGauge, "Two\nlines and a \\ and a \".");
@@ -19,16 +19,13 @@ TEST(MetricsText, IsWhatPrometheusReads) {
     text.family("distkv_errors_total", Kind::kCounter, "Errors.");
     text.sample({{"what", "a \"b\" \\ c\nd"}}, 0);
     EXPECT_EQ(std::move(text).take(),
-              "# HELP distkv_connections Clients that are connected.\n"
-              "# TYPE distkv_connections gauge\n"
-              "distkv_connections{protocol=\"resp\"} 7\n"
-              "distkv_connections{protocol=\"http\",region=\"eu-west\"} 12000000\n"
-              "# HELP distkv_clock_offset_seconds Two\\nlines and a \\\\ and a \".\n"
-              "# TYPE distkv_clock_offset_seconds gauge\n"
-              "distkv_clock_offset_seconds -0.00025\n"
-              "# HELP distkv_errors_total Errors.\n"
-              "# TYPE distkv_errors_total counter\n"
-              "distkv_errors_total{what=\"a \\\"b\\\" \\\\ c\\nd\"} 0\n");
+              "# HELP distkv_connections Open client connections.\n# TYPE distkv_connections "
+              "gauge\ndistkv_connections{protocol=\"resp\"} "
+              "7\ndistkv_connections{protocol=\"http\",region=\"eu-west\"} 12000000\n# HELP "
+              "distkv_clock_offset_seconds Two\\nlines and a \\\\ and a \".\n# TYPE "
+              "distkv_clock_offset_seconds gauge\ndistkv_clock_offset_seconds -0.00025\n# HELP "
+              "distkv_errors_total Errors.\n# TYPE distkv_errors_total "
+              "counter\ndistkv_errors_total{what=\"a \\\"b\\\" \\\\ c\\nd\"} 0\n");
 }
 
 TEST(MetricsText, NumbersThatAreNone) {

@@ -64,7 +64,7 @@ Task<Replies> Applications::ask(RespClient& client, std::vector<Words> requests,
                                 time::Duration patience) {
     Replies replies = co_await client.ask_all(std::move(requests), patience);
     for (const auto& reply : replies) {
-        if (!reply && reply.error().detail.contains("what is stored cannot be read") &&
+        if (!reply && reply.error().detail.contains("the stored data is corrupt") &&
             damage_.size() < kFindingsMax) {
             damage_.push_back(dated(reply.error().detail));
         }
