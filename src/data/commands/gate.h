@@ -1,6 +1,6 @@
 // The gate. Every command passes admit() before it is queued, planned or run, whether it comes
-// alone, in a pipeline, in MULTI, behind WITH, ASOF or EXPLAIN, or from a script, so this is the one
-// place where a caller's rights are to be checked.
+// alone, in a pipeline, in MULTI, behind WITH, ASOF or EXPLAIN, or from a script, so this is the
+// one place to check a caller's rights.
 #pragma once
 
 #include <cstdint>

@@ -19,7 +19,7 @@ TEST(HttpServer, ListsWhatCanBeAsked) {
         EXPECT_TRUE(people.contains("\nPUT     /v1/kv/{keyspace}/{key}    Writes a key; "))
             << people;
         const std::string programs = co_await client.ask("GET /v1");
-        EXPECT_TRUE(programs.contains(R"({"method":"GET","path":"/health","what":"Says )"))
+        EXPECT_TRUE(programs.contains(R"({"method":"GET","path":"/health","what":"Reports )"))
             << programs;
     });
 }

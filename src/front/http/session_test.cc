@@ -156,11 +156,12 @@ TEST(HttpSession, WhoDoesNotSpeakHttpIsSentAway) {
         HttpClient client = co_await stage.connect();
         co_await client.send(get("a") + "*1\r\n$4\r\nPING\r\n");
         EXPECT_EQ(co_await client.status(), 404);
-        EXPECT_EQ(co_await client.answer(),
-                  "400 Bad Request\nContent-Type: application/problem+json\nConnection: close\n\n"
-                  R"({"type":"/v1/problems/malformed-request","title":"The request is not )"
-                  R"(understood","status":400,"detail":"The first line is not a method, a target )"
-                  "and a version.\"}\n");
+        EXPECT_EQ(
+            co_await client.answer(),
+            "400 Bad Request\nContent-Type: application/problem+json\nConnection: close\n\n"
+            R"({"type":"/v1/problems/malformed-request","title":"The request is )"
+            R"(malformed","status":400,"detail":"The request line must be a method, a target )"
+            "and a version.\"}\n");
         EXPECT_EQ(co_await client.rest(), "");
         EXPECT_EQ(stage.service.http_counters().protocol_errors, 1U);
     });

@@ -123,7 +123,8 @@ TEST(Connections, Commands) {
         {"COMMAND INFO get none",
          "[[\"get\", 2, [readonly, fast], 1, 1, 1, [@read, @string, @fast], [], [], []], (nil)]"},
         {"COMMAND DOCS Get",
-         "[\"get\", [\"summary\", \"Answers a string.\", \"since\", \"1.0.0\", \"group\", "
+         "[\"get\", [\"summary\", \"Returns the string value of a key.\", \"since\", \"1.0.0\", "
+         "\"group\", "
          "\"string\"]]"},
         {"COMMAND GETKEYS MSET a 1 b 2", "[\"a\", \"b\"]"},
         {"COMMAND GETKEYS DEL a b c", "[\"a\", \"b\", \"c\"]"},

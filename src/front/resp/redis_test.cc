@@ -1,4 +1,4 @@
-// Sends thousands of random commands to our server and to Redis, and compares the answers. The known
+// Sends thousands of random commands to DistKV and to Redis, and compares the answers. The known
 // differences are in docs/reference/commands.md, and are not tested here.
 //
 // DISTKV_COMPARE=127.0.0.1:7001 tests a running server instead, and empties it.

@@ -14,7 +14,7 @@ TEST(Level, HasOneNameEverywhere) {
     }
     EXPECT_EQ(parse_level("causal").error().detail,
               "the level 'causal' is not implemented yet; use session");
-    EXPECT_TRUE(parse_level("Strong").error().detail.contains("there are strong, session"));
+    EXPECT_TRUE(parse_level("Strong").error().detail.contains("use strong, session"));
     EXPECT_TRUE(parse_on_lag("").error().detail.contains("redirect, wait"));
 }
 

@@ -237,7 +237,7 @@ void fields(auto& f, Like<Request> auto& request, std::uint8_t written, Explanat
     const std::uint8_t version = f.version(written, kRequestVersion);
     f.field(context.keyspace, "keyspace");
     if (context.keyspace.value == 0 || context.keyspace.value > kKeyspaceIdMax) {
-        f.refuse("keyspace " + to_string(context.keyspace) + " cannot be");
+        f.refuse("invalid keyspace id " + to_string(context.keyspace));
     }
     f.field(request.policy_version, "policy version");
     f.choice(context.level, Level::kSession, "level");

@@ -149,9 +149,9 @@ TEST(Request, AnErrorNamesWhatIsWrong) {
     const Bytes front = head() + Bytes(1, '\0');
     const std::vector<std::pair<Bytes, std::string_view>> table{
         {"\x03", "a request: version 3 of an encoding"},
-        {text("\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00", 10), "a request: keyspace 0 cannot be"},
+        {text("\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00", 10), "a request: invalid keyspace id 0"},
         {text("\x01\x80\x80\x80\x80\x10\x00\x00\x00\x00\x00\x00\x00\x00", 14),
-         "a request: keyspace 4294967296 cannot be"},
+         "a request: invalid keyspace id 4294967296"},
         {text("\x01\x01\x00\x04", 4), "a request: level: 4 is above 3"},
         {head() + "\x81\x80\x01", "a request: watched count: 16385 is above 16384"},
         {head() + "\x01\x03wat", "a request: watched 0: version: the input ends early"},
@@ -220,7 +220,7 @@ TEST(Request, WhatIsTooLargeIsNotSent) {
         {many, "16385 watched keys in one request; at most 16384 are allowed"},
         {request_of(std::vector<Op>(limits::kCommandElementsMax + 1)),
          "16385 operations in one request; at most 16384 are allowed"},
-        {nowhere, "keyspace 0 cannot be"},
+        {nowhere, "invalid keyspace id 0"},
     };
     for (const auto& [request, error] : table) {
         const auto checked = check(request);

@@ -43,11 +43,11 @@ TEST(SessionToken, SaysWhatIsWrong) {
     for (std::size_t i = 2; i < token.size(); ++i) {
         std::string changed = token;
         changed[i] = changed[i] == 'x' ? 'y' : 'x';
-        EXPECT_TRUE(refusal(changed).contains("damaged")) << changed;
-        EXPECT_TRUE(refusal(token.substr(0, i)).contains("damaged")) << i;
+        EXPECT_TRUE(refusal(changed).contains("corrupt")) << changed;
+        EXPECT_TRUE(refusal(token.substr(0, i)).contains("corrupt")) << i;
     }
-    EXPECT_TRUE(refusal(token + "A").contains("damaged"));
-    EXPECT_TRUE(refusal(token + std::string(5000, 'A')).contains("damaged"));
+    EXPECT_TRUE(refusal(token + "A").contains("corrupt"));
+    EXPECT_TRUE(refusal(token + std::string(5000, 'A')).contains("corrupt"));
 }
 
 }  // namespace

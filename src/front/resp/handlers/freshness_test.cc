@@ -84,6 +84,16 @@ TEST(Consistency, IsSaidForOneCommand) {
     });
 }
 
+TEST(Prefixes, TheInnerCommandPassesTheGate) {
+    expect_dialogue({
+        {"EXPLAIN GET", "(error) ERR wrong number of arguments for 'get' command"},
+        {"ASOF -1s SET a 1",
+         "(error) ERR ASOF needs a command that reads keys, such as GET, MGET or TTL, not 'set'"},
+        {"EXPLAIN INCR a", "[]"},
+        {"GET a", "\"1\""},
+    });
+}
+
 TEST(Consistency, ACertificateSaysWhatAnAnswerIsWorth) {
     play([](Stage& stage) -> Task<void> {
         stage.cluster.age_us = 41'500;
@@ -131,7 +141,7 @@ TEST(Consistency, ASessionGoesOnElsewhere) {
                      {"SESSION a b", "(error) ERR SESSION takes at most one argument, a token"}});
         EXPECT_TRUE((co_await second.ask("SESSION hello")).contains("invalid session token"));
         EXPECT_TRUE(
-            (co_await second.ask("SESSION " + token.substr(0, 20) + "\"")).contains("is damaged"));
+            (co_await second.ask("SESSION " + token.substr(0, 20) + "\"")).contains("is corrupt"));
         const time::Hlc now = time::Hlc::at(stage.world.wall_now());
         EXPECT_TRUE((co_await second.ask("SESSION " + model::to_token({8}, {now})))
                         .contains("another cluster"));
