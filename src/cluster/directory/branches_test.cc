@@ -65,7 +65,8 @@ TEST(DirectoryBranches, AreRefusedWhereTheyCannotBe) {
         const std::string why = refusal(state, command);
         EXPECT_TRUE(why.contains(text)) << why;
     };
-    says(OpenBranches{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}}, "is not configured for region 2");
+    says(OpenBranches{kDefault, kAway, {{NodeId{2}}, {NodeId{3}}}},
+         "is not configured for region 2");
     says(SetRegions{kDefault, 1, {}}, "at least one region");
     says(SetRegions{kDefault, 1, {kHome, kHome}}, "named once");
     says(SetRegions{kDefault, 1, {kHome, {7}}}, "there is no region 7");

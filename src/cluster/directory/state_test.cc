@@ -63,7 +63,8 @@ TEST(DirectoryState, SharedSettingsChangeTogetherAndOnce) {
     done(state, first);
     refused(state, ChangeSettings{2, {{"b", {}}, {"a", "z", kIfAbsent}}}, Errc::kNotFound,
             "'a' already exists");
-    refused(state, ChangeSettings{2, {{"c", {}, kIfPresent}}}, Errc::kNotFound, "'c' does not exist");
+    refused(state, ChangeSettings{2, {{"c", {}, kIfPresent}}}, Errc::kNotFound,
+            "'c' does not exist");
     refused(state, ChangeSettings{2, {{"c", std::string(model::kSharedBytesMax - 4, 'v')}}},
             Errc::kInvalid, "bytes in all");
     done(state, ChangeSettings{2, {{"a", {}, kIfPresent}}});

@@ -37,7 +37,7 @@ struct ReactorServices {
     control::Auditor auditor;
     coordinator::Coordinator coordinator;
     ServedCluster served;
-    gateway::Service service;
+    resp::RespService service;
 };
 
 }  // namespace distkv::node

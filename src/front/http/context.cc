@@ -1,0 +1,179 @@
+#include "http/context.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "http/problem.h"
+#include "model/session_token.h"
+
+namespace distkv::http {
+
+using base::Result;
+using service::Cluster;
+using service::Consistency;
+using service::Service;
+using wire::Json;
+
+namespace {
+
+constexpr base::ByteView kSession = "X-DistKV-Session";
+
+// Returns the region that the client names, else that of its address; 0 if it is not known.
+Result<model::RegionId> region_of(Cluster& cluster, const HttpTurn& turn) {
+    const auto said = wire::find_field(turn.request.fields, "X-Region");
+    if (!said) {
+        return cluster.region_of_client(turn.peer).id;
+    }
+    auto found = cluster.find_region(*said);
+    if (!found) {
+        return base::fail(found.error().code, "X-Region: " + found.error().detail);
+    }
+    return found->id;
+}
+
+// Answers to concurrent requests come in any order, so a client may send the tokens of all.
+Result<model::SessionToken> seen_by(Cluster& cluster, wire::HttpFields fields) {
+    model::SessionToken seen;
+    for (const wire::HttpField& field : fields) {
+        if (wire::same_name(field.name, kSession)) {
+            base::ByteView tokens = field.value;
+            do {
+                seen = TRY(service::seen_with(cluster, seen, wire::take_item(tokens)));
+            } while (!tokens.empty());
+        }
+    }
+    return seen;
+}
+
+Result<HttpContext> unchecked_context(Service& service, const HttpTurn& turn,
+                                      base::ByteView keyspace_name) {
+    Cluster& cluster = service.cluster();
+    const service::Keyspace keyspace = TRY(cluster.find_keyspace(keyspace_name));
+    const model::SessionToken session = TRY(seen_by(cluster, turn.request.fields));
+    auto at_stake = std::make_unique<model::SessionToken>(session);
+    model::SessionToken* const kept = at_stake.get();
+    return HttpContext{{.keyspace = keyspace.id,
+                        .level = keyspace.level,
+                        .seen = session.seen,
+                        .client = {base::Bytes(turn.peer.substr(0, model::kClientNameBytesMax)),
+                                   TRY(region_of(cluster, turn))},
+                        .budget = turn.budget,
+                        .session = kept},
+                       std::move(at_stake),
+                       std::string(keyspace_name),
+                       session.seen != time::Hlc{}};
+}
+
+std::string token_of(Cluster& cluster, const HttpContext& context) {
+    return model::to_token(cluster.id(),
+                           {context.seen, context.session->checked, context.session->unprotected});
+}
+
+}  // namespace
+
+std::expected<HttpContext, HttpReply> http_context(Service& service, const HttpTurn& turn,
+                                                   base::ByteView keyspace) {
+    Result<HttpContext> context = unchecked_context(service, turn, keyspace);
+    if (!context) {
+        return std::unexpected(http_problem(context.error(), false));
+    }
+    if (auto lost = http_loss(service, *context)) {
+        return std::unexpected(*std::move(lost));
+    }
+    return *std::move(context);
+}
+
+std::optional<HttpReply> http_loss(Service& service, HttpContext& context) {
+    const model::Losses& losses = service.cluster().losses();
+    if (std::exchange(context.cleared, losses.latest) >= losses.latest) {
+        return std::nullopt;
+    }
+    const auto lost = losses.check(*context.session, context.keyspace_name);
+    if (!lost) {
+        return std::nullopt;
+    }
+    context.seen = context.session->seen;
+    HttpReply reply = http_problem(Problem::kLostInFailover, *lost);
+    add_session(reply, service, context);
+    return reply;
+}
+
+HttpReply http_failure(Service& service, HttpContext& context, const base::Error& error,
+                       bool writes) {
+    auto lost = model::is_lost_in_failover(error) ? http_loss(service, context) : std::nullopt;
+    return lost ? *std::move(lost) : http_problem(error, writes);
+}
+
+Result<Consistency> http_read_level(const HttpTurn& turn, Consistency said,
+                                    model::Context& context) {
+    if (const auto field = wire::find_field(turn.request.fields, "Consistency")) {
+        if (said != Consistency{}) {
+            return base::fail(base::Errc::kInvalid,
+                              "the consistency level is given twice; use either the query or the "
+                              "Consistency header");
+        }
+        said = TRY(service::parse_consistency(*field));
+    }
+    TRY(check(said));
+    if (wire::find_field(turn.request.fields, kSession)) {
+        context.level = model::Level::kSession;
+    }
+    said.apply(context);
+    return said;
+}
+
+Result<HttpView> http_read_options(const HttpTurn& turn, time::WallTime now,
+                                   model::Context& context) {
+    HttpView view = TRY(http_view(turn.target, now));
+    view.consistency = TRY(http_read_level(turn, view.consistency, context));
+    view.certificate =
+        view.certificate ||
+        wire::find_field(turn.request.fields, "X-DistKV-Certificate").value_or("0") != "0";
+    context.as_of = view.as_of;
+    return view;
+}
+
+Result<wire::HttpTarget> http_write_options(const HttpTurn& turn, model::Context& context) {
+    Consistency said = TRY(service::parse_consistency(
+        wire::find_field(turn.request.fields, "Consistency").value_or("")));
+    wire::HttpTarget rest;
+    for (const wire::HttpTarget::Parameter& each : turn.target.query) {
+        if (each.name != "write_level") {
+            rest.query.push_back(each);
+        } else if (!TRY(service::take_parameter(each.name, each.value, said))) {
+            return base::fail(base::Errc::kInvalid, "the write level is given twice; give it once");
+        }
+    }
+    context.level = model::Level::kStrong;
+    context.write_level = said.write_level.value_or(model::WriteLevel::kKeyspace);
+    return rest;
+}
+
+void note_seen(HttpContext& context, time::Hlc at) {
+    context.seen = std::max(context.seen, at);
+    context.session->seen = std::max(context.session->seen, at);
+}
+
+void add_session(HttpReply& reply, Service& service, const HttpContext& context) {
+    const bool has_it =
+        std::ranges::any_of(reply.fields, [](const auto& field) { return field.name == kSession; });
+    if (!has_it && (context.seen != time::Hlc{} || context.has_token)) {
+        reply.fields.push_back({base::Bytes(kSession), token_of(service.cluster(), context)});
+    }
+}
+
+Json age_of(const model::Certificate& certificate) {
+    return certificate.age_us ? Json(static_cast<double>(*certificate.age_us) / 1000) : Json();
+}
+
+Json json_of(const model::Certificate& certificate, Service& service, const HttpContext& context) {
+    Cluster& cluster = service.cluster();
+    return Json::Object{{"level", std::string(name_of(certificate.level))},
+                        {"age_ms", age_of(certificate)},
+                        {"region", cluster.region_of(certificate.node)},
+                        {"node", certificate.node.value},
+                        {"time", to_string(certificate.at)},
+                        {"session", token_of(cluster, context)}};
+}
+
+}  // namespace distkv::http

@@ -1,0 +1,123 @@
+#include "http/problem.h"
+
+#include <algorithm>
+#include <array>
+
+#include "base/check.h"
+#include "wire/http/problem.h"
+
+namespace distkv::http {
+
+using base::Bytes;
+using base::ByteView;
+using base::Errc;
+
+namespace {
+
+constexpr auto kProblemKinds = std::to_array<ProblemKind>({
+    {"malformed-request", 400, "The request is malformed",
+     "The request had no effect. The detail says what is wrong."},
+    {"foreign-origin", 403, "Cross-origin writes are forbidden",
+     "The request had no effect. A browser may write only from a page that this address served."},
+    {"no-such-path", 404, "The path does not exist", "GET / lists all paths."},
+    {"no-such-keyspace", 404, "The keyspace does not exist",
+     "The request had no effect. Create the keyspace first."},
+    {"no-such-key", 404, "The key does not exist",
+     "It was never written, was deleted, or has expired."},
+    {"wrong-method", 405, "The method is not allowed for this path",
+     "The Allow header lists the methods that are."},
+    {"wrong-type", 409, "The key does not hold a string",
+     "Only strings can be read over HTTP; PUT and DELETE work on keys of any type."},
+    {"lost-in-failover", 409, "A failover may have lost writes that this session has seen",
+     "The request had no effect. Continue with the session token of this response."},
+    {"lowers-protection", 409, "The change would lower the protection of a keyspace",
+     "The request had no effect. The detail says how; ?forced=true makes the change anyway."},
+    {"condition-failed", 412, "The precondition failed",
+     "The request had no effect. Read the key again, and retry with its current version."},
+    {"body-too-long", 413, "The body is too long",
+     "The request had no effect. The detail gives the limit."},
+    {"target-too-long", 414, "The key or the request line is too long",
+     "The request had no effect. The detail gives the limit."},
+    {"expectation-unmet", 417, "This expectation cannot be met", "The request had no effect."},
+    {"wrong-node", 421, "This node cannot handle the request",
+     "The request had no effect. Send it to another node."},
+    {"fields-too-long", 431, "The headers are too many or too long",
+     "The request had no effect. The detail gives the limit."},
+    {"unreadable", 500, "The stored data is corrupt",
+     "A retry will not help; an operator has to investigate."},
+    {"not-understood", 501, "The transfer encoding is not supported",
+     "The request had no effect. Send the body with Content-Length, or chunked."},
+    {"nothing-happened", 503, "The service is temporarily unavailable",
+     "The request had no effect. Retry after the seconds in Retry-After."},
+    {"lagging", 503, "The nearest region lags too far for this consistency level",
+     "The request had no effect. Retry later, or drop on_lag=fail to let another region answer."},
+    {"unknown-outcome", 503, "The outcome of the write is unknown",
+     "It may have been applied, or may still be. Read before you retry, unless the write is "
+     "idempotent."},
+    {"not-ready", 503, "This node is not ready", "The detail says what it waits for."},
+    {"too-many-clients", 503, "This node has reached its connection limit",
+     "The request had no effect. Close some connections, or use another node."},
+    {"unknown-version", 505, "This HTTP version is not supported", "Use HTTP/1.1."},
+    {"no-room", 507, "The disk is full, or the memory limit is reached",
+     "The request had no effect. Reads and deletes still work."},
+});
+static_assert(kProblemKinds.size() == static_cast<std::size_t>(Problem::kNoRoom) + 1);
+
+HttpReply problem_as(const ProblemKind& kind, ByteView detail) {
+    const Bytes type = Bytes(kProblemPath) + Bytes(kind.name);
+    wire::ProblemBody body(
+        {.type = type, .title = kind.title, .status = kind.status, .detail = detail});
+    return {.status = kind.status,
+            .fields = {{"Content-Type", Bytes(wire::kProblemContentType)}},
+            .body = std::move(body).take() + '\n'};  // For terminals.
+}
+
+}  // namespace
+
+std::span<const ProblemKind> problem_kinds() {
+    return kProblemKinds;
+}
+
+HttpReply http_problem(Problem kind, ByteView detail) {
+    HttpReply reply = problem_as(kProblemKinds[static_cast<std::size_t>(kind)], detail);
+    if (kind == Problem::kNothingHappened || kind == Problem::kTooManyClients) {
+        reply.fields.push_back({"Retry-After", "1"});
+    }
+    return reply;
+}
+
+HttpReply http_problem(const base::Error& error, bool writes) {
+    switch (error.code) {
+        case Errc::kInvalid:
+        case Errc::kOrphaned:
+        case Errc::kSessionLost:
+            return http_problem(Problem::kMalformed, error.detail);
+        case Errc::kNotFound:
+            return http_problem(Problem::kNoSuchKeyspace, error.detail);
+        case Errc::kRetry:
+            break;
+        case Errc::kRedirect:
+            if (!writes) {
+                return http_problem(Problem::kLagging, error.detail);
+            }
+            break;
+        case Errc::kUnknown:
+            if (writes) {
+                return http_problem(Problem::kUnknownOutcome, error.detail);
+            }
+            break;  // Nothing is lost by reading again.
+        case Errc::kFull:
+            return http_problem(Problem::kNoRoom, error.detail);
+        case Errc::kCorrupt:
+            return http_problem(Problem::kUnreadable, error.detail);
+    }
+    return http_problem(Problem::kNothingHappened, error.detail);
+}
+
+HttpReply http_problem(const wire::HttpError& error) {
+    const auto* kind = std::ranges::find(kProblemKinds, error.status, &ProblemKind::status);
+    CHECK(kind != kProblemKinds.end());
+    return problem_as(*kind, error.what);
+}
+
+}  // namespace distkv::http

@@ -1,0 +1,64 @@
+// Errors over HTTP. Each has a kind, whose type is a path at which any node explains it:
+//
+//     {"type":"/v1/problems/unknown-outcome","title":"The outcome is unknown","status":503,
+//      "detail":"..."}
+//
+// One table (problem.cc) says what the kinds are, for programs, people and the reference.
+#pragma once
+
+#include <cstdint>
+#include <span>
+
+#include "base/result.h"
+#include "http/route.h"
+#include "wire/http.h"
+
+namespace distkv::http {
+
+enum class Problem : std::uint8_t {
+    kMalformed,
+    kForeignOrigin,
+    kNoSuchPath,
+    kNoSuchKeyspace,
+    kNoSuchKey,
+    kWrongMethod,
+    kWrongType,
+    kLostInFailover,
+    kLowersProtection,
+    kConditionFailed,
+    kBodyTooLong,
+    kTargetTooLong,
+    kExpectationUnmet,
+    kWrongNode,
+    kFieldsTooLong,
+    kUnreadable,
+    kNotUnderstood,
+    kNothingHappened,
+    kLagging,
+    kUnknownOutcome,
+    kNotReady,
+    kTooManyClients,
+    kVersionUnknown,
+    kNoRoom,
+};
+
+struct ProblemKind {
+    base::ByteView name;  // The last segment of its type.
+    int status;
+    base::ByteView title;
+    base::ByteView advice;  // What it means for the client.
+};
+std::span<const ProblemKind> problem_kinds();  // In the order of Problem.
+
+inline constexpr base::ByteView kProblemPath = "/v1/problems/";
+
+// `detail` says what is wrong with this one, and what would be right.
+HttpReply http_problem(Problem kind, base::ByteView detail);
+
+// For an error of the cluster (cluster.h says what its errors mean).
+HttpReply http_problem(const base::Error& error, bool writes);
+
+// For a request that the decoder refuses.
+HttpReply http_problem(const wire::HttpError& error);
+
+}  // namespace distkv::http

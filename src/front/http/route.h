@@ -1,0 +1,76 @@
+// An HTTP server answers from a table of routes. The code that builds the server may add to it.
+//
+//     routes.push_back({.method = "GET",
+//                       .path = "/v1/cluster/nodes/{node}",
+//                       .what = "Tells about a node.",
+//                       .answer = [this](const HttpTurn& turn) { return tell(turn); }});
+//
+//     world::Task<HttpReply> Node::tell(const HttpTurn& turn) {
+//         const base::Bytes& node = turn.target.segments[3];
+//         ...
+//         co_return http_json(...);  // or http_problem(Problem::kNoSuchPath, "...")
+//     }
+//
+// A route for GET answers HEAD, too. An error is a problem: problem.h.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "service/counters.h"
+#include "time/budget.h"
+#include "wire/http/http_request.h"
+#include "wire/http/http_target.h"
+#include "world/task.h"
+
+namespace distkv::http {
+
+// One request, while it is answered. Its target has as many segments as the route's path.
+struct HttpTurn {
+    const wire::HttpRequest& request;
+    const wire::HttpTarget& target;
+    time::Budget budget;
+    base::ByteView peer;  // The client's address.
+};
+
+// The session adds the framing fields, Date and Cache-Control.
+struct HttpReply {
+    struct Field {
+        base::Bytes name;
+        base::Bytes value;
+    };
+    int status = 200;
+    std::vector<Field> fields = {};
+    base::Bytes body = {};
+};
+
+struct HttpRoute {
+    base::Bytes method;
+    base::Bytes path;  // "{name}" is a segment of any text.
+    base::Bytes what;  // A one-line description.
+    std::function<world::Task<HttpReply>(const HttpTurn& turn)> answer;
+
+    // Checks the head of a request before its body is read, so `turn` has no body. Returns the
+    // refusal, or nullopt to go on.
+    std::function<std::optional<HttpReply>(const HttpTurn& turn)> refuse = nullptr;
+    std::size_t body_bytes_max = 0;  // A longer body is refused.
+    service::Measured measured = service::Measured::kNot;
+
+    // Examples for programs (openapi.h) and people.
+    struct Parameter {
+        base::Bytes name;
+        base::Bytes example;
+    };
+    std::vector<Parameter> query = {};
+    base::Bytes json = {};  // An example body, if the route takes JSON.
+
+    // Returns `what`, followed by how the body looks.
+    [[nodiscard]] base::Bytes line() const;
+};
+
+HttpReply http_json(base::Bytes json);
+HttpReply http_text(base::Bytes text);
+
+}  // namespace distkv::http

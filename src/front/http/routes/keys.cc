@@ -1,0 +1,99 @@
+#include "http/routes/keys.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "commands/plan.h"
+#include "http/context.h"
+#include "http/problem.h"
+#include "http/routes/past.h"
+
+namespace distkv::http {
+
+using base::Result;
+using wire::Json;
+using world::Task;
+
+namespace {
+
+constexpr std::size_t kNameSegment = 2;  // /v1/keyspaces/{name}/keys
+constexpr std::size_t kKeysUsual = 100;
+constexpr std::size_t kKeysMax = 1000;
+
+// ?after=PLACE&limit=N, and the level.
+Result<service::ScanFrom> page_in(const wire::HttpTarget& target, service::Consistency& said) {
+    service::ScanFrom from{.keys_max = kKeysUsual};
+    for (const auto& [name, value] : target.query) {
+        std::uint64_t number = 0;
+        const char* const end = value.data() + value.size();
+        const auto [stopped, error] = std::from_chars(value.data(), end, number);
+        const bool is_number = error == std::errc() && stopped == end;
+        if (name == "after" && is_number) {
+            from.cursor = number;
+        } else if (name == "limit" && is_number && number >= 1 && number <= kKeysMax) {
+            from.keys_max = number;
+        } else if (!TRY(service::take_parameter(name, value, said))) {
+            return base::fail(
+                base::Errc::kInvalid,
+                "invalid query; use after=CURSOR (the previous page's `next`) and limit=1 to " +
+                    std::to_string(kKeysMax) +
+                    "; level, max_staleness and on_lag work as for a key");
+        }
+    }
+    return from;
+}
+
+Task<HttpReply> tell(service::Service& service, const HttpTurn& turn) {
+    service::Consistency said;
+    auto from = page_in(turn.target, said);
+    if (!from) {
+        co_return http_problem(from.error(), false);
+    }
+    auto context = http_context(service, turn, turn.target.segments.at(kNameSegment));
+    if (!context) {
+        co_return context.error();
+    }
+    if (const auto level = http_read_level(turn, said, *context); !level) {
+        co_return http_problem(level.error(), false);
+    }
+    const model::Context asked = *context;  // A page need not be as recent as the one before.
+    const std::size_t wanted = from->keys_max;
+    Json::Array keys;
+    do {  // A page from the cluster may be empty without being the last.
+        from->keys_max = wanted - keys.size();
+        const auto page = co_await service.cluster().scan(asked, *from);
+        if (!page) {
+            co_return http_failure(service, *context, page.error(), false);
+        }
+        note_seen(*context, page->at);
+        for (const service::ScannedKey& each : page->keys) {
+            Json::Object key;
+            add_bytes(key, "key", each.key);
+            key.emplace_back("type", commands::type_name(each.type));
+            keys.emplace_back(std::move(key));
+        }
+        from->cursor = page->next;
+    } while (from->cursor != 0 && keys.size() < wanted);
+    HttpReply reply = http_json(
+        Json(
+            Json::Object{{"keys", std::move(keys)},
+                         {"next", from->cursor == 0 ? Json() : Json(std::to_string(from->cursor))}})
+            .line() +
+        '\n');
+    add_session(reply, service, *context);
+    co_return reply;
+}
+
+}  // namespace
+
+HttpRoute keys_route(service::Service& service) {
+    return {.method = "GET",
+            .path = "/v1/keyspaces/{name}/keys",
+            .what =
+                "Lists the keys of a keyspace in pages of about 100, or ?limit=; ?after= takes the "
+                "previous page's `next`.",
+            .answer = [&service](const HttpTurn& turn) { return tell(service, turn); },
+            .query = {{"after", "0"}, {"limit", "100"}}};
+}
+
+}  // namespace distkv::http

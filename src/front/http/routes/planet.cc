@@ -1,0 +1,256 @@
+#include "http/routes/planet.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "commands/plan.h"
+#include "http/context.h"
+#include "http/problem.h"
+#include "http/routes/read.h"
+#include "wire/base64.h"
+#include "wire/json.h"
+#include "wire/json_string.h"
+
+namespace distkv::http {
+
+using base::Bytes;
+using base::Result;
+using model::Reply;
+using wire::Json;
+using world::Task;
+
+namespace {
+
+// Kept small: a body is parsed whole before any other client is served.
+constexpr std::size_t kWriteBytesMax = std::size_t{1} << 20;
+
+// "US-EAST": how regions are called in answers.
+Json shown(const std::string& region) {
+    std::string name = region;
+    std::ranges::transform(name, name.begin(), [](char c) {
+        return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+    });
+    return name.empty() ? Json() : Json(std::move(name));
+}
+Json shown(const std::vector<std::string>& regions) {
+    Json::Array names;
+    for (const std::string& region : regions) {
+        names.push_back(shown(region));
+    }
+    return names;
+}
+
+Json millis(time::Duration span) {
+    return static_cast<double>(
+               std::chrono::duration_cast<std::chrono::microseconds>(span).count()) /
+           1000;
+}
+
+struct Write {
+    Bytes key;
+    Bytes value;
+};
+Result<Write> parse_write(base::ByteView body) {
+    constexpr const char* kRight = R"(; for example: {"key":"user:123","value":"data"})";
+    const auto json = wire::parse_json(body);
+    if (!json) {
+        return base::fail(base::Errc::kInvalid, json.error().detail + kRight);
+    }
+    const Json* const key = json->find("key");
+    const Json* const value = json->find("value");
+    if (key == nullptr || key->text() == nullptr || value == nullptr || value->text() == nullptr ||
+        json->members()->size() != 2) {
+        return base::fail(
+            base::Errc::kInvalid,
+            std::string("the body must have exactly two members, the strings key and value") +
+                kRight);
+    }
+    if (key->text()->size() > base::limits::kKeyBytesMax) {
+        return base::fail(
+            base::Errc::kInvalid,
+            "a key has at most " + std::to_string(base::limits::kKeyBytesMax) + " bytes");
+    }
+    return Write{*key->text(), *value->text()};
+}
+
+Result<void> take_write_level(const HttpTurn& turn, model::Context& context) {
+    return http_no_query(TRY(http_write_options(turn, context)));
+}
+
+// ---- What answers say
+
+HttpReply said(Json::Object members) {
+    return http_json(Json(std::move(members)).line() + '\n');
+}
+
+Json source_of(const model::Explanation& how) {
+    Json source;
+    for (const model::Step& step : how.steps()) {
+        source = step.kind == model::StepKind::kFoundInMemory  ? Json("cache")
+                 : step.kind == model::StepKind::kFoundInStore ? Json("db")
+                                                               : std::move(source);
+    }
+    return source;
+}
+
+// A missing key is also answered with the region and the age, for programs that look for them.
+HttpReply no_such_key(const Json::Object& facts) {
+    HttpReply reply = http_problem(Problem::kNoSuchKey, {});
+    Json::Object members = *wire::parse_json(reply.body)->members();
+    members.insert(members.end(), facts.begin(), facts.end());
+    reply.body = Json(std::move(members)).line() + '\n';
+    return reply;
+}
+
+HttpReply say_value(const Reply& found, Json::Object facts) {
+    CHECK(found.answers.size() == 2);
+    const auto info = std::get<model::KeyInfo>(found.answers[0].answer);
+    if (info.type == 0) {
+        return no_such_key(facts);
+    }
+    const auto* value = std::get_if<model::MaybeBytes>(&found.answers[1].answer);
+    if (value == nullptr) {
+        return http_problem(Problem::kWrongType, "the key holds a value of type " +
+                                                     Bytes(commands::type_name(info.type)));
+    }
+    const Bytes bytes = value->value_or(Bytes());
+    const bool text = wire::is_text(bytes);
+    Json::Object members{{text ? "value" : "value_base64", text ? bytes : wire::to_base64(bytes)},
+                         {"version", to_string(found.answers[1].version)}};
+    members.insert(members.end(), facts.begin(), facts.end());
+    return said(std::move(members));
+}
+
+// ---- Handlers
+
+class Planet {
+public:
+    Planet(service::Service& service, service::Regions& regions)
+        : service_(service), regions_(regions) {}
+
+    [[nodiscard]] Task<HttpReply> write(const HttpTurn& turn) const {
+        const time::MonoTime began = service_.world().pass_began();
+        const auto asked = parse_write(turn.request.body);
+        auto context = asked ? http_context(service_, turn, service::kDefaultKeyspace)
+                             : std::unexpected(http_problem(asked.error(), true));
+        if (!context) {
+            co_return context.error();
+        }
+        if (const auto taken = take_write_level(turn, *context); !taken) {
+            co_return http_problem(taken.error(), true);
+        }
+        const auto done = co_await service_.cluster().run(
+            *context, {{asked->key, model::Set{.value = asked->value, .lifetime = {}}}}, {});
+        if (!done) {
+            co_return http_failure(service_, *context, done.error(), true);
+        }
+        if (const auto* error = std::get_if<base::Error>(&done->answers.at(0).answer)) {
+            co_return http_problem(*error, true);
+        }
+        const service::Spread spread =
+            regions_.spread_of(context->keyspace, asked->key, done->replicated_to);
+        HttpReply reply = said({{"primary_region", shown(spread.primary)},
+                                {"replicated_to", shown(spread.acknowledged)},
+                                {"replicating_to", shown(spread.on_the_way)},
+                                {"version", to_string(done->answers[0].version)},
+                                {"region", shown(regions_.here())},
+                                {"latency_ms", millis(service_.world().mono_now() - began)}});
+        note_seen(*context, done->at);
+        add_session(reply, service_, *context);
+        co_return reply;
+    }
+
+    [[nodiscard]] Task<HttpReply> read(const HttpTurn& turn) const {
+        const time::MonoTime began = service_.world().pass_began();
+        const Bytes& key = turn.target.segments[1];
+        auto context = http_context(service_, turn, service::kDefaultKeyspace);
+        if (!context) {
+            co_return context.error();
+        }
+        const auto view = view_of(turn, *context);
+        if (!view) {
+            co_return http_problem(view.error(), false);
+        }
+        model::Explanation how;
+        model::Certificate certificate;
+        context->explanation = &how;
+        context->certificate = &certificate;
+        const auto found =
+            co_await http_read(service_, *context, {{key, model::Look{}}, {key, model::Get{}}});
+        if (!found) {
+            co_return http_failure(service_, *context, found.error(), false);
+        }
+        note_seen(*context, found->at);
+        Json::Object facts{{"region", shown(service_.cluster().region_of(certificate.node))},
+                           {"source", source_of(how)},
+                           {"age_ms", age_of(certificate)},
+                           {"latency_ms", millis(service_.world().mono_now() - began)}};
+        if (view->certificate) {
+            facts.emplace_back("certificate", json_of(certificate, service_, *context));
+        }
+        HttpReply reply = say_value(*found, std::move(facts));
+        add_session(reply, service_, *context);
+        co_return reply;
+    }
+
+    [[nodiscard]] Task<HttpReply> stats(const HttpTurn& turn) const {
+        const service::PlanetFacts facts = co_await regions_.facts(turn.budget);
+        Json::Array regions;
+        std::uint64_t healthy = 0;
+        for (const service::RegionFacts& region : facts.regions) {
+            healthy += region.healthy ? 1 : 0;
+            regions.emplace_back(
+                Json::Object{{"region", shown(region.name)},
+                             {"total_records", region.records ? Json(*region.records) : Json()},
+                             {"healthy", region.healthy}});
+        }
+        co_return said({{"regions", std::move(regions)},
+                        {"healthy_regions", healthy},
+                        {"replication_enabled", facts.replicates}});
+    }
+
+private:
+    [[nodiscard]] Result<HttpView> view_of(const HttpTurn& turn, model::Context& context) const {
+        HttpView view = TRY(http_read_options(turn, service_.world().wall_now(), context));
+        if (view.as_of || view.versions_max > 0) {
+            return base::fail(base::Errc::kInvalid,
+                              "as_of and history are not supported here; use /v1/kv/default/{key}");
+        }
+        return view;
+    }
+
+    service::Service& service_;
+    service::Regions& regions_;
+};
+
+}  // namespace
+
+std::vector<HttpRoute> planet_routes(service::Service& service, service::Regions& regions) {
+    const auto by =
+        [planet = Planet(service, regions)](Task<HttpReply> (Planet::*how)(const HttpTurn&) const) {
+            return [planet, how](const HttpTurn& turn) { return (planet.*how)(turn); };
+        };
+    return {{.method = "POST",
+             .path = "/write",
+             .what = "Writes a key, and reports which regions have it.",
+             .answer = by(&Planet::write),
+             .body_bytes_max = kWriteBytesMax,
+             .measured = service::Measured::kWrite,
+             .json = R"({"key":"user:123","value":"data"})"},
+            {.method = "GET",
+             .path = "/read/{key}",
+             .what = "Returns a value and a bound on its staleness; ?level= overrides the "
+                     "keyspace's consistency level.",
+             .answer = by(&Planet::read),
+             .measured = service::Measured::kRead,
+             .query = {{"level", "strong"}}},
+            {.method = "GET",
+             .path = "/stats",
+             .what = "Lists the regions with their health and key counts.",
+             .answer = by(&Planet::stats)}};
+}
+
+}  // namespace distkv::http

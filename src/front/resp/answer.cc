@@ -1,0 +1,264 @@
+#include "resp/answer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "model/slot.h"
+#include "resp/error_text.h"
+#include "resp/losses.h"
+
+namespace distkv::resp {
+
+using base::Errc;
+using base::Result;
+using model::Done;
+using model::OpReply;
+using model::Reply;
+
+namespace {
+
+// Returns the latest write that the client can know of by that answer. A key's version implies all
+// that its writer knew. A missing key has no version for its removal, so `at` counts.
+time::Hlc told_by(const OpReply& answer, time::Hlc at) {
+    return answer.version == model::Version{} ? at : answer.version.hlc;
+}
+
+void remember(Connection& client, time::Hlc told, bool writes) {
+    if (writes || !MUTANT(gateway_sessions_forget_reads)) {
+        client.seen = std::max(client.seen, told);
+    }
+}
+
+// Whether the action's answer is the same, whatever the key held.
+bool tells_nothing(const model::Action& action) {
+    const auto* const set = std::get_if<model::Set>(&action);
+    return set != nullptr && set->when == model::Set::When::kAlways && !set->wants_old;
+}
+
+void say_reply(Turn& turn, const Plan& plan, const Result<Reply>& reply, bool writes) {
+    if (!reply) {
+        say_failure(turn, reply.error(), writes);
+        return;
+    }
+    for (const OpReply& answer : reply->answers) {
+        remember(turn.client, writes ? reply->at : told_by(answer, reply->at), writes);
+    }
+    plan.say({.of = reply->answers, .at = reply->at}, turn.out);
+}
+
+// Returns the error when some of several independent operations failed. If part of a write may have
+// happened, its outcome is unknown: a client that retries must know that it may apply twice.
+base::Error failure_of(std::span<const Result<Done>> results, bool writes) {
+    const base::Error* first = nullptr;
+    const base::Error* unknown = nullptr;
+    std::size_t done = 0;
+    for (const Result<Done>& each : results) {
+        if (each) {
+            ++done;
+            continue;
+        }
+        first = first == nullptr ? &each.error() : first;
+        unknown = each.error().code == Errc::kUnknown ? &each.error() : unknown;
+    }
+    CHECK(first != nullptr);
+    if (writes && done > 0) {
+        return {.code = Errc::kUnknown,
+                .detail = std::to_string(done) + " of " + std::to_string(results.size()) +
+                          " keys were written; " + first->detail};
+    }
+    return unknown != nullptr ? *unknown : *first;
+}
+
+void say_results(Turn& turn, const Plan& plan, std::vector<Result<Done>> results, bool writes) {
+    if (!std::ranges::all_of(results, [](const auto& each) { return each.has_value(); })) {
+        for (const Result<Done>& each : results) {
+            if (each) {
+                remember(turn.client, each->at, writes);  // The client hears of this part.
+            }
+        }
+        say_failure(turn, failure_of(results, writes), writes);
+        return;
+    }
+    std::vector<OpReply> answers;
+    answers.reserve(results.size());
+    time::Hlc at;
+    for (Result<Done>& each : results) {
+        at = std::max(at, each->at);
+        answers.push_back(std::move(each->reply));
+    }
+    remember(turn.client, at, writes);
+    plan.say({.of = answers, .at = at}, turn.out);
+}
+
+}  // namespace
+
+bool is_keyless(const model::Op& op) {
+    return op.key.empty() && std::holds_alternative<model::Call>(op.action);
+}
+
+Result<void> make_plan(const Turn& turn, Plan& plan) {
+    const Command& command = turn.command;
+    if (const auto* const make = std::get_if<MakePlan>(&command.how)) {
+        return (*make)(turn.words, plan);
+    }
+    if (const auto* const make = std::get_if<PlanHere>(&command.how)) {
+        return (*make)(turn, plan);
+    }
+    plan.ops.push_back(
+        commands::call_of(turn.words, command.flags, command.keys, turn.client.version));
+    plan.say = commands::say::encoded;
+    return {};
+}
+
+void learn(Connection& client, const model::Action& action, model::SlotId slot, const Done& done) {
+    const bool writes = model::writes(action);
+    if (tells_nothing(action)) {
+        client.written.add(slot, done.at);
+    } else {
+        remember(client, writes ? done.at : told_by(done.reply, done.at), writes);
+    }
+}
+
+model::Level level_of(const Connection& client) {
+    return client.consistency.level.value_or(client.keyspace ? client.keyspace->level
+                                                             : model::Level::kStrong);
+}
+
+Result<model::KeyspaceId> keyspace_of(const Turn& turn) {
+    if (!turn.client.keyspace) {
+        turn.client.keyspace = TRY(turn.service.cluster().find_keyspace(service::kDefaultKeyspace));
+    }
+    return turn.client.keyspace->id;
+}
+
+Result<model::Context> context_of(const Turn& turn) {
+    Connection& client = turn.client;
+    const base::ByteView name = client.name.empty() ? client.peer : client.name;
+    const model::KeyspaceId keyspace = TRY(keyspace_of(turn));
+    if (!client.region) {
+        client.region = turn.service.cluster().region_of_client(client.peer);
+    }
+    client.at_stake.seen = client.session();
+    model::Context context{
+        .keyspace = keyspace,
+        .level = client.keyspace->level,
+        .seen = client.at_stake.seen,
+        .as_of = {},
+        .client = {base::Bytes(name.substr(0, model::kClientNameBytesMax)), client.region->id},
+        .budget = turn.service.budget(),
+        .session = &client.at_stake,
+        .cleared = client.cleared()};
+    client.consistency.apply(context);
+    return context;
+}
+
+Result<model::Context> context_of(const Turn& turn, std::span<const model::Op> ops) {
+    model::Context context = TRY(context_of(turn));
+    // The leader stamps writes above all that the client knows.
+    if (std::ranges::none_of(
+            ops, [](const auto& op) { return model::writes(op.action) || model::is_wide(op); })) {
+        context.seen = turn.client.seen;
+        for (const model::Op& op : ops) {
+            context.seen = std::max(context.seen, turn.client.written.of(model::slot_of(op.key)));
+        }
+    }
+    if (turn.client.tracked) {
+        turn.service.tracking().adjust(turn.client, ops, context);
+    }
+    return context;
+}
+
+std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
+    const bool any_replica = level_of(turn.client) != model::Level::kStrong && !plan.writes();
+    if (!turn.client.chooses_nodes || plan.ops.empty() || any_replica ||
+        is_keyless(plan.ops.front())) {
+        return std::nullopt;
+    }
+    const auto keyspace = keyspace_of(turn);
+    if (!keyspace) {
+        return std::nullopt;  // The code that executes the plan reports the error.
+    }
+    const model::SlotId slot = model::slot_of(plan.ops.front().key);
+    for (const model::Op& op : std::span(plan.ops).subspan(1)) {
+        if (model::slot_of(op.key) != slot) {
+            return std::nullopt;
+        }
+    }
+    const auto leader = turn.service.cluster().led_elsewhere(*keyspace, slot);
+    if (!leader) {
+        return std::nullopt;
+    }
+    return "MOVED " + to_string(slot) + " " + leader->host + ":" + std::to_string(leader->port);
+}
+
+bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {
+    Connection& client = turn.client;
+    if (client.tracked || !client.keyspace || !client.region) {
+        return false;
+    }
+    model::Context context{.keyspace = client.keyspace->id,
+                           .level = client.keyspace->level,
+                           .seen = std::max(client.seen, client.written.of(slot)),
+                           .client = {.region = client.region->id}};
+    client.consistency.apply(context);
+    const auto value = turn.service.cluster().get_now(context, slot, key);
+    if (!value) {
+        return false;
+    }
+    ++turn.service.counters().answered_at_once;
+    remember(client, value->version.hlc, false);
+    turn.out.bulk(value->bytes);
+    return true;
+}
+
+bool answer_at_once(Turn& turn, const Plan& plan) {
+    const auto context = context_of(turn, plan.ops);
+    if (!context) {
+        turn.out.error(error_text(context.error(), plan.writes()));
+        return true;
+    }
+    return answer_at_once(turn, plan, *context);
+}
+
+bool answer_at_once(Turn& turn, const Plan& plan, const model::Context& context) {
+    const bool writes = plan.writes();
+    if (writes || (plan.is_split && plan.ops.size() > 1)) {
+        return false;
+    }
+    const auto reply = turn.service.cluster().read_now(context, plan.ops);
+    if (!reply) {
+        return false;
+    }
+    ++turn.service.counters().answered_at_once;
+    CHECK(!reply->has_value() || (*reply)->answers.size() == plan.ops.size());
+    say_reply(turn, plan, *reply, writes);
+    return true;
+}
+
+world::Task<void> answer_after_waiting(Turn& turn, Plan& plan, model::Context context) {
+    const bool writes = plan.writes();
+    const std::size_t ops = plan.ops.size();
+    service::Cluster& cluster = turn.service.cluster();
+    if (writes) {
+        context.level = model::Level::kStrong;
+    }
+    if ((plan.is_split && ops > 1) || context.level != model::Level::kStrong) {
+        auto results = co_await cluster.run_each(std::move(context), plan.ops);
+        CHECK(results.size() == ops);
+        say_results(turn, plan, std::move(results), writes);
+        co_return;
+    }
+    const model::KeyspaceId keyspace = context.keyspace;
+    std::vector<base::Bytes> awaited;
+    turn.service.waiters().note_awaited(keyspace, plan.ops, awaited);
+    const auto reply = co_await cluster.run(std::move(context), std::move(plan.ops), {});
+    if (!awaited.empty()) {
+        co_await turn.service.waiters().offer(keyspace, std::move(awaited));
+    }
+    CHECK(!reply.has_value() || reply->answers.size() == ops);
+    say_reply(turn, plan, reply, writes);
+}
+
+}  // namespace distkv::resp

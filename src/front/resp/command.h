@@ -1,0 +1,53 @@
+// A command: what clients are told about it, and how it is executed. There are four ways:
+//
+//     MakePlan, Run operations on keys, executed by the session, alone or in a transaction
+//     PlanHere      the same, with something that only this node knows
+//     AnswerNow     answered from what this node knows, without waiting
+//     AnswerLater   a conversation with the cluster; not inside of a transaction
+#pragma once
+
+#include <cstdint>
+#include <variant>
+
+#include "commands/table.h"
+#include "resp/connection.h"
+#include "resp/service.h"
+#include "world/task.h"
+
+namespace distkv::resp {
+
+// One command that has passed admit(), while it is answered. The words stay in place until then.
+struct Turn {
+    RespService& service;
+    Connection& client;
+    const Command& command;
+    wire::RespArguments words;
+    wire::RespWriter& out;
+};
+using PlanHere = base::Result<void> (*)(const Turn& turn, commands::Plan& plan);
+using AnswerNow = void (*)(Turn& turn);
+using AnswerLater = world::Task<void> (*)(Turn& turn);
+
+using commands::Container;
+using commands::MakePlan;
+using commands::Plan;
+namespace flag = commands::flag;
+
+using How = std::variant<Container, MakePlan, commands::Run, PlanHere, AnswerNow, AnswerLater>;
+struct Command : commands::Row<How> {};
+
+// Whether it becomes operations on keys: see make_plan().
+inline bool is_planned(const Command& command) {
+    return std::holds_alternative<MakePlan>(command.how) ||
+           std::holds_alternative<PlanHere>(command.how) ||
+           std::holds_alternative<commands::Run>(command.how);
+}
+
+// Commands about all keys are not measured: their time depends only on the number of keys.
+inline service::Measured measured(const Command& command) {
+    return command.keys.first == 0 && command.keys.find == nullptr ? service::Measured::kNot
+           : (command.flags & flag::kWrite) != 0                   ? service::Measured::kWrite
+                                                                   : service::Measured::kRead;
+}
+
+}  // namespace distkv::resp

@@ -1,0 +1,138 @@
+// The handlers of the commands; command_table.cc maps names to them.
+#pragma once
+
+#include "resp/command.h"
+
+namespace distkv::resp {
+
+// The version of Redis whose commands are served. Clients decide by it what they may send.
+inline constexpr base::ByteView kRedisVersion = "7.2.0";
+
+namespace answer {
+using world::Task;
+
+// keyspace.cc
+Task<void> scan(Turn& turn);
+Task<void> keys(Turn& turn);
+Task<void> dbsize(Turn& turn);
+Task<void> flushdb(Turn& turn);
+Task<void> flushall(Turn& turn);
+Task<void> randomkey(Turn& turn);
+
+// prefixes.cc
+Task<void> asof(Turn& turn);
+Task<void> explain(Turn& turn);
+Task<void> with(Turn& turn);
+
+// freshness.cc
+void readonly(Turn& turn);
+void readwrite(Turn& turn);
+void consistency(Turn& turn);
+void session(Turn& turn);
+void region(Turn& turn);
+
+// transaction.cc
+void multi(Turn& turn);
+void discard(Turn& turn);
+void unwatch(Turn& turn);
+Task<void> exec(Turn& turn);
+Task<void> watch(Turn& turn);
+
+// scripts.cc
+base::Result<void> eval(const Turn& turn, Plan& plan);
+base::Result<void> evalsha(const Turn& turn, Plan& plan);
+base::Result<void> fcall(const Turn& turn, Plan& plan);
+void script_load(Turn& turn);
+void script_exists(Turn& turn);
+void script_flush(Turn& turn);
+void script_kill(Turn& turn);
+
+// functions.cc
+Task<void> function_load(Turn& turn);
+Task<void> function_delete(Turn& turn);
+Task<void> function_flush(Turn& turn);
+Task<void> function_restore(Turn& turn);
+void function_dump(Turn& turn);
+void function_list(Turn& turn);
+void function_stats(Turn& turn);
+
+// greeting.cc
+void ping(Turn& turn);
+void echo(Turn& turn);
+void hello(Turn& turn);
+void auth(Turn& turn);
+void select(Turn& turn);
+void quit(Turn& turn);
+void reset(Turn& turn);
+void say_ok(Turn& turn);
+void client_id(Turn& turn);
+void client_getname(Turn& turn);
+void client_setname(Turn& turn);
+void client_setinfo(Turn& turn);
+void client_maint_notifications(Turn& turn);
+void client_on_or_off(Turn& turn);
+
+// channel_commands.cc
+Task<void> subscribe(Turn& turn);
+Task<void> psubscribe(Turn& turn);
+Task<void> ssubscribe(Turn& turn);
+void unsubscribe(Turn& turn);
+void punsubscribe(Turn& turn);
+void sunsubscribe(Turn& turn);
+void pubsub_channels(Turn& turn);
+void pubsub_shardchannels(Turn& turn);
+void pubsub_numsub(Turn& turn);
+void pubsub_shardnumsub(Turn& turn);
+void pubsub_numpat(Turn& turn);
+base::Result<void> publish(const Turn& turn, Plan& plan);
+
+// tracking_commands.cc
+Task<void> client_tracking(Turn& turn);
+void client_caching(Turn& turn);
+void client_getredir(Turn& turn);
+void client_trackinginfo(Turn& turn);
+
+// ../blocking.cc
+void client_unblock(Turn& turn);
+
+// clients.cc
+void client_info(Turn& turn);
+void client_list(Turn& turn);
+void client_kill(Turn& turn);
+
+// config.cc
+void config_get(Turn& turn);
+Task<void> config_set(Turn& turn);
+void config_resetstat(Turn& turn);
+
+// info.cc
+Task<void> info(Turn& turn);
+
+// server_facts.cc
+void time(Turn& turn);
+void role(Turn& turn);
+void lastsave(Turn& turn);
+void wait(Turn& turn);
+void slowlog_get(Turn& turn);
+void slowlog_len(Turn& turn);
+void slowlog_reset(Turn& turn);
+
+// command_facts.cc
+void command(Turn& turn);
+void command_count(Turn& turn);
+void command_info(Turn& turn);
+void command_docs(Turn& turn);
+void command_list(Turn& turn);
+void command_getkeys(Turn& turn);
+void help(Turn& turn);
+
+// cluster_facts.cc
+void cluster_slots(Turn& turn);
+void cluster_shards(Turn& turn);
+void cluster_nodes(Turn& turn);
+void cluster_info(Turn& turn);
+void cluster_myid(Turn& turn);
+void cluster_keyslot(Turn& turn);
+}  // namespace answer
+
+}  // namespace distkv::resp

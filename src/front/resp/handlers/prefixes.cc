@@ -1,0 +1,158 @@
+// Commands that stand before another one, and change how it is answered:
+//
+//     ASOF moment command ...   what only reads, as it would have been answered then
+//     EXPLAIN command ...       does it, and tells how, instead of the answer
+//     WITH level command ...    what it reads is as recent as that (consistency.h)
+#include "base/format.h"
+#include "model/session_token.h"
+#include "resp/answer.h"
+#include "resp/command_table.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
+#include "time/moment_text.h"
+
+namespace distkv::resp::answer {
+
+using base::Result;
+
+namespace {
+
+// The command behind a prefix.
+struct Inner {
+    Turn turn;
+    Plan plan;
+};
+
+Result<Inner> plan_inner(const Turn& outer, wire::RespArguments words, bool only_reads) {
+    const Command& command = *TRY(admit(outer.client, words));
+    if (!is_planned(command) || (only_reads && (command.flags & flag::kReadonly) == 0)) {
+        return refuse(fmt::format("ERR {} needs a command that {}, not '{}'",
+                                  commands::upper_case(outer.command.name),
+                                  only_reads ? "reads keys, such as GET, MGET or TTL"
+                                             : "works on keys, such as GET or SET",
+                                  command.name));
+    }
+    Inner inner{.turn = {outer.service, outer.client, command, words, outer.out}};
+    TRY(make_plan(inner.turn, inner.plan));
+    return inner;
+}
+
+void say(const model::Certificate& certificate, Turn& turn) {
+    if (certificate.node == base::NodeId{}) {
+        turn.out.null();  // The command failed.
+        return;
+    }
+    service::Cluster& cluster = turn.service.cluster();
+    const auto pair = [&turn](base::ByteView name, base::ByteView value) {
+        turn.out.bulk(name);
+        turn.out.bulk(value);
+    };
+    turn.out.map(certificate.write_level ? 7 : 6);
+    pair("level", name_of(certificate.level));
+    turn.out.bulk("age_ms");
+    if (certificate.age_us) {
+        turn.out.integer(static_cast<std::int64_t>(*certificate.age_us + 999) / 1000);
+    } else {
+        turn.out.null();
+    }
+    pair("region", cluster.region_of(certificate.node));
+    pair("node", to_string(certificate.node));
+    pair("time", to_string(certificate.at));
+    pair("session", model::to_token(cluster.id(), turn.client.token()));
+    if (certificate.write_level) {
+        pair("write_level", service::word_for(*certificate.write_level));
+    }
+}
+
+}  // namespace
+
+// WITH [level] [ONLAG word] [WRITE level] [CERTIFICATE] command ...
+Task<void> with(Turn& turn) {
+    auto words = turn.words.subspan(1);
+    Result<service::Consistency> wanted = service::Consistency{};
+    if (!says(words[0], "CERTIFICATE")) {
+        wanted = service::take_consistency(words);
+    }
+    auto context = wanted ? context_of(turn) : std::unexpected(wanted.error());
+    if (!context) {
+        turn.out.error(error_text(context.error(), false));
+        co_return;
+    }
+    wanted->apply(*context);
+    const bool certified = !words.empty() && says(words[0], "CERTIFICATE");
+    words = words.subspan(certified ? 1 : 0);
+    if (words.empty()) {
+        turn.out.error("ERR WITH needs a command, for example: WITH strong GET greeting");
+        co_return;
+    }
+    auto inner = plan_inner(turn, words, false);
+    if (!inner) {
+        turn.out.error(inner.error().detail);
+        co_return;
+    }
+    if (turn.client.tracked) {
+        turn.service.tracking().note_reads(turn.client, inner->plan.ops);
+        turn.service.tracking().adjust(turn.client, inner->plan.ops, *context);
+    }
+    model::Certificate certificate;
+    if (certified) {
+        context->certificate = &certificate;
+        turn.out.array(2);
+    }
+    if (!answer_at_once(inner->turn, inner->plan, *context)) {
+        co_await answer_after_waiting(inner->turn, inner->plan, *context);
+    }
+    if (certified) {
+        say(certificate, turn);
+    }
+}
+
+Task<void> asof(Turn& turn) {
+    const auto moment = time::parse_past(turn.words[1], turn.service.world().wall_now());
+    if (!moment) {
+        turn.out.error("ERR " + moment.error().detail);
+        co_return;
+    }
+    auto inner = plan_inner(turn, turn.words.subspan(2), true);
+    if (!inner) {
+        turn.out.error(inner.error().detail);
+        co_return;
+    }
+    auto context = context_of(turn);
+    if (!context) {
+        turn.out.error(error_text(context.error(), false));
+        co_return;
+    }
+    context->as_of = *moment;
+    co_await answer_after_waiting(inner->turn, inner->plan, *std::move(context));
+}
+
+Task<void> explain(Turn& turn) {
+    base::Bytes answer;
+    wire::RespWriter unsaid(answer, turn.client.version);
+    auto inner = plan_inner(turn, turn.words.subspan(1), false);
+    if (!inner) {
+        turn.out.error(inner.error().detail);
+        co_return;
+    }
+    auto context = context_of(turn);
+    if (!context) {
+        turn.out.error(error_text(context.error(), false));
+        co_return;
+    }
+    model::Explanation how;
+    context->explanation = &how;
+    Turn quiet{turn.service, turn.client, inner->turn.command, inner->turn.words, unsaid};
+    co_await answer_after_waiting(quiet, inner->plan, *std::move(context));
+    const bool failed = unsaid.errors() > 0;
+    turn.out.array(how.steps().size() + (failed ? 1 : 0));
+    for (const model::Step& step : how.steps()) {
+        turn.out.bulk(to_string(step));
+    }
+    if (failed) {
+        turn.out.bulk("answer: " + answer.substr(1, answer.find('\r') - 1));
+    }
+}
+
+}  // namespace distkv::resp::answer

@@ -1,0 +1,94 @@
+// Small questions about the server: TIME, ROLE, LASTSAVE, WAIT, SLOWLOG.
+
+#include <algorithm>
+
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
+
+namespace distkv::resp::answer {
+
+using namespace std::chrono_literals;
+
+void time(Turn& turn) {
+    const auto now = turn.service.world().wall_now().time_since_epoch();
+    const std::int64_t micros = distkv::time::to_micros(now);
+    turn.out.array(2);
+    turn.out.bulk(std::to_string(micros / 1'000'000));
+    turn.out.bulk(std::to_string(micros % 1'000'000));
+}
+
+void role(Turn& turn) {
+    turn.out.array(3);
+    turn.out.bulk("master");
+    turn.out.integer(0);
+    turn.out.array(0);
+}
+
+// All that has been acknowledged is on disk.
+void lastsave(Turn& turn) {
+    turn.out.integer(turn.service.world().wall_now().time_since_epoch() / 1s);
+}
+
+// A majority had each write before it was acknowledged. Nothing is known of the other replicas, so
+// waiting would not change the answer.
+void wait(Turn& turn) {
+    const auto timeout = integer_in(turn.words[2]);
+    if (!integer_in(turn.words[1])) {
+        turn.out.error(kNotAnInteger);
+        return;
+    }
+    if (!timeout || *timeout < 0) {
+        turn.out.error(timeout ? "ERR timeout is negative"
+                               : "ERR timeout is not an integer or out of range");
+        return;
+    }
+    service::Cluster& cluster = turn.service.cluster();
+    const auto first = cluster.find_keyspace(service::kDefaultKeyspace);
+    std::uint64_t copies = first ? cluster.copies_certain(first->id) : 1;
+    for (const model::KeyspaceId keyspace : turn.client.selected) {
+        copies = std::min(copies, cluster.copies_certain(keyspace));
+    }
+    turn.out.integer(static_cast<std::int64_t>(copies) - 1);
+}
+
+void slowlog_get(Turn& turn) {
+    const std::int64_t wanted =
+        turn.words.size() == 3 ? integer_in(turn.words[2]).value_or(-2) : 10;
+    if (turn.words.size() > 3) {
+        turn.out.error("ERR unknown subcommand or wrong number of arguments for " +
+                       quoted(turn.words[1]) + ". Try SLOWLOG HELP.");
+        return;
+    }
+    if (wanted < -1) {
+        turn.out.error("ERR count should be greater than or equal to -1");
+        return;
+    }
+    const auto& entries = turn.service.statistics().slow.entries;
+    const std::size_t count =
+        std::min(entries.size(), static_cast<std::size_t>(wanted));  // -1: all.
+    turn.out.array(count);
+    for (std::size_t i = 0; i < count; ++i) {
+        const SlowLog::Entry& entry = entries[i];
+        turn.out.array(6);
+        turn.out.integer(entry.id);
+        turn.out.integer(entry.at.time_since_epoch() / 1s);
+        turn.out.integer(entry.took / 1us);
+        turn.out.array(entry.words.size());
+        for (const std::string& word : entry.words) {
+            turn.out.bulk(word);
+        }
+        turn.out.bulk(entry.peer);
+        turn.out.bulk(entry.name);
+    }
+}
+
+void slowlog_len(Turn& turn) {
+    turn.out.integer(static_cast<std::int64_t>(turn.service.statistics().slow.entries.size()));
+}
+
+void slowlog_reset(Turn& turn) {
+    turn.service.statistics().slow.entries.clear();
+    turn.out.simple("OK");
+}
+
+}  // namespace distkv::resp::answer

@@ -1,0 +1,63 @@
+#include "resp/losses.h"
+
+#include <optional>
+
+#include "resp/answer.h"
+#include "resp/error_text.h"
+
+namespace distkv::resp {
+
+namespace {
+
+// Returns the refusal if the connection must hear of a loss, and counts it as told.
+std::optional<base::Error> take_loss(RespService& service, Connection& client) {
+    model::SessionToken session = client.token();
+    const model::Losses& losses = service.cluster().losses();
+    if (!client.keyspace || client.cleared() >= losses.latest) {
+        return std::nullopt;
+    }
+    const auto lost = losses.check(session, client.keyspace->name);
+    if (!lost) {
+        return std::nullopt;
+    }
+    client.at_stake = session;
+    client.seen = session.seen;
+    client.written = {};
+    return model::lost_in_failover(*lost);
+}
+
+}  // namespace
+
+bool tells_loss(Turn& turn) {
+    Connection& client = turn.client;
+    const model::Losses& losses = turn.service.cluster().losses();
+    if (client.at_stake.checked >= losses.latest || turn.command.name == "info" ||
+        !keyspace_of(turn) || client.cleared() == losses.latest) {
+        return false;
+    }
+    client.at_stake.checked = losses.checked_for(client.token());
+    const auto lost = take_loss(turn.service, client);
+    client.no_loss_up_to = {losses.latest, client.keyspace->id};
+    if (!lost) {
+        return false;
+    }
+    if (turn.command.name == "exec") {
+        client.transaction.reset();
+        client.watched.clear();
+    }
+    turn.out.error(lost->detail);
+    return true;
+}
+
+void note_failure(RespService& service, Connection& client, base::Error& error) {
+    if (model::is_lost_in_failover(error)) {
+        error = take_loss(service, client).value_or(error);
+    }
+}
+
+void say_failure(Turn& turn, base::Error error, bool writes) {
+    note_failure(turn.service, turn.client, error);
+    turn.out.error(error_text(error, writes));
+}
+
+}  // namespace distkv::resp

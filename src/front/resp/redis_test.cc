@@ -1,0 +1,239 @@
+// Sends thousands of random commands to DistKV and to Redis, and compares the answers. The known
+// differences are in docs/reference/commands.md, and are not tested here.
+//
+// DISTKV_COMPARE=127.0.0.1:7001 tests a running server instead, and empties it.
+// DISTKV_COMPARE_CLUSTER=1 does so as a client of Redis Cluster, in database 0.
+// DISTKV_COMPARE_LINES and DISTKV_COMPARE_SEED set the number of commands and the seed.
+#include <algorithm>
+#include <cstdlib>
+#include <deque>
+#include <numeric>
+
+#include <gtest/gtest.h>
+
+#include "base/rng.h"
+#include "commands/not_built.h"
+#include "os/child.h"
+#include "os/endpoint.h"
+#include "os/node.h"
+#include "resp/command_table.h"
+#include "resp/conversation_test.h"
+#include "resp/grammar_test.h"
+
+namespace distkv::resp {
+namespace {
+
+using base::Rng;
+using wire::RespValue;
+using world::Task;
+using world::World;
+using namespace std::chrono_literals;
+
+Task<RespValue> ask(Client& client, const std::string& line) {
+    co_await client.send(line + "\r\n");
+    co_return co_await client.value();
+}
+
+Task<void> tell_both(Client& ours, Client& redis, std::string line) {
+    static_cast<void>(co_await ask(ours, line));
+    static_cast<void>(co_await ask(redis, line));
+}
+
+Task<Client> connect(World& world, std::string endpoint) {
+    auto stream = co_await world.streams().connect(std::move(endpoint));
+    EXPECT_TRUE(stream.has_value());
+    co_return Client(*std::move(stream));
+}
+
+std::optional<std::string> moved_to(const RespValue& answer) {
+    if (!answer.text.starts_with("MOVED ")) {
+        return std::nullopt;
+    }
+    return answer.text.substr(answer.text.rfind(' ') + 1);
+}
+
+// Follows MOVED, because an extra word may be a key of another partition. The next line goes to the
+// usual node again, because that one has the scripts.
+Task<RespValue> follow(World& world, RespValue answer, const Line& line, bool speaks_resp3) {
+    while (const auto endpoint = moved_to(answer)) {
+        Client other = co_await connect(world, *endpoint);
+        static_cast<void>(co_await ask(other, speaks_resp3 ? "HELLO 3" : "HELLO 2"));
+        answer = co_await ask(other, line.text);
+    }
+    co_return answer;
+}
+
+bool say_the_same(const RespValue& ours, const RespValue& theirs, const Line& line,
+                  const std::vector<Line>& queued) {
+    if (line.text != "EXEC" || ours.items.size() != queued.size() ||
+        theirs.items.size() != queued.size() || queued.empty()) {
+        return are_alike(ours, theirs, line.marks);
+    }
+    for (std::size_t i = 0; i < queued.size(); ++i) {
+        if (!are_alike(ours.items[i], theirs.items[i], queued[i].marks)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
+    const char* const text = std::getenv(variable);
+    return text == nullptr ? otherwise : std::stoull(text);
+}
+
+bool is_cluster_client() {
+    return number_from("DISTKV_COMPARE_CLUSTER", 0) != 0;
+}
+
+// Sends the first half in RESP2 and the second in RESP3. Stops at the first difference.
+Task<void> compare(World& world, Client& ours, Client& redis, const Grammar& grammar) {
+    constexpr std::size_t kShownBytes = 600;
+    const std::uint64_t lines = number_from("DISTKV_COMPARE_LINES", 4000);
+    Rng rng(number_from("DISTKV_COMPARE_SEED", 1));
+    std::deque<std::string> last;
+    std::vector<Line> queued;
+    bool in_transaction = false;
+    bool speaks_resp3 = false;
+    std::uint64_t refused = 0;
+    for (std::uint64_t n = 0; n < lines || in_transaction; ++n) {
+        Line line = grammar.any_line(rng);
+        if (line.marks.contains(in_transaction ? "alone" : "queued") ||
+            (is_cluster_client() && line.text.starts_with("SCAN"))) {  // Its pages differ.
+            continue;
+        }
+        if (n >= lines / 2 && !in_transaction && !std::exchange(speaks_resp3, true)) {
+            co_await tell_both(ours, redis, "HELLO 3");
+        }
+        last.push_back(line.text.substr(0, kShownBytes) + "\n");
+        while (last.size() > 15 && !last.front().starts_with("WATCH")) {
+            last.pop_front();
+        }
+        RespValue answer = co_await ask(ours, line.text);
+        if (is_cluster_client() && !in_transaction) {
+            answer = co_await follow(world, std::move(answer), line, speaks_resp3);
+        }
+        if (is_cluster_client() && (moved_to(answer) || answer.text.starts_with("CROSSSLOT"))) {
+            // Nothing has happened here, so nothing must happen in Redis.
+            ++refused;
+            co_await tell_both(ours, redis, "DISCARD");
+            in_transaction = false;
+            queued.clear();
+            continue;
+        }
+        const RespValue expected = co_await ask(redis, line.text);
+        if (!say_the_same(answer, expected, line, queued)) {
+            ADD_FAILURE() << "here:  " << to_string(answer).substr(0, kShownBytes)
+                          << "\nRedis: " << to_string(expected).substr(0, kShownBytes) << "\nafter "
+                          << std::accumulate(last.begin(), last.end(), std::string())
+                          << (speaks_resp3 ? " in RESP3" : "");
+            co_return;
+        }
+        if (line.text.starts_with("FLUSH") && std::getenv("DISTKV_COMPARE") != nullptr) {
+            co_await tell_both(ours, redis, "UNWATCH");  // A missing key may count as changed now.
+        }
+        if (in_transaction && line.text == "EXEC") {
+            last.clear();
+        }
+        in_transaction = (in_transaction || line.text == "MULTI") && line.text != "EXEC" &&
+                         line.text != "DISCARD";
+        if (!in_transaction) {
+            queued.clear();
+        } else if (expected.text == "QUEUED") {
+            queued.push_back(std::move(line));
+        }
+    }
+    EXPECT_LT(refused, lines / 5);
+}
+
+// Resets a running server, and connects to the node that leads the hash tag.
+Task<void> prepare(World& world, Client& client) {
+    while (const auto endpoint = moved_to(co_await ask(client, "TYPE {t}"))) {
+        client = co_await connect(world, *endpoint);
+    }
+    for (const char* const line :
+         {is_cluster_client() ? "SELECT 0" : "SELECT 1", "FLUSHALL", "SCRIPT FLUSH",
+          "FUNCTION FLUSH", "CONFIG SET maxmemory 0 maxmemory-policy noeviction",
+          "CONFIG SET notify-keyspace-events '' slowlog-max-len 128",
+          "CONFIG SET slowlog-log-slower-than 10000"}) {
+        EXPECT_EQ(co_await client.ask(line), "OK") << line;
+    }
+}
+
+// Starts a Redis, and gives `talk` a connection to each server.
+void beside_redis(const std::function<Task<void>(World&, Client& ours, Client& redis)>& talk) {
+    const std::string port = [] {
+        const auto held = os::listen_at({.host = "127.0.0.1", .port = 0});
+        return std::to_string(os::port_of(held.value()).value());
+    }();
+    auto redis = os::Child::start({"redis-server", "--port", port, "--bind", "127.0.0.1", "--save",
+                                   "", "--dir", testing::TempDir()});
+    ASSERT_TRUE(redis.has_value()) << "redis-server is of the Debian package of that name";
+    for (auto line = redis->hear(60s); !line.value_or("").contains("Ready to accept");
+         line = redis->hear(60s)) {
+        ASSERT_TRUE(line.has_value());
+    }
+    auto node = os::Node::make({.node = {1}, .log_lines = [](auto) {}});
+    ASSERT_TRUE(node.has_value());
+    (*node)->start([&](World& world) -> Task<void> {
+        memory_cluster::MemoryCluster cluster(world);
+        RespService service(world, cluster);
+        RespServer server(service, {.endpoint = "127.0.0.1:0"});
+        EXPECT_TRUE((co_await server.start()).has_value());
+        const char* const running = std::getenv("DISTKV_COMPARE");
+        {
+            Client ours = co_await connect(
+                world, running != nullptr ? running : "127.0.0.1:" + std::to_string(server.port()));
+            Client theirs = co_await connect(world, "127.0.0.1:" + port);
+            co_await prepare(world, ours);
+            co_await prepare(world, theirs);
+            co_await talk(world, ours, theirs);
+        }
+        co_await server.stop();
+    });
+    (*node)->join();
+}
+
+void compare_families(const std::vector<std::string>& families) {
+    Grammar grammar;
+    for (const std::string& family : families) {
+        grammar.add(family);
+    }
+    beside_redis([&](World& world, Client& ours, Client& redis) {
+        return compare(world, ours, redis, grammar);
+    });
+}
+
+using RedisFamily = testing::TestWithParam<std::string>;
+
+TEST_P(RedisFamily, AnswersTheSame) {
+    compare_families({GetParam()});
+}
+INSTANTIATE_TEST_SUITE_P(Redis, RedisFamily, testing::ValuesIn(Grammar::families()),
+                         [](const auto& each) { return each.param; });
+
+TEST(Redis, AnswersTheSameWhenTypesAreMixedUp) {
+    compare_families(Grammar::families());
+}
+
+TEST(Redis, HasNoCommandThatIsUnknownHere) {
+    beside_redis([](World&, Client&, Client& redis) -> Task<void> {
+        co_await redis.send("COMMAND LIST\r\n");
+        const RespValue all = co_await redis.value();
+        EXPECT_GT(all.items.size(), 300U);
+        for (const RespValue& each : all.items) {
+            const std::size_t bar = each.text.find('|');
+            const bool of_another =
+                bar != std::string::npos && commands::is_not_built(each.text.substr(0, bar));
+            EXPECT_TRUE(command_table().find(each.text) != nullptr ||
+                        commands::is_not_built(each.text) || of_another)
+                << each.text;
+            EXPECT_FALSE(command_table().find(each.text) != nullptr &&
+                         commands::is_not_built(each.text))
+                << each.text;
+        }
+    });
+}
+
+}  // namespace
+}  // namespace distkv::resp

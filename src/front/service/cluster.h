@@ -1,0 +1,196 @@
+// The protocols' interface to everything behind it: the keyspaces of the whole cluster, wherever
+// they are. The protocols know words and connections; leaders, retries and hops are behind this.
+// node/served_cluster.cc implements it: it finds a database's keyspace, and calls the coordinator.
+//
+// Errors, and what clients are told (resp/error_text.h):
+//     kInvalid    the request is wrong; the text is sent as it is. Or its session must hear
+//                 of a loss first (model::lost_in_failover)
+//     kNotFound   there is no such keyspace
+//     kRetry      nothing happened, the client may try again
+//     kRedirect   nothing happened: the nearest region lags, and the request wants no other
+//     kUnknown    a write may or may not have happened
+//     kFull       nothing happened, there is no room for writes
+//     kCorrupt    what was stored cannot be read
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/id.h"
+#include "base/result.h"
+#include "model/event.h"
+#include "model/key_name.h"
+#include "model/losses.h"
+#include "model/memory_limit.h"
+#include "model/past.h"
+#include "model/request.h"
+#include "model/scan.h"
+#include "model/shared_settings.h"
+#include "model/value_view.h"
+#include "time/budget.h"
+#include "world/task.h"
+
+namespace distkv::service {
+
+// The keyspace of a client that has chosen none.
+inline constexpr base::ByteView kDefaultKeyspace = "default";
+
+struct Keyspace {
+    model::KeyspaceId id;
+    std::string name;
+    model::Level level = model::Level::kStrong;  // For reads that name no level.
+};
+
+// A scan of the keys of a keyspace. Every key that exists from the beginning to the end of the scan
+// is in at least one of its pages.
+struct ScanFrom {
+    std::uint64_t cursor = 0;  // 0: the beginning. Untrusted: a client may send any number.
+    std::size_t keys_max = 10;
+    // Begin at a random place instead, and wrap around. Only an empty keyspace gives no key then.
+    bool is_anywhere = false;
+};
+struct ScannedKey {
+    base::Bytes key;
+    std::uint8_t type = 0;  // crdt::Type
+};
+struct ScanPage {
+    std::uint64_t next = 0;  // Where the next page begins; 0: there is none.
+    std::vector<ScannedKey> keys;
+    time::Hlc at;  // It shows nothing that was written later.
+};
+
+struct Region {
+    model::RegionId id;
+    std::string name;  // "us-east"
+};
+
+struct Member {
+    base::NodeId id;
+    std::string host;
+    std::uint16_t port = 0;  // For RESP; the port for cluster-aware clients if there is one.
+    std::string region;      // "us-east"
+};
+// Slots that the same members serve.
+struct ServedSlots {
+    model::SlotRange slots;
+    std::vector<Member> members;  // The leader comes first.
+    bool led = false;             // False if no leader is known.
+};
+
+// What INFO tells about this node.
+struct NodeFacts {
+    base::NodeId id;
+    std::string version;
+    std::uint64_t members = 0;
+    std::vector<std::uint64_t> databases;  // Those of database.h that have a keyspace; ascending.
+};
+
+// A member that is not set stays as it is.
+struct LimitChange {
+    std::optional<std::uint64_t> bytes;
+    std::optional<model::Eviction> eviction;
+
+    [[nodiscard]] model::MemoryLimit of(model::MemoryLimit limit) const {
+        return {bytes.value_or(limit.bytes), eviction.value_or(limit.eviction)};
+    }
+};
+
+class Cluster {
+public:
+    Cluster() = default;
+    virtual ~Cluster() = default;
+    Cluster(const Cluster&) = delete;
+    Cluster& operator=(const Cluster&) = delete;
+
+    // The operations take effect together and in order, unless a watched key has changed. All keys
+    // must be in one partition, else it fails with kInvalid and kCrossSlot. The reply has one
+    // answer per operation, of the kind that its action has; or none if a watched key changed.
+    virtual world::Task<base::Result<model::Reply>> run(model::Context context,
+                                                        std::vector<model::Op> ops,
+                                                        std::vector<model::Watched> watched) = 0;
+
+    // Like run(), for operations that only read. Returns nullopt if the answer would have to
+    // wait, or would be weaker than the context's level.
+    virtual std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
+                                                               std::span<const model::Op> ops) = 0;
+
+    // The fast path of most GETs. Returns nullopt if the key has to be read by read_now().
+    virtual std::optional<model::ValueView> get_now(const model::Context& /*context*/,
+                                                    model::SlotId /*slot*/,
+                                                    base::ByteView /*key*/) {
+        return std::nullopt;
+    }
+
+    // Runs operations on any partitions, and returns one result for each, in order. Those of one
+    // partition take effect together and in order, those of different ones independently. The level
+    // applies to reads that go with no write. `ops` must stay in place until the task ends.
+    virtual world::Task<std::vector<base::Result<model::Done>>> run_each(
+        model::Context context, std::span<const model::Op> ops) = 0;
+
+    // The versions that a key has had, up to that stamp (0: up to now), newest first.
+    virtual world::Task<base::Result<model::PastPage>> versions(model::Context context,
+                                                                base::Bytes key, time::Hlc until,
+                                                                std::uint64_t versions_max) = 0;
+
+    // The slots of each partition; none if there is no such keyspace.
+    virtual std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) = 0;
+    // Waits a while for events of one partition. After an error the caller may ask again.
+    virtual world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) = 0;
+
+    // The next three read at the level of the context.
+    // Returns kInvalid if there is no such cursor.
+    virtual world::Task<base::Result<ScanPage>> scan(model::Context context, ScanFrom from) = 0;
+    // Gives `take` every key, perhaps twice, until it fails. Returns a stamp like ScanPage::at.
+    using TakeKey = std::function<base::Result<void>(base::Bytes key)>;
+    virtual world::Task<base::Result<time::Hlc>> walk_keys(model::Context context,
+                                                           TakeKey take) = 0;
+    virtual world::Task<base::Result<model::KeyCount>> count_keys(model::Context context) = 0;
+    // Removes every key that is there when it begins; answers when the last has gone.
+    virtual world::Task<base::Result<time::Hlc>> flush(model::Context context) = 0;
+
+    // Fails with kNotFound, or with kRetry while that is not known. A database (database.h) is
+    // always found: the id stands for its keyspace even if there is none yet.
+    virtual base::Result<Keyspace> find_keyspace(base::ByteView name) = 0;
+
+    // Returns the limit as this node knows it.
+    virtual model::MemoryLimit limit_of(model::KeyspaceId keyspace) = 0;
+    // On success, limit_of() shows the change or a later one.
+    virtual world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
+                                                      LimitChange change, time::Budget budget) = 0;
+    // How many replicas are certain to have each acknowledged write; at least 1.
+    virtual std::uint64_t copies_certain(model::KeyspaceId keyspace) = 0;
+
+    // Returns this node's view, in order of slots, without gaps or overlaps.
+    virtual base::Result<std::vector<ServedSlots>> topology(model::KeyspaceId keyspace) = 0;
+    // Returns the slot's leader if that is another node, and clients may be sent there.
+    virtual std::optional<Member> led_elsewhere(model::KeyspaceId keyspace, model::SlotId slot) = 0;
+    virtual NodeFacts facts() = 0;
+
+    // This node's copy, which may lag. Cheap to call; the result is valid until the caller waits.
+    virtual const model::SharedSettings& settings() = 0;
+    // As SharedSettings::change(). On success, settings() shows the changes or later ones. With no
+    // changes it only brings the copy up to date.
+    virtual world::Task<base::Result<void>> change_settings(
+        std::vector<model::SettingChange> changes, time::Budget budget) = 0;
+
+    // Returns the cluster's id; 0 while this node does not know it.
+    virtual base::ClusterId id() = 0;
+    // The time that stamps are judged by.
+    virtual time::Hlc now() = 0;
+    // What failovers may have lost. Cheap to call; valid until the caller waits.
+    virtual const model::Losses& losses() = 0;
+
+    // Returns a name like "us-east"; empty if it is not known.
+    virtual std::string region_of(base::NodeId node) = 0;
+    // Finds a region by any of its names. If there is none, kInvalid lists the known ones.
+    virtual base::Result<Region> find_region(base::ByteView name) = 0;
+    // Returns the region of clients with that address; its id is 0 if none is configured.
+    virtual Region region_of_client(base::ByteView address) = 0;
+};
+
+}  // namespace distkv::service

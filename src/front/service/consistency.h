@@ -1,0 +1,53 @@
+// How clients say how recent answers must be. The words are the same everywhere, spelled to suit
+// each protocol.
+//
+//     CONSISTENCY bounded 500ms ONLAG fail                RESP, for the connection
+//     WITH bounded 500ms ONLAG fail GET key               RESP, for one command
+//     ?level=bounded&max_staleness=500ms&on_lag=fail      HTTP
+//     Consistency: bounded; max-staleness=500ms; on-lag=fail
+//
+// The level of writes has words of its own, in the same places: WRITE strong, ?write_level=strong,
+// write-level=strong.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "base/result.h"
+#include "model/context.h"
+#include "service/cluster.h"
+#include "wire/resp/resp_request.h"
+
+namespace distkv::service {
+
+struct Consistency {
+    std::optional<model::Level> level;
+    std::uint64_t age_max_ms = 0;  // Only for kBounded.
+    std::optional<model::OnLag> on_lag;
+    std::optional<model::WriteLevel> write_level;
+
+    // Leaves those members of the context as they are that the client did not name.
+    void apply(model::Context& context) const;
+    bool operator==(const Consistency&) const = default;
+};
+
+base::ByteView word_for(model::WriteLevel level);  // "quorum"
+
+// Parses and removes the leading words that it understands. `words` must not be empty. Returns
+// kInvalid if it does not understand the first word.
+base::Result<Consistency> take_consistency(wire::RespArguments& words);
+
+// Parses the value of the HTTP field `Consistency`.
+base::Result<Consistency> parse_consistency(base::ByteView field);
+
+// Parses the query parameter level, max_staleness, on_lag or write_level; returns false for others.
+base::Result<bool> take_parameter(base::ByteView name, base::ByteView value, Consistency& into);
+
+// Refuses kBounded without an age, and an age without kBounded.
+base::Result<void> check(const Consistency& consistency);
+
+// Returns the session joined with that of the token, or kInvalid with what is wrong with the token.
+base::Result<model::SessionToken> seen_with(Cluster& cluster, model::SessionToken session,
+                                            base::ByteView token);
+
+}  // namespace distkv::service

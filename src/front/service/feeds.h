@@ -1,0 +1,66 @@
+// Listens to partitions for the clients of this node: one loop for each partition, however many
+// clients there are. A loop ends a while after its keyspace is no longer wanted.
+#pragma once
+
+#include <map>
+
+#include "service/cluster.h"
+#include "world/scope.h"
+#include "world/signal.h"
+#include "world/world.h"
+
+namespace distkv::service {
+
+class Feeds {
+public:
+    class Listener {
+    public:
+        Listener() = default;
+        virtual ~Listener() = default;
+        Listener(const Listener&) = delete;
+        Listener& operator=(const Listener&) = delete;
+
+        [[nodiscard]] virtual bool wants(model::KeyspaceId keyspace) const = 0;
+        // Events come once, in the order of their partition's log.
+        virtual void hear(model::KeyspaceId keyspace, const model::Event& event) = 0;
+        // Events of these slots may be missing, or the partition has not answered for long. For
+        // changes it is also called when a loop begins, the home changes, or a loop leaves it.
+        virtual void miss(model::KeyspaceId keyspace, model::SlotRange slots) = 0;
+    };
+
+    Feeds(world::World& world, Cluster& cluster, model::Topic topic, Listener& listener);
+
+    // Both start the loops that are not running yet.
+    void listen(model::KeyspaceId keyspace);
+    void listen(model::KeyspaceId keyspace, model::SlotId slot);
+
+    // Returns when every loop of these keyspaces has begun: whatever happens later is heard.
+    world::Task<base::Result<void>> begun(std::vector<model::KeyspaceId> keyspaces,
+                                          time::Budget budget);
+
+    // Makes a read of that slot show every change that was heard so far.
+    void catch_up(model::Context& context, model::SlotId slot) const;
+
+private:
+    struct Feed {
+        model::SlotRange slots;
+        time::Hlc heard;
+        time::MonoTime asked_at;
+    };
+    using Place = std::pair<model::KeyspaceId, model::SlotId>;  // The slot after the feed's last.
+
+    [[nodiscard]] time::Hlc heard(model::KeyspaceId keyspace, model::SlotId slot) const;
+    void start(model::KeyspaceId keyspace, model::SlotRange slots);
+    world::Task<void> run(model::KeyspaceId keyspace, Feed& feed);
+    world::Task<base::Result<void>> wait_until_begun(std::vector<model::KeyspaceId> keyspaces);
+
+    world::World& world_;
+    Cluster& cluster_;
+    model::Topic topic_;
+    Listener& listener_;
+    std::map<Place, Feed> feeds_;
+    world::Signal begun_;
+    world::Scope loops_;
+};
+
+}  // namespace distkv::service
