@@ -27,7 +27,7 @@ namespace {
 bool is_foreign(const HttpRequest& request) {
     const auto origin = wire::find_field(request.fields, "Origin");
     if (!origin || request.method == "GET" || request.method == "HEAD" ||
-        MUTANT(gateway_http_trusts_any_page)) {
+        MUTANT(http_trusts_any_page)) {
         return false;
     }
     const std::size_t scheme = origin->find("://");

@@ -230,12 +230,12 @@ TEST(HttpSession, NoUpdateIsLostWithIfMatch) {
 
 #if DISTKV_MUTANTS
 TEST(HttpSession, ALostUpdateIsNoticed) {
-    const base::PlantedBug bug("gateway_http_forgets_the_condition");
+    const base::PlantedBug bug("http_forgets_the_condition");
     EXPECT_LT(counted_by_three(), 60);
 }
 
 TEST(HttpSession, AForeignPageThatWritesIsNoticed) {
-    const base::PlantedBug bug("gateway_http_trusts_any_page");
+    const base::PlantedBug bug("http_trusts_any_page");
     play_http([](HttpStage& stage) -> Task<void> {
         HttpClient client = co_await stage.connect();
         EXPECT_TRUE((co_await client.ask("PUT /v1/kv/default/a", "Origin: https://example.com\r\n"))

@@ -26,7 +26,7 @@ time::Hlc told_by(const OpReply& answer, time::Hlc at) {
 }
 
 void remember(Connection& client, time::Hlc told, bool writes) {
-    if (writes || !MUTANT(gateway_sessions_forget_reads)) {
+    if (writes || !MUTANT(resp_sessions_forget_reads)) {
         client.seen = std::max(client.seen, told);
     }
 }

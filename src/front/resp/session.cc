@@ -253,7 +253,7 @@ Task<bool> RespSession::answer_pipeline() {
     std::size_t before = replies_.size();
     while (const auto behind = pipeline_.say_next(out)) {
         replies_ += *behind;
-        if (MUTANT(gateway_replies_out_of_order)) {
+        if (MUTANT(resp_replies_out_of_order)) {
             std::ranges::rotate(replies_, replies_.begin() + static_cast<std::ptrdiff_t>(before));
         }
         if (replies_.size() >= kRepliesBytesMax && !co_await send()) {

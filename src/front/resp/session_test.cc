@@ -40,7 +40,7 @@ TEST(RespSession, RepliesStandInTheOrderOfTheRequests) {
 
 #if DISTKV_MUTANTS
 TEST(RespSession, RepliesOutOfOrderAreNoticed) {
-    const base::PlantedBug bug("gateway_replies_out_of_order");
+    const base::PlantedBug bug("resp_replies_out_of_order");
     EXPECT_FALSE(replies_stand_in_order());
 }
 #endif

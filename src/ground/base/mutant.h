@@ -121,17 +121,17 @@
     X(directory_destroys_before_the_report, "a replica is destroyed that may still be added")      \
     X(directory_swaps_before_it_is_caught_up, "a learner is promoted that has not caught up")      \
     X(directory_trusts_the_last_report, "what a group may have become since is not counted")       \
-    X(gateway_sessions_forget_reads, "a session goes on without what it has read")                 \
+    X(resp_sessions_forget_reads, "a session goes on without what it has read")                    \
     X(commands_sweep_takes_the_living, "a sweep removes an element that was written again")        \
     X(partition_ignores_pending_elements, "elements are read from the store, past the overlay")    \
     X(partition_ignores_missing_elements, "an element that is not in memory passes for absent")    \
     X(listener_is_not_told_of_gaps, "a listener is not told that events are missing")              \
-    X(gateway_tracks_stale_reads, "a tracked read may be older than the changes that were heard")  \
-    X(gateway_keeps_the_turn, "a blocked client that leaves does not wake the next one")           \
-    X(gateway_exec_ignores_watch, "EXEC takes effect though a watched key has changed")            \
-    X(gateway_http_forgets_the_condition, "If-Match is judged once, not when it is written")       \
-    X(gateway_http_trusts_any_page, "a page of a stranger may write through a browser")            \
-    X(gateway_replies_out_of_order, "the reply of what had to be waited for stands too early")     \
+    X(resp_tracks_stale_reads, "a tracked read may be older than the changes that were heard")     \
+    X(resp_keeps_the_turn, "a blocked client that leaves does not wake the next one")              \
+    X(resp_exec_ignores_watch, "EXEC takes effect though a watched key has changed")               \
+    X(http_forgets_the_condition, "If-Match is judged once, not when it is written")               \
+    X(http_trusts_any_page, "a page of a stranger may write through a browser")                    \
+    X(resp_replies_out_of_order, "the reply of what had to be waited for stands too early")        \
     X(node_ignores_hanging_disk, "a node whose disk hangs goes on as if all were well")            \
     X(replication_trusts_an_old_disk, "a home does not compare its history with its branches")     \
     X(replication_relays_as_current, "what a branch passes on passes for current")                 \

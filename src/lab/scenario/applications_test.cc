@@ -94,7 +94,7 @@ TEST(PlantedBugs, AnAnswerGivenToTheNeighbourIsNoticed) {
 }
 
 TEST(PlantedBugs, AStaleCacheIsNoticed) {
-    const base::PlantedBug bug("gateway_tracks_stale_reads");
+    const base::PlantedBug bug("resp_tracks_stale_reads");
     EXPECT_TRUE(is_found("is cached as"));
 }
 

@@ -294,11 +294,11 @@ TEST(PlantedBugs, ABranchThatIsOlderThanItSaysIsNoticed) {
 }
 
 TEST(PlantedBugs, ASessionThatForgetsWhatItHasReadIsNoticed) {
-    EXPECT_TRUE(is_noticed("gateway_sessions_forget_reads", slow_disks_down, "monotonic reads"));
+    EXPECT_TRUE(is_noticed("resp_sessions_forget_reads", slow_disks_down, "monotonic reads"));
 }
 
 TEST(PlantedBugs, RepliesThatBelongToOtherCommandsAreNoticed) {
-    const base::PlantedBug bug("gateway_replies_out_of_order");
+    const base::PlantedBug bug("resp_replies_out_of_order");
     EXPECT_NE(lines(run_cluster(run_of(3, true)).violations), "");
 }
 

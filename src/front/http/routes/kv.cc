@@ -215,7 +215,7 @@ Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
             co_return std::unexpected(*std::move(refusal));
         }
         std::vector<model::Watched> watched = {{.key = asked.key, .version = version}};
-        if (MUTANT(gateway_http_forgets_the_condition)) {
+        if (MUTANT(http_forgets_the_condition)) {
             watched.clear();
         }
         auto done =

@@ -193,7 +193,7 @@ TEST(Tracking, AReadShowsTheChangesThatWereHeard) {
 
 #if DISTKV_MUTANTS
 TEST(TrackingMutants, AReadIsOlderThanTheChangesThatWereHeard) {
-    const base::PlantedBug bug("gateway_tracks_stale_reads");
+    const base::PlantedBug bug("resp_tracks_stale_reads");
     EXPECT_EQ(read_after_an_invalidation(), "(nil)");
 }
 #endif

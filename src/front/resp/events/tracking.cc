@@ -106,7 +106,7 @@ void Tracking::adjust(const Connection& client, std::span<const model::Op> ops,
         context.client.name = client.tracked->own_name;
     }
     for (const model::Op& op : ops) {
-        if (!MUTANT(gateway_tracks_stale_reads)) {
+        if (!MUTANT(resp_tracks_stale_reads)) {
             feeds_.catch_up(context, model::slot_of(op.key));
         }
     }

@@ -193,7 +193,7 @@ void Waiters::Waiter::leave() {
         line.erase(place);
         if (std::ranges::all_of(lines->second, [](const Line& each) { return each.empty(); })) {
             all_.lines_[keyspace_].erase(lines);
-        } else if (!shares() && !MUTANT(gateway_keeps_the_turn)) {
+        } else if (!shares() && !MUTANT(resp_keeps_the_turn)) {
             if (is_woken_ || has_turn_) {
                 wake_next(line);
             }

@@ -215,7 +215,7 @@ TEST(Waiters, OneThatFailsPassesItsTurnOn) {
 
 #if DISTKV_MUTANTS
 TEST(WaitersMutants, OneThatFailsKeepsItsTurn) {
-    const base::PlantedBug bug("gateway_keeps_the_turn");
+    const base::PlantedBug bug("resp_keeps_the_turn");
     EXPECT_EQ(what_the_next_waiter_gets(kQuietPush), "(nil)");
 }
 #endif

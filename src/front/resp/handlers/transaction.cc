@@ -54,7 +54,7 @@ void place_keyless(std::vector<model::Op>& ops, const std::vector<model::Watched
 
 std::vector<model::Watched> watched_by(const Connection& client) {
     std::vector<model::Watched> watched;
-    if (!MUTANT(gateway_exec_ignores_watch)) {
+    if (!MUTANT(resp_exec_ignores_watch)) {
         for (const auto& [key, version] : client.watched) {
             watched.push_back({.key = key, .version = version});
         }

@@ -107,7 +107,7 @@ TEST(Transaction, WatchedKeysThatChangeStopIt) {
 
 #if DISTKV_MUTANTS
 TEST(Transaction, ThatIgnoresWatchedKeysIsNoticed) {
-    const base::PlantedBug bug("gateway_exec_ignores_watch");
+    const base::PlantedBug bug("resp_exec_ignores_watch");
     EXPECT_EQ(outcome({"SET {t}a 2"}), "[OK]");
 }
 #endif
