@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/format.h"
 #include "base/mutant.h"
 #include "model/slot.h"
 
@@ -20,9 +21,8 @@ Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
         return base::fail(Errc::kRedirect, "the group holds keyspace " + to_string(state.keyspace));
     }
     if (state.policy_version != policy_version) {
-        return base::fail(Errc::kRedirect, "the policy has version " +
-                                               std::to_string(state.policy_version) + ", not " +
-                                               std::to_string(policy_version));
+        return base::fail(Errc::kRedirect, fmt::format("the policy has version {}, not {}",
+                                                       state.policy_version, policy_version));
     }
     return {};
 }

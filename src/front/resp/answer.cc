@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "model/slot.h"
 #include "resp/error_text.h"
@@ -65,8 +66,8 @@ base::Error failure_of(std::span<const Result<Done>> results, bool writes) {
     CHECK(first != nullptr);
     if (writes && done > 0) {
         return {.code = Errc::kUnknown,
-                .detail = std::to_string(done) + " of " + std::to_string(results.size()) +
-                          " keys were written; " + first->detail};
+                .detail = fmt::format("{} of {} keys were written; {}", done, results.size(),
+                                      first->detail)};
     }
     return unknown != nullptr ? *unknown : *first;
 }
@@ -190,7 +191,7 @@ std::optional<std::string> moved(const Turn& turn, const Plan& plan) {
     if (!leader) {
         return std::nullopt;
     }
-    return "MOVED " + to_string(slot) + " " + leader->host + ":" + std::to_string(leader->port);
+    return fmt::format("MOVED {} {}:{}", to_string(slot), leader->host, leader->port);
 }
 
 bool answer_plain_get(Turn& turn, base::ByteView key, model::SlotId slot) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/format.h"
 #include "resp/command_table.h"
 
 namespace distkv::resp {
@@ -13,7 +14,7 @@ constexpr std::size_t kWordBytesMax = 128;
 constexpr std::size_t kErrorCodesMax = 128;  // Scripts make up their own.
 
 std::string more(std::size_t count, const char* what) {
-    return "... (" + std::to_string(count) + " more " + what + ")";
+    return fmt::format("... ({} more {})", count, what);
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "base/format.h"
+
 namespace distkv::model {
 
 namespace {
@@ -53,7 +55,7 @@ std::optional<std::string> Losses::check(SessionToken& session, std::string_view
     time::Hlc kept;
     for (const auto& [name, cut] : cuts) {
         where +=
-            (where.empty() ? "in '" : ", in '") + std::string(name) + "' after " + to_string(cut);
+            fmt::format("{}{}' after {}", where.empty() ? "in '" : ", in '", name, to_string(cut));
         kept = std::max(kept, cut);
     }
     // One stamp serves all keyspaces. It stays if one of them has later writes for certain, or

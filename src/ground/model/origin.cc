@@ -1,5 +1,7 @@
 #include "model/origin.h"
 
+#include "base/format.h"
+
 namespace distkv::model {
 
 void Origin::encode(base::Encoder& out) const {
@@ -11,10 +13,10 @@ base::Result<Origin> Origin::decode(base::Decoder& in) {
     const std::uint64_t region = TRY(in.varint());
     const std::uint64_t incarnation = TRY(in.varint());
     if (region > kRegionIdMax || incarnation > kIncarnationMax) {
-        return base::fail(base::Errc::kCorrupt, "origin " + std::to_string(region) + "." +
-                                                    std::to_string(incarnation) +
-                                                    " is beyond region 65535 or incarnation "
-                                                    "4294967295");
+        return base::fail(
+            base::Errc::kCorrupt,
+            fmt::format("origin {}.{} is beyond region 65535 or incarnation 4294967295", region,
+                        incarnation));
     }
     return Origin{{region}, incarnation};
 }
@@ -30,11 +32,11 @@ base::Result<Dot> Dot::decode(base::Decoder& in) {
 }
 
 std::string to_string(const Origin& origin) {
-    return std::to_string(origin.region.value) + "." + std::to_string(origin.incarnation);
+    return fmt::format("{}.{}", origin.region.value, origin.incarnation);
 }
 
 std::string to_string(const Dot& dot) {
-    return time::to_string(dot.hlc) + "@" + to_string(dot.origin);
+    return fmt::format("{}@{}", time::to_string(dot.hlc), to_string(dot.origin));
 }
 
 }  // namespace distkv::model

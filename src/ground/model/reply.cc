@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/fields.h"
+#include "base/format.h"
 #include "base/limits.h"
 #include "model/request.h"
 
@@ -82,9 +83,8 @@ Bytes encode(const Reply& reply) {
 
 Result<Reply> decode_reply(base::ByteView bytes) {
     if (bytes.size() > limits::kRequestBytesMax) {
-        return fail(Errc::kCorrupt, "a reply: " + std::to_string(bytes.size()) +
-                                        " bytes; at most " +
-                                        std::to_string(limits::kRequestBytesMax) + " are allowed");
+        return fail(Errc::kCorrupt, fmt::format("a reply: {} bytes; at most {} are allowed",
+                                                bytes.size(), limits::kRequestBytesMax));
     }
     return base::from_bytes<Reply>(bytes, "a reply");
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/fields.h"
+#include "base/format.h"
 #include "base/limits.h"
 
 namespace distkv::model {
@@ -41,16 +42,14 @@ std::pair<base::ByteView, base::ByteView> bytes_of(const Action& action) {
 
 std::unexpected<base::Error> too_large(std::string_view what, std::size_t bytes,
                                        std::size_t bytes_max) {
-    return fail(Errc::kInvalid, std::string(what) + " of " + std::to_string(bytes) +
-                                    " bytes; at most " + std::to_string(bytes_max) +
-                                    " are allowed");
+    return fail(Errc::kInvalid,
+                fmt::format("{} of {} bytes; at most {} are allowed", what, bytes, bytes_max));
 }
 
 Result<void> check_count(std::string_view what, std::size_t count) {
     if (count > limits::kCommandElementsMax) {
-        return fail(Errc::kInvalid,
-                    std::to_string(count) + " " + std::string(what) + " in one request; at most " +
-                        std::to_string(limits::kCommandElementsMax) + " are allowed");
+        return fail(Errc::kInvalid, fmt::format("{} {} in one request; at most {} are allowed",
+                                                count, what, limits::kCommandElementsMax));
     }
     return {};
 }
@@ -270,9 +269,8 @@ Bytes encode(const Request& request) {
 
 Result<Request> decode_request(base::ByteView bytes, Explanation* explanation) {
     if (bytes.size() > limits::kRequestBytesMax) {
-        return fail(Errc::kCorrupt, "a request: " + std::to_string(bytes.size()) +
-                                        " bytes; at most " +
-                                        std::to_string(limits::kRequestBytesMax) + " are allowed");
+        return fail(Errc::kCorrupt, fmt::format("a request: {} bytes; at most {} are allowed",
+                                                bytes.size(), limits::kRequestBytesMax));
     }
     return base::from_bytes<Request>(bytes, "a request", base::fields_with(explanation));
 }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/format.h"
+
 namespace distkv::model {
 
 base::Result<void> SharedSettings::change(std::span<const SettingChange> changes) {
@@ -21,8 +23,8 @@ base::Result<void> SharedSettings::change(std::span<const SettingChange> changes
     }
     if (!next.fit()) {
         return base::fail(base::Errc::kInvalid,
-                          "a cluster shares at most " + std::to_string(kSharedSettingsMax) +
-                              " settings of " + std::to_string(kSharedBytesMax) + " bytes in all");
+                          fmt::format("a cluster shares at most {} settings of {} bytes in all",
+                                      kSharedSettingsMax, kSharedBytesMax));
     }
     *this = std::move(next);
     return {};

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/format.h"
+
 namespace distkv::model {
 
 time::Hlc VersionVector::of(const Origin& origin) const {
@@ -102,7 +104,8 @@ base::Result<VersionVector> VersionVector::decode(base::Decoder& in) {
 std::string to_string(const VersionVector& vector) {
     std::string text = "{";
     for (const auto& [origin, stamp] : vector.entries()) {
-        text += (text.size() > 1 ? ", " : "") + to_string(origin) + ": " + time::to_string(stamp);
+        text += fmt::format("{}{}: {}", text.size() > 1 ? ", " : "", to_string(origin),
+                            time::to_string(stamp));
     }
     return text + "}";
 }

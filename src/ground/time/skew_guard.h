@@ -5,9 +5,9 @@
 //       the clock          it is named as off, but    its stamps are refused, with an
 //       is right           its stamps are accepted    error that names the node
 //
-// The guard (control/probes/peer_clocks.h) applies them where a stamp would bind others: to the id of a
-// request and to the ceiling that a leader asks for. It never applies to log entries, because every
-// replica must apply the same ones.
+// The guard (control/probes/peer_clocks.h) applies them where a stamp would bind others: to the id
+// of a request and to the ceiling that a leader asks for. It never applies to log entries, because
+// every replica must apply the same ones.
 //
 // Stamps in the past are never refused. An honest message may be old by any queue or partition.
 #pragma once

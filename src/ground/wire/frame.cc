@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "base/format.h"
 
 namespace distkv::wire {
 namespace {
@@ -72,10 +73,10 @@ base::Error FrameDecoder::damage() const {
                     "on none"};
         }
         return {base::Errc::kCorrupt,
-                what + "; at most " + std::to_string(payload_bytes_max_) + " are allowed"};
+                fmt::format("{}; at most {} are allowed", what, payload_bytes_max_)};
     }
-    return {base::Errc::kCorrupt, what + " has the checksum " + std::to_string(sum()) +
-                                      ", its header says " + std::to_string(word_at(kLengthBytes))};
+    return {base::Errc::kCorrupt, fmt::format("{} has the checksum {}, its header says {}", what,
+                                              sum(), word_at(kLengthBytes))};
 }
 
 base::Result<std::optional<base::ByteView>> FrameDecoder::next() {

@@ -1,6 +1,7 @@
 #include "wire/hello.h"
 
 #include "base/fields.h"
+#include "base/format.h"
 
 namespace distkv::wire {
 namespace {
@@ -9,7 +10,7 @@ constexpr base::ByteView kMagic = "DKVP";
 constexpr std::uint64_t kAside = std::uint64_t{1} << 32;
 
 std::string name_of(const Party& party) {
-    return to_string(party.node) + "." + to_string(party.reactor);
+    return fmt::format("{}.{}", party.node, to_string(party.reactor));
 }
 
 }  // namespace
@@ -38,18 +39,18 @@ base::Result<Hello> decode_hello(base::ByteView payload) {
     base::Decoder in(payload.substr(kMagic.size()));
     const auto version = TRY(in.fixed<std::uint8_t>());
     if (version != kPeerProtocolVersion) {
-        return base::fail(base::Errc::kInvalid, "the peer speaks version " +
-                                                    std::to_string(version) + ", we speak " +
-                                                    std::to_string(kPeerProtocolVersion));
+        return base::fail(
+            base::Errc::kInvalid,
+            fmt::format("the peer speaks version {}, we speak {}", version, kPeerProtocolVersion));
     }
     return base::from_bytes<Hello>(in.rest());
 }
 
 base::Result<void> check_hello(const Hello& theirs, base::ClusterId cluster, Party me) {
     if (theirs.cluster != cluster) {
-        return base::fail(base::Errc::kInvalid, name_of(theirs.from) + " belongs to cluster " +
-                                                    to_string(theirs.cluster) + ", we to " +
-                                                    to_string(cluster));
+        return base::fail(base::Errc::kInvalid,
+                          fmt::format("{} belongs to cluster {}, we to {}", name_of(theirs.from),
+                                      theirs.cluster, cluster));
     }
     if (theirs.to != me) {
         return base::fail(

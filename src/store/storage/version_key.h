@@ -21,8 +21,8 @@
 // Before all spaces, the store's own records:
 //
 //     4 bytes 0; byte kind: 1 applied index of a group, 2 what of a group's past is kept
-//     (threshold.h), 3 the record of a partition's group (partition/state/record.h), 4 names of versions
-//     that are past (partition/machine/past.h); 8 bytes id of the group, big-endian
+//     (threshold.h), 3 the record of a partition's group (partition/state/record.h), 4 names of
+//     versions that are past (partition/machine/past.h); 8 bytes id of the group, big-endian
 //     of kind 4 also: 8 bytes last stamp, 8 bytes first stamp, big-endian
 #pragma once
 

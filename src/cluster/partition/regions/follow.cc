@@ -64,8 +64,9 @@ Result<Leading*> Follower::lead_follower(GroupId id, GroupId source, std::uint64
     };
     if (!follows(store_.find(id)->now().state) ||
         (leading->proposals.state() && !follows(*leading->proposals.state()))) {
-        return base::fail(Errc::kRetry, "the group does not follow group " + to_string(source) +
-                                            " in epoch " + std::to_string(epoch));
+        return base::fail(Errc::kRetry,
+                          fmt::format("the group does not follow group {} in epoch {}",
+                                      to_string(source), epoch));
     }
     return leading;
 }

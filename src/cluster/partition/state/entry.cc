@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/fields.h"
+#include "base/format.h"
 #include "base/limits.h"
 #include "base/overloaded.h"
 
@@ -211,10 +212,10 @@ Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
     Entry entry{.header = TRY(model::EntryHeader::decode(in)), .what = {}};
     const std::uint64_t level = entry.header.feature_level;
     if (level > model::kFeatureLevelKnown) {
-        return base::fail(Errc::kInvalid, "an entry needs feature level " + std::to_string(level) +
-                                              ", and this program knows " +
-                                              std::to_string(model::kFeatureLevelKnown) +
-                                              ": it is too old for this cluster");
+        return base::fail(Errc::kInvalid,
+                          fmt::format("an entry needs feature level {}, and this program knows {}: "
+                                      "it is too old for this cluster",
+                                      level, model::kFeatureLevelKnown));
     }
     base::FromBytes f(in);
     fields(f, entry, space);

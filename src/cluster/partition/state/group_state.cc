@@ -19,9 +19,10 @@ Result<void> GroupState::check_next(const GroupState& next) const {
         return {};
     }
     if (next.keyspace != keyspace || next.lineage != lineage) {
-        return base::fail(Errc::kInvalid, "this group holds a part of keyspace " +
-                                              to_string(keyspace) + ", lineage " +
-                                              std::to_string(lineage) + ", and no other");
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format("this group holds a part of keyspace {}, lineage {}, and no other",
+                        keyspace, lineage));
     }
     if (next.own_space != own_space) {
         return base::fail(Errc::kInvalid, "the storage space of a group cannot change");

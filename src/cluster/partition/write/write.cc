@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "crdt/header.h"
 #include "partition/route.h"
@@ -147,9 +148,11 @@ Result<void> Writes::check_request_id(const Leading& leading, const Request& req
     if (named <= options_.latest_from(node) || named <= seen.ahead_by(time::SkewLimits{}.refusal)) {
         return {};
     }
-    return base::fail(Errc::kInvalid, "the request was stamped " + time::to_string(named) +
-                                          ", which is too far ahead: check the clock of node " +
-                                          to_string(node));
+    return base::fail(
+        Errc::kInvalid,
+        fmt::format(
+            "the request was stamped {}, which is too far ahead: check the clock of node {}",
+            time::to_string(named), node));
 }
 
 // A client's write is stamped above all that the client has seen, in other partitions too. So a
@@ -165,11 +168,12 @@ Result<void> Writes::stamp_above(Leading& leading, const LocalReplica& here, tim
         return {};
     }
     const bool is_soon = seen <= now.ahead_by(time::SkewLimits{}.refusal);
-    return base::fail(is_soon ? Errc::kRetry : Errc::kInvalid,
-                      "the write must be stamped after " + to_string(seen.physical()) +
-                          ", which its session has seen, but the clock of node " +
-                          to_string(world_.node()) + " shows " + to_string(now.physical()) +
-                          "; wait until then, or begin a new session");
+    return base::fail(
+        is_soon ? Errc::kRetry : Errc::kInvalid,
+        fmt::format("the write must be stamped after {}, which its session has seen, but the clock "
+                    "of node {} shows {}; wait until then, or begin a new session",
+                    to_string(seen.physical()), to_string(world_.node()),
+                    to_string(now.physical())));
 }
 
 Result<Attempt> Writes::try_write(GroupId id, const Request& request) {

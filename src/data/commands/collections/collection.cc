@@ -3,6 +3,7 @@
 #include <bit>
 #include <cstring>
 
+#include "base/format.h"
 #include "base/limits.h"
 #include "commands/collections/field_order.h"
 #include "commands/collections/index.h"
@@ -46,8 +47,8 @@ bool is_hashed(Type type) {
 
 Result<void> check_length(ByteView what, ByteView bytes, std::size_t most) {
     if (bytes.size() > most) {
-        return refuse("ERR " + Bytes(what) + " of " + std::to_string(bytes.size()) +
-                      " bytes; at most " + std::to_string(most) + " are allowed");
+        return refuse(fmt::format("ERR {} of {} bytes; at most {} are allowed", Bytes(what),
+                                  bytes.size(), most));
     }
     return {};
 }

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/format.h"
 #include "base/limits.h"
 #include "commands/collections/collection.h"
 #include "commands/collections/index.h"
@@ -42,8 +43,8 @@ std::vector<std::uint64_t> any_ranks(base::Rng& rng, const Collection& collectio
 Result<std::int64_t> pick_count_in(base::ByteView word) {
     const std::int64_t count = TRY(integer_in(word));
     if (count == INT64_MIN) {
-        return refuse("ERR value is out of range, value must between " +
-                      std::to_string(-INT64_MAX) + " and " + std::to_string(INT64_MAX));
+        return refuse(fmt::format("ERR value is out of range, value must between {} and {}",
+                                  -INT64_MAX, INT64_MAX));
     }
     return count;
 }

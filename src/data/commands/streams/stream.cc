@@ -1,5 +1,6 @@
 #include "commands/streams/stream.h"
 
+#include "base/format.h"
 #include "base/limits.h"
 #include "commands/streams/fields.h"
 #include "commands/words.h"
@@ -33,7 +34,7 @@ void fields(auto& f, base::Like<StreamFacts> auto& facts) {
 }
 
 std::string EntryId::text() const {
-    return std::to_string(ms) + "-" + std::to_string(sequence);
+    return fmt::format("{}-{}", ms, sequence);
 }
 
 Bytes EntryId::bytes() const {

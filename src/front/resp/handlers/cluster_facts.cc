@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/format.h"
 #include "model/slot.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
@@ -99,8 +100,7 @@ std::map<base::NodeId, NodeLine> node_lines(const std::vector<ServedSlots>& topo
                 continue;
             }
             if (i == 0) {
-                line.slots +=
-                    " " + std::to_string(first(served)) + "-" + std::to_string(last(served));
+                line.slots += fmt::format(" {}-{}", first(served), last(served));
             } else if (!line.follows) {
                 line.follows = served.members.front().id;
             }
@@ -178,12 +178,11 @@ void cluster_info(Turn& turn) {
     const auto leaders = std::ranges::count_if(leads, [](const auto& each) { return each.second; });
     turn.out.verbatim(
         "txt",
-        "cluster_enabled:1\r\ncluster_state:" + std::string(led == model::kSlots ? "ok" : "fail") +
-            "\r\ncluster_slots_assigned:" + std::to_string(model::kSlots) +
-            "\r\ncluster_slots_ok:" + std::to_string(led) +
-            "\r\ncluster_slots_fail:" + std::to_string(model::kSlots - led) +
-            "\r\ncluster_known_nodes:" + std::to_string(turn.service.cluster().facts().members) +
-            "\r\ncluster_size:" + std::to_string(leaders) + "\r\n");
+        fmt::format(
+            "cluster_enabled:1\r\ncluster_state:{}\r\ncluster_slots_assigned:{}\r\ncluster_slots_"
+            "ok:{}\r\ncluster_slots_fail:{}\r\ncluster_known_nodes:{}\r\ncluster_size:{}\r\n",
+            led == model::kSlots ? "ok" : "fail", model::kSlots, led, model::kSlots - led,
+            turn.service.cluster().facts().members, leaders));
 }
 
 void cluster_myid(Turn& turn) {

@@ -2,6 +2,7 @@
 // this node; those that cannot be set say why.
 #include <algorithm>
 
+#include "base/format.h"
 #include "base/limits.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
@@ -65,8 +66,7 @@ Result<void> parse_number(ByteView value, Changes& changes) {
         return refuse("argument couldn't be parsed into an integer");
     }
     if (*number < Least || *number > Most) {
-        return refuse("argument must be between " + std::to_string(Least) + " and " +
-                      std::to_string(Most) + " inclusive");
+        return refuse(fmt::format("argument must be between {} and {} inclusive", Least, Most));
     }
     changes.*Field = *number;
     return {};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/format.h"
 #include "resp/answer.h"
 #include "resp/command_table.h"
 #include "resp/handlers/handlers.h"
@@ -140,8 +141,8 @@ std::string commandstats(const Facts& facts) {
         const auto micros = static_cast<std::uint64_t>(took / 1us);
         if (count > 0) {
             text += line("cmdstat_" + std::string(all_commands()[i].name),
-                         "calls=" + std::to_string(count) + ",usec=" + std::to_string(micros) +
-                             ",usec_per_call=" + decimal(micros * 100 / count, 100));
+                         fmt::format("calls={},usec={},usec_per_call={}", count, micros,
+                                     decimal(micros * 100 / count, 100)));
         }
     }
     return text;
@@ -166,10 +167,9 @@ std::string keyspace(const Facts& facts) {
     std::string text;
     for (const auto& [number, count] : facts.databases) {
         if (count.keys > 0) {
-            text +=
-                line("db" + std::to_string(number),
-                     "keys=" + std::to_string(count.keys) + ",expires=" +
-                         std::to_string(std::min(count.keys, count.usage.expiring)) + ",avg_ttl=0");
+            text += line("db" + std::to_string(number),
+                         fmt::format("keys={},expires={},avg_ttl=0", count.keys,
+                                     std::min(count.keys, count.usage.expiring)));
         }
     }
     return text;

@@ -1,4 +1,5 @@
 // CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO.
+#include "base/format.h"
 #include "resp/answer.h"
 #include "resp/error_text.h"
 #include "resp/handlers/handlers.h"
@@ -55,8 +56,8 @@ Result<std::vector<base::Bytes>> joined(std::vector<base::Bytes> prefixes,
                                         const std::vector<base::Bytes>& more) {
     for (const base::Bytes& prefix : more) {
         if (prefixes.size() >= kPrefixesMax || prefix.size() > kPrefixBytesMax) {
-            return refuse("ERR a client can track at most " + std::to_string(kPrefixesMax) +
-                          " prefixes of " + std::to_string(kPrefixBytesMax) + " bytes");
+            return refuse(fmt::format("ERR a client can track at most {} prefixes of {} bytes",
+                                      kPrefixesMax, kPrefixBytesMax));
         }
         for (const base::Bytes& other : prefixes) {
             if (other.starts_with(prefix) || prefix.starts_with(other)) {

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include "base/format.h"
 #include "base/mutant.h"
 
 namespace distkv::wire {
@@ -95,8 +96,8 @@ bool HttpMessageReader::take_line(const LineBound& bound, Place& line) {
     if (found == nullptr) {
         searched_ = end;
         if (rest.size() >= bound.bytes_left) {
-            return refuse(bound.status, std::string(bound.what) + " longer than " +
-                                            std::to_string(bound.bytes_max) + " bytes.");
+            return refuse(bound.status,
+                          fmt::format("{} longer than {} bytes.", bound.what, bound.bytes_max));
         }
         return false;
     }

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <utility>
 
+#include "base/format.h"
 #include "wire/resp/resp_line.h"
 
 namespace distkv::wire {
@@ -18,7 +19,7 @@ std::unexpected<base::Error> corrupt(std::string what) {
 }
 
 std::unexpected<base::Error> too_many(std::size_t bound, std::string_view what) {
-    return corrupt("more than " + std::to_string(bound) + " " + std::string(what));
+    return corrupt(fmt::format("more than {} {}", bound, what));
 }
 
 // Kinds whose first line is the length of the bytes that follow, or the count of the items.
