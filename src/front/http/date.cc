@@ -3,21 +3,9 @@
 #include <string_view>
 #include <utility>
 
+#include "base/format.h"
+
 namespace distkv::http {
-namespace {
-
-constexpr std::string_view kDays = "SunMonTueWedThuFriSat";
-constexpr std::string_view kMonths = "JanFebMarAprMayJunJulAugSepOctNovDec";
-
-void append_digits(base::Bytes& out, unsigned number, unsigned digits) {
-    out.resize(out.size() + digits);
-    for (unsigned i = 1; i <= digits; ++i, number /= 10) {
-        out[out.size() - i] = static_cast<char>('0' + (number % 10));
-    }
-}
-
-}  // namespace
-
 base::Bytes http_date(time::WallTime wall) {
     using std::chrono::days;
     const auto day = std::chrono::floor<days>(wall.time_since_epoch());
@@ -28,20 +16,13 @@ base::Bytes http_date(time::WallTime wall) {
     const unsigned weekday = std::chrono::weekday(date).c_encoding();
     const unsigned month = static_cast<unsigned>(parts.month()) - 1;
 
-    base::Bytes out(kDays.substr(std::size_t{3} * weekday, 3));
-    out += ", ";
-    append_digits(out, static_cast<unsigned>(parts.day()), 2);
-    out += ' ';
-    out += kMonths.substr(std::size_t{3} * month, 3);
-    out += ' ';
-    append_digits(out, static_cast<unsigned>(static_cast<int>(parts.year())), 4);
-    for (const auto& [before, number] :
-         {std::pair(' ', clock.hours().count()), std::pair(':', clock.minutes().count()),
-          std::pair(':', clock.seconds().count())}) {
-        out += before;
-        append_digits(out, static_cast<unsigned>(number), 2);
-    }
-    return out + " GMT";
+    constexpr std::string_view kDays = "SunMonTueWedThuFriSat";
+    constexpr std::string_view kMonths = "JanFebMarAprMayJunJulAugSepOctNovDec";
+    return fmt::format("{}, {:02} {} {:04} {:02}:{:02}:{:02} GMT",
+                       kDays.substr(std::size_t{3} * weekday, 3),
+                       static_cast<unsigned>(parts.day()),
+                       kMonths.substr(std::size_t{3} * month, 3), static_cast<int>(parts.year()),
+                       clock.hours().count(), clock.minutes().count(), clock.seconds().count());
 }
 
 }  // namespace distkv::http

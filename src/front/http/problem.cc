@@ -4,7 +4,7 @@
 #include <array>
 
 #include "base/check.h"
-#include "wire/http/problem.h"
+#include "wire/json.h"
 
 namespace distkv::http {
 
@@ -64,12 +64,15 @@ constexpr auto kProblemKinds = std::to_array<ProblemKind>({
 static_assert(kProblemKinds.size() == static_cast<std::size_t>(Problem::kNoRoom) + 1);
 
 HttpReply problem_as(const ProblemKind& kind, ByteView detail) {
-    const Bytes type = Bytes(kProblemPath) + Bytes(kind.name);
-    wire::ProblemBody body(
-        {.type = type, .title = kind.title, .status = kind.status, .detail = detail});
+    wire::Json::Object body{{"type", Bytes(kProblemPath) + Bytes(kind.name)},
+                            {"title", Bytes(kind.title)},
+                            {"status", std::int64_t{kind.status}}};
+    if (!detail.empty()) {
+        body.emplace_back("detail", Bytes(detail));
+    }
     return {.status = kind.status,
-            .fields = {{"Content-Type", Bytes(wire::kProblemContentType)}},
-            .body = std::move(body).take() + '\n'};  // For terminals.
+            .fields = {{"Content-Type", "application/problem+json"}},
+            .body = wire::Json(std::move(body)).line() + '\n'};  // For terminals.
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "http/problem.h"
-#include "wire/json_string.h"
+#include "wire/json.h"
 
 namespace distkv::http {
 
@@ -16,15 +16,15 @@ namespace {
 Bytes ready(service::Service& service, const std::string& warning) {
     const service::NodeFacts facts = service.cluster().facts();
     const auto up = std::chrono::duration_cast<std::chrono::seconds>(service.up_for());
-    Bytes json = R"({"status":"ready","node":)" + std::to_string(facts.id.value) + R"(,"version":)";
-    wire::append_json_string(json, facts.version);
-    json += R"(,"members":)" + std::to_string(facts.members) + R"(,"up_seconds":)" +
-            std::to_string(up.count());
+    wire::Json::Object json{{"status", "ready"},
+                            {"node", facts.id.value},
+                            {"version", facts.version},
+                            {"members", facts.members},
+                            {"up_seconds", up.count()}};
     if (!warning.empty()) {
-        json += R"(,"warning":)";
-        wire::append_json_string(json, warning);
+        json.emplace_back("warning", warning);
     }
-    return json + "}\n";
+    return wire::Json(std::move(json)).line() + '\n';
 }
 
 HttpReply explain(const HttpTurn& turn) {

@@ -24,7 +24,24 @@ void confirm(Turn& turn, Kind kind, std::optional<ByteView> name) {
                          : std::ssize(names[Kind::kChannel]) + std::ssize(names[Kind::kPattern]));
 }
 
-Task<void> subscribe_to(Turn& turn, Kind kind) {
+Kind kind_of_subscription(const Command& command) {
+    const ByteView name = command.name;
+    if (name == "ssubscribe" || name == "sunsubscribe" || name.starts_with("pubsub|shard")) {
+        return Kind::kShard;
+    }
+    return name == "psubscribe" || name == "punsubscribe" ? Kind::kPattern : Kind::kChannel;
+}
+
+const Channels::Subscribers& subscribers_of(const Turn& turn, Kind kind) {
+    return turn.service.channels().subscribers(turn.client.keyspace.value_or(service::Keyspace{
+                                                   .name = std::string(service::kDefaultKeyspace)}),
+                                               kind);
+}
+
+}  // namespace
+
+Task<void> subscribe(Turn& turn) {
+    const Kind kind = kind_of_subscription(turn.command);
     std::size_t bytes = turn.client.subscribed.bytes;
     for (const ByteView name : turn.words.subspan(1)) {
         bytes += Subscriptions::kBytesOfEach + name.size();
@@ -57,7 +74,8 @@ Task<void> subscribe_to(Turn& turn, Kind kind) {
     }
 }
 
-void unsubscribe_from(Turn& turn, Kind kind) {
+void unsubscribe(Turn& turn) {
+    const Kind kind = kind_of_subscription(turn.command);
     const auto& own = turn.client.subscribed.names[kind];
     std::vector<base::Bytes> names(turn.words.begin() + 1, turn.words.end());
     if (names.empty()) {
@@ -72,13 +90,8 @@ void unsubscribe_from(Turn& turn, Kind kind) {
     }
 }
 
-const Channels::Subscribers& subscribers_of(const Turn& turn, Kind kind) {
-    return turn.service.channels().subscribers(turn.client.keyspace.value_or(service::Keyspace{
-                                                   .name = std::string(service::kDefaultKeyspace)}),
-                                               kind);
-}
-
-void list_channels(Turn& turn, Kind kind) {
+void pubsub_channels(Turn& turn) {
+    const Kind kind = kind_of_subscription(turn.command);
     if (turn.words.size() > 3) {
         turn.out.error("ERR unknown subcommand or wrong number of arguments for " +
                        quoted(turn.words[1]) + ". Try PUBSUB HELP.");
@@ -94,7 +107,8 @@ void list_channels(Turn& turn, Kind kind) {
     std::ranges::for_each(found, [&turn](ByteView name) { turn.out.bulk(name); });
 }
 
-void count_subscribers(Turn& turn, Kind kind) {
+void pubsub_numsub(Turn& turn) {
+    const Kind kind = kind_of_subscription(turn.command);
     const Channels::Subscribers& all = subscribers_of(turn, kind);
     turn.out.array(2 * (turn.words.size() - 2));
     for (const ByteView name : turn.words.subspan(2)) {
@@ -104,40 +118,6 @@ void count_subscribers(Turn& turn, Kind kind) {
     }
 }
 
-}  // namespace
-
-Task<void> subscribe(Turn& turn) {
-    return subscribe_to(turn, Kind::kChannel);
-}
-Task<void> psubscribe(Turn& turn) {
-    return subscribe_to(turn, Kind::kPattern);
-}
-Task<void> ssubscribe(Turn& turn) {
-    return subscribe_to(turn, Kind::kShard);
-}
-
-void unsubscribe(Turn& turn) {
-    unsubscribe_from(turn, Kind::kChannel);
-}
-void punsubscribe(Turn& turn) {
-    unsubscribe_from(turn, Kind::kPattern);
-}
-void sunsubscribe(Turn& turn) {
-    unsubscribe_from(turn, Kind::kShard);
-}
-
-void pubsub_channels(Turn& turn) {
-    list_channels(turn, Kind::kChannel);
-}
-void pubsub_shardchannels(Turn& turn) {
-    list_channels(turn, Kind::kShard);
-}
-void pubsub_numsub(Turn& turn) {
-    count_subscribers(turn, Kind::kChannel);
-}
-void pubsub_shardnumsub(Turn& turn) {
-    count_subscribers(turn, Kind::kShard);
-}
 void pubsub_numpat(Turn& turn) {
     turn.out.integer(std::ssize(subscribers_of(turn, Kind::kPattern)));
 }

@@ -74,15 +74,9 @@ void client_on_or_off(Turn& turn);
 
 // channel_commands.cc
 Task<void> subscribe(Turn& turn);
-Task<void> psubscribe(Turn& turn);
-Task<void> ssubscribe(Turn& turn);
 void unsubscribe(Turn& turn);
-void punsubscribe(Turn& turn);
-void sunsubscribe(Turn& turn);
 void pubsub_channels(Turn& turn);
-void pubsub_shardchannels(Turn& turn);
 void pubsub_numsub(Turn& turn);
-void pubsub_shardnumsub(Turn& turn);
 void pubsub_numpat(Turn& turn);
 base::Result<void> publish(const Turn& turn, Plan& plan);
 

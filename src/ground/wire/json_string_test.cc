@@ -1,10 +1,8 @@
-#include "wire/http/problem.h"
+#include "wire/json_string.h"
 
 #include <string>
 
 #include <gtest/gtest.h>
-
-#include "wire/json_string.h"
 
 namespace distkv::wire {
 namespace {
@@ -53,23 +51,6 @@ TEST(JsonString, WhatIsNoTextIsReplaced) {
     for (const Row& row : rows) {
         EXPECT_EQ(quoted(row.text), "\"" + row.shown + "\"");
     }
-}
-
-TEST(Problem, GoldenBytes) {
-    EXPECT_EQ(ProblemBody({.status = 404}).take(),
-              R"({"type":"about:blank","title":"Not Found","status":404})");
-    ProblemBody body({.type = "https://distkv.dev/problems/moved",
-                      .title = "Another node has this key",
-                      .status = 503,
-                      .detail = "n7 \"has\" it",
-                      .instance = "/v1/keys/a"});
-    body.text("node", "n7");
-    body.number("retry_ms", -1);
-    body.boolean("certain", true);
-    EXPECT_EQ(std::move(body).take(), R"({"type":"https://distkv.dev/problems/moved",)"
-                                      R"("title":"Another node has this key","status":503,)"
-                                      R"("detail":"n7 \"has\" it","instance":"/v1/keys/a",)"
-                                      R"("node":"n7","retry_ms":-1,"certain":true})");
 }
 
 }  // namespace
