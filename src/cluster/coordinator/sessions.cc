@@ -44,7 +44,7 @@ const model::Losses& Coordinator::losses() {
     return losses_;
 }
 
-// Works on a copy: the session has been told only when the gateway passes the refusal on.
+// Works on a copy: the session has been told only when the front passes the refusal on.
 Result<std::uint64_t> Coordinator::admit(const model::Context& context) {
     if (context.session == nullptr) {
         return 0;

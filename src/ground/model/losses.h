@@ -5,7 +5,7 @@
 // cut below the session's stamp. The stamp does not say which keys the session has seen, so it may
 // be told although none of them was lost.
 //
-// The gateway checks when a request arrives, and the coordinator before each attempt. A replica
+// The front checks when a request arrives, and the coordinator before each attempt. A replica
 // refuses an attempt if its data comes from a home that the coordinator does not know yet
 // (Request::epoch). So no request is carried out on a loss that was not checked.
 #pragma once
