@@ -1,7 +1,7 @@
-// A running node: everything that runs on one reactor, built in the order in which it is needed,
-// and torn down in reverse. Nothing clever happens here.
+// A running node, built in the order in which its parts are needed, and torn down in reverse.
 //
-//     clock, engine, log and groups ──► directory, who acts on it ──► clients
+//     Bulletin ──► ReactorStorage ──► ControlPlane ──► ReactorServices ──► listeners
+//     once         each reactor       once             each reactor
 //
 // The same in both worlds; what differs comes in through the options.
 #pragma once
@@ -11,14 +11,13 @@
 #include <vector>
 
 #include "clock/durable_clock.h"
-#include "control/auditor.h"
+#include "control/audit/auditor.h"
 #include "control/enrolment.h"
 #include "control/failover/failovers.h"
-#include "control/probes.h"
-#include "control/reconciler.h"
+#include "control/probes/probes.h"
+#include "control/reconcile/reconciler.h"
 #include "coordinator/coordinator.h"
-#include "gateway/http_server.h"
-#include "gateway/resp_server.h"
+#include "http/server.h"
 #include "multiraft/host.h"
 #include "node/clients/served_cluster.h"
 #include "node/joining/meeting.h"
@@ -26,7 +25,8 @@
 #include "node/settings/client_networks.h"
 #include "node/settings/ports.h"
 #include "partition/partitions.h"
-#include "replication/streams.h"
+#include "replication/replicator.h"
+#include "resp/server.h"
 
 namespace distkv::node {
 
@@ -47,12 +47,12 @@ struct AssemblyOptions {
     double distance_share = 1;  // See coordinator::Coordinator::Parts.
 
     // A server without an endpoint is not started.
-    gateway::Server::Options resp;
-    gateway::Server::Options http;
-    gateway::Server::Options cluster;
-    std::vector<gateway::HttpRoute> more_routes;  // Beside those of every node.
+    service::Server::Options resp;
+    service::Server::Options http;
+    service::Server::Options cluster;
+    std::vector<http::HttpRoute> more_routes;  // Beside those of every node.
     ClientNetworks client_networks;
-    gateway::AskProcess process;  // For INFO.
+    service::AskProcess process;  // For INFO.
     // Returns where others find this node, once it listens (`peer` is not known here). If null, the
     // endpoints in `enrolment` are used.
     std::function<directory::Endpoints(Ports)> advertised;
@@ -87,9 +87,9 @@ struct Running {
     control::Probes& probes;
     control::Auditor& auditor;
     control::Failovers& failovers;
-    replication::Streams& streams;
+    replication::Replicator& replicator;
     coordinator::Coordinator& coordinator;
-    gateway::Service& service;
+    resp::RespService& service;
     ServedCluster& served;
     RoomWatch& room;
     peer::Calls& calls;

@@ -137,7 +137,7 @@ Task<Result<void>> keyspace_set(const Asker& asker, const KeyspaceOptions& optio
             return asker.send(question_for(admin::kChangeSetting, request, asker.at()));
         };
         admin::HttpCallResult said = CO_TRY(co_await send());
-        if (said.is_problem(gateway::Problem::kLowersProtection)) {
+        if (said.is_problem(http::Problem::kLowersProtection)) {
             CO_TRY(get_consent(options, said.problem(), output));
             request.forced = true;
             said = CO_TRY(co_await send());

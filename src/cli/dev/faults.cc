@@ -7,6 +7,7 @@
 
 #include "cli/arguments.h"
 #include "geo/geography.h"
+#include "http/problem.h"
 
 namespace distkv::cli {
 
@@ -64,7 +65,7 @@ Fault fault(std::string name, std::initializer_list<std::size_t> regions, time::
 Task<Result<FaultList>> list_faults(const DevFaults* faults, admin::NoFields /*request*/,
                                     admin::Call& call) {
     if (faults == nullptr) {
-        co_return call.fail(gateway::Problem::kNoSuchPath,
+        co_return call.fail(http::Problem::kNoSuchPath,
                             "faults exist only on a planet of distkv dev");
     }
     co_return faults->active();
@@ -222,13 +223,13 @@ std::function<time::Duration()> DevFaults::clock_of(const node::Settings& node) 
     return [&ahead = clocks_ahead_.at(region)] { return time::Duration(ahead); };
 }
 
-std::vector<gateway::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take) {
+std::vector<http::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take) {
     const auto inject = [take](const DevFaults* its, const Fault& wanted,
                                admin::Call& call) -> Task<Result<FaultList>> {
         if (its != nullptr) {
             if (const auto taken = co_await take(wanted); !taken) {
                 co_return taken.error().code == Errc::kRedirect
-                    ? call.fail(gateway::Problem::kWrongNode, taken.error().detail)
+                    ? call.fail(http::Problem::kWrongNode, taken.error().detail)
                     : std::unexpected(taken.error());
             }
         }

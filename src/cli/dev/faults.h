@@ -94,6 +94,6 @@ private:
 using TakeFault = std::function<world::Task<base::Result<void>>(const Fault& wanted)>;
 
 // GET and POST /v1/dev/faults. With null `faults` they answer that this is no `distkv dev` planet.
-std::vector<gateway::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take);
+std::vector<http::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take);
 
 }  // namespace distkv::cli

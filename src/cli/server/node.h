@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/log.h"
-#include "gateway/http_route.h"
+#include "http/route.h"
 #include "node/settings/settings.h"
 #include "os/node.h"
 
@@ -28,14 +28,14 @@ struct ServerOptions {
     std::function<void()> start_again = nullptr;  // See node::AssemblyOptions.
     // Whether a founder first makes sure that it is not the node of another cluster (founder.h).
     // Needs `start_again`.
-    bool heeds_other_clusters = false;
+    bool checks_for_other_clusters = false;
     std::size_t memtable_bytes = std::size_t{64} << 20;
     time::Duration farewell = std::chrono::seconds(5);  // See node::AssemblyOptions.
     double distance_share = 1;                          // Likewise.
     // See os::NetworkOptions and os::NodeOptions.
     std::function<std::optional<time::Duration>(const os::Endpoint&)> extra_delay = nullptr;
     std::function<time::Duration()> wall_ahead = nullptr;
-    std::function<std::vector<gateway::HttpRoute>(world::World&)> more_routes = nullptr;
+    std::function<std::vector<http::HttpRoute>(world::World&)> more_routes = nullptr;
 };
 
 class ServerNode {

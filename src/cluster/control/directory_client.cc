@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/mutant.h"
-#include "control/peer_clocks.h"
+#include "control/probes/peer_clocks.h"
 #include "directory/feature_level.h"
 #include "world/deadline.h"
 #include "world/scope.h"
@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kPatienceOfOne = 1s;  // Per node; the next one may know better.
+constexpr time::Duration kCallTimeout = 1s;  // Per node; the next one may know better.
 constexpr time::Duration kAgainAfter = 60ms;
 constexpr time::Duration kRenewEvery = 500ms;
 
@@ -28,7 +28,7 @@ Result<void> readable(const base::Bytes& command) {
     const auto decoded = directory::decode_command(command);
     return decoded
                ? Result<void>()
-               : base::fail(Errc::kInvalid, "that cannot be written: " + decoded.error().detail);
+               : base::fail(Errc::kInvalid, "the command is invalid: " + decoded.error().detail);
 }
 
 bool is_worth_another_try(const base::Error& error) {
@@ -66,9 +66,9 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
     NodeId next = leader();
     for (;;) {
         if (next == NodeId{}) {
-            next = anybody();
+            next = any_node();
         }
-        Result<Reply> reply = base::fail(Errc::kRetry, "nobody is known who could be asked");
+        Result<Reply> reply = base::fail(Errc::kRetry, "no other node is known");
         if (leads_in_term() != 0) {
             const Result<Answer> answer = co_await world::with_deadline(
                 world_.scheduler(), budget.deadline(), propose(command));
@@ -86,7 +86,7 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
         }
         if (budget.spent(world_.mono_now())) {
             co_return std::unexpected(
-                reply ? base::Error{Errc::kRetry, "nobody leads the directory"} : reply.error());
+                reply ? base::Error{Errc::kRetry, "the directory has no leader"} : reply.error());
         }
         if (reply) {
             addresses_.learn(reply->seats);
@@ -101,19 +101,19 @@ Task<Result<Answer>> DirectoryClient::submit(directory::Command command, time::B
 
 Task<Result<Reply>> DirectoryClient::ask(NodeId node, const base::Bytes& question,
                                          time::Budget budget) {
-    const time::Duration patience = std::min(kPatienceOfOne, budget.left(world_.mono_now()));
-    const base::Bytes answer =
-        CO_TRY(co_await calls_.ask({node, {0}}, peer::Service::kDirectory, question, patience));
+    const time::Duration timeout = std::min(kCallTimeout, budget.left(world_.mono_now()));
+    const base::Bytes answer = CO_TRY(co_await calls_.ask(
+        world::control_address(node), peer::Service::kDirectory, question, timeout));
     co_return decode_reply(answer);
 }
 
 Task<Result<ClockFacts>> DirectoryClient::probe(NodeId node, Probe probe) {
-    const time::Budget budget = time::Budget::starting(world_.mono_now(), kPatienceOfOne);
+    const time::Budget budget = time::Budget::starting(world_.mono_now(), kCallTimeout);
     const base::Bytes question = encode(std::move(probe));
     const Reply reply = CO_TRY(co_await ask(node, question, budget));
     addresses_.learn(reply.seats);
     if (!reply.clocks) {
-        co_return base::fail(Errc::kCorrupt, "the answer to a probe says nothing of clocks");
+        co_return base::fail(Errc::kCorrupt, "the reply to a probe has no clock reading");
     }
     co_return *reply.clocks;
 }
@@ -124,7 +124,7 @@ Task<Result<void>> DirectoryClient::catch_up() {
     static_cast<void>(
         CO_TRY(co_await host_.read(kDirectoryGroup, multiraft::ReadKind::kReadIndex)));
     if (copy_.life() != life) {
-        co_return base::fail(Errc::kRetry, "the copy has begun anew meanwhile");
+        co_return base::fail(Errc::kRetry, "this node's copy of the directory was reset");
     }
     fresh_in_life_ = life;
     copy_.note_current(began);
@@ -135,8 +135,8 @@ Task<Result<void>> DirectoryClient::catch_up(time::Budget budget) {
     while (!co_await world::with_deadline(world_.scheduler(), budget.deadline(), catch_up())) {
         if (budget.left(world_.mono_now()) <= kAgainAfter) {
             co_return base::fail(Errc::kRetry,
-                                 "this node does not hear a leader of the directory; `distkv "
-                                 "cluster status` says which nodes are silent");
+                                 "this node cannot reach the directory's leader; `distkv cluster "
+                                 "status` lists unreachable nodes");
         }
         co_await world_.sleep_for(kAgainAfter);
     }
@@ -165,7 +165,7 @@ NodeId DirectoryClient::leader() const {
     return address ? address->node : NodeId{};
 }
 
-NodeId DirectoryClient::anybody() {
+NodeId DirectoryClient::any_node() {
     std::vector<NodeId> known = addresses_.others();
     if (known.empty()) {
         known = contacts_;
@@ -191,7 +191,7 @@ Task<Result<Reply>> DirectoryClient::serve_submit(directory::Command command) {
     }
     const NodeId instead = leader();
     if (instead == NodeId{} || instead == world_.node()) {
-        co_return base::fail(Errc::kRetry, "nobody is known to lead the directory");
+        co_return base::fail(Errc::kRetry, "the directory has no known leader");
     }
     co_return Reply{.ask_instead = instead, .answer = {}, .seats = addresses_.seats()};
 }
@@ -222,7 +222,7 @@ Task<Result<Answer>> DirectoryClient::propose(directory::Command command) {
     const raft::Position at = CO_TRY(co_await host_.propose(kDirectoryGroup, raft::Body(encoded)));
     const auto answer = copy_.answer_at(at.index);
     if (!answer) {
-        co_return base::fail(Errc::kUnknown, "the answer has been forgotten");
+        co_return base::fail(Errc::kUnknown, "the result of the command is no longer kept");
     }
     Result<Answer> result = *answer;
     if (const auto* join = std::get_if<directory::Join>(&command); join != nullptr && result) {

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+#include "base/format.h"
+
 namespace distkv::control {
 
 using base::Errc;
@@ -12,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kJoinPatience = 5s;
+constexpr time::Duration kJoinTimeout = 5s;
 constexpr time::Duration kJoinAgainAfter = 200ms;
 
 // The first replica id that the directory issues.
@@ -63,12 +66,12 @@ Task<Result<void>> Enrolment::update() {
                                           .incarnation = options_.incarnation,
                                           .info = options_.info,
                                           .said = said};
-    static_cast<void>(CO_TRY(co_await client_.submit(
-        command, time::Budget::starting(world_.mono_now(), kJoinPatience))));
+    static_cast<void>(CO_TRY(
+        co_await client_.submit(command, time::Budget::starting(world_.mono_now(), kJoinTimeout))));
     if (!options_.place.empty()) {
         const auto placed =
             co_await client_.submit(directory::AddRegion{options_.region, options_.place},
-                                    time::Budget::starting(world_.mono_now(), kJoinPatience));
+                                    time::Budget::starting(world_.mono_now(), kJoinTimeout));
         if (!placed) {  // The node can serve without it.
             world_.log().warn("region_not_placed", {{"why", placed.error().detail}});
         }
@@ -86,6 +89,7 @@ bool Enrolment::is_lost() const {
 }
 
 Task<Result<void>> Enrolment::found() {
+    CHECK(options_.founds.has_value(), "only the first node founds a cluster");
     if (is_lost()) {
         co_return co_await join();
     }
@@ -104,7 +108,7 @@ Task<Result<void>> Enrolment::found() {
     bootstrap.incarnation = options_.incarnation;
     bootstrap.info = options_.info;
     static_cast<void>(CO_TRY(co_await client_.submit(
-        std::move(bootstrap), time::Budget::starting(world_.mono_now(), kJoinPatience))));
+        std::move(bootstrap), time::Budget::starting(world_.mono_now(), kJoinTimeout))));
     co_return Result<void>();
 }
 
@@ -114,11 +118,12 @@ Task<Result<void>> Enrolment::join() {
                                .info = options_.info,
                                .said = CO_TRY(co_await clock_.stamp())};
     const directory::Answer answer = CO_TRY(
-        co_await client_.submit(join, time::Budget::starting(world_.mono_now(), kJoinPatience)));
+        co_await client_.submit(join, time::Budget::starting(world_.mono_now(), kJoinTimeout)));
     if (answer.node != world_.node()) {
-        co_return base::fail(Errc::kInvalid, "this data directory is node " +
-                                                 to_string(answer.node) + ", and was started as " +
-                                                 to_string(world_.node()));
+        co_return base::fail(
+            Errc::kInvalid,
+            fmt::format("this data directory belongs to node {}, but was started as node {}",
+                        answer.node, world_.node()));
     }
     co_return co_await take_seat(answer.replica);
 }
@@ -129,7 +134,7 @@ Task<Result<void>> Enrolment::take_seat(raft::ReplicaId replica) {
         const directory::Answer answer = CO_TRY(co_await client_.submit(
             directory::ReplicaLost{
                 .group = directory::kDirectoryGroup, .replica = replica, .node = world_.node()},
-            time::Budget::starting(world_.mono_now(), kJoinPatience)));
+            time::Budget::starting(world_.mono_now(), kJoinTimeout)));
         CO_TRY(co_await host_.destroy(kDirectoryGroup));
         replica = answer.replica;
     }

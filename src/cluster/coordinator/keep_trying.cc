@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
+#include "base/overloaded.h"
 #include "coordinator/coordinator.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
@@ -42,10 +44,9 @@ public:
     [[nodiscard]] std::string text() const {
         const auto most =
             std::ranges::max_element(used_, {}, [](const auto& one) { return one.second; });
-        return most == used_.end()
-                   ? ""
-                   : "; of the time that there was, " + time::to_text(most->second) +
-                         " went by with node " + to_string(most->first);
+        return most == used_.end() ? ""
+                                   : fmt::format("; {} was spent waiting for node {}",
+                                                 time::to_text(most->second), most->first);
     }
 
 private:
@@ -89,12 +90,12 @@ model::Explanation* explanation_of(const Asked& asked) {
 void explain_attempt(const Asked& question, NodeId here, NodeId asked, GroupId group,
                      const Result<Answered>& answer, time::Duration took) {
     if (model::Explanation* const how = explanation_of(question)) {
-        how->add({.layer = "coordinator",
-                  .what = "node " + to_string(here) + " asked node " + to_string(asked) +
-                          " for group " + to_string(group) +
-                          (answer ? "" : ": " + to_string(answer.error())),
-                  .took_us = model::micros_since({}, time::MonoTime(took)),
-                  .at = {}});
+        how->add({.kind = model::StepKind::kAsked,
+                  .node = here,
+                  .group = group,
+                  .asked = asked,
+                  .error = answer ? "" : to_string(answer.error()),
+                  .took_us = model::micros_since({}, time::MonoTime(took))});
     }
 }
 
@@ -110,7 +111,7 @@ bool note_doubt(Asked& asked, const base::Error& error) {
 }
 
 // Says where a read goes when the nearest branch could not answer it.
-enum class Next : std::uint8_t { kNearby, kHome, kNobody };
+enum class Next : std::uint8_t { kNearby, kHome, kFail };
 Next after_lag(model::Context& context, bool is_home, bool is_misled) {
     if (is_home &&
         (context.on_lag == model::OnLag::kRedirect || context.on_lag == model::OnLag::kWait)) {
@@ -125,7 +126,7 @@ Next after_lag(model::Context& context, bool is_home, bool is_misled) {
         case model::OnLag::kWait:
             return Next::kNearby;
         case model::OnLag::kFail:
-            return Next::kNobody;
+            return Next::kFail;
         case model::OnLag::kDowngrade:
             break;
     }
@@ -133,13 +134,27 @@ Next after_lag(model::Context& context, bool is_home, bool is_misled) {
     return level == model::Level::kEventual ? Next::kHome : Next::kNearby;
 }
 
+// Whether another attempt would get the same error.
+bool is_final(Errc code) {
+    return code == Errc::kInvalid || code == Errc::kFull || code == Errc::kOrphaned ||
+           code == Errc::kSessionLost;
+}
+
+// A client's orphan may still be applied, so its outcome stays unknown. The sender of a repair
+// needs to know that the repair is an orphan itself.
+bool is_orphaned_repair(const model::Request* request, const base::Error& error) {
+    return error.code == Errc::kOrphaned && request != nullptr &&
+           request->id.incarnation == partition::kRepairIncarnation;
+}
+
 std::unexpected<base::Error> giving_up(const base::Error& last, bool may_have_happened) {
-    const bool is_final = last.code == Errc::kInvalid || last.code == Errc::kFull;
     if (may_have_happened) {
-        const std::string why = is_final ? "one attempt had no answer, and the next one: " : "";
-        return base::fail(Errc::kUnknown, "it may have happened: " + why + last.detail);
+        const char* const why =
+            is_final(last.code) ? "one attempt got no reply, and its retry failed: " : "";
+        return base::fail(Errc::kUnknown,
+                          fmt::format("it may have happened: {}{}", why, last.detail));
     }
-    return base::fail(is_final ? last.code : Errc::kRetry, last.detail);
+    return base::fail(is_final(last.code) ? last.code : Errc::kRetry, last.detail);
 }
 
 template <class T>
@@ -155,21 +170,23 @@ struct KeyspaceOf {
     model::KeyspaceId operator()(const auto& asked) const { return asked.keyspace; }
 };
 
-// Whether the answer has the type and the size that the question calls for.
-bool answers(const Answer& answer, const Asked& asked) {
-    const auto* request = std::get_if<model::Request>(&asked);
-    if (std::holds_alternative<model::EventQuery>(asked)) {
-        return std::holds_alternative<model::EventPage>(answer);
+// Returns the answer if it has the type and the size that the query calls for.
+template <class Query>
+std::optional<Answered> match(const Query& query, Answer& answer) {
+    auto* const typed = std::get_if<AnswerTo<Query>>(&answer);
+    if constexpr (std::same_as<Query, model::Request>) {
+        if (typed != nullptr &&
+            (typed->watched_changed ? query.watched.empty()
+                                    : typed->answers.size() != query.ops.size())) {
+            return std::nullopt;
+        }
     }
-    if (request == nullptr) {
-        return std::holds_alternative<model::Scan>(asked)
-                   ? std::holds_alternative<model::ScanPage>(answer)
-                   : std::holds_alternative<model::PastPage>(answer);
-    }
-    const auto* reply = std::get_if<model::Reply>(&answer);
-    return reply != nullptr &&
-           (reply->watched_changed ? !request->watched.empty()
-                                   : reply->answers.size() == request->ops.size());
+    return typed == nullptr ? std::nullopt : std::optional<Answered>(std::move(*typed));
+}
+
+template <class Query>
+Task<Result<Answered>> as_answered(Task<Result<AnswerTo<Query>>> serving) {
+    co_return CO_TRY(co_await std::move(serving));
 }
 
 }  // namespace
@@ -183,7 +200,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
     CHECK(!writes(asked) || request->id.sequence != 0, "only a write with an id may be retried");
     Backoff backoff(parts_.world.rng());
     bool may_have_happened = request != nullptr && request->is_repeated;
-    base::Error last{Errc::kRetry, "there was no time for it"};
+    base::Error last{Errc::kRetry, "the timeout passed before the first attempt"};
     TimeUsed used(parts_.world.mono_now());
     for (int n = 0; !budget.spent(parts_.world.mono_now()); ++n) {
         // Route again each time: the directory may have changed.
@@ -215,7 +232,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         }
         last = std::move(answer).error();
         used.by(node, parts_.world.mono_now());
-        if (last.code == Errc::kInvalid || last.code == Errc::kFull) {
+        if (is_final(last.code)) {
             break;
         }
         may_have_happened = note_doubt(asked, last);
@@ -225,7 +242,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
             const bool is_misled =
                 n == 0 && last.code == Errc::kRedirect && likely_leader(where.group) != node;
             const Next next = after_lag(*context, where.group == home.group, is_misled);
-            if (next == Next::kNobody) {
+            if (next == Next::kFail) {
                 co_return base::fail(Errc::kRedirect, last.detail);
             }
             nearby = next == Next::kNearby;
@@ -239,7 +256,7 @@ Task<Result<Answered>> Coordinator::keep_trying(model::SlotId slot, Asked asked,
         last.detail += used.text();
     }
     counts_.unknown += may_have_happened ? 1 : 0;
-    co_return giving_up(last, may_have_happened);
+    co_return giving_up(last, may_have_happened && !is_orphaned_repair(request, last));
 }
 
 // The first node of a branch may answer only that another one leads it.
@@ -256,31 +273,31 @@ Task<Result<model::EventPage>> Coordinator::listen(model::EventQuery query) {
             break;
         }
     }
-    co_return std::get<model::EventPage>(CO_TRY(std::move(answer)));
+    co_return answer_to<model::EventQuery>(std::move(answer));
 }
 
 Task<Result<Answered>> Coordinator::ask_here(GroupId group, const Asked& asked) {
-    if (const auto* request = std::get_if<model::Request>(&asked)) {
-        // read() refuses a write to the past.
-        co_return CO_TRY(co_await (request->writes() && !request->context.as_of
-                                       ? parts_.partitions.writes.write(group, *request)
-                                       : parts_.partitions.reads.read(group, *request)));
-    }
-    if (const auto* scan = std::get_if<model::Scan>(&asked)) {
-        co_return CO_TRY(co_await parts_.partitions.reads.scan(group, *scan));
-    }
-    if (const auto* events = std::get_if<model::EventQuery>(&asked)) {
-        co_return CO_TRY(co_await parts_.partitions.reads.listen(group, *events));
-    }
-    co_return CO_TRY(
-        co_await parts_.partitions.reads.versions(group, std::get<model::PastQuery>(asked)));
+    partition::Reads& reads = parts_.partitions.reads;
+    const base::Overloaded serve{
+        [&](const model::Request& request) {
+            // read() refuses a write to the past.
+            return request.writes() && !request.context.as_of
+                       ? parts_.partitions.writes.write(group, request)
+                       : reads.read(group, request);
+        },
+        [&](const model::Scan& scan) { return reads.scan(group, scan); },
+        [&](const model::PastQuery& query) { return reads.versions(group, query); },
+        [&](const model::EventQuery& query) { return reads.listen(group, query); }};
+    return std::visit(
+        [&]<class Query>(const Query& query) { return as_answered<Query>(serve(query)); }, asked);
 }
 
-time::Duration Coordinator::patience_for(GroupId group) const {
+time::Duration Coordinator::timeout_for(GroupId group) const {
     time::Duration farthest{};
     if (const directory::Branch* branch = parts_.directory().find(group)) {
         for (const auto& [id, replica] : branch->replicas) {
-            farthest = std::max(farthest, parts_.host.round_trip({replica.node, {0}}));
+            farthest =
+                std::max(farthest, parts_.host.round_trip(world::data_address(replica.node)));
         }
     }
     return kAttempt + kRoundTrips * farthest;
@@ -291,9 +308,9 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
                                             time::Budget budget) {
     CHECK(node != NodeId{});
     const time::MonoTime now = parts_.world.mono_now();
-    const time::Duration patience = std::min(patience_for(group), budget.left(now));
+    const time::Duration timeout = std::min(timeout_for(group), budget.left(now));
     if (node == parts_.world.node()) {
-        auto answer = co_await world::with_deadline(parts_.world.scheduler(), now + patience,
+        auto answer = co_await world::with_deadline(parts_.world.scheduler(), now + timeout,
                                                     ask_here(group, asked));
         if (!answer &&
             (answer.error().code == Errc::kRedirect || answer.error().code == Errc::kUnknown)) {
@@ -301,8 +318,9 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
         }
         co_return answer;
     }
-    const auto bytes = co_await parts_.calls.ask({node, {0}}, peer::Service::kPartitions,
-                                                 encode(Question{group, asked}), patience);
+    const auto bytes =
+        co_await parts_.calls.ask(world::data_address(node), peer::Service::kPartitions,
+                                  encode(Question{group, asked}), timeout);
     if (!bytes) {
         if (bytes.error().code != Errc::kRetry) {
             forget_guess(group, node);
@@ -324,23 +342,15 @@ Task<Result<Answered>> Coordinator::attempt(NodeId node, GroupId group, const As
         }
         answer = Answer(model::Reply(std::move(explained->reply)));
     }
-    if (!answers(answer, asked)) {
+    auto answered = std::visit([&](const auto& query) { return match(query, answer); }, asked);
+    if (!answered) {
         co_return base::fail(Errc::kCorrupt,
-                             "node " + to_string(node) + " answered another question");
+                             fmt::format("the reply of node {} does not match the request", node));
     }
     if (!takes_any_replica(asked)) {
         guesses_[group] = node;
     }
-    if (auto* reply = std::get_if<model::Reply>(&answer)) {
-        co_return std::move(*reply);
-    }
-    if (auto* past = std::get_if<model::PastPage>(&answer)) {
-        co_return std::move(*past);
-    }
-    if (auto* events = std::get_if<model::EventPage>(&answer)) {
-        co_return std::move(*events);
-    }
-    co_return std::get<model::ScanPage>(std::move(answer));
+    co_return *std::move(answered);
 }
 
 }  // namespace distkv::coordinator

@@ -6,7 +6,7 @@
 //       varint number, byte service, varint timeout in microseconds, the question: the rest
 //     byte    2: an answer
 //       varint number, byte 0, the answer: the rest
-//       varint number, byte code of an error (1 to 7), the detail: the rest
+//       varint number, byte code of an error (base::Errc + 1), the detail: the rest
 //
 // The body of a question that is relayed by a third node (kPassOn, kForAnother):
 //     varint node, varint reactor, byte service, the question: the rest
@@ -30,7 +30,7 @@ enum class Service : std::uint8_t {
     kNews = 4,
     kPassOn = 5,      // Asks the third node to relay a question to the node named.
     kForAnother = 6,  // A relayed question, as its target gets it from the third node.
-    kStreams = 7,
+    kParcels = 7,
     kCopies = 8,
     kRelays = 9,
     kRegions = 10,
@@ -42,7 +42,7 @@ inline constexpr std::size_t kServices = 13;
 struct Question {
     std::uint64_t number = 0;
     Service service = Service::kPartitions;
-    time::Duration patience{};
+    time::Duration timeout{};
     base::Bytes body;
 
     bool operator==(const Question&) const = default;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/mutant.h"
 
 namespace distkv::replication {
@@ -18,7 +19,7 @@ constexpr time::Duration kLeadersKnownAfter = 1s;
 constexpr time::Duration kCompareFor = 10s;
 
 // Whether the branch has anything from this home that the home lacks.
-bool is_ahead(const partition::Standing& branch, const partition::Record& home) {
+bool is_ahead(const partition::BranchStatus& branch, const partition::Record& home) {
     // Only this home has stamped above `after`, even if it has forgotten that it was the home.
     const time::Hlc own = std::max(home.seen.newest(), home.state.after);
     return branch.expects > home.mark.at.index ||
@@ -48,7 +49,7 @@ void HistoryCheck::tick() {
     });
 }
 
-bool HistoryCheck::agrees(GroupId home, GroupId branch, const partition::Standing& standing,
+bool HistoryCheck::agrees(GroupId home, GroupId branch, const partition::BranchStatus& standing,
                           std::optional<time::Hlc> last) {
     // A new leader can compare only after it has applied all that earlier leaders may have sent.
     const auto leading = parts_.partitions.replicas.lead_now(home);
@@ -58,8 +59,8 @@ bool HistoryCheck::agrees(GroupId home, GroupId branch, const partition::Standin
     }
     const partition::Record& record = parts_.store.find(home)->now();
     const bool differs = standing.differs || (last && *last != standing.newest);
-    if ((differs || is_ahead(standing, record)) && !MUTANT(stream_trusts_an_old_disk)) {
-        outdated_[home] = (*leading)->term;
+    if ((differs || is_ahead(standing, record)) && !MUTANT(replication_trusts_an_old_disk)) {
+        outdated_[home] = (*leading)->tenure.term;
         return false;
     }
     if (started_) {
@@ -82,6 +83,7 @@ History HistoryCheck::of(GroupId home) const {
 }
 
 bool HistoryCheck::awaits(GroupId branch) const {
+    CHECK(started_.has_value());
     const directory::State& directory = parts_.directory();
     return !agreed_.contains(branch) && !directory.is_paused(*directory.find(branch)) &&
            (parts_.leader_of(branch) != base::NodeId{} ||

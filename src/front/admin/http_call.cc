@@ -95,11 +95,11 @@ std::string HttpCallResult::problem() const {
                                                         : "status " + std::to_string(status);
 }
 
-bool HttpCallResult::is_problem(gateway::Problem kind) const {
+bool HttpCallResult::is_problem(http::Problem kind) const {
     const auto json = wire::parse_json(body);
     const wire::Json* const type = json ? json->find("type") : nullptr;
     return type != nullptr && type->text() != nullptr &&
-           type->text()->ends_with(gateway::problem_kinds()[std::to_underlying(kind)].name);
+           type->text()->ends_with(http::problem_kinds()[std::to_underlying(kind)].name);
 }
 
 Task<Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,

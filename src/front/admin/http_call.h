@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "gateway/http_problem.h"
+#include "http/problem.h"
 #include "time/budget.h"
 #include "world/world.h"
 
@@ -33,7 +33,7 @@ struct HttpCallResult {
 
     // Returns the error's own description (RFC 9457), or else its status.
     [[nodiscard]] std::string problem() const;
-    [[nodiscard]] bool is_problem(gateway::Problem kind) const;
+    [[nodiscard]] bool is_problem(http::Problem kind) const;
 };
 
 // Fails with kRetry if the server cannot be reached, kUnknown if it was asked and did not answer.

@@ -38,16 +38,16 @@ TEST(SessionToken, SaysWhatIsWrong) {
     const std::string token = to_token(kCluster, {Hlc{5}});
     EXPECT_TRUE(refusal(token, ClusterId{8}).contains("another cluster"));
     for (const std::string_view wrong : {"", "hello", "eyJhbGciOiJIUzI1NiJ9", "AQ==", "A", "B"}) {
-        EXPECT_TRUE(refusal(wrong).contains("no session token")) << wrong;
+        EXPECT_TRUE(refusal(wrong).contains("invalid session token")) << wrong;
     }
     for (std::size_t i = 2; i < token.size(); ++i) {
         std::string changed = token;
         changed[i] = changed[i] == 'x' ? 'y' : 'x';
-        EXPECT_TRUE(refusal(changed).contains("damaged")) << changed;
-        EXPECT_TRUE(refusal(token.substr(0, i)).contains("damaged")) << i;
+        EXPECT_TRUE(refusal(changed).contains("corrupt")) << changed;
+        EXPECT_TRUE(refusal(token.substr(0, i)).contains("corrupt")) << i;
     }
-    EXPECT_TRUE(refusal(token + "A").contains("damaged"));
-    EXPECT_TRUE(refusal(token + std::string(5000, 'A')).contains("damaged"));
+    EXPECT_TRUE(refusal(token + "A").contains("corrupt"));
+    EXPECT_TRUE(refusal(token + std::string(5000, 'A')).contains("corrupt"));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "base/format.h"
 
 namespace distkv::wire {
 namespace {
@@ -68,14 +69,14 @@ base::Error FrameDecoder::damage() const {
         const base::ByteView begin{buffer_.data(), 2};
         if (begin == "\x16\x03" || begin == "\x15\x03") {
             return {base::Errc::kCorrupt,
-                    "the peer speaks TLS, and this node does not; the same [tls] in the settings "
-                    "of all nodes, or of none, would be right"};
+                    "the peer speaks TLS, and this node does not; configure [tls] on all nodes or "
+                    "on none"};
         }
         return {base::Errc::kCorrupt,
-                what + "; at most " + std::to_string(payload_bytes_max_) + " are allowed"};
+                fmt::format("{}; at most {} are allowed", what, payload_bytes_max_)};
     }
-    return {base::Errc::kCorrupt, what + " has the sum " + std::to_string(sum()) +
-                                      ", its header says " + std::to_string(word_at(kLengthBytes))};
+    return {base::Errc::kCorrupt, fmt::format("{} has the checksum {}, its header says {}", what,
+                                              sum(), word_at(kLengthBytes))};
 }
 
 base::Result<std::optional<base::ByteView>> FrameDecoder::next() {

@@ -155,7 +155,7 @@ Task<Result<Membership>> let_in(control::DirectoryClient& directory, JoinAsk ask
 
 }  // namespace
 
-gateway::HttpRoute join_route(control::DirectoryClient& directory, bool peers_speak_tls) {
+http::HttpRoute join_route(control::DirectoryClient& directory, bool peers_speak_tls) {
     const auto admit = [peers_speak_tls](control::DirectoryClient* its, const JoinRequest& request,
                                          admin::Call& call) -> Task<Result<JoinAnswer>> {
         JoinAsk ask = CO_TRY(request.decoded());

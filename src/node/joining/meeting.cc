@@ -82,7 +82,7 @@ Result<std::vector<control::Seat>> seats_of(const std::vector<SeatInfo>& infos) 
     return seats;
 }
 
-gateway::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory) {
+http::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory) {
     const auto meet = [&directory](const Meeting& ours, const MeetRequest& request,
                                    admin::Call&) -> Task<Result<MeetAnswer>> {
         if (request.cluster != to_string(ours.cluster)) {

@@ -10,7 +10,7 @@ namespace distkv::node {
 
 using base::Errc;
 using base::Result;
-using gateway::HttpReply;
+using http::HttpReply;
 using world::Task;
 
 namespace {
@@ -92,7 +92,7 @@ public:
                                  "the body is not a recovery; use `distkv cluster recover`");
         }
         CO_TRY(co_await take(*std::move(recovery)));
-        co_return gateway::http_json("{}\n");
+        co_return http::http_json("{}\n");
     }
 
 private:
@@ -128,8 +128,7 @@ private:
 
 }  // namespace
 
-std::vector<gateway::HttpRoute> recovery_routes(Running& running,
-                                                std::function<void()> start_again) {
+std::vector<http::HttpRoute> recovery_routes(Running& running, std::function<void()> start_again) {
     constexpr admin::Endpoint kShow{
         "GET", kRecoveryPath, admin::Permission::kClusterAdmin,
         "Returns this node's copy of the directory to `distkv cluster recover`; binary."};

@@ -8,9 +8,9 @@ namespace distkv::admin {
 
 using base::Errc;
 using base::Result;
-using gateway::HttpReply;
-using gateway::HttpRoute;
-using gateway::HttpTurn;
+using http::HttpReply;
+using http::HttpRoute;
+using http::HttpTurn;
 using wire::Json;
 using world::Task;
 
@@ -87,8 +87,7 @@ HttpRoute raw_route(const Endpoint& endpoint, Respond respond) {
 }
 
 HttpReply Call::refusal(const base::Error& error) const {
-    return problem ? gateway::http_problem(*problem, error.detail)
-                   : gateway::http_problem(error, false);
+    return problem ? http::http_problem(*problem, error.detail) : http::http_problem(error, false);
 }
 
 HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> request,

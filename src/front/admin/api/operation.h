@@ -16,8 +16,8 @@
 
 #include "admin/api/fields.h"
 #include "admin/http_call.h"
-#include "gateway/http_problem.h"
-#include "gateway/http_route.h"
+#include "http/problem.h"
+#include "http/route.h"
 
 namespace distkv::admin {
 
@@ -54,37 +54,37 @@ struct Changed {
 
 // One request, while it is answered.
 struct Call {
-    const gateway::HttpTurn& turn;
-    std::optional<gateway::Problem> problem = {};
+    const http::HttpTurn& turn;
+    std::optional<http::Problem> problem = {};
 
     // Fails with a kind of problem that the error's code does not imply.
-    std::unexpected<base::Error> fail(gateway::Problem kind, std::string detail) {
+    std::unexpected<base::Error> fail(http::Problem kind, std::string detail) {
         problem = kind;
         return base::fail(base::Errc::kInvalid, std::move(detail));
     }
-    [[nodiscard]] gateway::HttpReply refusal(const base::Error& error) const;
+    [[nodiscard]] http::HttpReply refusal(const base::Error& error) const;
 };
 
 // Every admin route is made here. Only those with binary bodies call it directly.
-using Respond = std::function<world::Task<base::Result<gateway::HttpReply>>(Call&)>;
-gateway::HttpRoute raw_route(const Endpoint& endpoint, Respond respond);
+using Respond = std::function<world::Task<base::Result<http::HttpReply>>(Call&)>;
+http::HttpRoute raw_route(const Endpoint& endpoint, Respond respond);
 
 // For route(). Unknown parameters and members are refused: a misspelt ?keyspace= would mean all.
-base::Result<void> read_request(const Endpoint& endpoint, const gateway::HttpTurn& turn,
+base::Result<void> read_request(const Endpoint& endpoint, const http::HttpTurn& turn,
                                 const Fields& request);
-gateway::HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> request,
-                              wire::Json (*answer_schema)(), Respond respond);
+http::HttpRoute json_route(const Endpoint& endpoint, std::function<Fields()> request,
+                           wire::Json (*answer_schema)(), Respond respond);
 
 // `handle` is called as handle(context, request, call), and returns a Task<Result<Answer>>. The
 // route keeps a copy of `context`. Each request is read into a copy of `blank`.
 template <class Request, class Answer>
-gateway::HttpRoute route(const Operation<Request, Answer>& operation, auto context, auto handle,
-                         Request blank = {}) {
-    const auto respond = [=](Call& call) -> world::Task<base::Result<gateway::HttpReply>> {
+http::HttpRoute route(const Operation<Request, Answer>& operation, auto context, auto handle,
+                      Request blank = {}) {
+    const auto respond = [=](Call& call) -> world::Task<base::Result<http::HttpReply>> {
         Request request = blank;
         CO_TRY(read_request(operation, call.turn, request.fields()));
         const Answer answer = CO_TRY(co_await handle(context, request, call));
-        co_return gateway::http_json(to_json(answer).line() + "\n");
+        co_return http::http_json(to_json(answer).line() + "\n");
     };
     return json_route(
         operation, [blank]() mutable { return blank.fields(); }, schema_of<Answer>, respond);

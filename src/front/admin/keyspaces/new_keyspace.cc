@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "admin/status/safety.h"
-#include "control/cluster_view.h"
 #include "control/failover/succession.h"
+#include "control/reconcile/cluster_view.h"
 #include "directory/spread.h"
 #include "directory/weight.h"
 #include "placement/planner.h"

@@ -93,8 +93,8 @@ Task<void> ask_for_traffic(world::World& world, std::string at, NodeTraffic& tra
 }
 
 Task<Result<Traffic>> show_traffic(const Parts& parts, TrafficRequest request, Call& /*call*/) {
-    const gateway::Counters& resp = parts.service.counters();
-    const gateway::Counters& http = parts.service.http_counters();
+    const service::Counters& resp = parts.service.counters();
+    const service::Counters& http = parts.service.http_counters();
     std::map<base::NodeId, NodeTraffic> nodes;
     nodes[parts.world.node()] = {.reads = requests_in(resp.reads) + requests_in(http.reads),
                                  .writes = requests_in(resp.writes) + requests_in(http.writes)};

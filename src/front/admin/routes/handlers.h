@@ -11,7 +11,7 @@
 
 namespace distkv::admin {
 
-using Routes = std::vector<gateway::HttpRoute>;
+using Routes = std::vector<http::HttpRoute>;
 Routes cluster_routes(const Parts& parts);
 Routes keyspace_routes(const Parts& parts);
 Routes region_routes(const Parts& parts);
@@ -25,8 +25,8 @@ world::Task<base::Result<Changed>> submit(const Parts& parts, Call& call,
 
 // The route of an operation that does nothing else.
 template <class Request>
-gateway::HttpRoute change_route(const Operation<Request, Changed>& operation, const Parts& parts,
-                                base::Result<Commands> (*decide)(const Parts&, const Request&)) {
+http::HttpRoute change_route(const Operation<Request, Changed>& operation, const Parts& parts,
+                             base::Result<Commands> (*decide)(const Parts&, const Request&)) {
     return route(operation, parts, [decide](const Parts& its, const Request& request, Call& call) {
         return submit(its, call, [decide, &its, &request] { return decide(its, request); });
     });

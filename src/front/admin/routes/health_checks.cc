@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "admin/status/availability.h"
-#include "gateway/words.h"
+#include "commands/words.h"
 #include "world/endpoint.h"
 
 namespace distkv::admin {
@@ -40,10 +40,10 @@ Result<std::optional<std::chrono::milliseconds>> tolerated_by(const Availability
 }  // namespace
 
 std::string disk_trouble(const control::Probes& probes) {
-    if (probes.says(probes.here(), control::Excuse::kDiskHangs)) {
+    if (probes.reports(probes.here(), control::Condition::kDiskHangs)) {
         return "the disk of this node hangs; it serves again when the disk finishes its writes";
     }
-    return probes.says(probes.here(), control::Excuse::kNoRoom)
+    return probes.reports(probes.here(), control::Condition::kDiskLow)
                ? "this node has too little disk space for writes; they resume when space is freed"
                : "";
 }
@@ -51,7 +51,7 @@ std::string disk_trouble(const control::Probes& probes) {
 Task<Result<std::vector<Bdb>>> HealthChecks::list(Call& call) const {
     const directory::Member* const self = copy_.state().find(world_.node());
     if (self == nullptr) {
-        co_return call.fail(gateway::Problem::kNotReady, kNoClusterYet);
+        co_return call.fail(http::Problem::kNotReady, kNoClusterYet);
     }
     std::vector<BdbEndpoint> endpoints;
     for (const auto& [node, member] : copy_.state().contents().members) {
@@ -87,7 +87,7 @@ Task<Result<void>> HealthChecks::check(const AvailabilityRequest& request) {
     if (self == nullptr) {
         co_return base::fail(Errc::kRetry, kNoClusterYet);
     }
-    const std::int64_t uid = gateway::integer_in(request.uid).value_or(0);
+    const std::int64_t uid = commands::integer_in(request.uid).value_or(0);
     const KeyspaceInRegion asked{.keyspace = {static_cast<std::uint64_t>(uid)},
                                  .region = self->region};
     const directory::Keyspace* const keyspace = directory.find(asked.keyspace);
@@ -98,7 +98,7 @@ Task<Result<void>> HealthChecks::check(const AvailabilityRequest& request) {
         return !probes_.can_write(*directory.find(branch));
     };
     const std::vector<base::GroupId> here = directory.branches_in(asked.keyspace, asked.region);
-    if (probes_.says(world_.node(), control::Excuse::kDiskHangs)) {
+    if (probes_.reports(world_.node(), control::Condition::kDiskHangs)) {
         co_return base::fail(Errc::kRetry, disk_trouble(probes_));
     }
     if (std::ranges::any_of(here.empty() ? directory.branches_in(asked.keyspace) : here,
@@ -109,7 +109,7 @@ Task<Result<void>> HealthChecks::check(const AvailabilityRequest& request) {
     CO_TRY(check_majorities(directory, group, asked,
                             [this](base::NodeId node) { return probes_.is_up(node); }));
     CO_TRY(check_steering(directory, group, asked.keyspace, [this](base::NodeId node) {
-        return probes_.is_up(node) && !probes_.says(node, control::Excuse::kDiskFull);
+        return probes_.is_up(node) && !probes_.reports(node, control::Condition::kDiskFull);
     }));
     co_return tolerated ? check_lag(directory, group, asked, reports_, *tolerated) : Result<void>();
 }
@@ -125,7 +125,7 @@ Task<Result<Availability>> HealthChecks::await_available(const AvailabilityReque
     co_return Availability{.available = true};
 }
 
-std::vector<gateway::HttpRoute> HealthChecks::routes() {
+std::vector<http::HttpRoute> HealthChecks::routes() {
     return {route(kListBdbs, this,
                   [](HealthChecks* checks, NoFields, Call& call) { return checks->list(call); }),
             route(kCheckAvailability, this,

@@ -20,7 +20,7 @@ public:
                  const control::Probes& probes, RegionWatch& watch)
         : world_(world), copy_(copy), probes_(probes), watch_(watch), asking_(world.scheduler()) {}
 
-    std::vector<gateway::HttpRoute> routes();
+    std::vector<http::HttpRoute> routes();
 
 private:
     world::Task<base::Result<std::vector<Bdb>>> list(Call& call) const;

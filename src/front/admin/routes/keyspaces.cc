@@ -10,7 +10,7 @@
 #include "admin/status/region_info.h"
 #include "base/format.h"
 #include "directory/overview.h"
-#include "gateway/database.h"
+#include "service/database.h"
 
 namespace distkv::admin {
 
@@ -140,7 +140,7 @@ Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request
     if (wanted.name.starts_with("_orphans.")) {
         return fail(Errc::kInvalid, "name: the prefix '_orphans.' is reserved");
     }
-    const bool is_database = gateway::database_named(wanted.name).value_or(0) != 0;
+    const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
     wanted.partitions = draft.partitions.value_or(is_database ? 1 : wanted.partitions);
     if (is_database && wanted.partitions != 1) {
         return fail(
@@ -198,7 +198,7 @@ Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& re
         directory::Command command = TRY(command_for(parts.state(), request));
         if (std::string lost = protection_lost_by(parts.state(), command);
             !lost.empty() && !request.forced) {
-            return call.fail(gateway::Problem::kLowersProtection, lost.append(kConsentNeeded));
+            return call.fail(http::Problem::kLowersProtection, lost.append(kConsentNeeded));
         }
         return Commands{std::move(command)};
     });
@@ -214,7 +214,7 @@ Routes keyspace_routes(const Parts& parts) {
     for (const Setting& setting : keyspace_settings()) {
         if (!setting.is_fixed) {
             const std::string name(setting.name);
-            gateway::HttpRoute& one =
+            http::HttpRoute& one =
                 all.emplace_back(route(kChangeSetting, parts, change_setting, {.setting = name}));
             one.path.replace(one.path.rfind('{'), std::string::npos, name);
             one.what = setting.help;

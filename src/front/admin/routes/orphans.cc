@@ -132,7 +132,7 @@ Task<Result<ResolvedOrphans>> resolve_orphans(const Parts& parts, const ResolveO
         const auto some = co_await orphans::resolve(parts.orphans, *list, order);
         if (!some) {
             co_return call.fail(
-                gateway::Problem::kUnknownOutcome,
+                http::Problem::kUnknownOutcome,
                 "some orphans may be resolved, and it is safe to retry: " + some.error().detail);
         }
         done = *some;

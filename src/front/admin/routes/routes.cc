@@ -43,7 +43,7 @@ Task<Result<Changed>> submit(const Parts& parts, Call& call,
 Result<void> check_ready(const Parts& parts, Call& call) {
     return parts.state().exists()
                ? Result<void>()
-               : call.fail(gateway::Problem::kNotReady, "this node does not know its cluster yet");
+               : call.fail(http::Problem::kNotReady, "this node does not know its cluster yet");
 }
 
 Result<directory::KeyspaceId> find_keyspace(const directory::State& state, std::string_view name) {

@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "admin/status/region_watch.h"
-#include "gateway/http_route.h"
-#include "gateway/service.h"
+#include "http/route.h"
 #include "orphans/parts.h"
+#include "service/service.h"
 
 namespace distkv::admin {
 
@@ -18,13 +18,13 @@ struct Parts {
     const control::Probes& probes;
     control::Failovers& failovers;
     coordinator::Coordinator& coordinator;
-    gateway::Service& service;
+    service::Service& service;
     RegionWatch& watch;
     orphans::Parts orphans;
 
     [[nodiscard]] const directory::State& state() const { return directory.state(); }
 };
 
-std::vector<gateway::HttpRoute> routes(const Parts& parts);
+std::vector<http::HttpRoute> routes(const Parts& parts);
 
 }  // namespace distkv::admin

@@ -6,7 +6,7 @@
 #include "admin/keyspaces/history_text.h"
 #include "admin/status/cluster_status.h"
 #include "admin/status/region_info.h"
-#include "control/cluster_view.h"
+#include "control/reconcile/cluster_view.h"
 #include "directory/feature_level.h"
 #include "directory/overview.h"
 #include "placement/hot.h"
@@ -42,7 +42,7 @@ NodeInfo node_info(const ClusterStatus& status, const control::Probes& probes,
                   .leaving = node.leaving,
                   .leads = leads,
                   .directory_voter = status.directory_group.is_voter(member.directory_replica),
-                  .disk_is_full = probes.excuses_of(node.node).has(control::Excuse::kNoRoom),
+                  .disk_is_full = probes.conditions_of(node.node).has(control::Condition::kDiskLow),
                   .disk_hangs = seen.disk_hangs,
                   .clock_is_off = seen.clock_is_off};
     if (const auto offset = probes.clocks().offset_of(node.node)) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "admin/api/cluster.h"
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "directory/state.h"
 
 namespace distkv::admin {

@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <ranges>
 
+#include "base/overloaded.h"
 #include "directory/next_change.h"
 #include "directory/voters.h"
-#include "partition/entry.h"
+#include "partition/state/entry.h"
 #include "world/scope.h"
 
 namespace distkv::admin {
@@ -32,17 +33,9 @@ std::uint64_t micros(time::Duration span) {
 
 // Each operation of a request counts as a write unless it only looked at a key. Returns nullopt if
 // the entry does not tell their number.
-std::optional<std::uint64_t> writes_in(base::ByteView bytes, model::SpaceId space) {
-    const auto entry = partition::decode_entry(bytes, space);
-    if (!entry) {
-        return std::nullopt;
-    }
-    const auto* const changes = std::get_if<partition::Changes>(&entry->what);
-    if (changes == nullptr) {
-        return std::holds_alternative<partition::Clear>(entry->what) ? 1 : 0;
-    }
+std::optional<std::uint64_t> writes_in(const partition::Changes& changes) {
     std::uint64_t writes = 0;
-    for (const partition::Outcome& outcome : changes->outcomes) {
+    for (const partition::Outcome& outcome : changes.outcomes) {
         if (outcome.answer.empty()) {
             return std::nullopt;
         }
@@ -52,6 +45,19 @@ std::optional<std::uint64_t> writes_in(base::ByteView bytes, model::SpaceId spac
         }
     }
     return writes;
+}
+
+std::optional<std::uint64_t> writes_in(base::ByteView bytes, model::SpaceId space) {
+    using namespace partition;
+    using Count = std::optional<std::uint64_t>;
+    const base::Overloaded by_kind{
+        [](const partition::Changes& changes) { return writes_in(changes); },
+        [](const Clear&) { return Count(1); },
+        [](const base::OneOf<Configure, Audit, Followed, Copied, Joined, Closed, TakenBack> auto&) {
+            return Count(0);
+        }};
+    const auto entry = decode_entry(bytes, space);
+    return entry ? std::visit(by_kind, entry->what) : std::nullopt;
 }
 
 std::optional<std::uint64_t> writes_in(const raft::Entry& raw, model::SpaceId space) {
@@ -88,7 +94,7 @@ RegionReport RegionWatch::own() const {
     const directory::State& directory = parts_.copy.state();
     RegionReport report;
     for (const auto& [node, member] : directory.contents().members) {
-        const auto measured = parts_.host.measured_round_trip({node, {0}});
+        const auto measured = parts_.host.measured_round_trip(world::control_address(node));
         if (measured && parts_.probes.is_up(node)) {
             report.round_trips_us[node] = micros(*measured);
         }
@@ -105,10 +111,10 @@ RegionReport RegionWatch::own() const {
                                       .age_us = age ? std::optional(micros(*age)) : std::nullopt};
         }
         if (const auto best = foremost(group); best && safety().standbys_of(group).empty()) {
-            report.closed[group] = parts_.streams.progress_of(*best).value().closed.word;
+            report.closed[group] = parts_.replicator.progress_of(*best).value().closed.word;
         }
         for (const base::GroupId follower : directory.followers_of(group)) {
-            const auto progress = parts_.streams.progress_of(follower);
+            const auto progress = parts_.replicator.progress_of(follower);
             if (progress && progress->taken && parts_.probes.leader_of(follower) != NodeId{}) {
                 report.behind[follower] =
                     progress->committed - std::min(*progress->taken, progress->committed);
@@ -150,7 +156,7 @@ std::optional<base::GroupId> RegionWatch::foremost(base::GroupId home) const {
     std::optional<base::GroupId> best;
     time::Duration least = time::Duration::max();
     for (const base::GroupId follower : parts_.copy.state().followers_of(home)) {
-        const auto one = parts_.streams.progress_of(follower);
+        const auto one = parts_.replicator.progress_of(follower);
         if (one && one->taken && one->caught_up && !safety().is_silent(follower) &&
             one->lag < least) {
             best = follower;
@@ -205,7 +211,7 @@ Task<RegionReport> RegionWatch::own_for_rpo() {
         const time::Hlc cut = safety().cut_of(id, reports);
         for (const base::GroupId home : parts_.copy.state().branches_in(id)) {
             const auto best = report.closed.contains(home) ? foremost(home) : std::nullopt;
-            if (const auto kept = best ? parts_.streams.progress_of(*best, cut) : std::nullopt) {
+            if (const auto kept = best ? parts_.replicator.progress_of(*best, cut) : std::nullopt) {
                 const auto writes = co_await writes_behind(home, *kept, bytes_left);
                 report.exposed[home] = {.lag_us = micros(kept->lag), .writes = writes};
             }
@@ -247,8 +253,8 @@ Task<RegionReports> RegionWatch::ask(std::set<NodeId> nodes, const char* questio
                                      time::Duration patience) {
     RegionReports reports;
     const auto ask_one = [&](NodeId node) -> Task<void> {
-        const auto answer =
-            co_await parts_.calls.ask({node, {0}}, peer::Service::kRegions, question, patience);
+        const auto answer = co_await parts_.calls.ask(world::control_address(node),
+                                                      peer::Service::kRegions, question, patience);
         if (auto report =
                 answer ? decode_region_report(*answer) : std::unexpected(answer.error())) {
             reports[node] = *std::move(report);

@@ -6,8 +6,8 @@
 #include "admin/status/region_report.h"
 #include "admin/status/safety.h"
 #include "control/failover/failovers.h"
-#include "control/probes.h"
-#include "replication/streams.h"
+#include "control/probes/probes.h"
+#include "replication/replicator.h"
 
 namespace distkv::admin {
 
@@ -19,7 +19,7 @@ public:
         multiraft::Host& host;
         partition::Store& store;
         const partition::Partitions& partitions;
-        const replication::Streams& streams;
+        const replication::Replicator& replicator;
         const control::DirectoryCopy& copy;
         const control::Probes& probes;
         const control::Failovers& failovers;

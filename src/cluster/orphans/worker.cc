@@ -1,0 +1,280 @@
+#include "orphans/worker.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "base/check.h"
+#include "orphans/fates.h"
+#include "orphans/resolve.h"
+#include "orphans/search.h"
+
+namespace distkv::orphans {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using partition::Loss;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kLookEvery = 500ms;
+// Requests that wait in the returning region get this long to reach the new home. Once they are
+// listed, they would be refused.
+constexpr time::Duration kRetriesArriveIn = 3s;
+// A successor that cannot list the writes above its cut keeps them, so that clients can go on.
+constexpr time::Duration kCutWithin = 10s;
+constexpr int kWarnEvery = 20;  // Failures. The first ones are normal while a list is being made.
+constexpr std::size_t kStepBytes = std::size_t{1} << 20;
+
+// Whether the branch has its loss because it must make a cut before it becomes the home.
+bool makes_cut(const Parts& parts, GroupId branch, const Loss& loss) {
+    const directory::Branch* const found = parts.directory.state().find(branch);
+    return found != nullptr && found->cut != time::Hlc{} && found->cut == loss.cutoff;
+}
+
+// One attempt to list the orphans of a branch.
+class Listing {
+public:
+    Listing(const Parts& parts, GroupId branch, const Loss& loss, model::KeyspaceId keyspace)
+        : parts_(parts),
+          branch_(branch),
+          loss_(loss),
+          keyspace_(keyspace),
+          is_list_(listed_by(*parts.directory.state().find(keyspace)).has_value()),
+          search_(parts.store.find(branch)->now(), loss.cutoff,
+                  parts.directory.state().find(keyspace)->failovers) {}
+
+    Task<Result<std::uint64_t>> run() {
+        CO_TRY(co_await read_log());
+        if (parts_.partitions.follower.unlisted(branch_) != loss_) {
+            co_return base::fail(Errc::kRetry, "the branch has another leader or home");
+        }
+        if (search_.end_log()) {
+            if (makes_cut(parts_, branch_, loss_)) {
+                co_return base::fail(Errc::kNotFound, "the log lacks writes above the cut");
+            }
+            const partition::StoreMachine::TakeRow take =
+                [this](partition::Copied::Row row) -> Task<Result<void>> {
+                CO_TRY(search_.add_row(row));
+                co_return co_await write_down(kStepBytes);
+            };
+            static_cast<void>(CO_TRY(co_await parts_.store.find(branch_)->copy(take)));
+            search_.end_key();
+        }
+        CO_TRY(co_await write_down(0));
+        co_return count_;
+    }
+
+private:
+    Task<Result<void>> read_log() {
+        for (std::uint64_t after = parts_.host.find(branch_)->core.log().cut().index;;) {
+            const auto entries = CO_TRY(co_await parts_.host.committed(branch_, after, kStepBytes));
+            if (entries.empty()) {
+                co_return Result<void>();
+            }
+            for (const raft::Entry& entry : entries) {
+                if (entry.kind == raft::EntryKind::kNormal) {
+                    CO_TRY(search_.add_entry(entry.body.view()));
+                }
+            }
+            CHECK(entries.front().index == after + 1, "no entry is skipped");
+            after = entries.back().index;
+            CO_TRY(co_await write_down(kStepBytes));
+            co_await parts_.world.yield();
+        }
+    }
+
+    Task<Result<void>> write_down(std::size_t bytes_min) {
+        if (search_.bytes_found() < bytes_min) {
+            co_return Result<void>();
+        }
+        std::vector<Orphan> found = search_.take();
+        // Unacknowledged writes to a list are repeated by their writers.
+        std::erase_if(found, [&](const Orphan& one) { return is_list_ && one.never_acknowledged; });
+        // A successor has no home to ask. resolve_list() later removes writes that clients retry.
+        std::vector fates(found.size(), partition::Fate::kLost);
+        if (!makes_cut(parts_, branch_, loss_)) {
+            fates = CO_TRY(co_await ask_fates(parts_, keyspace_, found));
+        }
+        CHECK(fates.size() == found.size());
+        std::vector<Orphan> lost;
+        for (std::size_t i = 0; i < found.size(); ++i) {
+            found[i].unsure = found[i].unsure || fates[i] == partition::Fate::kUnsure;
+            if (fates[i] != partition::Fate::kPresent) {
+                lost.push_back(std::move(found[i]));
+            }
+        }
+        if (lost.empty()) {
+            co_return Result<void>();
+        }
+        count_ += lost.size();
+        const List list = CO_TRY(co_await List::find_or_make(parts_, branch_));
+        co_return co_await list.add(lost);
+    }
+
+    const Parts& parts_;
+    GroupId branch_;
+    Loss loss_;
+    model::KeyspaceId keyspace_;
+    bool is_list_;
+    Search search_;
+    std::uint64_t count_ = 0;
+};
+
+class Worker {
+public:
+    explicit Worker(const Parts& parts) : parts_(parts), tasks_(parts.world.scheduler()) {}
+
+    void look() {
+        for (const GroupId group : parts_.host.groups()) {
+            if (parts_.partitions.follower.unlisted(group) && busy_.insert(group).second) {
+                tasks_.spawn("list_orphans", list_branch(group));
+            }
+        }
+        const directory::State& state = parts_.directory.state();
+        for (const List& list : List::all(parts_)) {
+            const auto home = state.branch_of(list.own_keyspace(), {});
+            if (!home || !parts_.host.is_current(*home) || parts_.store.find(*home) == nullptr) {
+                continue;
+            }
+            const Seen now{parts_.store.find(*home)->now().tip(),
+                           changes_of(state, list.keyspace())};
+            if (resolved_[*home] != now && !awaits_retries(list) && busy_.insert(*home).second) {
+                tasks_.spawn("resolve_orphans", resolve_list(list, *home, now));
+            }
+        }
+    }
+
+private:
+    using Seen = std::pair<partition::Tip, std::uint64_t>;
+
+    // A successor lists writes whose clients still wait for it. Asking for their fates would make
+    // it refuse their retries.
+    [[nodiscard]] bool awaits_retries(const List& list) const {
+        const directory::Keyspace* const keyspace = parts_.directory.state().find(list.keyspace());
+        return keyspace != nullptr &&
+               std::ranges::any_of(keyspace->failovers, [this](const directory::Failover& one) {
+                   return one.lossy > 0 && time::Hlc::at(parts_.clock.stamping_wall()) <
+                                               one.finished.ahead_by(kCutWithin);
+               });
+    }
+
+    Task<void> list_branch(GroupId branch) {
+        CHECK(busy_.contains(branch), "one task at a time lists a branch");
+        const time::MonoTime began = parts_.world.mono_now();
+        for (; std::optional<Loss> loss = parts_.partitions.follower.unlisted(branch);
+             co_await parts_.world.sleep_for(kLookEvery)) {
+            const bool cuts = makes_cut(parts_, branch, *loss);
+            if (!cuts && parts_.world.mono_now() < began + kRetriesArriveIn) {
+                continue;
+            }
+            const Result<void> done = co_await list_and_take_back(branch, *loss, cuts);
+            if (done) {
+                parts_.partitions.follower.note_listed(branch, *loss);
+            } else if (cuts && parts_.partitions.follower.unlisted(branch) == loss &&
+                       (done.error().code == Errc::kNotFound ||
+                        parts_.world.mono_now() > began + kCutWithin)) {
+                co_await give_up_cut(branch, *loss, done.error());
+            } else {
+                note_failure("orphans_not_listed", branch, done.error());
+            }
+        }
+        busy_.erase(branch);
+    }
+
+    // The report must stop promising a cut before the branch shows what it keeps.
+    Task<void> give_up_cut(GroupId branch, Loss loss, base::Error why) {
+        const directory::Branch* const found = parts_.directory.state().find(branch);
+        if (found == nullptr) {
+            co_return;
+        }
+        const directory::GiveUpCut command{found->keyspace, loss.cutoff};
+        if (co_await parts_.directory.submit(command, parts_.budget())) {
+            parts_.world.mark(world::Mark::kCutGivenUp);
+            parts_.world.log().warn("cut_given_up", {{"group", branch}, {"why", why}});
+            parts_.partitions.follower.note_listed(branch, loss);
+        } else {
+            note_failure("orphans_not_listed", branch, why);
+        }
+    }
+
+    Task<Result<void>> list_and_take_back(GroupId branch, Loss& loss, bool cuts) {
+        const directory::Branch* const found = parts_.directory.state().find(branch);
+        if (found == nullptr) {
+            co_return base::fail(Errc::kRetry, "the branch was dropped");
+        }
+        Listing listing(parts_, branch, loss, found->keyspace);
+        const std::uint64_t count = CO_TRY(co_await listing.run());
+        parts_.world.log().info("orphans_listed", {{"group", branch}, {"count", count}});
+        const Result<void> undone = co_await parts_.partitions.follower.take_back(branch, loss);
+        if (undone) {
+            parts_.world.mark(world::Mark::kWritesTakenBack);
+        }
+        co_return cuts ? undone : Result<void>();  // A follower can be copied instead.
+    }
+
+    Task<void> resolve_list(List list, GroupId home, Seen seen) {
+        CHECK(busy_.contains(home), "one task at a time resolves a list");
+        Result<void> followed = co_await follow_keyspace(list);
+        const auto resolved = co_await resolve(parts_, list, {});
+        if (followed && resolved) {
+            resolved_[home] = seen;
+        } else {
+            note_failure("orphans_not_resolved", home,
+                         resolved ? followed.error() : resolved.error());
+        }
+        busy_.erase(home);
+    }
+
+    // A list holds data of its keyspace, so it has the same regions, and is dropped with it.
+    Task<Result<void>> follow_keyspace(List list) {
+        const directory::Keyspace* const keyspace = parts_.directory.state().find(list.keyspace());
+        const directory::Keyspace* const own = parts_.directory.state().find(list.own_keyspace());
+        if (own == nullptr ||
+            (keyspace != nullptr && std::ranges::is_permutation(own->regions, keyspace->regions))) {
+            co_return Result<void>();
+        }
+        directory::Command command = directory::DropKeyspace{list.own_keyspace()};
+        if (keyspace != nullptr) {
+            std::vector<model::RegionId> regions = keyspace->regions;
+            // The home must move before its region can go; that takes a second command.
+            const auto home = parts_.directory.state().branch_of(list.own_keyspace(), {});
+            const model::RegionId now = parts_.directory.state().find(home.value())->region;
+            if (std::ranges::count(regions, now) == 0) {
+                regions.push_back(now);
+            }
+            command = directory::SetRegions{list.own_keyspace(), own->policy_version, regions};
+        }
+        static_cast<void>(
+            CO_TRY(co_await parts_.directory.submit(std::move(command), parts_.budget())));
+        co_return base::fail(Errc::kRetry, "the list is being updated to match its keyspace");
+    }
+
+    void note_failure(std::string_view event, GroupId group, const base::Error& error) {
+        if (++failures_[group] % kWarnEvery == 0) {
+            parts_.world.log().warn(event, {{"group", group}, {"why", to_string(error)}});
+        }
+    }
+
+    const Parts& parts_;
+    std::set<GroupId> busy_;
+    std::map<GroupId, Seen> resolved_;
+    std::map<GroupId, int> failures_;
+    world::Scope tasks_;  // Declared last, so its tasks end before the members they use.
+};
+
+}  // namespace
+
+Task<void> run_worker(Parts parts) {
+    serve_fates(parts);
+    Worker worker(parts);
+    for (;;) {
+        co_await parts.world.sleep_for(kLookEvery);
+        worker.look();
+    }
+}
+
+}  // namespace distkv::orphans

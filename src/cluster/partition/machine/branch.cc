@@ -1,0 +1,181 @@
+// Applies what a branch takes from the one that it follows: log entries, or a full copy.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "base/overloaded.h"
+#include "partition/machine/staged.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::Result;
+
+// Checks the state again: the proposer could not know what would be decided in the meantime.
+Result<void> StoreMachine::stage(const Configure& configure, std::uint64_t index,
+                                 Staged& staged) const {
+    const GroupState now = staged.state.value_or(now_.state);
+    if (!now.check_next(configure.state)) {
+        return {};
+    }
+    if (now.is_home() && now.is_decided() && !configure.state.is_home()) {
+        staged.followed = Record::Cursor{group_, index};  // It shows what it has until it follows.
+        staged.cuts.firm = staged.seen.newest();
+        staged.cuts.last_closed = {};
+    }
+    // A position from an earlier reign of the new home means nothing: if that home has been on an
+    // older copy of its disk meanwhile, it uses the position again.
+    const base::GroupId source = staged.followed.value_or(now_.followed).source;
+    if (!configure.state.is_home() && configure.state.follows != now.follows &&
+        configure.state.follows == source) {
+        staged.followed = Record::Cursor{group_, index};
+    }
+    staged.state = configure.state;
+    staged.state->home_since = now.home_since;
+    if (!configure.state.is_home()) {
+        staged.state->has_standbys = now.has_standbys;
+    }
+    if (now.is_decided() && !now.is_home() && configure.state.is_home()) {
+        CHECK(configure.state.epoch > now.epoch, "a reign begins with a new epoch");
+        staged.state->home_since = index;
+        staged.reigns = staged.reigns.value_or(now_.reigns);
+        staged.reigns->add({.epoch = configure.state.epoch,
+                            .inherited = staged.seen.newest(),
+                            .above = configure.state.after});
+    }
+    return {};
+}
+
+Result<void> StoreMachine::stage(const Joined& joined, Staged& staged) const {
+    if (staged.state.value_or(now_.state).follows == joined.source &&
+        staged.reigns.value_or(now_.reigns).may_join(staged.seen.newest(), joined.reigns)) {
+        staged.followed = Record::Cursor{joined.source, joined.since};
+        staged.reigns = joined.reigns;
+        staged.cuts.firm = std::max(staged.cuts.firm, staged.seen.newest());
+        staged.state = staged.state.value_or(now_.state);
+        staged.state->has_standbys = joined.has_standbys;
+    }
+    return {};
+}
+
+// Checks the position: two leaders may have proposed the same entries, or one may have missed some.
+Result<void> StoreMachine::stage(const Followed& followed, Staged& staged) const {
+    const Record::Cursor stands = staged.followed.value_or(now_.followed);
+    const bool continues = stands == Record::Cursor{followed.source, followed.after} ||
+                           (stands.index < followed.after && MUTANT(partition_follows_over_gaps));
+    if (staged.state.value_or(now_.state).follows != followed.source || followed.after == 0 ||
+        !continues) {
+        return {};
+    }
+    for (const base::ByteView bytes : TRY(followed.unbundled())) {
+        TRY(stage_followed(TRY(read(bytes, staged)), staged));
+    }
+    staged.followed = Record::Cursor{followed.source, followed.until};
+    const Record::Copying copying = staged.copying.value_or(now_.copying);
+    if (copying.next_piece > 0 && copying.as_of.index <= followed.until) {
+        remove(rows_of(with_spare_space(staged.state.value_or(now_.state))), staged.batch);
+        staged.copying = Record::Copying{};  // The copy is no longer needed.
+    }
+    return {};
+}
+
+// Stages an entry of the home's log.
+Result<void> StoreMachine::stage_followed(Entry entry, Staged& staged) const {
+    const time::Hlc at = entry.header.hlc;
+    staged.cuts.firm = entry.is_firm() ? std::max(staged.cuts.firm, at) : staged.cuts.firm_at(at);
+    const base::Overloaded by_kind{
+        [&](Changes& changes) { return stage(std::move(changes), entry, staged); },
+        [&](Clear& clear) { return stage(std::move(clear), entry, staged); },
+        [&](const Configure& home) {
+            staged.state = staged.state.value_or(now_.state);
+            staged.state->has_standbys = home.state.has_standbys;
+            return Result<void>();
+        },
+        // These concern only the branch that committed them.
+        [](const base::OneOf<Audit, Joined, Followed, Copied, TakenBack, Closed> auto&) {
+            return Result<void>();
+        }};
+    return std::visit(by_kind, entry.what);
+}
+
+Result<void> StoreMachine::check(const Copied& copied) const {
+    const GroupState beside = with_spare_space(now_.state);
+    for (const Copied::Row& row : copied.rows) {
+        static_cast<void>(TRY(name_of(row, beside)));
+    }
+    if (!copied.record.empty()) {
+        static_cast<void>(TRY(decode_record(copied.record)));
+    }
+    return {};
+}
+
+// Returns the state with the spare space, where a copy is built while reads use the current one.
+GroupState StoreMachine::with_spare_space(GroupState state) const {
+    const bool first_is_free = state.own_space != model::space_of(group_);
+    state.own_space = first_is_free ? model::space_of(group_) : model::second_space_of(group_);
+    return state;
+}
+
+Result<void> StoreMachine::stage(Copied copied, Staged& staged) const {
+    const GroupState state = staged.state.value_or(now_.state);
+    const Record::Cursor stands = staged.followed.value_or(now_.followed);
+    const Record::Copying under_way = staged.copying.value_or(now_.copying);
+    const Record::Cursor as_of{copied.source, copied.index};
+    const bool is_outdated = stands.source == copied.source && stands.index >= copied.index;
+    if (state.follows != copied.source || is_outdated ||
+        (copied.number > 0 && under_way != Record::Copying{as_of, copied.attempt, copied.number})) {
+        return {};
+    }
+    const GroupState beside = with_spare_space(state);
+    CHECK(beside.own_space != state.own_space, "a copy never overwrites the rows that are read");
+    if (copied.number == 0) {
+        remove(rows_of(beside), staged.batch);  // Left by an interrupted copy.
+        staged.needs_record = true;
+    }
+    for (Copied::Row& row : copied.rows) {
+        staged.batch.put(TRY(name_of(row, beside)), std::move(row.value));
+    }
+    staged.copying = Record::Copying{as_of, copied.attempt, copied.number + 1};
+    return copied.record.empty() ? Result<void>() : stage_last(copied, staged);
+}
+
+// Ends a copy: removes the rows that were there, and makes the copied ones those of the partition.
+Result<void> StoreMachine::stage_last(const Copied& copied, Staged& staged) const {
+    CHECK(staged.copying.has_value());
+    CHECK(staged.copying->next_piece == copied.number + 1, "every piece is staged");
+    Record record = TRY(decode_record(copied.record));
+    const GroupState state = staged.state.value_or(now_.state);
+    remove(rows_of(state), staged.batch);
+    staged.state = with_spare_space(state);
+    staged.state->has_standbys = record.state.has_standbys;
+    staged.followed = staged.copying->as_of;
+    staged.copying = Record::Copying{};
+    staged.clears = true;
+    staged.sets.clear();
+    staged.counts = record.counts;
+    staged.seen = std::move(record.seen);
+    staged.cuts = {.firm = staged.seen.newest(), .made = std::move(record.cuts.made)};
+    staged.reigns = std::move(record.reigns);
+    staged.remembered = std::move(record.remembered);
+    staged.retries = std::move(record.retries);
+    staged.done.clear();
+    staged.past_from = copied.past_from;
+    if (copied.past_from != time::Hlc{}) {
+        put_past_from(copied.past_from, *staged.state, staged.batch);
+    }
+    return {};
+}
+
+Result<base::Bytes> StoreMachine::name_of(const Copied::Row& row, const GroupState& state) const {
+    const storage::Range rows = row.is_past ? storage::past_rows(rows_id(state))
+                                            : storage::slots(state.space(), state.slots);
+    constexpr std::size_t kSpaceBytes = 4;
+    base::Bytes name = rows.from.substr(0, row.is_past ? rows.from.size() : kSpaceBytes) + row.name;
+    if (name < rows.from || name >= rows.until) {
+        return base::fail(Errc::kCorrupt, "a copy has rows of another partition");
+    }
+    return name;
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,399 @@
+#include "partition/machine/machine.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "base/overloaded.h"
+#include "partition/machine/staged.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::Result;
+using multiraft::Mark;
+using world::Task;
+
+namespace {
+
+constexpr int kLookupsMax = 100;  // Bounds the retries when a prefetched row is dropped again.
+
+}  // namespace
+
+StoreMachine::StoreMachine(Store& store, storage::GroupId group)
+    : store_(store), group_(group), events_(store.events_of(group)), life_(store.next_life()) {
+    store_.enter(group_, *this);
+}
+
+StoreMachine::~StoreMachine() {
+    store_.leave(group_);
+}
+
+// Reads one of the rows that the store keeps for itself. Returns empty bytes if there is none.
+Task<Result<base::Bytes>> StoreMachine::own_row(base::Bytes key) {
+    for (int attempt = 0; attempt < kLookupsMax; ++attempt) {
+        storage::Lookup found = CO_TRY(store_.engine().get(key, nullptr));
+        if (found.presence != storage::Presence::kWouldBlock) {
+            co_return std::move(found.value);
+        }
+        std::vector<base::Bytes> keys;
+        keys.push_back(key);
+        CO_TRY(co_await store_.engine().prefetch(std::move(keys), nullptr));
+    }
+    co_return base::fail(Errc::kRetry, "the storage engine's cache is too small for the read");
+}
+
+Task<Result<Mark>> StoreMachine::open() {
+    const base::Bytes record = CO_TRY(co_await own_row(storage::partition_key(group_)));
+    if (!record.empty()) {
+        now_ = CO_TRY(decode_record(record));
+        recorded_ = now_.mark;
+        written_ = LastWrites(now_.seen.newest());
+    }
+    CO_TRY(co_await open_past());
+    has_rows_ = !record.empty();
+    opened_ = true;
+    co_return now_.mark;
+}
+
+Result<Entry> StoreMachine::read(base::ByteView bytes, const Staged& staged) const {
+    return decode_entry(bytes, (staged.state ? *staged.state : now_.state).space());
+}
+
+Result<void> StoreMachine::stage(const raft::Entry& entry, Staged& staged) const {
+    if (entry.kind != raft::EntryKind::kNormal) {
+        return {};
+    }
+    const std::vector<base::ByteView> bundled = TRY(unbundle(entry.body.view()));
+    if (staged.done.empty()) {  // Most batches are one entry.
+        staged.done.reserve(bundled.size());
+        staged.sets.reserve(bundled.size());
+    }
+    for (const base::ByteView bytes : bundled) {
+        TRY(stage(TRY(read(bytes, staged)), entry.index, staged));
+    }
+    // An answer of another shape would end in a CHECK, before any checker could see it.
+    const auto shape_of = [](const auto& done) {
+        const Result<model::Reply> reply = decode_answer(done.answer);
+        return std::pair(done.answer.size(), reply ? reply->answers.size() : 0);
+    };
+    if (MUTANT(partition_answers_the_neighbour) && bundled.size() > 1 &&
+        shape_of(staged.done.back()) == shape_of(*std::prev(staged.done.end(), 2))) {
+        std::swap(staged.done.back().answer, std::prev(staged.done.end(), 2)->answer);
+    }
+    return {};
+}
+
+// Stages an entry of this group's own log. stage_followed() does it for those of the home's log.
+Result<void> StoreMachine::stage(Entry entry, std::uint64_t index, Staged& staged) const {
+    const base::Overloaded by_kind{
+        [&](Changes& changes) { return stage(std::move(changes), entry, staged); },
+        [&](Clear& clear) { return stage(std::move(clear), entry, staged); },
+        [&](const Configure& configure) { return stage(configure, index, staged); },
+        [&](const Joined& joined) { return stage(joined, staged); },
+        [&](const Followed& followed) { return stage(followed, staged); },
+        [&](Copied& copied) { return stage(std::move(copied), staged); },
+        [&](const TakenBack& back) { return stage(back, index, staged); },
+        [&](const Closed& closed) {
+            staged.cuts.firm = staged.cuts.firm_at(closed.until);
+            staged.cuts.last_closed = closed.is_last ? closed.until : time::Hlc{};
+            return Result<void>();
+        },
+        [&](const Audit&) {
+            staged.audits = true;
+            return Result<void>();
+        }};
+    return std::visit(by_kind, entry.what);
+}
+
+Result<void> StoreMachine::stage(Changes changes, const Entry& entry, Staged& staged) const {
+    staged.note_stamp(entry.header);
+    if (staged.past_from.value_or(past_kept_from_) == time::Hlc{}) {
+        begin_past_at(entry.header.hlc, staged);
+    }
+    const bool is_home = (staged.state ? *staged.state : now_.state).is_home();
+    for (Outcome& outcome : changes.outcomes) {
+        for (const storage::KeyChange& change : outcome.set.keys) {
+            storage::add_to(staged.batch, change);
+        }
+        staged.sets.push_back({entry.header.hlc, std::move(outcome.set),
+                               is_home ? std::nullopt : std::optional(entry.header.epoch),
+                               std::move(outcome.client.name)});
+        for (model::Event& message : outcome.messages) {
+            staged.messages.emplace_back(entry.header.hlc, std::move(message));
+        }
+        staged.counts += outcome.adds;
+        if (!staged.counts.is_possible()) {
+            return base::fail(Errc::kCorrupt, "an entry removes more keys than exist");
+        }
+        staged.done.push_back({.id = outcome.request,
+                               .needs_from = outcome.needs_from,
+                               .at = entry.header.hlc,
+                               .answer = std::move(outcome.answer)});
+    }
+    return {};
+}
+
+// Removes the keys and their past.
+Result<void> StoreMachine::stage(Clear clear, const Entry& entry, Staged& staged) const {
+    staged.note_stamp(entry.header);
+    remove(rows_of(staged.state.value_or(now_.state)), staged.batch);
+    staged.sets.clear();
+    staged.clears = true;
+    staged.counts = {.evicted = staged.counts.evicted};
+    begin_past_at(entry.header.hlc, staged);
+    staged.done.push_back({.id = entry.header.proposal,
+                           .needs_from = clear.needs_from,
+                           .at = entry.header.hlc,
+                           .answer = std::move(clear.answer)});
+    return {};
+}
+
+void StoreMachine::begin_past_at(time::Hlc stamp, Staged& staged) const {
+    put_past_from(stamp, staged.state.value_or(now_.state), staged.batch);
+    staged.past_from = stamp;
+}
+
+// Rows without a slot are named by a group id. While a group has its keys in its second space, it
+// uses a second id for these rows.
+storage::GroupId StoreMachine::rows_id(const GroupState& state) const {
+    const bool is_second = state.own_space == model::second_space_of(group_);
+    return is_second ? storage::GroupId{group_.value + model::kGroupIdMax + 1} : group_;
+}
+
+void StoreMachine::put_past_from(time::Hlc stamp, const GroupState& state,
+                                 storage::Batch& batch) const {
+    model::VersionVector kept;
+    kept.raise({stamp, state.origin});
+    batch.put(storage::threshold_key(rows_id(state)), storage::encode_threshold(kept));
+}
+
+// Adds to the record what a batch changes beside rows.
+void StoreMachine::settle(Staged& staged, const Mark& after, Record& record) {
+    if (has_passed(after.at, record.rows_until)) {
+        record.rows_until = {};
+    }
+    record.remembered = std::move(staged.remembered).value_or(std::move(record.remembered));
+    if (staged.retries) {
+        record.retries = *staged.retries;
+    }
+    const Reigns& reigns = staged.reigns ? *staged.reigns : record.reigns;
+    for (Staged::Done& done : staged.done) {
+        if (done.is_taken_back) {
+            record.retries.remove(done.id);
+            record.remembered.remove(done.id);
+            continue;
+        }
+        if (!is_failure(done.answer)) {
+            record.retries.add(done.id, reigns.at(done.at));
+        }
+        record.remembered.add(done.id, done.needs_from, done.at, std::move(done.answer));
+    }
+    record.seen = staged.seen;
+    record.cuts = staged.cuts;
+    if (staged.reigns) {
+        record.reigns = *staged.reigns;
+    }
+    if (staged.state) {
+        record.state = *staged.state;
+    }
+    record.followed = staged.followed.value_or(record.followed);
+    record.copying = staged.copying.value_or(record.copying);
+    record.counts = staged.counts;
+    record.mark = after;
+}
+
+// After a crash, the rows alone do not say which partition owns them, or which of two spaces to
+// read. So a batch that changes either also writes the record.
+Record StoreMachine::add_next_record(Staged& staged, const Mark& after) {
+    Record next = now_;
+    settle(staged, after, next);
+    Past past = staged.clears ? Past() : past_;
+    note_past(staged, past);
+    past.write_down(rows_id(next.state), staged.batch);
+    staged.batch.put(storage::partition_key(group_), encode(next));
+    return next;
+}
+
+void StoreMachine::note_past(const Staged& staged, Past& past) {
+    for (const Staged::Set& set : staged.sets) {
+        past.note(set.at, set.changes, set.epoch);
+    }
+}
+
+// Brings what memory holds about keys up to date with a batch that the engine has taken.
+void StoreMachine::note_keys(const Staged& staged) {
+    if (staged.clears) {
+        store_.tier().forget(staged.state.value_or(now_.state).slots);
+        past_.forget();
+    }
+    const bool by_key = now_.state.has_standbys && !staged.clears;
+    if (!by_key) {
+        written_ = LastWrites(staged.seen.newest());
+    }
+    for (const Staged::Set& set : staged.sets) {
+        for (const storage::KeyChange& change : set.changes.keys) {
+            store_.tier().apply(change);
+            if (by_key) {
+                written_.add(change.name.key, set.at);
+            }
+        }
+    }
+    if (staged.takes_back) {
+        store_.tier().forget(now_.state.slots);
+        written_ = LastWrites(staged.seen.newest());
+    }
+}
+
+Result<void> StoreMachine::apply(std::span<const raft::Entry> entries, const Mark& after) {
+    CHECK(entries.empty() || entries.front().index > now_.mark.at.index,
+          "an entry is applied once");
+    CHECK(entries.empty() || entries.back().index <= after.at.index);
+    Staged staged;
+    staged.counts = now_.counts;
+    staged.seen = now_.seen;
+    staged.cuts = now_.cuts;
+    for (const raft::Entry& entry : entries) {
+        TRY(stage(entry, staged));
+    }
+    std::optional<Record> next;
+    if (staged.needs_record || (staged.state && *staged.state != now_.state)) {
+        next = add_next_record(staged, after);
+    }
+    if (!staged.batch.empty()) {
+        has_rows_ = true;
+        if (MUTANT(partition_moves_the_cursor_alone)) {
+            now_.followed = staged.followed.value_or(now_.followed);
+        }
+        const auto applied = store_.engine().apply(staged.batch);
+        if (!applied && applied.error().code == Errc::kCorrupt) {
+            return std::unexpected(applied.error());
+        }
+        if (!applied) {  // No room, a stall, trouble with the disk: the log has it all.
+            return base::fail(Errc::kRetry, applied.error().detail);
+        }
+    }
+    note_keys(staged);
+    note_events(staged);
+    past_kept_from_ = staged.past_from.value_or(past_kept_from_);
+    if (next) {
+        const bool moved = next->state.own_space != now_.state.own_space;
+        now_ = *std::move(next);
+        past_.forget();
+        if (moved || staged.clears || past_written_from_.empty()) {
+            past_written_from_ = storage::past_rows(rows_id(now_.state)).from;
+        }
+    } else {
+        note_past(staged, past_);
+        settle(staged, after, now_);
+    }
+    store_.applied().wake_all();
+    // The audit is the last entry (ends_batch()). An inexact replica reports that (audit.cc).
+    if (staged.audits && now_.is_whole() &&
+        (is_exact() || MUTANT(partition_audits_what_is_not_there))) {
+        audited_ = Audited{.index = after.at.index,
+                           .state = now_.state,
+                           .seen = now_.seen,
+                           .keys_counted = static_cast<std::uint64_t>(now_.counts.keys),
+                           .snapshot = store_.engine().snapshot(),
+                           .sum = {}};
+    }
+    return {};
+}
+
+bool StoreMachine::ends_batch(const raft::Entry& entry) const {
+    constexpr std::size_t kAuditBytesMax = 32;  // Rules out larger entries without decoding them.
+    if (entry.kind != raft::EntryKind::kNormal || entry.body.size() > kAuditBytesMax) {
+        return false;
+    }
+    const Result<Entry> decoded = decode_entry(entry.body.view(), {});
+    return decoded && std::holds_alternative<Audit>(decoded->what);
+}
+
+void StoreMachine::add_record(storage::Batch& batch) {
+    has_rows_ = true;
+    batch.put(storage::partition_key(group_), encode(now_));
+    past_.write_down(rows_id(now_.state), batch);
+}
+
+Task<Result<Mark>> StoreMachine::flush() {
+    CHECK(opened_);
+    const std::uint64_t wanted = now_.mark.at.index;
+    const std::uint64_t life = life_;
+    while (!recorded_ || recorded_->at.index < wanted) {
+        CO_TRY(co_await store_.flush());
+        if (life_ != life) {
+            co_return base::fail(Errc::kRetry, "the replica was reset during the flush");
+        }
+    }
+    co_return *recorded_;
+}
+
+void StoreMachine::reset() {
+    store_.tier().forget(now_.state.slots);
+    life_ = store_.next_life();
+    now_ = Record();
+    written_ = LastWrites();
+    rows_until_ = {};
+    recorded_.reset();
+    past_.forget();
+    past_kept_from_ = {};
+    past_written_from_.clear();
+    audited_ = Audited{};
+}
+
+// Returns all rows but the record: those of the keys, then those that belong to their past.
+std::vector<storage::Range> StoreMachine::rows_of(const GroupState& of) const {
+    if (!of.is_decided()) {
+        return {};
+    }
+    const base::Bytes past_from = storage::threshold_key(rows_id(of));
+    return {storage::slots(of.space(), of.slots),
+            {past_from, past_from + '\0'},
+            storage::past_rows(rows_id(of))};
+}
+
+std::vector<storage::Range> StoreMachine::rows_of(const Record& of) const {
+    std::vector<storage::Range> rows = rows_of(of.state);
+    if (of.copying.next_piece > 0) {
+        std::ranges::move(rows_of(with_spare_space(of.state)), std::back_inserter(rows));
+    }
+    return rows;
+}
+
+void StoreMachine::remove(std::vector<storage::Range> ranges, storage::Batch& batch) {
+    for (storage::Range& rows : ranges) {
+        batch.remove_range(std::move(rows.from), std::move(rows.until));
+    }
+}
+
+// Only the record says which rows an earlier or lost replica has left. If the record is damaged,
+// they cannot be found.
+Task<Result<void>> StoreMachine::destroy() {
+    if (!opened_) {
+        const Result<Mark> opened = co_await open();
+        if (!opened && opened.error().code == Errc::kRetry) {
+            co_return std::unexpected(opened.error());
+        }
+    }
+    if (!has_rows_ && !store_.being_removed().contains(group_)) {
+        opened_ = false;
+        co_return Result<void>();  // Nothing was stored. A flush would slow the other groups.
+    }
+    store_.being_removed().insert(group_);
+    storage::Batch batch;
+    batch.remove(storage::partition_key(group_));
+    remove(rows_of(now_), batch);
+    reset();
+    opened_ = false;  // Later flushes write no record of it.
+    CO_TRY(co_await store_.apply(std::move(batch)));
+    CO_TRY(co_await store_.engine().flush());
+    store_.being_removed().erase(group_);
+    has_rows_ = false;
+    co_return Result<void>();
+}
+
+}  // namespace distkv::partition

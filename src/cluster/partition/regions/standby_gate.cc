@@ -1,0 +1,229 @@
+#include "partition/regions/standby_gate.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "partition/route.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using model::Reply;
+using model::Request;
+using model::WriteLevel;
+using world::Task;
+
+// An answer's place among those that wait for standbys.
+class StandbyGate::Waiting {
+public:
+    Waiting(StandbyGate& owner, GroupId group, time::Hlc stamp)
+        : owner_(owner),
+          woken_(owner.world_.scheduler()),
+          place_(owner.waiting_.emplace(std::pair(group, stamp), &woken_)) {}
+    ~Waiting() { owner_.waiting_.erase(place_); }
+    Waiting(const Waiting&) = delete;
+    Waiting& operator=(const Waiting&) = delete;
+
+    world::Signal::Wait wait() { return woken_.wait(); }
+
+private:
+    StandbyGate& owner_;
+    world::Signal woken_;
+    decltype(StandbyGate::waiting_)::iterator place_;
+};
+
+void StandbyGate::wake_answers(GroupId id, time::Hlc until) {
+    const auto end = waiting_.upper_bound({id, until});
+    for (auto each = waiting_.lower_bound({id, time::Hlc{}}); each != end; ++each) {
+        each->second->wake_all();
+    }
+}
+
+// ---- Permission
+
+Result<void> StandbyGate::check_permission(GroupId id, const LocalReplica& here) {
+    const GroupState& state = here.machine.now().state;
+    TRY(check_takes_writes(state));
+    if (!state.has_branches || MUTANT(partition_needs_no_permission)) {
+        return {};
+    }
+    const Leading& leading = *TRY(replicas_.lead(id, here));
+    if (!options_.directory_permits(id, state.epoch)) {
+        return base::fail(
+            Errc::kRetry,
+            "the directory has not confirmed this home lately; another region may have taken over");
+    }
+    if (const History history = history_of_(id); history != History::kAgreed) {
+        return base::fail(
+            Errc::kRetry,
+            history == History::kComparing
+                ? "the home has just started, and is comparing its log with other regions"
+                : "the home runs on an older copy of its disk, and is being replaced");
+    }
+    for (const GroupId standby : state.standbys) {
+        const auto receipt = leading.acknowledgements.receipts_.find(standby);
+        if (receipt == leading.acknowledgements.receipts_.end() ||
+            world_.mono_now() >= receipt->second.permits_until) {
+            return base::fail(
+                Errc::kRetry,
+                std::string("the standby region does not answer; it may have taken over") +
+                    (state.needs_standby ? "; acknowledge=semi-sync would go on without it" : ""));
+        }
+    }
+    return {};
+}
+
+bool StandbyGate::has_permission(GroupId id) {
+    const Result<LocalReplica> replica = replicas_.here(id);
+    return replica && check_permission(id, *replica);
+}
+
+// ---- What the standbys have
+
+time::Hlc StandbyGate::held_by_standbys(const Leading& leading, const Record& record, GroupId but) {
+    time::Hlc held = record.seen.newest();
+    for (const GroupId standby : record.state.standbys) {
+        const auto receipt = leading.acknowledgements.receipts_.find(standby);
+        if (standby != but) {
+            held = std::min(held, receipt == leading.acknowledgements.receipts_.end()
+                                      ? time::Hlc{}
+                                      : receipt->second.newest);
+        }
+    }
+    return std::max(held, leading.acknowledgements.until_);
+}
+
+// Never decreases: a branch that becomes a standby later is confirmed only when it has all this.
+time::Hlc StandbyGate::acknowledged(Leading& leading, const Record& record) {
+    if (record.state.is_home()) {
+        leading.acknowledgements.until_ = held_by_standbys(leading, record);
+    }
+    return leading.acknowledgements.until_;
+}
+
+// Returns the stamp up to which writes are acknowledged, and also in at least one other region.
+time::Hlc StandbyGate::held_elsewhere(Leading& leading, const Record& record) {
+    CHECK(record.state.is_home());
+    time::Hlc foremost;
+    for (const auto& [follower, receipt] : leading.acknowledgements.receipts_) {
+        foremost = std::max(foremost, receipt.newest);
+    }
+    return std::min(foremost, acknowledged(leading, record));
+}
+
+void StandbyGate::take_receipt(GroupId id, const Receipt& receipt) {
+    const Result<Leading*> leading = replicas_.lead_now(id);
+    if (!leading || (*leading)->tenure.epoch != receipt.epoch) {
+        return;
+    }
+    Receipt& best =
+        (*leading)->acknowledgements.receipts_.try_emplace(receipt.follower, receipt).first->second;
+    CHECK(best.epoch == receipt.epoch, "a receipt counts only in its epoch");
+    CHECK(best.follower != id, "a home is not its own standby");
+    best.newest = std::max(best.newest, receipt.newest);
+    best.permits_until = std::max(best.permits_until, receipt.permits_until);
+    wake_answers(id, held_elsewhere(**leading, store_.find(id)->now()));
+}
+
+void StandbyGate::take_acknowledged(GroupId id, Leading& leading, time::Hlc until) {
+    const Record& record = store_.find(id)->now();
+    CHECK(!record.state.is_home(), "a home learns it from receipts only");
+    time::Hlc& known = leading.acknowledgements.until_;
+    known = std::max(known, std::min(until, record.seen.newest()));
+    wake_answers(id, known);
+}
+
+std::optional<time::Hlc> StandbyGate::acknowledged_for(GroupId id, GroupId follower) {
+    const Result<Leading*> leading = replicas_.lead_now(id);
+    if (!leading || !options_.directory_permits(id, (*leading)->tenure.epoch)) {
+        return std::nullopt;
+    }
+    CHECK(store_.find(id)->now().state.is_home());
+    return held_by_standbys(**leading, store_.find(id)->now(), follower);
+}
+
+// ---- Answers
+
+bool StandbyGate::holds_reads_back(const GroupState& state, const model::Context& context) {
+    return state.has_standbys && context.level != model::Level::kEventual &&
+           !MUTANT(partition_shows_unacknowledged);
+}
+
+// Ends a read. It is held back only if a key that it may have read has an unacknowledged write.
+Result<Attempt> StandbyGate::finish_read(GroupId id, const LocalReplica& here,
+                                         const Request& request, Reply reply) {
+    const Record& record = here.machine.now();
+    if (!holds_reads_back(record.state, request.context)) {
+        return Attempt{Answered{std::move(reply)}};
+    }
+    const time::Hlc safe = acknowledged(*TRY(replicas_.lead(id, here)), record);
+    if (safe < reply.at && std::ranges::none_of(request.ops, model::is_wide)) {
+        reply.at = safe;
+        for (const model::Op& op : request.ops) {
+            reply.at = std::max(reply.at, here.machine.last_written(op.key));
+        }
+        for (const model::Watched& watched : request.watched) {
+            reply.at = std::max(reply.at, here.machine.last_written(watched.key));
+        }
+    }
+    return reply.at <= safe ? Attempt{Answered{std::move(reply)}}
+                            : Attempt{HeldBack{std::move(reply)}};
+}
+
+// Waits until the standbys have what is applied here up to that stamp. Fails if another home or a
+// copy comes first: the same stamp may stand for other writes then.
+Task<Result<void>> StandbyGate::await_standbys(GroupId id, time::Hlc stamp, WriteLevel level) {
+    const Record* record = &CO_TRY(replicas_.here(id)).machine.now();
+    if (record->state.is_home() && record->state.standbys.empty() && level != WriteLevel::kStrong) {
+        co_return Result<void>();
+    }
+    const auto history = std::pair(record->state.epoch, record->tip().reign);
+    stamp = std::min(stamp, record->seen.newest());
+    for (Waiting waiting(*this, id, stamp);; co_await waiting.wait()) {
+        Leading& leading = *CO_TRY(replicas_.lead_now(id));
+        record = &store_.find(id)->now();
+        if (history != std::pair(record->state.epoch, record->tip().reign)) {
+            co_return base::fail(Errc::kRedirect, "the home of the partition has changed");
+        }
+        if (stamp <= (level == WriteLevel::kStrong ? held_elsewhere(leading, *record)
+                                                   : acknowledged(leading, *record))) {
+            co_return Result<void>();
+        }
+    }
+}
+
+// Waits until a write that is applied here may be answered, and notes which regions have it.
+Task<Result<void>> StandbyGate::acknowledge(GroupId id, const GroupState& state,
+                                            const model::Context& context, Reply& reply) {
+    const auto unknown = [](const std::string& why) {
+        return base::fail(Errc::kUnknown, "the write is not acknowledged: " + why);
+    };
+    CHECK(state.has_branches);
+    const std::uint64_t epoch = state.epoch;
+    const WriteLevel level = context.write_level;
+    const bool waits =
+        level == WriteLevel::kStrong || (level == WriteLevel::kKeyspace && !state.standbys.empty());
+    if (waits && !MUTANT(partition_acknowledges_alone)) {
+        const time::MonoTime began = world_.mono_now();
+        if (const Result<void> held = co_await await_standbys(id, reply.at, level); !held) {
+            co_return unknown(held.error().detail);
+        }
+        replicas_.explain(id, context, began, {.kind = model::StepKind::kReplicated});
+    }
+    if (!options_.directory_permits(id, epoch) && !MUTANT(partition_checks_permission_once)) {
+        co_return unknown("another region may have taken over");
+    }
+    if (const Leading* const leading = replicas_.last_led(id)) {
+        for (const auto& [follower, receipt] : leading->acknowledgements.receipts_) {
+            reply.replicated_to |=
+                receipt.newest >= reply.at ? std::uint64_t{1} << receipt.region.value : 0;
+        }
+    }
+    co_return Result<void>();
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,217 @@
+// The entries of a partition's group: the common header (model/entry_header.h), then
+//
+//     byte    kind
+//     kind 2, configure: the group's new state (group_state.h)
+//     kind 3, clear:     varint number below which the coordinator needs no answers, bytes answer
+//     kind 4, audit:     nothing
+//     kind 6, followed:  varint group, position before the first entry, position of the last,
+//                        number of entries, then bytes of each: those of another branch's log
+//     kind 7, copied:    varint group, position as of which it is copied, number of the piece,
+//                        number of rows; of each row: byte 1 if it is a name of the past, else 0,
+//                        bytes name, bytes value; then bytes record, varint stamp, both empty or 0
+//                        but in the last piece; varint attempt
+//     kind 8, joined:    varint group, position; reigns (reigns.h); byte 1 has standbys, else 0
+//     kind 9, closed:    varint stamp; byte 1 the home is silent, else 0
+//     kind 10, taken back: bytes of each entry
+//     kind 11, bundle:   bytes of each entry in it. They take effect one after the other, as if
+//                        each stood in the log by itself. It has the writes of one pass.
+//     kind 5, changes:   varint number of requests, at least 1, then of each:
+//         its id: varint coordinator, incarnation, sequence
+//         varint number below which the coordinator needs no answers
+//         bytes name of the client, varint its region
+//         bytes answer: a reply (model/request.h), or byte 0, byte code, bytes text: a failure;
+//             none: too long to be remembered
+//         what it adds to the counts of keys and to their size (key_counts.h), bytes change set
+//         (storage/change_set.h)
+//       then, if any request has hints or messages, of each: byte 1 skips the standbys + 2 is
+//         strong + 4 has messages; varint number of increments, of each: varint place, signed
+//         varint amount, sum; varint number of summaries, bytes of each; the messages
+//         (model/event.h)
+#pragma once
+
+#include <cstdint>
+#include <variant>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/limits.h"
+#include "base/result.h"
+#include "model/context.h"
+#include "model/entry_header.h"
+#include "model/event.h"
+#include "model/feature_level.h"
+#include "model/request.h"
+#include "partition/state/group_state.h"
+#include "partition/state/key_counts.h"
+#include "partition/state/reigns.h"
+#include "raft/entry.h"
+#include "storage/change_set.h"
+
+namespace distkv::partition {
+
+// The size limit of a request's entry. Another region's branch wraps it in an entry of its own.
+inline constexpr std::size_t kRequestEntryBytesMax =
+    base::limits::kValueBytesMax + (std::size_t{512} << 10);
+
+// What is needed, besides the change set, to list a write as an orphan and to take it back. Only
+// homes with branches write hints.
+struct Hints {
+    // A cell holds only the total of all increments.
+    struct Increment {
+        std::uint64_t place = 0;  // Index into the keys of the change set.
+        std::int64_t by = 0;
+        std::int64_t sum = 0;
+
+        bool operator==(const Increment&) const = default;
+    };
+    std::vector<Increment> increments;
+    bool skips_standbys = false;  // The request is acknowledged without them.
+    bool is_strong = false;       // It is acknowledged as one that survives the loss of a region.
+    std::vector<crdt::Summary> summaries = {};  // What each summary of the change set replaces.
+
+    bool operator==(const Hints&) const = default;
+};
+
+// The result of evaluating a request.
+struct Outcome {
+    model::ProposalId request;
+    std::uint64_t needs_from = 0;
+    model::Client client;
+    base::Bytes answer;
+    KeyCounts adds;
+    storage::ChangeSet set;
+    Hints hints = {};
+    std::vector<model::Event> messages = {};
+
+    bool operator==(const Outcome&) const = default;
+};
+
+// One or more requests, each evaluated on top of those before it. They take effect together.
+struct Changes {
+    std::vector<Outcome> outcomes;
+
+    bool operator==(const Changes&) const = default;
+};
+
+// Says how the reign of a home began. A branch that holds exactly what the home inherited goes on
+// at position `since` of the home's log; in any other branch this changes nothing.
+struct Joined {
+    base::GroupId source;
+    std::uint64_t since = 0;
+    Reigns reigns;
+    bool has_standbys = false;  // As in GroupState.
+
+    void encode(base::Encoder& out) const;
+    static base::Result<Joined> decode(base::Decoder& in);
+    bool operator==(const Joined&) const = default;
+};
+
+struct Configure {
+    GroupState state;
+
+    bool operator==(const Configure&) const = default;
+};
+
+// Removes every key and its history. The header's proposal identifies the request.
+struct Clear {
+    std::uint64_t needs_from = 0;
+    base::Bytes answer;
+
+    bool operator==(const Clear&) const = default;
+};
+
+// Makes every replica checksum its state at this entry, so that replicas can be compared.
+struct Audit {
+    bool operator==(const Audit&) const = default;
+};
+
+// Entries that another region's branch has committed, at positions in (`after`, `until`] of its
+// log. Empty ones stand for entries that do not concern keys. They take effect together with the
+// new position in that log, or not at all if they do not begin where the last Followed ended.
+struct Followed {
+    base::GroupId source;
+    std::uint64_t after = 0;
+    std::uint64_t until = 0;
+    std::vector<base::Bytes> entries;
+
+    // Returns unbundle() of all entries, in their order.
+    [[nodiscard]] base::Result<std::vector<base::ByteView>> unbundled() const;
+
+    bool operator==(const Followed&) const = default;
+};
+
+// One piece of a full copy of another region's branch, as of a position of its log. It is for a
+// branch that has nothing yet, or was away for longer than that log reaches back. The copy is built
+// beside the existing rows, and replaces them with the last piece.
+struct Copied {
+    struct Row {
+        bool is_past = false;  // The row is in storage::past_rows(), else in storage::slots().
+        base::Bytes name;      // Without the prefix that says whose row it is.
+        base::Bytes value;
+
+        bool operator==(const Row&) const = default;
+    };
+    base::GroupId source;
+    std::uint64_t index = 0;
+    std::uint64_t attempt = 0;  // Pieces of different attempts must not be combined.
+    std::uint64_t number = 0;
+    std::vector<Row> rows;
+    base::Bytes record;   // The source's record. Only the last piece has it.
+    time::Hlc past_from;  // Where the readable past begins. Only the last piece has it.
+
+    bool operator==(const Copied&) const = default;
+};
+
+// A branch has every write up to that stamp (cut.h).
+struct Closed {
+    time::Hlc until;
+    bool is_last = false;  // Its home is silent.
+
+    bool operator==(const Closed&) const = default;
+};
+
+// The latest writes of a branch as they stood in the home's log, newest first. Each is undone if it
+// is the newest write at that point, and not firm (cut.h).
+struct TakenBack {
+    std::vector<base::Bytes> entries;
+
+    bool operator==(const TakenBack&) const = default;
+};
+
+struct Entry {
+    model::EntryHeader header;
+    std::variant<Changes, Configure, Clear, Audit, Followed, Copied, Joined, Closed, TakenBack>
+        what;
+
+    // Whether it cannot be taken back, or must not be.
+    [[nodiscard]] bool is_firm() const;
+
+    bool operator==(const Entry&) const = default;
+};
+
+void encode(const Entry& entry, base::Encoder& out);
+base::Bytes encode(const Entry& entry);
+
+// A bundle is this head, then Encoder::bytes() of each entry.
+inline constexpr base::ByteView kBundleHead{"\1\1\0\13", 4};
+// Returns the entries of a bundle, none for empty bytes, and any other entry as it is.
+base::Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes);
+
+// The decoded keys get `space`, the space of the partition that the entry is for.
+base::Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space);
+
+// Decodes a Followed entry from a branch's log. Returns nullopt if the entry is of another kind, or
+// follows a group other than `source`, where positions mean something else. Without a `source`, any
+// group will do.
+base::Result<std::optional<Followed>> followed_in(
+    const raft::Entry& entry, std::optional<base::GroupId> source = std::nullopt);
+
+// Whether the bytes are a Configure or Joined entry. These are small, and a failover needs them.
+bool is_steering(base::ByteView bytes);
+
+// Encodes the field `answer`: the reply, or the failure.
+base::Bytes encode_answer(const base::Result<model::Reply>& answer);
+base::Result<model::Reply> decode_answer(base::ByteView bytes);
+bool is_failure(base::ByteView answer);
+
+}  // namespace distkv::partition

@@ -1,0 +1,16 @@
+#include "partition/state/key_counts.h"
+
+#include "crdt/liveness.h"
+
+namespace distkv::partition {
+
+KeyCounts counted(base::ByteView key, const crdt::KeyState& state) {
+    const crdt::Header header = crdt::header_of(state);
+    const bool exists = crdt::type_at(state, header, {}) != crdt::Type::kNone;
+    return {.keys = exists ? 1 : 0,
+            .expiring = (exists && header.expires_ms) || crdt::has_debris(state) ? 1 : 0,
+            .bytes = static_cast<std::int64_t>(
+                exists ? key.size() + crdt::value_bytes(state, header) : 0)};
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,34 @@
+#include "partition/state/record.h"
+
+#include "base/fields.h"
+
+namespace distkv::partition {
+
+namespace {
+
+constexpr std::size_t kMarkBytesMax = std::size_t{1} << 20;
+
+}  // namespace
+
+void fields(auto& f, base::Like<Record> auto& record) {
+    f.version(1);
+    f.nested(record.mark, kMarkBytesMax, multiraft::decode_mark, multiraft::encode_mark);
+    f(record.seen, record.state);
+    f(record.counts.keys, record.counts.expiring, record.counts.bytes, record.counts.evicted);
+    f.check(record.counts.is_possible(), "a partition has a negative count of keys");
+    f(record.remembered, record.followed.source, record.followed.index);
+    auto& copying = record.copying;
+    f(copying.as_of.source, copying.as_of.index, copying.attempt, copying.next_piece);
+    f(record.reigns, record.retries, record.cuts);
+    f(record.rows_until.index, record.rows_until.term);
+}
+
+base::Bytes encode(const Record& record) {
+    return base::to_bytes(record);
+}
+
+base::Result<Record> decode_record(base::ByteView bytes) {
+    return base::from_bytes<Record>(bytes);
+}
+
+}  // namespace distkv::partition

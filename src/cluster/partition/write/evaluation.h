@@ -1,0 +1,62 @@
+// Evaluates a request on the keys of a partition, as they are or as the overlay says they will be.
+#pragma once
+
+#include <vector>
+
+#include "commands/workspace.h"
+#include "model/request.h"
+#include "partition/machine/store.h"
+#include "partition/state/group_state.h"
+#include "partition/state/key_counts.h"
+#include "partition/write/gone_keys.h"
+#include "partition/write/overlay.h"
+
+namespace distkv::partition {
+
+class Evaluation final : commands::Source {
+public:
+    // Reads have no overlay.
+    Evaluation(Store& store, const GroupState& state, const Overlay* overlay)
+        : store_(store), state_(state), overlay_(overlay), keys_(*this) {}
+
+    [[nodiscard]] commands::Workspace& workspace() { return keys_; }
+
+    // Both return false if missing() must be brought into memory first.
+    base::Result<bool> open_keys(const model::Request& request);
+    base::Result<bool> run(const model::Request& request, const LastWrites& gone,
+                           model::Reply& reply);
+    [[nodiscard]] std::vector<storage::Range> missing() { return std::move(missing_); }
+
+    // Removes a key that exists, and counts it as evicted.
+    base::Result<model::OpReply> evict(base::ByteView key);
+
+    // Whether it has read something that is not applied yet.
+    [[nodiscard]] bool rests_on_overlay() const { return rests_on_overlay_; }
+    // Returns when the last of the expired keys that it found expired; zero if it found none.
+    [[nodiscard]] time::Hlc gone_since();
+    // What the changes add to the counts of the partition.
+    [[nodiscard]] KeyCounts adds();
+    [[nodiscard]] const GroupState& state() const { return state_; }
+
+private:
+    base::Result<crdt::KeyState> core(model::KeyName& name) override;
+    base::Result<crdt::KeyState> element(const model::KeyName& name, crdt::Tag tag,
+                                         base::ByteView element) override;
+    std::optional<base::Bytes> lone_value(const model::KeyName& name, crdt::Tag tag,
+                                          base::ByteView element) override;
+    lua::Interpreter& interpreter() override { return store_.interpreter(); }
+    base::Result<crdt::KeyState> take(storage::Load load);
+    [[nodiscard]] base::Result<void> check_room() const;
+
+    Store& store_;
+    const GroupState& state_;
+    const Overlay* overlay_;
+    commands::Workspace keys_;
+    std::vector<storage::Range> missing_;
+    KeyCounts counted_before_;
+    std::int64_t evicted_ = 0;
+    std::size_t loaded_bytes_ = 0;
+    bool rests_on_overlay_ = false;
+};
+
+}  // namespace distkv::partition

@@ -1,0 +1,327 @@
+#include "http/routes/kv.h"
+
+#include <algorithm>
+#include <expected>
+#include <utility>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "commands/plan.h"
+#include "http/context.h"
+#include "http/problem.h"
+#include "http/query.h"
+#include "http/routes/condition.h"
+#include "http/routes/past.h"
+#include "http/routes/read.h"
+
+namespace distkv::http {
+
+using base::Bytes;
+using model::KeyInfo;
+using model::Op;
+using model::Reply;
+using service::Service;
+using world::Task;
+
+namespace {
+
+constexpr base::ByteView kPath = "/v1/kv/{keyspace}/{key}";
+
+template <class T>
+using OrProblem = std::expected<T, HttpReply>;
+
+// What a request says about its key.
+struct Asked {
+    HttpContext context;
+    const Bytes& key;
+    HttpCondition condition;
+    bool removes = false;
+    // For GET:
+    HttpView view = {};
+    // For PUT:
+    base::ByteView value = {};
+    model::Lifetime lifetime = {};
+};
+
+// Parses the parts of the request that depend on its method.
+base::Result<void> take_rest(Service& service, const HttpTurn& turn, Asked& asked) {
+    if (turn.request.method == "DELETE") {
+        asked.removes = true;
+        return http_no_query(TRY(http_write_options(turn, asked.context)));
+    }
+    if (turn.request.method != "PUT") {
+        asked.view = TRY(http_read_options(turn, service.world().wall_now(), asked.context));
+        return {};
+    }
+    asked.value = turn.request.body;
+    const wire::HttpTarget rest = TRY(http_write_options(turn, asked.context));
+    asked.lifetime = TRY(http_ttl(rest));
+    if (wire::find_field(turn.request.fields, "Content-Range")) {
+        return base::fail(base::Errc::kInvalid,
+                          "Content-Range is not supported; send the whole value");
+    }
+    return {};
+}
+
+OrProblem<Asked> asked_of(Service& service, const HttpTurn& turn) {
+    const Bytes& key = turn.target.segments[3];
+    if (key.size() > base::limits::kKeyBytesMax) {
+        return std::unexpected(http_problem(
+            Problem::kTargetTooLong,
+            "a key has at most " + std::to_string(base::limits::kKeyBytesMax) + " bytes"));
+    }
+    auto context = http_context(service, turn, turn.target.segments[2]);
+    if (!context) {
+        return std::unexpected(context.error());
+    }
+    auto condition = http_condition(turn.request.fields);
+    if (!condition) {
+        return std::unexpected(http_problem(condition.error(), false));
+    }
+    Asked asked{.context = *std::move(context), .key = key, .condition = *std::move(condition)};
+    if (const auto read = take_rest(service, turn, asked); !read) {
+        return std::unexpected(http_problem(read.error(), false));
+    }
+    return asked;
+}
+
+HttpReply no_such_key() {
+    return http_problem(Problem::kNoSuchKey, {});
+}
+
+HttpReply condition_failed(const model::Version& now) {
+    return http_problem(Problem::kConditionFailed, now == model::Version()
+                                                       ? "the key does not exist"
+                                                       : "the key has version " + to_string(now));
+}
+
+// ---- what answers say about versions
+
+void add_moment(HttpReply& reply, time::Hlc at) {
+    reply.fields.push_back({"X-DistKV-Time", to_string(at)});
+}
+
+void add_version(HttpReply& reply, const model::Version& version, const KeyInfo& info) {
+    const Bytes text = to_string(version);
+    reply.fields.push_back({"ETag", wire::to_text({.opaque = text})});
+    reply.fields.push_back({"X-DistKV-Version", text});
+    if (info.expires_ms) {
+        reply.fields.push_back({"X-DistKV-Expires", std::to_string(*info.expires_ms)});
+    }
+}
+
+// ---- reading
+
+HttpReply say_value(const Asked& asked, Reply found) {
+    const auto info = std::get<KeyInfo>(found.answers[0].answer);
+    if (info.type == 0) {
+        return no_such_key();
+    }
+    auto* value = std::get_if<model::MaybeBytes>(&found.answers[1].answer);
+    if (value == nullptr) {
+        return http_problem(Problem::kWrongType, "the key holds a value of type " +
+                                                     Bytes(commands::type_name(info.type)));
+    }
+    const model::Version version = found.answers[1].version;
+    const auto verdict = asked.condition.judge(version);
+    if (verdict == HttpCondition::Verdict::kNoMatch) {
+        return condition_failed(version);
+    }
+    HttpReply reply;
+    add_version(reply, version, info);
+    add_moment(reply, found.at);
+    if (verdict == HttpCondition::Verdict::kMatches) {
+        reply.status = 304;
+        return reply;
+    }
+    // The value may be anything, even a page with a script. No browser may treat it as one.
+    reply.fields.push_back({"Content-Type", "application/octet-stream"});
+    reply.fields.push_back({"X-Content-Type-Options", "nosniff"});
+    reply.body = std::move(*value).value_or(Bytes());
+    return reply;
+}
+
+Task<HttpReply> get(Service& service, Asked& asked) {
+    HttpContext& context = asked.context;
+    if (asked.view.versions_max > 0) {
+        const auto page = co_await service.cluster().versions(
+            context, asked.key, context.as_of.value_or(time::Hlc{}), asked.view.versions_max);
+        if (!page) {
+            co_return http_problem(page.error(), false);
+        }
+        if (auto lost = http_loss(service, context)) {
+            co_return *std::move(lost);
+        }
+        note_seen(context, page->newest());
+        co_return say_past(asked.key, *page);
+    }
+    model::Certificate certificate;
+    context.certificate = asked.view.certificate ? &certificate : nullptr;
+    auto found = co_await http_read(service, context,
+                                    {{asked.key, model::Look{}}, {asked.key, model::Get{}}});
+    if (!found) {
+        co_return http_failure(service, context, found.error(), false);
+    }
+    CHECK(found->answers.size() == 2);
+    note_seen(context, found->at);
+    HttpReply reply = say_value(asked, *std::move(found));
+    if (asked.view.certificate) {
+        reply.fields.push_back(
+            {"X-DistKV-Certificate", json_of(certificate, service, context).line()});
+    }
+    co_return reply;
+}
+
+// ---- writing
+
+// The first Look decides between 201 and 204. The second gets the expiry, known only to the leader.
+std::vector<Op> ops_of(const Asked& asked) {
+    if (asked.removes) {
+        return {{asked.key, model::Remove{}}};
+    }
+    std::vector<Op> ops = {
+        {asked.key, model::Look{}},
+        {asked.key, model::Set{.value = Bytes(asked.value), .lifetime = asked.lifetime}}};
+    if (asked.lifetime.kind != model::Lifetime::Kind::kStays) {
+        ops.push_back({asked.key, model::Look{}});
+    }
+    return ops;
+}
+
+// RFC 9110 13.2.1: a request that would fail without its condition fails as it would without.
+std::optional<HttpReply> refused(const Asked& asked, const model::Version& now) {
+    if (asked.removes && now == model::Version()) {
+        return no_such_key();
+    }
+    if (asked.condition.judge(now) == HttpCondition::Verdict::kHolds) {
+        return std::nullopt;
+    }
+    return condition_failed(now);
+}
+
+// Looks at the key, and writes on the condition that it has not changed since. Starts over if
+// another writer came first.
+Task<OrProblem<Reply>> write_if(Service& service, Asked& asked) {
+    constexpr int kTriesMax = 10;
+    for (int i = 0; i < kTriesMax; ++i) {
+        const auto seen = co_await http_read(service, asked.context, {{asked.key, model::Look{}}});
+        if (!seen) {
+            co_return std::unexpected(http_failure(service, asked.context, seen.error(), false));
+        }
+        note_seen(asked.context, seen->at);
+        const model::Version version = seen->answers.at(0).version;
+        if (auto refusal = refused(asked, version)) {
+            co_return std::unexpected(*std::move(refusal));
+        }
+        std::vector<model::Watched> watched = {{.key = asked.key, .version = version}};
+        if (MUTANT(http_forgets_the_condition)) {
+            watched.clear();
+        }
+        auto done =
+            co_await service.cluster().run(asked.context, ops_of(asked), std::move(watched));
+        if (!done) {
+            co_return std::unexpected(http_failure(service, asked.context, done.error(), true));
+        }
+        note_seen(asked.context, done->at);
+        if (!done->watched_changed) {
+            co_return *std::move(done);
+        }
+    }
+    co_return std::unexpected(
+        http_problem({.code = base::Errc::kRetry,
+                      .detail = "the conditional write conflicted with other writes too often"},
+                     true));
+}
+
+Task<OrProblem<Reply>> write(Service& service, Asked& asked) {
+    if (!asked.condition.is_empty()) {
+        co_return co_await write_if(service, asked);
+    }
+    auto done = co_await service.cluster().run(asked.context, ops_of(asked), {});
+    if (!done) {
+        co_return std::unexpected(http_failure(service, asked.context, done.error(), true));
+    }
+    note_seen(asked.context, done->at);
+    co_return *std::move(done);
+}
+
+// Answers 204 rather than 200 when there was a value before: the fields say all there is to say.
+Task<HttpReply> put(Service& service, Asked& asked) {
+    const auto done = co_await write(service, asked);
+    if (!done) {
+        co_return done.error();
+    }
+    CHECK(done->answers.size() >= 2);
+    if (const auto* error = std::get_if<base::Error>(&done->answers[1].answer)) {
+        co_return http_problem(*error, true);
+    }
+    const bool creates = std::get<KeyInfo>(done->answers[0].answer).type == 0;
+    HttpReply reply{.status = creates ? 201 : 204};
+    const auto& now = done->answers.back();
+    add_version(reply, now.version,
+                done->answers.size() == 3 ? std::get<KeyInfo>(now.answer) : KeyInfo());
+    add_moment(reply, done->at);
+    co_return reply;
+}
+
+Task<HttpReply> remove(Service& service, Asked& asked) {
+    const auto done = co_await write(service, asked);
+    if (!done) {
+        co_return done.error();
+    }
+    if (std::get<std::int64_t>(done->answers.at(0).answer) == 0) {
+        co_return no_such_key();
+    }
+    HttpReply reply{.status = 204};
+    add_moment(reply, done->at);
+    co_return reply;
+}
+
+using Answer = Task<HttpReply> (*)(Service& service, Asked& asked);
+
+Task<HttpReply> carry_out(Service& service, const HttpTurn& turn, Answer how) {
+    auto asked = asked_of(service, turn);
+    if (!asked) {
+        co_return asked.error();
+    }
+    HttpReply reply = co_await how(service, *asked);
+    add_session(reply, service, asked->context);
+    co_return reply;
+}
+
+}  // namespace
+
+std::vector<HttpRoute> kv_routes(Service& service) {
+    const auto by = [&service](Answer how) {
+        return [&service, how](const HttpTurn& turn) { return carry_out(service, turn, how); };
+    };
+    const auto refuse = [&service](const HttpTurn& turn) -> std::optional<HttpReply> {
+        const auto asked = asked_of(service, turn);
+        return asked ? std::nullopt : std::optional(asked.error());
+    };
+    return {
+        {.method = "GET",
+         .path = Bytes(kPath),
+         .what = "Returns the value of a key, with its version as ETag; ?level= sets the "
+                 "consistency, ?as_of=MOMENT reads the past, ?history=true lists versions.",
+         .answer = by(get),
+         .measured = service::Measured::kRead,
+         .query = {{"level", "eventual"}, {"as_of", "-1s"}, {"history", "true"}, {"limit", "10"}}},
+        {.method = "PUT",
+         .path = Bytes(kPath),
+         .what = "Writes a key; ?ttl=SECONDS or ?ttl_ms= sets its expiry.",
+         .answer = by(put),
+         .refuse = refuse,
+         .body_bytes_max = base::limits::kValueBytesMax,
+         .measured = service::Measured::kWrite,
+         .query = {{"ttl", "1800"}, {"ttl_ms", "500"}, {"write_level", "quorum"}}},
+        {.method = "DELETE",
+         .path = Bytes(kPath),
+         .what = "Deletes a key.",
+         .answer = by(remove),
+         .measured = service::Measured::kWrite,
+         .query = {{"write_level", "quorum"}}}};
+}
+
+}  // namespace distkv::http

@@ -1,0 +1,61 @@
+#include "http/server.h"
+
+#include <iterator>
+#include <utility>
+
+#include "http/date.h"
+#include "http/problem.h"
+#include "http/routes/console.h"
+#include "http/routes/keys.h"
+#include "http/routes/kv.h"
+#include "http/session.h"
+#include "wire/http/http_writer.h"
+
+namespace distkv::http {
+namespace {
+
+std::vector<HttpRoute> all_routes(service::Service& service, NodeHooks node,
+                                  std::vector<HttpRoute> more) {
+    std::vector<HttpRoute> all = node_routes(service, std::move(node));
+    all.push_back(page_files_route());
+    all.push_back(keys_route(service));
+    for (auto& routes : {kv_routes(service), std::move(more)}) {
+        all.insert(all.end(), routes.begin(), routes.end());
+    }
+    return all;
+}
+
+base::Bytes refusal(world::World& world) {
+    base::Bytes out;
+    append_http_reply(out, http_problem(Problem::kTooManyClients, {}), {.keep_alive = false},
+                      world.wall_now());
+    return out;
+}
+
+}  // namespace
+
+HttpServer::HttpServer(service::Service& service, service::Server::Options options, NodeHooks node,
+                       std::vector<HttpRoute> more_routes)
+    : routes_(all_routes(service, std::move(node), std::move(more_routes))),
+      server_(service.world(), std::move(options),
+              {.name = "http",
+               .counters = service.http_counters(),
+               .refusal = [&service] { return refusal(service.world()); },
+               .begin =
+                   [this, &service](world::Stream& stream, std::uint64_t /*id*/) {
+                       return std::make_unique<HttpSession>(service, routes_, stream);
+                   }}) {}
+
+void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
+                       time::WallTime now) {
+    const base::Bytes date = http_date(now);
+    // A cache may keep an answer, but has to ask whether it still holds.
+    std::vector<wire::HttpField> fields = {{"Date", date}, {"Cache-Control", "no-cache"}};
+    for (const HttpReply::Field& field : reply.fields) {
+        fields.push_back({field.name, field.value});
+    }
+    wire::append_http_answer(
+        out, {.status = reply.status, .fields = fields, .body = reply.body, .manner = manner});
+}
+
+}  // namespace distkv::http

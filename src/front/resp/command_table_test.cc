@@ -1,0 +1,62 @@
+#include "resp/command_table.h"
+
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "resp/error_text.h"
+
+namespace distkv::resp {
+namespace {
+
+TEST(ErrorText, BeginsWithACode) {
+    using base::Errc;
+    EXPECT_EQ(error_text({Errc::kInvalid, "WRONGTYPE of a key"}, true), "WRONGTYPE of a key");
+    EXPECT_EQ(error_text({Errc::kInvalid, "A key"}, true), "A key");
+    EXPECT_EQ(error_text({Errc::kInvalid, "a key"}, true), "ERR a key");
+    EXPECT_EQ(error_text({Errc::kInvalid, ""}, true), "ERR ");
+    EXPECT_EQ(error_text({Errc::kInvalid, " x"}, true), "ERR  x");
+}
+
+TEST(CommandTable, IsFoundByName) {
+    for (const Command& command : all_commands()) {
+        EXPECT_EQ(command_table().find(command.name), &command) << command.name;
+        EXPECT_NE(command.arity, 0) << command.name;
+        EXPECT_TRUE(command.summary.ends_with('.')) << command.name;
+        const bool is_about_keys = command.keys.step != 0;
+        const bool has_plan = std::holds_alternative<MakePlan>(command.how);
+        EXPECT_TRUE(is_about_keys || !has_plan) << command.name;
+    }
+    EXPECT_EQ(command_table().find("gEt"), command_table().find("get"));
+    EXPECT_EQ(command_table().find(""), nullptr);
+    EXPECT_EQ(command_table().find(std::string(100'000, 'x')), nullptr);
+}
+
+// Clients find the keys of a command through the table, so the table must match the plan.
+TEST(CommandTable, PlansTouchTheKeysThatItNames) {
+    const std::vector<base::ByteView> kWords = {"", "7", "8", "9", "9", "9", "9"};
+    for (const Command& command : all_commands()) {
+        const auto* make = std::get_if<MakePlan>(&command.how);
+        if (make == nullptr) {
+            continue;
+        }
+        std::vector<base::ByteView> words = kWords;
+        words[0] = command.name;
+        words.resize(command.arity < 0 ? static_cast<std::size_t>(-command.arity)
+                                       : static_cast<std::size_t>(command.arity));
+        Plan plan;
+        ASSERT_TRUE((*make)(words, plan).has_value()) << command.name;
+        ASSERT_NE(plan.say, nullptr) << command.name;
+        std::vector<base::ByteView> touched;
+        for (const model::Op& op : plan.ops) {
+            touched.emplace_back(op.key);
+        }
+        EXPECT_EQ(touched, command.keys.in(words)) << command.name;
+        EXPECT_EQ(plan.writes() || command.name == "getex", (command.flags & flag::kWrite) != 0)
+            << command.name;
+    }
+}
+
+}  // namespace
+}  // namespace distkv::resp

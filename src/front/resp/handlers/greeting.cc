@@ -1,0 +1,268 @@
+// What clients say about the connection itself.
+#include <algorithm>
+
+#include "base/limits.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
+#include "service/database.h"
+
+namespace distkv::resp::answer {
+
+using base::ByteView;
+using wire::RespVersion;
+
+namespace {
+
+constexpr ByteView kNoUsers =
+    "ERR AUTH <password> called without any password configured for the default user. Are you "
+    "sure your configuration is correct?";
+
+// There are no passwords yet. As in Redis, the user "default" may then give any password, so that
+// programs that are configured with one can connect.
+base::Result<void> check_user(ByteView user) {
+    if (user != "default") {
+        return refuse("WRONGPASS invalid username-password pair or user is disabled.");
+    }
+    return {};
+}
+
+// A name appears in lists with one line per connection, so it must be one printable word.
+bool is_name(ByteView name) {
+    return std::ranges::all_of(name, [](char each) { return each >= '!' && each <= '~'; });
+}
+
+base::Result<void> check_name(ByteView name, ByteView what) {
+    if (name.size() > base::limits::kErrorTextBytesMax) {
+        return base::fail(base::Errc::kInvalid, "ERR " + std::string(what) + " is too long");
+    }
+    if (!is_name(name)) {
+        return base::fail(
+            base::Errc::kInvalid,
+            "ERR " + std::string(what) + " cannot contain spaces, newlines or special characters.");
+    }
+    return {};
+}
+
+// What HELLO asks for; nothing of it is done unless all of it can be.
+struct Hello {
+    RespVersion version;
+    std::optional<ByteView> name;
+};
+
+base::Result<Hello> hello_in(wire::RespArguments words, RespVersion now) {
+    Hello hello{.version = now, .name = {}};
+    if (words.size() > 1) {
+        const auto version = integer_in(words[1]);
+        if (!version) {
+            return refuse("ERR Protocol version is not an integer or out of range");
+        }
+        if (*version != 2 && *version != 3) {
+            return refuse("NOPROTO unsupported protocol version");
+        }
+        hello.version = *version == 3 ? RespVersion::k3 : RespVersion::k2;
+    }
+    for (std::size_t i = 2; i < words.size();) {
+        if (says(words[i], "AUTH") && i + 2 < words.size()) {
+            TRY(check_user(words[i + 1]));
+            i += 3;
+            continue;
+        }
+        if (!says(words[i], "SETNAME") || i + 1 == words.size()) {
+            return base::fail(base::Errc::kInvalid,
+                              "ERR Syntax error in HELLO option " + quoted(words[i]));
+        }
+        TRY(check_name(words[i + 1], "Client names"));
+        hello.name = words[i + 1];
+        i += 2;
+    }
+    return hello;
+}
+
+// A node advertises one endpoint, which stands for all four types.
+base::Result<Notices> notices_in(wire::RespArguments words) {
+    constexpr ByteView kTypes[] = {"INTERNAL-IP", "INTERNAL-FQDN", "EXTERNAL-IP", "EXTERNAL-FQDN",
+                                   "NONE"};
+    const bool has_type =
+        words.size() == 5 && says(words[3], "MOVING-ENDPOINT-TYPE") &&
+        std::ranges::any_of(kTypes, [&](ByteView type) { return says(words[4], type); });
+    if (words.size() == 3 || has_type) {
+        if (says(words[2], "OFF")) {
+            return Notices::kOff;
+        }
+        if (says(words[2], "ON")) {
+            return has_type && says(words[4], "NONE") ? Notices::kWithoutEndpoint
+                                                      : Notices::kWithEndpoint;
+        }
+    }
+    return refuse(
+        "ERR syntax error; expected ON|OFF [moving-endpoint-type "
+        "internal-ip|internal-fqdn|external-ip|external-fqdn|none]");
+}
+
+}  // namespace
+
+void ping(Turn& turn) {
+    if (turn.words.size() > 2) {
+        turn.out.error("ERR wrong number of arguments for 'ping' command");
+    } else if (turn.client.is_resp2_subscriber()) {
+        turn.out.array(2);
+        turn.out.bulk("pong");
+        turn.out.bulk(turn.words.size() == 2 ? turn.words[1] : "");
+    } else if (turn.words.size() == 2) {
+        turn.out.bulk(turn.words[1]);
+    } else {
+        turn.out.simple("PONG");
+    }
+}
+
+void echo(Turn& turn) {
+    turn.out.bulk(turn.words[1]);
+}
+
+void hello(Turn& turn) {
+    const auto hello = hello_in(turn.words, turn.client.version);
+    if (!hello) {
+        turn.out.error(hello.error().detail);
+        return;
+    }
+    turn.client.version = hello->version;
+    turn.out.set_version(hello->version);
+    if (hello->name) {
+        turn.client.name = *hello->name;
+    }
+    const std::string zone = turn.service.cluster().region_of(turn.service.world().node());
+    turn.out.map(zone.empty() ? 7 : 8);
+    turn.out.bulk("server");
+    turn.out.bulk("distkv");
+    turn.out.bulk("version");
+    turn.out.bulk(kRedisVersion);
+    turn.out.bulk("proto");
+    turn.out.integer(static_cast<std::int64_t>(hello->version));
+    turn.out.bulk("id");
+    turn.out.integer(static_cast<std::int64_t>(turn.client.id));
+    turn.out.bulk("mode");
+    turn.out.bulk(turn.client.chooses_nodes ? "cluster" : "standalone");
+    turn.out.bulk("role");
+    turn.out.bulk("master");
+    if (!zone.empty()) {
+        turn.out.bulk("availability_zone");  // As Valkey names it.
+        turn.out.bulk(zone);
+    }
+    turn.out.bulk("modules");
+    turn.out.array(0);
+}
+
+void auth(Turn& turn) {
+    if (turn.words.size() == 2) {
+        turn.out.error(kNoUsers);
+    } else if (turn.words.size() > 3) {
+        turn.out.error(kSyntaxError);
+    } else if (const auto fine = check_user(turn.words[1]); !fine) {
+        turn.out.error(fine.error().detail);
+    } else {
+        turn.out.simple("OK");
+    }
+}
+
+void select(Turn& turn) {
+    std::string name(turn.words[1]);
+    if (const auto number = integer_in(name)) {
+        if (*number < 0 || *number >= static_cast<std::int64_t>(service::kDatabases)) {
+            turn.out.error("ERR DB index is out of range");
+            return;
+        }
+        name = service::database_name(static_cast<std::uint64_t>(*number));
+    }
+    auto found = turn.service.cluster().find_keyspace(name);
+    if (!found) {
+        turn.out.error(error_text(found.error(), false));
+        return;
+    }
+    const auto now = keyspace_of(turn);
+    if (!turn.client.watched.empty() && (!now || *now != found->id)) {
+        turn.out.error("ERR cannot SELECT another database while keys are watched; UNWATCH first");
+        return;
+    }
+    turn.client.selected.insert(found->id);
+    turn.client.keyspace = *std::move(found);
+    turn.out.simple("OK");
+}
+
+void quit(Turn& turn) {
+    turn.client.closing = true;
+    turn.out.simple("OK");
+}
+
+void reset(Turn& turn) {
+    turn.service.channels().unsubscribe_all(turn.client);
+    turn.service.tracking().stop(turn.client);
+    turn.client.forget();
+    turn.out.set_version(turn.client.version);
+    turn.out.simple("RESET");
+}
+
+void say_ok(Turn& turn) {
+    turn.out.simple("OK");
+}
+
+void client_id(Turn& turn) {
+    turn.out.integer(static_cast<std::int64_t>(turn.client.id));
+}
+
+void client_getname(Turn& turn) {
+    if (turn.client.name.empty()) {
+        turn.out.null();
+    } else {
+        turn.out.bulk(turn.client.name);
+    }
+}
+
+void client_setname(Turn& turn) {
+    if (const auto fine = check_name(turn.words[2], "Client names"); !fine) {
+        turn.out.error(fine.error().detail);
+        return;
+    }
+    turn.client.name = turn.words[2];
+    turn.out.simple("OK");
+}
+
+void client_setinfo(Turn& turn) {
+    const bool is_name_of_it = says(turn.words[2], "LIB-NAME");
+    if (!is_name_of_it && !says(turn.words[2], "LIB-VER")) {
+        turn.out.error("ERR Unrecognized option " + quoted(turn.words[2]));
+        return;
+    }
+    const ByteView what = is_name_of_it ? "lib-name" : "lib-ver";
+    if (const auto fine = check_name(turn.words[3], what); !fine) {
+        turn.out.error(fine.error().detail);
+        return;
+    }
+    (is_name_of_it ? turn.client.library : turn.client.library_version) = turn.words[3];
+    turn.out.simple("OK");
+}
+
+void client_maint_notifications(Turn& turn) {
+    const auto notices = notices_in(turn.words);
+    if (!notices) {
+        turn.out.error(notices.error().detail);
+    } else if (*notices != Notices::kOff && turn.client.version != RespVersion::k3) {
+        turn.out.error("ERR notifications require RESP3; send HELLO 3 first");
+    } else if (*notices != Notices::kOff && turn.client.chooses_nodes) {
+        turn.out.error("ERR the cluster port sends no notifications; it redirects with MOVED");
+    } else {
+        turn.client.notices = *notices;
+        turn.out.simple("OK");
+    }
+}
+
+void client_on_or_off(Turn& turn) {
+    if (says(turn.words[2], "ON") || says(turn.words[2], "OFF")) {
+        turn.out.simple("OK");
+    } else {
+        turn.out.error(kSyntaxError);
+    }
+}
+
+}  // namespace distkv::resp::answer

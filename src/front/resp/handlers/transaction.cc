@@ -1,0 +1,235 @@
+// MULTI, EXEC, DISCARD, WATCH, UNWATCH. A transaction is one request to one partition: its
+// operations take effect together, or, when a watched key has changed, not at all.
+#include "resp/handlers/transaction.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/losses.h"
+#include "resp/words.h"
+
+namespace distkv::resp {
+
+using base::Bytes;
+using base::limits::kCommandElementsMax;
+using base::limits::kRequestBytesMax;
+using model::Reply;
+using world::Task;
+
+namespace {
+
+std::size_t bytes_of(wire::RespArguments words) {
+    std::size_t bytes = 0;
+    for (const base::ByteView word : words) {
+        bytes += word.size();
+    }
+    return bytes;
+}
+
+std::vector<model::Op> ops_of(Transaction& transaction) {
+    std::vector<model::Op> ops;
+    ops.reserve(transaction.ops);
+    for (Queued& queued : transaction.queue) {
+        std::ranges::move(queued.plan.ops, std::back_inserter(ops));
+    }
+    return ops;
+}
+
+// Commands without keys run in the partition of the others.
+void place_keyless(std::vector<model::Op>& ops, const std::vector<model::Watched>& watched) {
+    const auto keyed = std::ranges::find_if_not(ops, is_keyless);
+    const Bytes key = keyed != ops.end() ? keyed->key : watched.empty() ? "" : watched.front().key;
+    for (model::Op& op : ops) {
+        if (is_keyless(op)) {
+            op.key = key;
+        }
+    }
+}
+
+std::vector<model::Watched> watched_by(const Connection& client) {
+    std::vector<model::Watched> watched;
+    if (!MUTANT(resp_exec_ignores_watch)) {
+        for (const auto& [key, version] : client.watched) {
+            watched.push_back({.key = key, .version = version});
+        }
+    }
+    return watched;
+}
+
+// Writes each command's reply from its part of the answers.
+void say_replies(Turn& turn, const Transaction& transaction, const Reply& reply) {
+    turn.out.array(transaction.queue.size());
+    std::span<const model::OpReply> answers = reply.answers;
+    std::vector<base::ByteView> words;
+    for (const Queued& queued : transaction.queue) {
+        if (!queued.refusal.empty()) {
+            turn.out.error(queued.refusal);
+        } else if (queued.plan.say != nullptr) {
+            queued.plan.say({.of = answers.first(queued.answers), .at = reply.at}, turn.out);
+            answers = answers.subspan(queued.answers);
+        } else {
+            words.assign(queued.words.begin(), queued.words.end());
+            Turn part{turn.service, turn.client, *queued.command, words, turn.out};
+            std::get<AnswerNow>(queued.command->how)(part);
+        }
+    }
+}
+
+}  // namespace
+
+void queue(Turn& turn) {
+    Transaction& transaction = *turn.client.transaction;
+    const auto refuse_because = [&](base::ByteView why) {
+        transaction.refused = true;
+        turn.out.error(why);
+    };
+    Queued queued{.command = &turn.command};
+    if (is_planned(turn.command)) {
+        if (auto made = make_plan(turn, queued.plan); !made) {
+            queued.refusal = std::move(made).error().detail;
+            queued.plan.clear();
+        }
+        if (const auto elsewhere = moved(turn, queued.plan)) {
+            refuse_because(*elsewhere);
+            return;
+        }
+    } else {
+        queued.words.assign(turn.words.begin(), turn.words.end());
+    }
+    queued.answers = queued.plan.ops.size();
+    transaction.bytes += bytes_of(turn.words);
+    transaction.ops += queued.answers;
+    if (transaction.queue.size() >= kCommandElementsMax || transaction.ops > kCommandElementsMax ||
+        transaction.bytes > kRequestBytesMax) {
+        transaction.queue.clear();  // It will not be executed, so its memory is freed.
+        refuse_because("ERR the transaction is too large");
+        return;
+    }
+    if (!transaction.refused) {
+        transaction.queue.push_back(std::move(queued));
+    }
+    turn.out.simple("QUEUED");
+}
+
+namespace answer {
+
+void multi(Turn& turn) {
+    if (turn.client.transaction) {
+        turn.out.error("ERR MULTI calls can not be nested");
+        return;
+    }
+    turn.client.transaction.emplace();
+    turn.out.simple("OK");
+}
+
+void discard(Turn& turn) {
+    if (!turn.client.transaction) {
+        turn.out.error("ERR DISCARD without MULTI");
+        return;
+    }
+    turn.client.transaction.reset();
+    turn.client.watched.clear();
+    turn.out.simple("OK");
+}
+
+void unwatch(Turn& turn) {
+    turn.client.watched.clear();
+    turn.out.simple("OK");
+}
+
+Task<void> exec(Turn& turn) {
+    if (!turn.client.transaction) {
+        turn.out.error("ERR EXEC without MULTI");
+        co_return;
+    }
+    Transaction transaction = *std::exchange(turn.client.transaction, std::nullopt);
+    const std::vector<model::Watched> watched = watched_by(turn.client);
+    turn.client.watched.clear();
+    if (transaction.refused) {
+        turn.out.error("EXECABORT Transaction discarded because of previous errors.");
+        co_return;
+    }
+    std::vector<model::Op> ops = ops_of(transaction);
+    if (ops.empty() && watched.empty()) {
+        say_replies(turn, transaction, {});
+        co_return;
+    }
+    if (ops.empty()) {
+        ops.push_back({watched.front().key, model::Look{}});  // Only to learn whether it changed.
+    }
+    place_keyless(ops, watched);
+    const bool writes =
+        std::ranges::any_of(ops, [](const model::Op& op) { return model::writes(op.action); });
+    turn.service.tracking().note_reads(turn.client, ops);
+    auto context = context_of(turn, ops);
+    if (!context) {
+        turn.out.error(error_text(context.error(), false));
+        co_return;
+    }
+    context->level = model::Level::kStrong;  // Only the leader knows what has changed.
+    std::vector<Bytes> awaited;
+    turn.service.waiters().note_awaited(context->keyspace, ops, awaited);
+    const auto reply = co_await turn.service.cluster().run(*context, std::move(ops), watched);
+    if (!awaited.empty()) {
+        co_await turn.service.waiters().offer(context->keyspace, std::move(awaited));
+    }
+    if (!reply) {
+        say_failure(turn, reply.error(), writes);
+    } else if (reply->watched_changed) {
+        turn.out.null_array();
+    } else {
+        turn.client.seen = std::max(turn.client.seen, reply->at);
+        CHECK(reply->answers.size() >= transaction.ops);
+        say_replies(turn, transaction, *reply);
+    }
+}
+
+// Only notes the current version of each key; the partitions keep no state for a watch.
+Task<void> watch(Turn& turn) {
+    if (turn.client.transaction) {
+        turn.out.error("ERR WATCH inside MULTI is not allowed");
+        co_return;
+    }
+    const auto keys = turn.words.subspan(1);
+    if (turn.client.watched.size() + keys.size() > kCommandElementsMax) {
+        turn.out.error("ERR too many watched keys");
+        co_return;
+    }
+    auto context = context_of(turn);
+    if (!context) {
+        turn.out.error(error_text(context.error(), false));
+        co_return;
+    }
+    context->level = model::Level::kStrong;
+    std::vector<model::Op> looks;
+    for (const base::ByteView key : keys) {
+        looks.push_back({Bytes(key), model::Look{}});
+    }
+    const auto reply = co_await turn.service.cluster().run(*context, std::move(looks), {});
+    if (!reply) {
+        say_failure(turn, reply.error(), false);
+        co_return;
+    }
+    CHECK(reply->answers.size() == keys.size());
+    // Later reads must not be older than the versions that are watched: else EXEC would overwrite a
+    // change that the client has never seen.
+    turn.client.seen = std::max(turn.client.seen, reply->at);
+    // An empty partition answers as of stamp 0, which would mean "at any time".
+    const time::Hlc as_of = std::max(reply->at, time::Hlc{1});
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+        const model::Version& version = reply->answers[i].version;
+        // A key that is watched already keeps its earlier version.
+        turn.client.watched.try_emplace(
+            Bytes(keys[i]), version == model::Version() ? model::absent_since(as_of) : version);
+    }
+    turn.out.simple("OK");
+}
+
+}  // namespace answer
+}  // namespace distkv::resp

@@ -1,0 +1,90 @@
+// One client's connection, from its first byte to its last: reads what has come, answers every
+// request in it, in order, sends the answers together, reads on.
+//
+// A command that can be answered at once costs no coroutine. Consecutive commands on single keys
+// that have to wait are executed together (pipeline.h). Any other command runs only after all
+// earlier ones are answered.
+//
+// The buffers in both directions are bounded: nothing is read while replies wait to be sent, and
+// replies are sent once they reach kRepliesBytesMax.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "resp/command.h"
+#include "resp/pipeline.h"
+#include "service/session.h"
+#include "wire/resp/resp_request.h"
+#include "world/scope.h"
+#include "world/stream.h"
+
+namespace distkv::resp {
+
+class RespSession final : public service::Session {
+public:
+    // Beyond this, replies are sent before the next request is executed.
+    static constexpr std::size_t kRepliesBytesMax = std::size_t{64} << 10;
+    static constexpr std::size_t kReadBytes = std::size_t{16} << 10;
+    static constexpr std::size_t kEarlyBytesMax = std::size_t{1} << 20;
+
+    // The arguments must outlive the session.
+    RespSession(RespService& service, world::Stream& stream, bool chooses_nodes = false);
+    ~RespSession() override;
+
+    [[nodiscard]] Connection& client() { return client_; }
+    [[nodiscard]] const CommandWatch& watch() const { return watch_; }
+
+    world::Task<void> run() override;
+    [[nodiscard]] bool is_idle() const override { return idle_; }
+    void leave() override { leaving_ = true; }
+
+private:
+    enum class Begun : std::uint8_t { kAnswered, kMustWait };
+    Begun begin(Turn& turn);
+    bool answers_get(Turn& turn) const;
+    [[nodiscard]] bool can_join_pipeline() const;
+    bool join_pipeline(const Command& command, wire::RespArguments words);
+    [[nodiscard]] bool may_precede_offer(const Command& command) const;
+    void add_to_pipeline();
+    world::Task<bool> answer_pipeline();
+    world::Task<void> wait_for(Turn& turn);
+    world::Task<bool> answer_all();
+    void answer_protocol_error();
+    world::Task<bool> send();
+    world::Task<void> push_notices();
+    void begin_command();
+    void take_pushes();
+    void become_idle();
+    world::Task<void> send_pushes();
+
+    // blocking.cc
+    world::Task<void> block(Turn& turn);
+    world::Task<bool> pause(Waiters::Waiter& waiter, time::MonoTime due);
+    world::Task<void> watch_client(Waiters::Waiter& waiter);
+
+    RespService& service_;
+    world::Stream& stream_;
+    Connection client_;
+    wire::RespRequestDecoder decoder_;
+    base::Bytes early_;  // Received while a command blocks, whose words are in the decoder.
+    base::Bytes replies_;
+    std::size_t sent_last_ = 0;  // Bytes. The next replies are likely to be as long.
+    Plan plan_;
+    Pipeline pipeline_;
+    std::vector<base::Bytes> awaited_;  // Keys that the pipeline will offer to waiters.
+    service::Stopwatch stopwatch_;
+    CommandWatch watch_{service_.world(), service_.statistics()};
+    const Command* command_ = nullptr;  // The command that is being waited for.
+    bool idle_ = false;
+    bool leaving_ = false;
+
+    // Replies and pushes take turns: a stream has one write under way.
+    bool writing_ = false;
+    world::Signal written_;
+    world::Scope sending_pushes_;
+    // Set while the client wants notices. Declared last, so its task ends before the members.
+    std::optional<world::Scope> pushing_;
+};
+
+}  // namespace distkv::resp

@@ -1,0 +1,49 @@
+#include "service/counters.h"
+
+namespace distkv::service {
+
+using metrics::Kind;
+using metrics::MetricsText;
+
+void write_metrics(const Counters& resp, const HttpCounters& http, MetricsText& text) {
+    struct Family {
+        base::ByteView name;
+        Kind kind;
+        base::ByteView help;
+        std::uint64_t Counters::* value;
+    };
+    constexpr Family kFamilies[] = {
+        {"distkv_clients", Kind::kGauge, "Open client connections.", &Counters::connections_open},
+        {"distkv_clients_accepted_total", Kind::kCounter, "Client connections accepted.",
+         &Counters::connections_accepted},
+        {"distkv_clients_refused_total", Kind::kCounter,
+         "Connections refused at the connection limit.", &Counters::connections_refused},
+        {"distkv_clients_silent_total", Kind::kCounter, "Connections closed by the idle timeout.",
+         &Counters::connections_silent},
+        {"distkv_requests_total", Kind::kCounter, "Client requests and commands.",
+         &Counters::commands},
+        {"distkv_requests_answered_at_once_total", Kind::kCounter,
+         "Reads served locally without waiting.", &Counters::answered_at_once},
+        {"distkv_request_errors_total", Kind::kCounter,
+         "Error replies; over HTTP, those with status 400 and above.", &Counters::errors},
+        {"distkv_protocol_errors_total", Kind::kCounter,
+         "Connections closed after a protocol error.", &Counters::protocol_errors},
+    };
+    for (const Family& family : kFamilies) {
+        text.family(family.name, family.kind, family.help);
+        text.sample({{"protocol", "resp"}}, resp.*family.value);
+        text.sample({{"protocol", "http"}}, http.*family.value);
+    }
+    text.family("distkv_http_answers_total", Kind::kCounter, "HTTP responses by status.");
+    for (const auto& [status, answers] : http.answers) {
+        text.sample({{"status", std::to_string(status)}}, answers);
+    }
+    text.family("distkv_request_seconds", Kind::kHistogram,
+                "Latency from receiving a request to writing its reply to the socket.");
+    text.sample({{"protocol", "resp"}, {"kind", "read"}}, resp.reads);
+    text.sample({{"protocol", "resp"}, {"kind", "write"}}, resp.writes);
+    text.sample({{"protocol", "http"}, {"kind", "read"}}, http.reads);
+    text.sample({{"protocol", "http"}, {"kind", "write"}}, http.writes);
+}
+
+}  // namespace distkv::service

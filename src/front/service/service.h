@@ -1,0 +1,55 @@
+// What all connections of a node share, whatever protocol they speak.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "service/cluster.h"
+#include "service/counters.h"
+#include "time/budget.h"
+#include "world/world.h"
+
+namespace distkv::service {
+
+struct ProcessFacts {
+    std::int64_t id = 0;
+    std::uint64_t resident_bytes = 0;
+    time::Duration user_time{};
+    time::Duration system_time{};
+};
+// Returns nullopt if there is no process to ask.
+using AskProcess = std::function<std::optional<ProcessFacts>()>;
+
+class Service {
+public:
+    Service(world::World& world, Cluster& cluster, time::Duration timeout = time::kPatience)
+        : world_(world), cluster_(cluster), timeout_(timeout), since_(world.mono_now()) {}
+
+    [[nodiscard]] world::World& world() { return world_; }
+    [[nodiscard]] Cluster& cluster() { return cluster_; }
+    [[nodiscard]] Counters& counters() { return counters_; }  // For RESP.
+    [[nodiscard]] HttpCounters& http_counters() { return http_counters_; }
+    [[nodiscard]] time::Duration up_for() { return world_.mono_now() - since_; }
+
+    void set_process(AskProcess ask) { process_ = std::move(ask); }
+    [[nodiscard]] std::optional<ProcessFacts> process() {
+        return process_ ? process_() : std::nullopt;
+    }
+
+    // Returns the budget of a request that begins now.
+    [[nodiscard]] time::Budget budget() {
+        return time::Budget::starting(world_.mono_now(), timeout_);
+    }
+
+private:
+    world::World& world_;
+    Cluster& cluster_;
+    time::Duration timeout_;
+    time::MonoTime since_;
+    Counters counters_;
+    HttpCounters http_counters_;
+    AskProcess process_;
+};
+
+}  // namespace distkv::service
