@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "admin/routes/health_checks.h"
+#include "admin/routes/routes.h"
 #include "base/format.h"
 #include "clock/ceiling_file.h"
 #include "control/reconcile/hand_over.h"
@@ -11,16 +13,14 @@
 #include "http/routes/planet.h"
 #include "node/announcement.h"
 #include "node/assembly/per_reactor.h"
-#include "admin/routes/routes.h"
+#include "node/clients/redirect_clients.h"
+#include "node/clients/served_cluster.h"
+#include "node/clients/served_regions.h"
 #include "node/hang_watch.h"
-#include "admin/routes/health_checks.h"
 #include "node/joining/joining.h"
 #include "node/node_metrics.h"
 #include "node/orphan_parts.h"
 #include "node/recovery/routes.h"
-#include "node/clients/redirect_clients.h"
-#include "node/clients/served_cluster.h"
-#include "node/clients/served_regions.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
 
@@ -43,8 +43,9 @@ std::string unheard(const Running& running) {
         if (seat.node == running.world.node()) {
             here = "; peers expect this node at " + seat.endpoint;
         } else if (!running.probes.is_up(seat.node)) {
-            names += (names.empty() ? ", and it cannot reach node " : ", node ") +
-                     to_string(seat.node) + " (" + seat.endpoint + ")";
+            names +=
+                fmt::format("{}{} ({})", names.empty() ? ", and it cannot reach node " : ", node ",
+                            seat.node, seat.endpoint);
         }
     }
     return names.empty() ? names : names + here;
@@ -166,7 +167,10 @@ private:
     std::vector<http::HttpRoute> routes(Running& running, service::Regions& regions,
                                         admin::RegionWatch& watch, const AssemblyOptions& options) {
         auto all = http::planet_routes(running.service, regions);
-        std::ranges::move(admin::routes({running.world, running.clock, running.directory, running.probes, running.failovers, running.coordinator, running.service, watch, orphan_parts(running)}), std::back_inserter(all));
+        std::ranges::move(admin::routes({running.world, running.clock, running.directory,
+                                         running.probes, running.failovers, running.coordinator,
+                                         running.service, watch, orphan_parts(running)}),
+                          std::back_inserter(all));
         all.push_back(join_route(running.directory, options.peers_speak_tls));
         all.push_back(meet_route(options.meeting, running.directory));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
@@ -252,8 +256,9 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     ControlPlane plane(bulletin, storage);
     ReactorServices services(storage, plane, options);
 
-    admin::RegionWatch watch({world, storage.calls, *storage.host, storage.store, *storage.partitions,
-                       services.replicator, bulletin.copy, plane.probes, plane.failovers});
+    admin::RegionWatch watch({world, storage.calls, *storage.host, storage.store,
+                              *storage.partitions, services.replicator, bulletin.copy, plane.probes,
+                              plane.failovers});
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
     Running running{world,

@@ -7,6 +7,7 @@
 
 #include "admin/http_call.h"
 #include "base/crc32c.h"
+#include "base/format.h"
 #include "cli/admin/verbs.h"
 #include "cli/text/stopwatch.h"
 #include "cli/text/table.h"
@@ -75,7 +76,7 @@ Task<Result<SurvivorStates>> find_survivors(world::World& world, std::string fir
 
 // Changes with the survivors and with what they know, so that only the plan that was read is run.
 std::string confirmation_of(const node::Recovery& recovery) {
-    std::string facts = to_string(recovery.from) + " " + std::to_string(recovery.end.index);
+    std::string facts = fmt::format("{} {}", to_string(recovery.from), recovery.end.index);
     for (const auto& [node, member] : recovery.directory.members) {
         facts += member.is_removed() ? "" : " " + to_string(node);
     }

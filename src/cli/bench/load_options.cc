@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/format.h"
 #include "cli/bench/load.h"
 #include "cli/options.h"
 #include "load/etcd_conversation.h"
@@ -28,8 +29,8 @@ Result<load::ValueSize> parse_size(const std::string& text, std::uint64_t bytes_
     const std::uint64_t max =
         dash == text.size() ? min : TRY(parse_whole(text.substr(dash + 1), range));
     if (max < min) {
-        return fail(Errc::kInvalid, in_quotes(text) + " begins above its end; use " +
-                                        std::to_string(max) + "-" + std::to_string(min));
+        return fail(Errc::kInvalid,
+                    fmt::format("{} begins above its end; use {}-{}", in_quotes(text), max, min));
     }
     return load::ValueSize{.min = min, .max = max};
 }

@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "base/format.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "geo/geography.h"
@@ -63,8 +64,8 @@ void print_regions(const DevPlan& plan, const std::vector<const Settings*>& prox
 std::string redis_cli(const Settings& node) {
     const auto at = world::parse_endpoint(node.advertise_resp);
     const std::string host = at ? at->host : "";
-    return "redis-cli " + (host == "127.0.0.1" ? "" : "-h " + host + " ") + "-p " +
-           std::to_string(at ? at->port : 0);
+    return fmt::format("redis-cli {}-p {}", host == "127.0.0.1" ? "" : "-h " + host + " ",
+                       at ? at->port : 0);
 }
 
 struct Try {

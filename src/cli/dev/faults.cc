@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/format.h"
 #include "cli/arguments.h"
 #include "geo/geography.h"
 #include "http/problem.h"
@@ -89,8 +90,8 @@ Result<DevFaults::Wanted> DevFaults::understand(const Fault& wanted) {
     const std::size_t count = understood.regions.size();
     if (count < kind->regions_min || count > kind->regions_max) {
         return base::fail(Errc::kInvalid,
-                          name + " does not take " + std::to_string(count) +
-                              " regions; for example: " + std::string(kind->example));
+                          fmt::format("{} does not take {} regions; for example: {}", name, count,
+                                      kind->example));
     }
     if (name == "slow" || name == "skew") {
         const std::string text = wanted.by.value_or("");

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "base/format.h"
 #include "os/endpoint.h"
 
 namespace distkv::cli {
@@ -113,7 +114,7 @@ std::string trouble_with_ports(const Dev& options) {
         const auto same = std::ranges::find(ports.begin(), port, port->at.port,
                                             [](const Port& other) { return other.at.port; });
         if (same != port) {
-            return std::to_string(port->at.port) + " would be " + same->what + " and " + port->what;
+            return fmt::format("{} would be {} and {}", port->at.port, same->what, port->what);
         }
     }
     for (const Port& port : ports) {
@@ -151,10 +152,11 @@ Result<Dev> settle(Dev asked) {
     }
     // A majority of the existing nodes is needed again, and the user will want all of them.
     if (said < there) {
-        return base::fail(Errc::kInvalid,
-                          asked.data + " has " + std::to_string(there) +
-                              (planet ? " nodes a region" : " nodes") +
-                              ", which need each other; use as many or more, or another --data");
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format(
+                "{} has {}{}, which need each other; use as many or more, or another --data",
+                asked.data, there, planet ? " nodes a region" : " nodes"));
     }
     return asked;
 }
@@ -200,9 +202,8 @@ Result<void> check_ports(const Dev& options) {
         other.resp = (tries == 0 ? Dev().resp : other.resp + kStep);
         other.http = (tries == 0 ? Dev().http : other.http + kStep);
         if (trouble_with_ports(other).empty()) {
-            return base::fail(Errc::kInvalid, trouble + "; use --resp " +
-                                                  std::to_string(other.resp) + " --http " +
-                                                  std::to_string(other.http));
+            return base::fail(Errc::kInvalid, fmt::format("{}; use --resp {} --http {}", trouble,
+                                                          other.resp, other.http));
         }
     }
     return base::fail(Errc::kInvalid, trouble + "; --resp and --http choose others");

@@ -10,6 +10,7 @@
 
 #include <toml++/toml.h>
 
+#include "base/format.h"
 #include "base/suggestion.h"
 #include "cli/arguments.h"
 #include "geo/geography.h"
@@ -244,9 +245,9 @@ Result<BudgetFile> parse_budget(std::string_view toml_text, const std::string& n
         }
         return budget;
     } catch (const toml::parse_error& error) {
-        return fail(Errc::kInvalid, name + ":" + std::to_string(error.source().begin.line) + ": " +
-                                        std::string(error.description()) +
-                                        "; distkv physics budget --help shows the format");
+        return fail(Errc::kInvalid,
+                    fmt::format("{}:{}: {}; distkv physics budget --help shows the format", name,
+                                error.source().begin.line, error.description()));
     }
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/format.h"
+
 namespace distkv::cli {
 
 using base::Result;
@@ -29,14 +31,12 @@ Task<bool> is_called(World& world, ForeignCall& call, time::Duration within) {
 
 std::string claim_text(const wire::Hello& hello, const node::Settings& settings) {
     const std::string old = to_string(hello.to.node);
-    return "node " + to_string(hello.from.node) + " of cluster " + to_string(hello.cluster) +
-           " calls " + settings.listen_peer + " and expects its node " + old +
-           " there, which is not in " + settings.data +
-           ". If the disk of that node is only missing, mount it. If it is lost, run `distkv "
-           "cluster remove " +
-           old +
-           " --dead` at another node, name that node in cluster.join, and start with an empty "
-           "data directory. A separate cluster needs another listen.peer";
+    return fmt::format(
+        "node {} of cluster {} calls {} and expects its node {} there, which is not in {}. If the "
+        "disk of that node is only missing, mount it. If it is lost, run `distkv cluster remove {} "
+        "--dead` at another node, name that node in cluster.join, and start with an empty data "
+        "directory. A separate cluster needs another listen.peer",
+        hello.from.node, hello.cluster, settings.listen_peer, old, settings.data, old);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/format.h"
 #include "scenario/cluster_run.h"
 
 namespace distkv::cli {
@@ -28,8 +29,8 @@ std::string size_of(const SimCluster& options) {
     if (options.regions == 1) {
         return nodes == 0 ? "1, 3, 5 or 9 nodes" : count;
     }
-    return (nodes == 0 ? "1 or 3 nodes" : count) + " in each of " +
-           std::to_string(options.regions) + " regions";
+    return fmt::format("{} in each of {} regions", nodes == 0 ? "1 or 3 nodes" : count,
+                       options.regions);
 }
 
 std::string options_of(const SimCluster& options) {
@@ -40,7 +41,7 @@ std::string options_of(const SimCluster& options) {
     std::string text;
     for (const auto& [name, value] : said) {
         if (value != 0) {
-            text += (text.empty() ? "" : " ") + std::string(name) + " " + std::to_string(value);
+            text += fmt::format("{}{} {}", text.empty() ? "" : " ", name, value);
         }
     }
     return options.disasters ? text + " --disasters" : text;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ostream>
 
+#include "base/format.h"
 #include "cli/arguments.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
@@ -174,9 +175,8 @@ std::string seed_line(const sim::RunReport& run) {
 
 std::string replay_command(const SwarmOptions& options, const Scenario& scenario,
                            std::uint64_t seed) {
-    return "distkv sim " + scenario.name + " " + scenario.options + " --seed " +
-           std::to_string(seed) + " --for " + exact_text(options.length) +
-           (options.calm ? " --calm" : "");
+    return fmt::format("distkv sim {} {} --seed {} --for {}{}", scenario.name, scenario.options,
+                       seed, exact_text(options.length), options.calm ? " --calm" : "");
 }
 
 std::vector<std::string> shortcomings(const SwarmSummary& summary) {

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "base/format.h"
 #include "time/duration_text.h"
 
 namespace distkv::cli {
@@ -59,8 +60,7 @@ std::string short_text(time::Duration duration) {
     }
     const std::int64_t minutes = rounded / 1min;
     const std::int64_t seconds = std::llabs((rounded % 1min) / 1s);
-    return std::to_string(minutes) + "m" + (seconds < 10 ? "0" : "") + std::to_string(seconds) +
-           "s";
+    return fmt::format("{}m{}{}s", minutes, seconds < 10 ? "0" : "", seconds);
 }
 
 }  // namespace distkv::cli

@@ -2,6 +2,7 @@
 
 #include <ostream>
 
+#include "base/format.h"
 #include "cli/text/number_text.h"
 
 namespace distkv::cli {
@@ -15,8 +16,7 @@ constexpr std::uint64_t kBarWidth = 28;
 
 std::string minutes_seconds(time::Duration duration) {
     const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(duration).count();
-    return std::to_string(seconds / 60) + "m" + (seconds % 60 < 10 ? "0" : "") +
-           std::to_string(seconds % 60) + "s";
+    return fmt::format("{}m{}{}s", seconds / 60, seconds % 60 < 10 ? "0" : "", seconds % 60);
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 // The protocols' interface to everything behind it: the keyspaces of the whole cluster, wherever
 // they are. The protocols know words and connections; leaders, retries and hops are behind this.
-// node/clients/served_cluster.cc implements it: it finds a database's keyspace, and calls the coordinator.
+// node/clients/served_cluster.cc implements it: it finds the keyspace, and calls the coordinator.
 //
 // Errors, and what clients are told (resp/error_text.h):
 //     kInvalid    the request is wrong; the text is sent as it is. Or its session must hear

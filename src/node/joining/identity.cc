@@ -103,13 +103,13 @@ Result<void> check(const Identity& identity, const Settings& settings) {
     }
     const Membership& member = *identity.member;
     if (const std::uint64_t known = feature_level_known(settings); member.feature_level > known) {
-        return fail(
-            Errc::kInvalid,
-            settings.data + " has been at feature level " + std::to_string(member.feature_level) +
-                ", and this node knows only " + std::to_string(known) +
-                (settings.feature_level_max == 0 ? ": its program is too old; use a later one"
-                                                 : " (cluster.feature_level_max); use " +
-                                                       std::to_string(member.feature_level)));
+        return fail(Errc::kInvalid,
+                    fmt::format("{} has been at feature level {}, and this node knows only {}{}",
+                                settings.data, member.feature_level, known,
+                                settings.feature_level_max == 0
+                                    ? ": its program is too old; use a later one"
+                                    : " (cluster.feature_level_max); use " +
+                                          std::to_string(member.feature_level)));
     }
     const auto other = [&settings](const std::string& name, const std::string& is,
                                    const std::string& said) {
@@ -161,13 +161,12 @@ std::string encode(const Identity& identity) {
     text += "\n";
     if (identity.member) {
         const Membership& member = *identity.member;
-        text += "cluster " + to_string(member.cluster) + " " + member.cluster_name + "\n";
+        text += fmt::format("cluster {} {}\n", member.cluster, member.cluster_name);
         text += "node " + to_string(member.node) + "\n";
         text += "region " + member.region + "\n";
         text += "feature_level " + std::to_string(member.feature_level) + "\n";
         for (const control::Seat& seat : member.seats) {
-            text += "seat " + to_string(seat.node) + " " + to_string(seat.replica) + " " +
-                    seat.endpoint + "\n";
+            text += fmt::format("seat {} {} {}\n", seat.node, seat.replica, seat.endpoint);
         }
     }
     return text + checksum_line(text);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/fields.h"
+#include "base/format.h"
 #include "directory/recover.h"
 #include "multiraft/machine.h"
 
@@ -143,9 +144,10 @@ Result<void> check_recovery(const Recovery& recovery, const SurvivorState& here)
     }
     for (const NodeId other : here.hears) {
         if (!recovery.keeps(other)) {
-            return fail(Errc::kInvalid, name + " still hears node " + to_string(other) +
-                                            ", which would be given up: make that node's HTTP port "
-                                            "reachable, or stop it and wait a few seconds");
+            return fail(Errc::kInvalid,
+                        fmt::format("{} still hears node {}, which would be given up: make that "
+                                    "node's HTTP port reachable, or stop it and wait a few seconds",
+                                    name, other));
         }
     }
     return {};

@@ -4,6 +4,7 @@
 
 #include <toml++/toml.h>
 
+#include "base/format.h"
 #include "node/settings/table.h"
 
 namespace distkv::node {
@@ -60,17 +61,18 @@ void collect(const toml::table& table, const std::string& section, std::vector<S
 base::Result<Settings> parse_settings(std::string_view toml_text, const std::string& file,
                                       const Environment& environment) {
     if (toml_text.size() > kFileBytesMax) {
-        return fail(Errc::kInvalid, file + " has " + std::to_string(toml_text.size()) +
-                                        " bytes; the maximum is " + std::to_string(kFileBytesMax));
+        return fail(Errc::kInvalid, fmt::format("{} has {} bytes; the maximum is {}", file,
+                                                toml_text.size(), kFileBytesMax));
     }
     std::vector<Said> said;
     try {
         collect(toml::parse(toml_text), "", said);
     } catch (const toml::parse_error& error) {
-        return fail(Errc::kInvalid,
-                    file + ":" + std::to_string(error.source().begin.line) + ": " +
-                        std::string(error.description()) +
-                        "; strings need quotes, and docs/examples/node.toml shows the rest");
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "{}:{}: {}; strings need quotes, and docs/examples/node.toml shows the rest", file,
+                error.source().begin.line, error.description()));
     }
     // The parser orders them by name, but errors should follow the order of the file.
     std::ranges::sort(said, {}, [](const Said& each) { return std::tie(each.line, each.name); });

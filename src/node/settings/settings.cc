@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/suggestion.h"
 #include "node/settings/table.h"
 #include "world/endpoint.h"
@@ -227,14 +228,14 @@ void Settling::check_listener(const Listener& listener) {
     const bool is_for_nodes = listener.listen == &Settings::listen_peer;
     if (!is_loopback(at->host) && !settings_.insecure &&
         !(is_for_nodes && settings_.peers_speak_tls())) {
-        wrong(place_of(listens), listens + " is " + text +
-                                     ", which other machines can reach, and " +
-                                     (is_for_nodes ? "[tls] is not set up to authenticate nodes: "
-                                                   : "clients have neither users nor TLS yet: ") +
-                                     "any client can read and erase everything; use \"127.0.0.1:" +
-                                     std::to_string(at->port) +
-                                     "\", or insecure = true if only trusted clients can connect" +
-                                     (is_for_nodes ? ", or certificates (`distkv cert`)" : ""));
+        wrong(place_of(listens),
+              fmt::format("{} is {}, which other machines can reach, and {}any client can read and "
+                          "erase everything; use \"127.0.0.1:{}\", or insecure = true if only "
+                          "trusted clients can connect{}",
+                          listens, text,
+                          is_for_nodes ? "[tls] is not set up to authenticate nodes: "
+                                       : "clients have neither users nor TLS yet: ",
+                          at->port, is_for_nodes ? ", or certificates (`distkv cert`)" : ""));
     }
     if (at->port == 0 && !(settings_.*listener.advertise).empty()) {
         wrong(place_of(advertises), advertises + " names a port, and " + listens +
@@ -267,9 +268,8 @@ base::Result<Settings> Settling::finish() {
     if (!std::has_single_bit(settings_.partitions)) {
         const std::uint64_t below = std::bit_floor(settings_.partitions);
         wrong(place_of("cluster.partitions"),
-              "cluster.partitions is " + std::to_string(settings_.partitions) +
-                  ", and must be a power of two; use " + std::to_string(below) + " or " +
-                  std::to_string(2 * below));
+              fmt::format("cluster.partitions is {}, and must be a power of two; use {} or {}",
+                          settings_.partitions, below, 2 * below));
     }
     check_tls();
     for (std::size_t i = 0; i < kListeners.size(); ++i) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/format.h"
 #include "base/limits.h"
 #include "directory/region_names.h"
 #include "directory/words.h"
@@ -214,7 +215,7 @@ std::string Level::take(const Value& value, Settings& into) const {
 std::string Whole::take(const Value& value, Settings& into) const {
     const auto* number = std::get_if<std::int64_t>(&value);
     if (number == nullptr || std::cmp_less(*number, min) || std::cmp_greater(*number, max)) {
-        return "a whole number from " + std::to_string(min) + " to " + std::to_string(max);
+        return fmt::format("a whole number from {} to {}", min, max);
     }
     into.*at = static_cast<std::uint64_t>(*number);
     return "";

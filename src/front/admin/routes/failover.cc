@@ -4,6 +4,7 @@
 
 #include "admin/routes/handlers.h"
 #include "admin/status/failover_plan.h"
+#include "base/format.h"
 #include "directory/region_names.h"
 
 namespace distkv::admin {
@@ -28,7 +29,7 @@ std::string obstacle_of(const Safety& safety, const control::Probes& probes, bas
                                                 : "";
     }
     for (const auto& [id, replica] : branch.replicas) {
-        const std::string disk = "the disk of node " + to_string(replica.node) + " in " + region;
+        const std::string disk = fmt::format("the disk of node {} in {}", replica.node, region);
         if (probes.reports(replica.node, control::Condition::kDiskHangs)) {
             return disk + " hangs";
         }

@@ -4,6 +4,7 @@
 #include <array>
 #include <string>
 
+#include "base/format.h"
 #include "directory/voters.h"
 
 namespace distkv::admin {
@@ -118,10 +119,9 @@ Result<void> check_lag(const State& directory, const raft::Membership& group,
     const auto lag =
         std::chrono::ceil<std::chrono::milliseconds>(std::chrono::microseconds(age - freshest));
     if (lag > tolerated) {
-        return base::fail(Errc::kRedirect, "this region is up to " + std::to_string(lag.count()) +
-                                               " ms behind, and " +
-                                               std::to_string(tolerated.count()) +
-                                               " ms are tolerated");
+        return base::fail(Errc::kRedirect,
+                          fmt::format("this region is up to {} ms behind, and {} ms are tolerated",
+                                      lag.count(), tolerated.count()));
     }
     return {};
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "admin/status/failover_advice.h"
+#include "base/format.h"
 #include "directory/branch.h"
 #include "directory/voters.h"
 #include "directory/weight.h"
@@ -31,7 +32,7 @@ std::string capital(std::string text) {
 }
 
 std::string many(std::size_t count, const std::string& what) {
-    return std::to_string(count) + " " + what + (count == 1 ? "" : "s");
+    return fmt::format("{} {}{}", count, what, count == 1 ? "" : "s");
 }
 
 std::vector<NodeId> those(const ClusterStatus& status, const std::function<bool(NodeId)>& are) {
@@ -123,10 +124,11 @@ std::string replaced_nodes(const ClusterStatus& status) {
             return node > old && status.is_up(node) && address(node) == address(old);
         });
         if (!heirs.empty()) {
-            return "Node " + to_string(heirs.front()) +
-                   " has joined with an empty disk at the address of node " + to_string(old) +
-                   ", which is silent. If the old disk is lost for good: distkv cluster remove " +
-                   to_string(old) + " --dead. Its replicas are then rebuilt.";
+            return fmt::format(
+                "Node {} has joined with an empty disk at the address of node {}, which is silent. "
+                "If the old disk is lost for good: distkv cluster remove {} --dead. Its replicas "
+                "are then rebuilt.",
+                to_string(heirs.front()), old, old);
         }
     }
     return "";
@@ -256,10 +258,11 @@ std::string missing_replicas(const ClusterStatus& status, const directory::Overv
     const std::size_t nodes = takers(status);
     for (const directory::KeyspaceOverview& keyspace : overview.keyspaces) {
         if (keyspace.short_of > 0 && keyspace.replication_factor > nodes) {
-            return "Keyspace '" + keyspace.name + "' needs " +
-                   std::to_string(keyspace.replication_factor) + " replicas, and there " +
-                   (nodes == 1 ? "is " : "are ") + many(nodes, "node") +
-                   ": one more failure may stop writes. Add a node: distkv cluster add.";
+            return fmt::format(
+                "Keyspace '{}' needs {} replicas, and there {}{}: one more failure may stop "
+                "writes. Add a node: distkv cluster add.",
+                keyspace.name, keyspace.replication_factor, nodes == 1 ? "is " : "are ",
+                many(nodes, "node"));
         }
     }
     return "";
@@ -317,12 +320,11 @@ std::string why_it_stays(const ClusterStatus& status, NodeId node) {
         const std::size_t others = takers(status, branch.region);
         const std::uint64_t wanted = status.directory.replicas_wanted(branch);
         if (wanted > others) {
-            return "node " + to_string(node) + " cannot be drained: keyspace '" + keyspace.name +
-                   "' needs " + many(wanted, "replica") + ", and without it only " +
-                   many(others, "node") +
-                   " could hold them. Add a node (distkv cluster add), and draining continues; or "
-                   "let it stay: distkv cluster undrain " +
-                   to_string(node);
+            return fmt::format(
+                "node {} cannot be drained: keyspace '{}' needs {}, and without it only {} could "
+                "hold them. Add a node (distkv cluster add), and draining continues; or let it "
+                "stay: distkv cluster undrain {}",
+                node, keyspace.name, many(wanted, "replica"), many(others, "node"), node);
         }
     }
     return "";
