@@ -6,7 +6,7 @@
 #include <boost/json/value.hpp>
 #include <gtest/gtest.h>
 
-#include "cli/text/moment_text.h"
+#include "cli/physics/cone.h"
 #include "cli/verb_test.h"
 #include "time/hlc.h"
 

@@ -3,12 +3,12 @@
 #include <ostream>
 
 #include "cli/arguments.h"
-#include "cli/text/moment_text.h"
 #include "cli/text/number_text.h"
 #include "cli/text/table.h"
 #include "geo/light.h"
 #include "time/duration_text.h"
 #include "time/hlc.h"
+#include "time/moment_text.h"
 #include "wire/json.h"
 
 namespace distkv::cli {
@@ -84,6 +84,22 @@ void print_cone_json(const geo::ConeVerdict& verdict, const Output& output) {
 }
 
 }  // namespace
+
+base::Result<time::Interval> parse_moment(std::string_view text) {
+    std::size_t sign = text.find("±");
+    std::size_t sign_bytes = std::string_view("±").size();
+    if (sign == std::string_view::npos) {
+        sign = text.find("+-");
+        sign_bytes = 2;
+    }
+    const time::WallTime wall = TRY(time::parse_wall(text.substr(0, sign)));
+    if (sign == std::string_view::npos) {
+        return time::Interval::exactly(wall);
+    }
+    const time::Duration epsilon = TRY(
+        parse_span(text.substr(sign + sign_bytes), {time::Duration(0), std::chrono::hours(24)}));
+    return time::Interval::around(wall, epsilon);
+}
 
 Exit run_cone(const PhysicsCone& options, const Output& output) {
     const Result<NamedEvent> a = parse_event(options.a);

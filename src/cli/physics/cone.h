@@ -3,7 +3,9 @@
 
 #include <string>
 
+#include "base/result.h"
 #include "cli/output.h"
+#include "time/interval.h"
 
 namespace distkv::cli {
 
@@ -12,6 +14,10 @@ struct PhysicsCone {
     std::string b;
     bool json = false;
 };
+
+// Parses "2026-11-20T10:15:00.080Z±5ms": UTC, from 1970 to 2200, with up to nine decimals. The
+// error, after ± or +-, is up to a day; without one the moment is exact.
+base::Result<time::Interval> parse_moment(std::string_view text);
 
 Exit run_cone(const PhysicsCone& options, const Output& output);
 

@@ -9,46 +9,36 @@ namespace distkv::admin {
 namespace {
 
 using base::NodeId;
-using directory::Command;
 using directory::State;
-
-directory::MemberInfo info_of(std::uint64_t node) {
-    return {.endpoints = {.peer = "n" + std::to_string(node) + ":1", .resp = {}, .http = {}},
-            .software = "1",
-            .feature_level = 1};
-}
 
 // Returns a cluster of active nodes, with one partition on the first `on` of them.
 State cluster_of(std::uint64_t nodes, std::uint64_t replication, std::uint64_t on) {
     State state;
-    const auto apply = [&state](const Command& command) {
-        const auto done = state.apply(command);
-        ASSERT_TRUE(done.has_value()) << done.error().detail;
-    };
-    apply(directory::Bootstrap{.cluster = {7},
-                               .name = "small",
-                               .created = {1},
-                               .feature_level = 1,
-                               .region = "here",
-                               .incarnation = {.bytes = {1}},
-                               .info = info_of(1),
-                               .partitions = 1,
-                               .replication_factor = 1});
+    test::apply(state, directory::Bootstrap{.cluster = {7},
+                                            .name = "small",
+                                            .created = {1},
+                                            .feature_level = 1,
+                                            .region = "here",
+                                            .incarnation = {.bytes = {1}},
+                                            .info = test::info_of(1),
+                                            .partitions = 1,
+                                            .replication_factor = 1});
     for (std::uint64_t node = 2; node <= nodes; ++node) {
-        apply(directory::Join{.incarnation = {.bytes = {static_cast<std::uint8_t>(node)}},
-                              .region = "here",
-                              .info = info_of(node),
-                              .said = {1}});
-        apply(directory::Activate{{node}});
+        test::apply(state,
+                    directory::Join{.incarnation = {.bytes = {static_cast<std::uint8_t>(node)}},
+                                    .region = "here",
+                                    .info = test::info_of(node),
+                                    .said = {1}});
+        test::apply(state, directory::Activate{{node}});
     }
     std::vector<NodeId> placed;
     for (std::uint64_t node = 1; node <= on; ++node) {
         placed.push_back({node});
     }
-    apply(directory::CreateKeyspace{.name = "shop",
-                                    .policy = {.replication_factor = replication},
-                                    .created = {2},
-                                    .placement = {placed}});
+    test::apply(state, directory::CreateKeyspace{.name = "shop",
+                                                 .policy = {.replication_factor = replication},
+                                                 .created = {2},
+                                                 .placement = {placed}});
     return state;
 }
 
@@ -153,10 +143,10 @@ TEST(ClusterStatus, ASyncKeyspaceWithoutAStandbyIsNotHealthy) {
 
 TEST(ClusterStatus, ANodeThatCameBackWithAnEmptyDiskIsRecognised) {
     State state = cluster_of(3, 3, 3);
-    test::apply(
-        state,
-        directory::Join{
-            .incarnation = {.bytes = {4}}, .region = "here", .info = info_of(2), .said = {1}});
+    test::apply(state, directory::Join{.incarnation = {.bytes = {4}},
+                                       .region = "here",
+                                       .info = test::info_of(2),
+                                       .said = {1}});
     ClusterStatus status = status_of(state);
     silence(status, {2});
     EXPECT_TRUE(judge(status).text.starts_with(
