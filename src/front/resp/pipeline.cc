@@ -65,8 +65,7 @@ Task<void> Pipeline::run(RespService& service, model::Context context, Connectio
         co_await repeat_what_needs_no_room(service, context);
     }
     for (std::size_t i = 0; i < ops_.size(); ++i) {
-        if (!done_[i] && done_[i].error().code == Errc::kInvalid && ops_.size() > 1 &&
-            !model::is_lost_in_failover(done_[i].error())) {
+        if (!done_[i] && done_[i].error().code == Errc::kInvalid && ops_.size() > 1) {
             // One partition's operations were too large together, and none has happened.
             if (std::ranges::any_of(ops_, model::writes, &model::Op::action)) {
                 context.level = model::Level::kStrong;  // A read must see the writes before it.

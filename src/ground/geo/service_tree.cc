@@ -157,17 +157,4 @@ Result<ServiceTreeReport> check_services(const Service& root, const ServiceTreeO
     return std::move(checker).take();
 }
 
-Result<void> refuse_impossible(const ServiceTreeReport& report) {
-    std::string text;
-    for (const ServiceRow& row : report.rows) {
-        if (row.compliance == Compliance::kImpossible) {
-            text += (text.empty() ? "service '" : "; service '") + row.name + "': " + row.why;
-        }
-    }
-    if (!text.empty()) {
-        return fail(Errc::kInvalid, text);
-    }
-    return {};
-}
-
 }  // namespace distkv::geo

@@ -71,7 +71,4 @@ struct ServiceTreeReport {
 base::Result<ServiceTreeReport> check_services(const Service& root,
                                                const ServiceTreeOptions& options);
 
-// Validates a configuration: fails with kInvalid and the arithmetic if a budget is impossible.
-base::Result<void> refuse_impossible(const ServiceTreeReport& report);
-
 }  // namespace distkv::geo

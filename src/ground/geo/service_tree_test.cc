@@ -40,7 +40,6 @@ TEST(ServiceTree, Arithmetic) {
     EXPECT_EQ(root.required, 20ms + root.children);
     EXPECT_EQ(root.timeout, 30s);
     EXPECT_EQ(report.compliance, Compliance::kCompliant);
-    EXPECT_TRUE(refuse_impossible(report).has_value());
 }
 
 TEST(ServiceTree, ParallelChildrenCountOnce) {
@@ -55,25 +54,22 @@ TEST(ServiceTree, TheClientIsAHopToo) {
     EXPECT_EQ(report.rows[0].floor, 2 * light_floor(kHere, kTenDegrees));
 }
 
-TEST(ServiceTree, ImpossibleIsRefusedWithTheArithmetic) {
+TEST(ServiceTree, ImpossibleComesWithTheArithmetic) {
     Service root = shop();
     root.children[0].timeout = 15ms;
     const ServiceTreeReport report = check_services(root, {}).value();
     EXPECT_EQ(report.rows[1].compliance, Compliance::kImpossible);
     EXPECT_EQ(report.compliance, Compliance::kImpossible);
-    const base::Error error = time::error_of(refuse_impossible(report));
-    EXPECT_EQ(error.code, base::Errc::kInvalid);
-    EXPECT_EQ(error.detail,
-              "service 'stock': a timeout of 15ms can never be met: 11.131ms round trip of light + "
+    EXPECT_EQ(report.rows[1].why,
+              "a timeout of 15ms can never be met: 11.131ms round trip of light + "
               "5ms processing + 0s for what it calls = 16.131ms; suggested is 32.263ms");
 }
 
-TEST(ServiceTree, TightIsToldButNotRefused) {
+TEST(ServiceTree, TightIsTold) {
     Service root = shop();
     root.children[0].timeout = 20ms;
     const ServiceTreeReport report = check_services(root, {}).value();
     EXPECT_EQ(report.rows[1].compliance, Compliance::kTight);
-    EXPECT_TRUE(refuse_impossible(report).has_value());
     EXPECT_NE(report.rows[1].why.find("buffer"), std::string::npos);
 }
 

@@ -60,11 +60,6 @@ constexpr std::size_t kPartHeadBytesMax = 64;
 
 }  // namespace
 
-bool Request::has_call() const {
-    return std::ranges::any_of(
-        ops, [](const Op& op) { return std::holds_alternative<Call>(op.action); });
-}
-
 bool Request::writes() const {
     return clears ||
            std::ranges::any_of(ops, [](const Op& op) { return model::writes(op.action); });

@@ -45,7 +45,6 @@ struct Request {
     bool operator==(const Request&) const = default;
 
     [[nodiscard]] bool writes() const;
-    [[nodiscard]] bool has_call() const;
 };
 
 // The outcome of one operation, among several that are answered independently.

@@ -120,18 +120,4 @@ base::Result<Hlc> parse_hlc(std::string_view text) {
     return Hlc{(static_cast<std::uint64_t>(*micros) << Hlc::kCounterBits) | *counter};
 }
 
-base::Result<Stamp> parse_stamp(std::string_view text) {
-    const std::size_t at = text.find(kNodePrefix);
-    if (at == std::string_view::npos) {
-        return fail(Errc::kInvalid,
-                    "'" + std::string(text.substr(0, 64)) + "' does not end in @node and a number");
-    }
-    const std::optional<std::uint64_t> node = parse_decimal(text.substr(at + kNodePrefix.size()));
-    if (!node) {
-        return fail(Errc::kInvalid, "'" + std::string(text.substr(0, 96)) +
-                                        "' names no node: a number belongs after @node");
-    }
-    return Stamp{TRY(parse_hlc(text.substr(0, at))), base::NodeId{*node}};
-}
-
 }  // namespace distkv::time

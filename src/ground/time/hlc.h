@@ -80,8 +80,7 @@ std::string to_string(Hlc hlc);
 // "2026-11-20T10:15:00.123456Z+42@node7"
 std::string to_string(const Stamp& stamp);
 
-// The exact inverses: one text for each value, anything else is kInvalid.
+// The exact inverse: one text for each value, anything else is kInvalid.
 base::Result<Hlc> parse_hlc(std::string_view text);
-base::Result<Stamp> parse_stamp(std::string_view text);
 
 }  // namespace distkv::time

@@ -79,12 +79,11 @@ TEST(Hlc, GoldenText) {
 TEST(Hlc, TextComesBack) {
     base::Rng rng(1);
     for (int i = 0; i < 20'000; ++i) {
-        const Stamp stamp{Hlc{rng.next() >> rng.below(64)},
-                          base::NodeId{rng.next() >> rng.below(64)}};
-        const std::string text = to_string(stamp);
-        const base::Result<Stamp> back = parse_stamp(text);
+        const Hlc hlc{rng.next() >> rng.below(64)};
+        const std::string text = to_string(hlc);
+        const base::Result<Hlc> back = parse_hlc(text);
         ASSERT_TRUE(back.has_value()) << text << " " << to_string(back.error());
-        ASSERT_EQ(*back, stamp) << text;
+        ASSERT_EQ(*back, hlc) << text;
     }
     EXPECT_EQ(parse_hlc(to_string(kHlcMax)).value(), kHlcMax);
 }
@@ -111,12 +110,6 @@ TEST(Hlc, BadTextIsRefused) {
                                         "2026-11-20 10:15:00.123456Z+1",
                                         "2026-11-20T10:15:00.123456Z+99999999999999999999"}) {
         EXPECT_EQ(error_of(parse_hlc(text)).code, base::Errc::kInvalid) << text;
-    }
-    for (const std::string_view text :
-         {"2026-11-20T10:15:00.123456Z+42", "2026-11-20T10:15:00.123456Z+42@node",
-          "2026-11-20T10:15:00.123456Z+42@node-1", "2026-11-20T10:15:00.123456Z+42@node07",
-          "2026-11-20T10:15:00.123456Z+42@7", "@node7"}) {
-        EXPECT_EQ(error_of(parse_stamp(text)).code, base::Errc::kInvalid) << text;
     }
 }
 

@@ -10,9 +10,6 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace distkv;
     const std::string_view text(reinterpret_cast<const char*>(data), size);
-    if (const auto stamp = time::parse_stamp(text)) {
-        CHECK(time::to_string(*stamp) == text);
-    }
     if (const auto hlc = time::parse_hlc(text)) {
         CHECK(time::to_string(*hlc) == text);
     }

@@ -41,10 +41,6 @@ struct Interval {
     // "Is `ts` certainly in the future / certainly over?" for an interval that means now.
     [[nodiscard]] constexpr Answer before(WallTime ts) const { return before(exactly(ts)); }
     [[nodiscard]] constexpr Answer after(WallTime ts) const { return after(exactly(ts)); }
-
-    [[nodiscard]] constexpr bool overlaps(const Interval& other) const {
-        return earliest <= other.latest && other.earliest <= latest;
-    }
 };
 
 // Commit-wait: the first reading of our own wall at which `ts` is certainly over everywhere, that

@@ -26,8 +26,6 @@ TEST(Interval, OrderIsDefiniteOrUnknown) {
     EXPECT_EQ(span(3, 4).after(span(1, 2)), Answer::kYes);
     EXPECT_EQ(span(3, 4).after(at(2)), Answer::kYes);
     EXPECT_EQ(span(3, 4).before(at(5)), Answer::kYes);
-    EXPECT_TRUE(span(1, 2).overlaps(span(2, 3)));
-    EXPECT_FALSE(span(1, 2).overlaps(span(3, 3)));
 }
 
 // A definite answer is true for every choice of true moments inside the intervals.

@@ -239,7 +239,7 @@ TEST(VersionsInMemory, MatchTheModelAndSurviveCrashes) {
     for (const char* what :
          {"applied", "applied, something dropped", "arrivals lost", "would block", "flushed",
           "collected a part", "collected all", "versions collected", "keys checked", "tier checked",
-          "pasts checked", "scans", "elements checked", "histories checked", "sums checked"}) {
+          "pasts checked", "scans", "histories checked", "sums checked"}) {
         EXPECT_GT(done[what], 300U / base::kSlowness) << what;
     }
 }

@@ -11,7 +11,6 @@ namespace distkv::storage {
 using base::Bytes;
 using base::ByteView;
 using base::Result;
-using crdt::Tag;
 using Place = VersionWalk::Place;
 
 namespace {
@@ -70,72 +69,6 @@ Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc
     if (place == Place::kWouldBlock) {
         page.next = std::move(key);
         page.missing = walk.missing();
-    }
-    return page;
-}
-
-Result<Page<crdt::KeyState>> scan_elements(Engine& engine, const model::KeyName& name, Tag tag,
-                                           ByteView from, const PageLimit& limit,
-                                           const Snapshot* at) {
-    CHECK(crdt::has_element(tag));
-    const Bytes prefix = tag_prefix(name, tag);
-    Page<crdt::KeyState> page;
-    auto values = TRY(VersionWalk::over(engine, everything_below(prefix), at, nullptr));
-    const auto amount_tag = crdt::amount_tag(tag);
-    const Bytes amount_prefix = tag_prefix(name, amount_tag.value_or(tag));
-    auto amounts = TRY(VersionWalk::over(engine, everything_below(amount_prefix), at, nullptr));
-    Place value = TRY(values.seek(element_prefix(name, tag, from)));
-    Place amount = Place::kEnd;
-    if (amount_tag) {
-        amount = TRY(amounts.seek(element_prefix(name, *amount_tag, from)));
-    }
-    Bytes element(from);
-    // The two walks run side by side: an element may have a value, amounts, or both.
-    while (value == Place::kAtCell || amount == Place::kAtCell) {
-        if (value == Place::kWouldBlock || amount == Place::kWouldBlock) {
-            break;
-        }
-        std::optional<VersionKey> left;
-        std::optional<VersionKey> right;
-        if (value == Place::kAtCell) {
-            left = TRY(values.key());
-        }
-        if (amount == Place::kAtCell) {
-            right = TRY(amounts.key());
-        }
-        element = !right || (left && left->field.element <= right->field.element)
-                      ? left->field.element
-                      : right->field.element;
-        if (page.items.size() == limit.items) {
-            page.next = std::move(element);
-            return page;
-        }
-        crdt::KeyState state;
-        state.whole = false;
-        while (value == Place::kAtCell) {
-            const VersionKey here = TRY(values.key());
-            if (here.field.element != element) {
-                break;
-            }
-            state.put(TRY(decode_effect(here, values.raw_value())));
-            value = TRY(values.next());
-        }
-        while (amount == Place::kAtCell) {
-            const VersionKey here = TRY(amounts.key());
-            if (here.field.element != element) {
-                break;
-            }
-            state.put(TRY(decode_effect(here, amounts.raw_value())));
-            amount = TRY(amounts.next());
-        }
-        if (value == Place::kWouldBlock || amount == Place::kWouldBlock) {
-            break;  // The next page reads this element again.
-        }
-        page.items.push_back(std::move(state));
-    }
-    if (value == Place::kWouldBlock || amount == Place::kWouldBlock) {
-        page.next = std::move(element);
-        page.missing = value == Place::kWouldBlock ? values.missing() : amounts.missing();
     }
     return page;
 }

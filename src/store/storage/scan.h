@@ -1,4 +1,4 @@
-// Pages through what is in the store: keys of slots, elements of a key, the history of a key. Every
+// Pages through what is in the store: keys of slots, and the history of a key. Every
 // page has a bound, and says where the next one begins.
 #pragma once
 
@@ -41,12 +41,6 @@ struct PageLimit {
 // Returns the keys visible at `now`, and those that have expired. `range` lies inside one space.
 base::Result<Page<ScannedKey>> scan_keys(Engine& engine, const Range& range, time::Hlc now,
                                          const PageLimit& limit, const Snapshot* at);
-
-// The elements of a key under a tag, each with all its cells, amounts too. Begins at the element
-// `from`; `next` is the element to go on from.
-base::Result<Page<crdt::KeyState>> scan_elements(Engine& engine, const model::KeyName& name,
-                                                 crdt::Tag tag, base::ByteView from,
-                                                 const PageLimit& limit, const Snapshot* at);
 
 // Every version of every cell of the key that is still there, cell by cell, newest first.
 base::Result<Page<crdt::Effect>> history(Engine& engine, const model::KeyName& name,

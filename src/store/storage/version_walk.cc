@@ -77,11 +77,6 @@ Result<Place> VersionWalk::next() {
     return seek(behind(Bytes(raw_key().substr(0, TRY(extents_of(raw_key())).field))));
 }
 
-Result<Place> VersionWalk::next_element() {
-    const VersionKey at = TRY(key());
-    return seek(behind(element_prefix(at.name, at.field.tag, at.field.element)));
-}
-
 Result<Place> VersionWalk::next_key() {
     return seek(behind(Bytes(raw_key().substr(0, TRY(extents_of(raw_key())).key))));
 }

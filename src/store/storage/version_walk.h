@@ -23,9 +23,8 @@ public:
 
     // Moves to the first cell whose name is not below `from`.
     base::Result<Place> seek(base::ByteView from);
-    base::Result<Place> next();          // Moves to the next cell.
-    base::Result<Place> next_element();  // Moves to the next cell of another element.
-    base::Result<Place> next_key();      // Moves to the next cell of another key.
+    base::Result<Place> next();      // Moves to the next cell.
+    base::Result<Place> next_key();  // Moves to the next cell of another key.
 
     // After kWouldBlock: bring missing() into memory, then call resume().
     [[nodiscard]] Range missing() const { return {wanted_, range_.until}; }

@@ -81,8 +81,6 @@ private:
             co_await check_as_of(name);
         } else if (drawn < 740) {
             co_await check_scan();
-        } else if (drawn < 780) {
-            co_await check_elements(name);
         } else if (drawn < 820) {
             co_await check_history(name);
         } else if (drawn < 910) {
@@ -394,36 +392,6 @@ private:
             }
         }
         count("scans");
-    }
-
-    Task<void> check_elements(KeyName name) {
-        static constexpr Tag kTags[] = {Tag::kMember, Tag::kStrictMember, Tag::kMapField,
-                                        Tag::kScore};
-        const Tag tag = kTags[rng_.below(std::size(kTags))];
-        const PageLimit limit{1 + rng_.below(4), 100};
-        const crdt::Header header = crdt::header_of(truth_[name]);
-        std::vector<Bytes> found;
-        co_await through(Bytes(), [&](const Bytes& from) -> Result<Turn> {
-            auto page = TRY(scan_elements(*engine_, name, tag, from, limit, nullptr));
-            for (const KeyState& element : page.items) {
-                const Bytes& its = element.all().front().field.element;
-                if (crdt::shows(element, tag, its, header)) {
-                    found.push_back(its);
-                }
-            }
-            return Turn{std::move(page.next), std::move(page.missing)};
-        });
-        std::set<Bytes> truth;
-        for (const crdt::Effect& cell : truth_[name].all()) {
-            if (crdt::value_tag(cell.field.tag) == tag &&
-                crdt::shows(truth_[name], tag, cell.field.element, header)) {
-                truth.insert(cell.field.element);
-            }
-        }
-        if (well() && found != std::vector(truth.begin(), truth.end())) {
-            problem("a key shows other elements");
-        }
-        count("elements checked");
     }
 
     Task<void> check_history(KeyName name) {

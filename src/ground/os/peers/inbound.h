@@ -54,7 +54,6 @@ public:
     void close();
 
     [[nodiscard]] const std::optional<wire::Hello>& hello() const { return hello_; }
-    [[nodiscard]] bool is_closed() const { return transport_ == nullptr; }
 
 private:
     void wait_for_turn();
