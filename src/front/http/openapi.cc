@@ -63,7 +63,7 @@ Json body_of(const HttpRoute& route) {
 
 Json operation(const HttpRoute& route) {
     const Json problem = Json::Object{
-        {"description", "What was wrong, and what would be right."},
+        {"description", "An error, as an RFC 9457 problem."},
         {"content",
          Json::Object{
              {"application/problem+json",

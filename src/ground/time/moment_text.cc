@@ -66,8 +66,8 @@ Result<WallTime> parse_wall(std::string_view text) {
         date.ok() && year >= 1970 && year <= 2200 && hour < 24 && minute < 60 && second < 60;
     if (!shaped || !fits) {
         return fail(Errc::kInvalid, "'" + std::string(text.substr(0, 64)) +
-                                        "' is not a time between 1970 and 2200; " +
-                                        std::string(kShape) + " would be right");
+                                        "' is not a time between 1970 and 2200; use " +
+                                        std::string(kShape));
     }
     const auto since_epoch = std::chrono::sys_days(date).time_since_epoch();
     return WallTime(since_epoch + hour * 1h + minute * 1min + second * 1s + nanos * 1ns);

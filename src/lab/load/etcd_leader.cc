@@ -46,7 +46,7 @@ Task<Result<bool>> ask(world::World& world, std::string endpoint) {
 
 Task<Result<std::string>> find_etcd_leader(world::World& world,
                                            std::vector<std::string> endpoints) {
-    std::string trouble = "none of these etcds leads; all endpoints of the cluster would be right";
+    std::string trouble = "none of these etcds leads; list all endpoints of the cluster";
     for (const std::string& endpoint : endpoints) {
         const auto leads = co_await world::with_deadline(
             world.scheduler(), world.mono_now() + kPatience, ask(world, endpoint));

@@ -97,7 +97,7 @@ constexpr std::array<Setting, 6> kSettings = {{
 Lab::Done Lab::begin(const Membership& membership) {
     if (!replicas_.empty()) {
         return wrong("there are cores already",
-                     "one line 'cores' or 'voters', and 'change' to add more,");
+                     "one line 'cores' or 'voters', and 'change' to add more");
     }
     TRY(check(membership));
     for (const ReplicaId id : membership.everyone()) {
@@ -107,7 +107,7 @@ Lab::Done Lab::begin(const Membership& membership) {
 }
 
 Lab::Done Lab::cores(Words& words) {
-    const std::uint64_t count = TRY(words.number("how many, 1 to 7,", {1, kCoresMax}));
+    const std::uint64_t count = TRY(words.number("a count, 1 to 7", {1, kCoresMax}));
     TRY(words.end());
     Membership membership;
     for (std::uint64_t id = 1; id <= count; ++id) {

@@ -28,30 +28,30 @@ TEST(Lab, AMistakeIsNamedWithItsLineAndWhatWouldBeRight) {
         std::string_view said;
     };
     const Case cases[] = {
-        {{"tick n1"}, "line 1: there are no cores yet; a line above this one like 'cores 3'"},
-        {{"", "# x", "cores 8"}, "line 3: '8' is no number that can stand here; 1 to 7"},
-        {{"cores"}, "line 1: the line ends too early; how many, 1 to 7,"},
-        {{"cores 3 4"}, "line 1: '4' is too much; the end of the line"},
+        {{"tick n1"}, "line 1: there are no cores yet; try a line above this one like 'cores 3'"},
+        {{"", "# x", "cores 8"}, "line 3: '8' is no number that can stand here; try 1 to 7"},
+        {{"cores"}, "line 1: the line ends too early; try a count, 1 to 7"},
+        {{"cores 3 4"}, "line 1: '4' is too much; try the end of the line"},
         {{"cores 1", "cores 1"}, "line 2: there are cores already;"},
         {{"cores 1", "set inflight 3"}, "line 2: the cores have started already;"},
-        {{"set colour red"}, "line 1: 'colour' is nothing that can be set; one of leases,"},
-        {{"set inflight 0"}, "line 1: '0' is no number that can stand here; 1 to 256"},
-        {{"set leases maybe"}, "line 1: 'maybe' is no value of leases; 'on' or 'off'"},
+        {{"set colour red"}, "line 1: 'colour' is nothing that can be set; try one of leases,"},
+        {{"set inflight 0"}, "line 1: '0' is no number that can stand here; try 1 to 256"},
+        {{"set leases maybe"}, "line 1: 'maybe' is no value of leases; try 'on' or 'off'"},
         {{"voters"}, "line 1: nobody is named;"},
         {{"voters 1 1"}, "line 1: n1 is named twice;"},
         {{"voters 1x"}, "line 1: '1x' is no member;"},
         {{"voters 1@"}, "line 1: '1@' is no member;"},
-        {{"voters 1 2 3 4 5 6 7 8"}, "line 1: 8 members are too many; 1 to 7"},
-        {{"cores 2", "tikc n1"}, "line 2: there is no verb 'tikc'; 'tick' would be right"},
-        {{"cores 2", "fly"}, "line 2: there is no verb 'fly'; a verb like"},
-        {{"cores 2", "quiet"}, "line 2: there is no verb ''; a verb like"},
-        {{"cores 2", "tick n0"}, "line 2: 'n0' names no core; n1 to n9"},
-        {{"cores 2", "tick n3"}, "line 2: there is no core n3; one of n1, n2"},
+        {{"voters 1 2 3 4 5 6 7 8"}, "line 1: 8 members are too many; try 1 to 7"},
+        {{"cores 2", "tikc n1"}, "line 2: there is no verb 'tikc'; try 'tick'"},
+        {{"cores 2", "fly"}, "line 2: there is no verb 'fly'; try a verb like"},
+        {{"cores 2", "quiet"}, "line 2: there is no verb ''; try a verb like"},
+        {{"cores 2", "tick n0"}, "line 2: 'n0' names no core; try n1 to n9"},
+        {{"cores 2", "tick n3"}, "line 2: there is no core n3; try one of n1, n2"},
         {{"cores 2", "tick all 1001"}, "line 2: '1001' is no number that can stand here;"},
-        {{"cores 2", "crash n1", "tick n1"}, "line 3: n1 is down; 'restart n1' first"},
-        {{"cores 2", "restart n1"}, "line 2: n1 is up; 'crash n1' first"},
+        {{"cores 2", "crash n1", "tick n1"}, "line 3: n1 is down; try 'restart n1' first"},
+        {{"cores 2", "restart n1"}, "line 2: n1 is up; try 'crash n1' first"},
         {{"cores 2", "lose-disk n1", "restart n1"}, "line 3: n1 has forgotten"},
-        {{"cores 2", "lose-disk n1", "tick n1"}, "line 3: n1 is down; another core"},
+        {{"cores 2", "lose-disk n1", "tick n1"}, "line 3: n1 is down; try another core"},
         {{"cores 2", "deliver n1"}, "line 2: 'n1' does not say from whom to whom;"},
         {{"cores 2", "deliver n1->n2 letters"}, "line 2: 'letters' says not which messages;"},
         {{"cores 2", "partition"}, "line 2: the partition names nobody;"},
@@ -66,13 +66,13 @@ TEST(Lab, AMistakeIsNamedWithItsLineAndWhatWouldBeRight) {
         {{"cores 2", "again n1 7"}, "line 2: the storage of n1 has given no answer 7;"},
         {{"cores 2", "compact n1 1"}, "line 2: n1 has applied nothing"},
         {{"cores 1", "elect n1", "compact n1 2"}, "line 3: '2' is no number that can stand"},
-        {{"cores 2", "damage n1 1"}, "line 2: n1 is up; 'crash n1' first"},
+        {{"cores 2", "damage n1 1"}, "line 2: n1 is up; try 'crash n1' first"},
         {{"cores 2", "crash n1", "damage n1 1"}, "line 3: the log of n1 is empty;"},
     };
     for (const Case& each : cases) {
         const std::string said = complaint(each.lines);
         EXPECT_TRUE(said.starts_with(each.said)) << said << "\n instead of " << each.said;
-        EXPECT_NE(said.find(" would be right"), std::string::npos) << said;
+        EXPECT_NE(said.find("; try "), std::string::npos) << said;
     }
 }
 

@@ -19,7 +19,7 @@ constexpr std::size_t kSlipsMax = 2;
 }  // namespace
 
 std::unexpected<base::Error> wrong(const std::string& what, const std::string& right) {
-    return base::fail(Errc::kInvalid, what + "; " + right + " would be right");
+    return base::fail(Errc::kInvalid, what + "; try " + right);
 }
 
 std::string printable(std::string_view text) {
@@ -159,7 +159,7 @@ Result<std::uint64_t> Words::number_or(std::uint64_t otherwise, Range range) {
 
 Result<raft::ReplicaId> Words::id() {
     if (done()) {
-        return wrong("the line ends too early", "the name of a core, n1 to n9,");
+        return wrong("the line ends too early", "the name of a core, n1 to n9");
     }
     return parse_id(next());
 }
