@@ -366,7 +366,7 @@ TEST(Partitions, AGroupThatHasDecidedNothingCannotBeCopied) {
             const auto copied = co_await leader.partitions.replicas.copy(
                 kGroup, [](Copied::Row) -> Task<Result<void>> { co_return Result<void>(); });
             EXPECT_EQ(copied.error().code, Errc::kRetry);
-            EXPECT_TRUE(copied.error().detail.contains("not yet")) << copied.error().detail;
+            EXPECT_TRUE(copied.error().detail.contains("not the home")) << copied.error().detail;
         });
     });
 }

@@ -53,7 +53,7 @@ TEST(Parcel, GoldenBytes) {
     EXPECT_EQ(decode_parcel(encode(parcel())).value(), parcel());
     EXPECT_EQ(decode_parcel_reply(encode(receipt())).value(), receipt());
     EXPECT_EQ(decode_piece(encode(piece())).value(), piece());
-    EXPECT_EQ(encode(piece()), Bytes("\1\x08\0\1\0\0\7\7\x14\0\1\0\1k\1v\0\0\0", 19));
+    EXPECT_EQ(encode(piece()), Bytes("\1\x08\0\1\1\0\7\7\x14\0\1\0\1k\1v\0\0\0", 19));
     const ParcelReply no_permission{.parts = {partition::BranchStatus{.taken = 2, .expects = 3}}};
     EXPECT_EQ(encode(no_permission), Bytes("\1\0\0\1\1\2\3", 7) + stamp(0) + Bytes(2, '\0'));
     EXPECT_EQ(decode_parcel_reply(encode(no_permission)).value(), no_permission);

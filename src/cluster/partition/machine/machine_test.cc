@@ -21,7 +21,7 @@ using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
-constexpr storage::GroupId kGroup{7};
+constexpr storage::GroupId kMachineGroup{7};
 constexpr std::size_t kTierBytes = 64 << 10;
 
 Task<Result<std::unique_ptr<Store>>> open_small_store(World& world, std::uint32_t stall_ppm = 0) {
@@ -115,14 +115,14 @@ TEST(StoreMachine, IsDestroyedWholeThoughNobodyHasOpenedIt) {
     test::on_one_node([](World& world) -> Task<void> {
         const auto store = co_await open_small_store(world);
         {
-            StoreMachine machine(**store, kGroup);
+            StoreMachine machine(**store, kMachineGroup);
             EXPECT_TRUE((co_await machine.open()).has_value());
             apply(machine, 1, Configure{state()});
             apply(machine, 2, set(2, "k"));
             EXPECT_EQ(rows(**store), 1U);
         }
         // A host destroys the remains of an earlier or lost replica in this way.
-        StoreMachine machine(**store, kGroup);
+        StoreMachine machine(**store, kMachineGroup);
         EXPECT_TRUE((co_await machine.destroy()).has_value());
         EXPECT_EQ(rows(**store), 0U);
     });
@@ -132,7 +132,7 @@ TEST(StoreMachine, RefusesWhatNeedsAHigherFeatureLevel) {
     test::on_one_node([](World& world) -> Task<void> {
         auto engine = co_await MemoryEngine::open(world, {});
         Store store(world, *std::move(engine), kTierBytes);
-        StoreMachine machine(store, kGroup);
+        StoreMachine machine(store, kMachineGroup);
         EXPECT_TRUE((co_await machine.open()).has_value());
         const Entry entry{.header = {.feature_level = model::kFeatureLevelKnown + 1},
                           .what = Configure{state()}};
@@ -148,7 +148,7 @@ TEST(StoreMachine, IsDestroyedWholeWhenItsSlotsHaveGrown) {
     test::on_one_node([](World& world) -> Task<void> {
         const auto store = co_await open_small_store(world);
         {
-            StoreMachine machine(**store, kGroup);
+            StoreMachine machine(**store, kMachineGroup);
             EXPECT_TRUE((co_await machine.open()).has_value());
             GroupState narrow = state();
             narrow.slots = {{50}, {100}};
@@ -157,7 +157,7 @@ TEST(StoreMachine, IsDestroyedWholeWhenItsSlotsHaveGrown) {
             apply(machine, 2, Configure{state()});
             apply(machine, 3, set(3, "k"));
         }
-        StoreMachine machine(**store, kGroup);
+        StoreMachine machine(**store, kMachineGroup);
         EXPECT_TRUE((co_await machine.destroy()).has_value());
         EXPECT_EQ(rows(**store), 0U);
     });
@@ -168,18 +168,18 @@ TEST(StoreMachine, OthersDoNotFlushWhatWasNotOpened) {
     test::on_one_node([](World& world) -> Task<void> {
         const auto store = co_await open_small_store(world);
         {
-            StoreMachine machine(**store, kGroup);
+            StoreMachine machine(**store, kMachineGroup);
             EXPECT_TRUE((co_await machine.open()).has_value());
             apply(machine, 1, Configure{state()});
             EXPECT_TRUE((co_await machine.flush()).has_value());
         }
-        StoreMachine machine(**store, kGroup);
+        StoreMachine machine(**store, kMachineGroup);
         EXPECT_TRUE((co_await (*store)->flush()).has_value());
         EXPECT_EQ((co_await machine.open())->at, (raft::Position{1, 1}));
         EXPECT_EQ(machine.now().state, state());
         EXPECT_TRUE((co_await machine.destroy()).has_value());
         EXPECT_TRUE((co_await (*store)->flush()).has_value());
-        const auto record = (*store)->engine().get(storage::partition_key(kGroup), nullptr);
+        const auto record = (*store)->engine().get(storage::partition_key(kMachineGroup), nullptr);
         EXPECT_EQ(record->presence, storage::Presence::kAbsent);
     });
 }
@@ -190,7 +190,7 @@ TEST(StoreMachine, IsDestroyedWholeInTheMiddleOfALoad) {
         SlowPieces pieces(world);
         const Mark mark = co_await fill(world, **store, pieces);
         pieces.stops_at = std::size_t{3} << 20;
-        StoreMachine machine(**store, kGroup);
+        StoreMachine machine(**store, kMachineGroup);
         EXPECT_TRUE((co_await machine.open()).has_value());
         world::Scope loading(world.scheduler());
         const auto load = [](StoreMachine& its, SlowPieces& from, const Mark& at) -> Task<void> {
@@ -201,7 +201,7 @@ TEST(StoreMachine, IsDestroyedWholeInTheMiddleOfALoad) {
         EXPECT_GT(rows(**store), 0U);
         // Other machines flush meanwhile. The record must still name the owner of the rows.
         EXPECT_TRUE((co_await (*store)->flush()).has_value());
-        const auto record = (*store)->engine().get(storage::partition_key(kGroup), nullptr);
+        const auto record = (*store)->engine().get(storage::partition_key(kMachineGroup), nullptr);
         EXPECT_EQ(decode_record(record->value)->state, state());
         loading.cancel();
         co_await world.sleep_for(1ms);

@@ -152,7 +152,7 @@ TEST(PartitionEntry, AnAnswerIsAReplyOrAFailure) {
     const base::Error failure{Errc::kFull, "no room"};
     EXPECT_EQ(encode_answer(std::unexpected(failure)), Bytes("\0\x06\x07no room", 10));
     EXPECT_EQ(decode_answer(encode_answer(std::unexpected(failure))).error(), failure);
-    EXPECT_EQ(decode_answer(Bytes("\0\x07\0", 3)).error().code, Errc::kCorrupt);
+    EXPECT_EQ(decode_answer(Bytes("\0\x08\0", 3)).error().code, Errc::kCorrupt);
 }
 
 }  // namespace
