@@ -79,6 +79,8 @@ PUBLIC_HEADERS = {
     "replication": {"replicator.h"},
     "coordinator": {"coordinator.h"},
     "orphans": {"parts.h", "list.h", "resolve.h", "search.h", "worker.h"},
+    "resp": {"server.h", "service.h"},
+    "http": {"server.h", "route.h", "problem.h", "routes/planet.h", "routes/past.h"},
 }
 
 # (file, what it may use): the reason for the exemption. Keep this list short.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/format.h"
+
 namespace distkv::model {
 
 base::Result<void> SharedSettings::change(std::span<const SettingChange> changes) {
@@ -11,7 +13,7 @@ base::Result<void> SharedSettings::change(std::span<const SettingChange> changes
         if (only == (is_there ? SettingChange::Only::kIfAbsent : SettingChange::Only::kIfPresent)) {
             return base::fail(base::Errc::kNotFound,
                               "the setting '" + name.substr(0, 64) +
-                                  (is_there ? "' already exists" : "' is not there"));
+                                  (is_there ? "' already exists" : "' does not exist"));
         }
         if (text) {
             next.texts[name] = *text;
@@ -21,8 +23,8 @@ base::Result<void> SharedSettings::change(std::span<const SettingChange> changes
     }
     if (!next.fit()) {
         return base::fail(base::Errc::kInvalid,
-                          "a cluster shares at most " + std::to_string(kSharedSettingsMax) +
-                              " settings of " + std::to_string(kSharedBytesMax) + " bytes in all");
+                          fmt::format("a cluster shares at most {} settings of {} bytes in all",
+                                      kSharedSettingsMax, kSharedBytesMax));
     }
     *this = std::move(next);
     return {};

@@ -1,0 +1,40 @@
+// All commands, in one table. It drives dispatch, what clients are told, and the reference page.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "commands/gate.h"
+#include "resp/command.h"
+
+namespace distkv::resp {
+
+// Describes commands. To run one, get its row from admit().
+const commands::Table<Command>& command_table();
+
+// The gate (commands/gate.h) for the commands of a connection.
+inline base::Result<const Command*> admit(const Connection& client, wire::RespArguments words) {
+    using commands::Caller;
+    const Caller caller = client.transaction             ? Caller::kTransaction
+                          : client.is_resp2_subscriber() ? Caller::kSubscriber
+                                                         : Caller::kClient;
+    return commands::admit(command_table(), words, caller);
+}
+
+// Sorted by name; a container's subcommands follow it.
+inline std::span<const Command> all_commands() {
+    return command_table().all();
+}
+
+inline bool is_subcommand(const Command& command) {
+    return command.name.find('|') != base::ByteView::npos;
+}
+
+// "fast", "write", ...: what Redis calls these.
+std::vector<base::ByteView> flag_names(const Command& command);
+std::vector<std::string> category_names(const Command& command);  // "@read", ...
+
+// The table of docs/reference/commands.md.
+std::string commands_page();
+
+}  // namespace distkv::resp

@@ -1,0 +1,153 @@
+// What one client has said about itself so far.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "commands/plan.h"
+#include "resp/own_writes.h"
+#include "service/consistency.h"
+#include "time/instant.h"
+#include "wire/resp.h"
+
+namespace distkv::resp {
+
+struct Command;
+
+// A command of a transaction. It owns its words: the received bytes are gone by EXEC.
+struct Queued {
+    const Command* command;
+    std::vector<base::Bytes> words;  // Empty if it has become a plan.
+    commands::Plan plan;
+    std::size_t answers = 0;  // How many its plan gets.
+    std::string refusal;      // What is wrong with its words; EXEC reports it, as Redis does.
+};
+
+// From MULTI to EXEC or DISCARD.
+struct Transaction {
+    std::vector<Queued> queue;
+    std::size_t ops = 0;
+    std::size_t bytes = 0;
+    bool refused = false;  // A command could not be queued: EXEC does nothing.
+};
+
+// Whether a client wants to hear that this node is leaving (departure.h), and where to go then.
+enum class Notices : std::uint8_t { kOff, kWithEndpoint, kWithoutEndpoint };
+
+// What a client has subscribed to (channels.h).
+struct Subscriptions {
+    enum Kind : std::uint8_t { kChannel, kPattern, kShard, kKinds };
+    static constexpr std::size_t kBytesOfEach = 256;  // The overhead besides its name.
+
+    std::array<std::set<base::Bytes, std::less<>>, kKinds> names;
+    model::KeyspaceId space;
+    std::size_t bytes = 0;
+
+    [[nodiscard]] bool empty() const { return bytes == 0; }
+};
+
+// The options of CLIENT TRACKING (tracking.h).
+struct Tracked {
+    enum class Opt : std::uint8_t { kNo, kIn, kOut };
+
+    std::uint64_t redirect = 0;
+    bool broadcasts = false;
+    std::vector<base::Bytes> prefixes;
+    Opt opt = Opt::kNo;
+    bool opts_next = false;  // CLIENT CACHING was the last command,
+    bool is_opted = false;   // or the one before this command or transaction.
+    bool skips_own = false;
+    std::string own_name;  // Its writes carry this name if it skips its own.
+};
+
+struct Connection {
+    // A client with more unsent pushes than this is disconnected.
+    static constexpr std::size_t kPushesBytesMax = std::size_t{32} << 20;
+
+    std::uint64_t id = 0;
+    bool chooses_nodes = false;  // It picks nodes by key, and wants MOVED for a wrong one.
+    std::string peer;
+    time::MonoTime since;
+
+    wire::RespVersion version = wire::RespVersion::k2;
+    Notices notices = Notices::kOff;
+    std::string name;
+    std::string library;
+    std::string library_version;
+    std::optional<service::Keyspace> keyspace;  // nullopt: the default one, set on first use.
+    std::set<model::KeyspaceId> selected;       // Every keyspace that it has ever selected.
+    service::Consistency consistency;  // For its reads; the keyspace supplies what is not set.
+    time::Hlc seen;                    // The latest stamp that its answers have shown.
+    OwnWrites written;                 // By commands whose answers show no other client's writes.
+    std::optional<service::Region>
+        region;  // Where it is. nullopt: looked up by its address on first use.
+
+    // What a failover could take from it (model::Context::session). Each request renews `seen`.
+    model::SessionToken at_stake;
+    // No loss up to this one concerns the connection while it stays in this keyspace.
+    std::pair<std::uint64_t, model::KeyspaceId> no_loss_up_to;
+
+    std::optional<Transaction> transaction;
+    std::map<base::Bytes, model::Version> watched;  // All in the keyspace above.
+
+    Subscriptions subscribed;
+    std::optional<Tracked> tracked;
+
+    // A push never overtakes the reply to a command that has begun.
+    base::Bytes pushes;
+    std::function<void()> on_push;
+    std::function<void()> hang_up;  // Closes the connection as soon as the caller waits.
+
+    bool closing = false;  // Close after the reply to this command.
+
+    void push(base::ByteView encoded) {
+        if (pushes.size() > kPushesBytesMax) {
+            hang_up();
+            return;
+        }
+        pushes += encoded;
+        on_push();
+    }
+
+    // In RESP2 a subscriber cannot tell messages from replies, so it may use only a few commands.
+    [[nodiscard]] bool is_resp2_subscriber() const {
+        return !subscribed.empty() && version == wire::RespVersion::k2;
+    }
+
+    // The latest stamp that it has written or read: its session continues from there.
+    [[nodiscard]] time::Hlc session() const { return std::max(seen, written.latest()); }
+
+    [[nodiscard]] model::SessionToken token() const {
+        return {session(), at_stake.checked, at_stake.unprotected};
+    }
+    // Returns model::Context::cleared for its keyspace.
+    [[nodiscard]] std::uint64_t cleared() const {
+        return keyspace && keyspace->id == no_loss_up_to.second ? no_loss_up_to.first : 0;
+    }
+
+    [[nodiscard]] bool wants_notices() const {
+        return notices != Notices::kOff && version == wire::RespVersion::k3;
+    }
+
+    // For RESET. What the client has seen stays seen: pools reset connections between two uses.
+    void forget() {
+        version = wire::RespVersion::k2;
+        notices = Notices::kOff;
+        name.clear();
+        keyspace.reset();
+        consistency = {};
+        region.reset();
+        transaction.reset();
+        watched.clear();
+    }
+};
+
+}  // namespace distkv::resp

@@ -1,0 +1,195 @@
+// Commands about many keys that cannot be expressed as operations on each: SCAN, KEYS, DBSIZE,
+// RANDOMKEY, FLUSHDB, FLUSHALL.
+#include <algorithm>
+#include <utility>
+
+#include "base/limits.h"
+#include "commands/scan.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/losses.h"
+#include "resp/words.h"
+#include "service/database.h"
+
+namespace distkv::resp::answer {
+
+using base::Bytes;
+using base::ByteView;
+using base::Result;
+
+namespace {
+
+// What SCAN was asked.
+struct ScanWords {
+    service::ScanFrom from;
+    commands::ScanOptions options;
+};
+
+Result<ScanWords> scan_words(wire::RespArguments words) {
+    ScanWords scan;
+    scan.from.cursor = TRY(commands::cursor_in(words[1]));
+    scan.options = TRY(commands::scan_options_in(words.subspan(2), true));
+    scan.from.keys_max = scan.options.count.value_or(scan.from.keys_max);
+    return scan;
+}
+
+bool fits(const commands::ScanOptions& scan, const service::ScannedKey& key) {
+    return (!scan.pattern || matches(*scan.pattern, key.key)) &&
+           (!scan.type || commands::type_name(key.type) == *scan.type);
+}
+
+// The client's session continues from that stamp.
+void note_seen(Turn& turn, time::Hlc at) {
+    turn.client.seen = std::max(turn.client.seen, at);
+}
+
+// Replies with the error, if any, and returns true then. It counts as one where nothing happened.
+template <class T>
+bool said_error(Turn& turn, const Result<T>& keyspace) {
+    if (!keyspace) {
+        say_failure(turn, keyspace.error(), false);
+    }
+    return !keyspace;
+}
+
+Task<Result<void>> flush_selected(Turn& turn, model::Context context) {
+    note_seen(turn, CO_TRY(co_await turn.service.cluster().flush(std::move(context))));
+    co_return Result<void>();
+}
+
+Task<Result<void>> flush_databases(Turn& turn, model::Context context) {
+    service::Cluster& cluster = turn.service.cluster();
+    // Another node may have made a database just now.
+    CO_TRY(co_await cluster.change_settings({}, context.budget));
+    const std::vector<std::uint64_t> databases = cluster.facts().databases;
+    for (const std::uint64_t number : databases) {
+        context.keyspace = CO_TRY(cluster.find_keyspace(service::database_name(number))).id;
+        const Result<void> done = co_await flush_selected(turn, context);
+        if (!done && number != databases.front()) {
+            co_return base::fail(base::Errc::kUnknown,
+                                 "some keys were deleted; " + done.error().detail);
+        }
+        CO_TRY(done);
+    }
+    co_return Result<void>();
+}
+
+Task<void> flush(Turn& turn, Task<Result<void>> (*what)(Turn&, model::Context)) {
+    const auto options = turn.words.subspan(1);
+    if (options.size() > 1 ||
+        (options.size() == 1 && !says(options[0], "SYNC") && !says(options[0], "ASYNC"))) {
+        turn.out.error(kSyntaxError);
+        co_return;
+    }
+    auto context = context_of(turn);
+    if (said_error(turn, context)) {
+        co_return;
+    }
+    if (const Result<void> done = co_await what(turn, *std::move(context))) {
+        turn.out.simple("OK");
+    } else {
+        say_failure(turn, done.error(), true);
+    }
+}
+
+}  // namespace
+
+Task<void> scan(Turn& turn) {
+    const auto scan = scan_words(turn.words);
+    if (!scan) {
+        turn.out.error(scan.error().detail);
+        co_return;
+    }
+    const auto context = context_of(turn);
+    if (said_error(turn, context)) {
+        co_return;
+    }
+    const auto page = co_await turn.service.cluster().scan(*context, scan->from);
+    if (said_error(turn, page)) {
+        co_return;
+    }
+    note_seen(turn, page->at);
+    turn.out.array(2);
+    turn.out.bulk(std::to_string(page->next));
+    turn.out.array(std::ranges::count_if(
+        page->keys, [&](const auto& each) { return fits(scan->options, each); }));
+    for (const service::ScannedKey& each : page->keys) {
+        if (fits(scan->options, each)) {
+            turn.out.bulk(each.key);
+        }
+    }
+}
+
+// A walk may show a key twice when partitions move meanwhile; KEYS does not.
+Task<void> keys(Turn& turn) {
+    const auto context = context_of(turn);
+    if (said_error(turn, context)) {
+        co_return;
+    }
+    std::vector<Bytes> found;
+    std::size_t bytes = 0;
+    const service::Cluster::TakeKey take = [&](Bytes key) -> Result<void> {
+        if (bytes <= base::limits::kRequestBytesMax && matches(turn.words[1], key)) {
+            bytes += key.size() + sizeof(Bytes);
+            found.push_back(std::move(key));
+        }
+        return bytes <= base::limits::kRequestBytesMax
+                   ? Result<void>()
+                   : refuse("ERR too many keys for one reply; use SCAN");
+    };
+    const Result<distkv::time::Hlc> at = co_await turn.service.cluster().walk_keys(*context, take);
+    if (said_error(turn, at)) {
+        co_return;
+    }
+    note_seen(turn, *at);
+    std::ranges::sort(found);
+    const auto twice = std::ranges::unique(found);
+    found.erase(twice.begin(), twice.end());
+    turn.out.array(found.size());
+    for (const Bytes& key : found) {
+        turn.out.bulk(key);
+    }
+}
+
+Task<void> dbsize(Turn& turn) {
+    const auto context = context_of(turn);
+    if (said_error(turn, context)) {
+        co_return;
+    }
+    const auto count = co_await turn.service.cluster().count_keys(*context);
+    if (count) {
+        note_seen(turn, count->at);
+        turn.out.integer(static_cast<std::int64_t>(count->keys));
+    } else {
+        say_failure(turn, count.error(), false);
+    }
+}
+
+Task<void> randomkey(Turn& turn) {
+    const auto context = context_of(turn);
+    if (said_error(turn, context)) {
+        co_return;
+    }
+    const service::ScanFrom from{.keys_max = 16, .is_anywhere = true};
+    const auto page = co_await turn.service.cluster().scan(*context, from);
+    if (said_error(turn, page)) {
+        co_return;
+    }
+    note_seen(turn, page->at);
+    if (page->keys.empty()) {
+        turn.out.null();
+    } else {
+        turn.out.bulk(page->keys[turn.service.world().rng().below(page->keys.size())].key);
+    }
+}
+
+Task<void> flushdb(Turn& turn) {
+    return flush(turn, flush_selected);
+}
+
+Task<void> flushall(Turn& turn) {
+    return flush(turn, flush_databases);
+}
+
+}  // namespace distkv::resp::answer

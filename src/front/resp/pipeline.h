@@ -1,0 +1,65 @@
+// Pipelined commands of one client. They go to their partitions together, so a pipeline costs one
+// round of replication and not one per command. Reads among them that need not wait are answered
+// while the others are collected; their replies are held here until all earlier replies are
+// written.
+//
+// What a client sees: operations on one key, or on keys with the same {hash tag}, take effect in
+// the order in which they were sent; others in any order. Replies come in the order of commands.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "resp/command.h"
+#include "resp/connection.h"
+#include "resp/service.h"
+
+namespace distkv::resp {
+
+class Pipeline {
+public:
+    // Takes only commands of a single operation: others may answer for several keys, or none.
+    static bool takes(const Plan& plan) { return plan.ops.size() == 1; }
+
+    // Moves the plan's operation into the pipeline. The pipeline must not be full.
+    void add(Plan& plan);
+    // Whether the pipeline has an operation that this one must not overtake.
+    [[nodiscard]] bool holds_back(const model::Op& op) const;
+    [[nodiscard]] bool holds_back(model::SlotId slot) const;
+    // The buffer for the replies to commands that were answered meanwhile.
+    [[nodiscard]] base::Bytes& answered() { return answered_; }
+
+    [[nodiscard]] bool is_empty() const { return ops_.empty(); }
+    [[nodiscard]] bool is_full() const;
+    [[nodiscard]] std::span<const model::Op> ops() const { return ops_; }
+
+    // Runs the operations, and adds each result to the client's session.
+    world::Task<void> run(RespService& service, model::Context context, Connection& client);
+
+    // Writes the reply to the next command of the pipeline, and returns the held replies that
+    // follow it. Returns nullopt once all are written; the pipeline is then empty.
+    std::optional<base::ByteView> say_next(wire::RespWriter& out);
+
+private:
+    // One per operation.
+    struct Waiting {
+        model::SlotId slot;
+        commands::SayAnswers say;
+        std::size_t answered_from;  // Where the replies after its own begin in `answered_`.
+    };
+
+    world::Task<void> repeat_what_needs_no_room(RespService& service, model::Context context);
+
+    std::vector<model::Op> ops_;
+    std::vector<Waiting> waiting_;
+    std::vector<base::Result<model::Done>> done_;
+    base::Bytes answered_;
+    bool has_wide_ = false;
+    std::size_t said_ = 0;
+    std::size_t bytes_ = 0;   // The size of the operations.
+    std::size_t values_ = 0;  // Operations that may answer with a whole value.
+};
+
+}  // namespace distkv::resp

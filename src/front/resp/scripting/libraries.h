@@ -1,0 +1,50 @@
+// The libraries of FUNCTION. Their code is in the settings that the cluster shares. Each node runs
+// that code once to learn which functions it has.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lua/interpreter.h"
+#include "model/shared_settings.h"
+
+namespace distkv::resp {
+
+// The name of a library's setting is this prefix, then the library's name.
+inline constexpr base::ByteView kLibrarySetting = "library:";
+
+struct Library {
+    std::string name;
+    base::Bytes code;
+    base::Bytes sha;
+    std::vector<lua::Function> functions;
+};
+
+// Reads the name in "#!lua name=mine". kInvalid has the text for the client.
+base::Result<std::string> name_of_library(base::ByteView code);
+base::Result<Library> examine_library(base::ByteView code, lua::Interpreter& interpreter);
+
+class Libraries {
+public:
+    // Updates the libraries from the settings. Cheap if those have not changed.
+    void follow(const model::SharedSettings& settings, lua::Interpreter& interpreter);
+
+    [[nodiscard]] const std::map<std::string, Library>& all() const { return libraries_; }
+
+    struct Found {
+        const Library* library;
+        const lua::Function* function;
+    };
+    // Ignores case. If two libraries with the same function were loaded concurrently, the first by
+    // name wins.
+    [[nodiscard]] std::optional<Found> find_function(base::ByteView name) const;
+
+private:
+    std::optional<std::uint64_t> version_;
+    std::map<std::string, Library> libraries_;
+    std::map<std::string, Found> functions_;  // By name in lower case.
+};
+
+}  // namespace distkv::resp

@@ -1,0 +1,362 @@
+#include "resp/session.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/limits.h"
+#include "base/mutant.h"
+#include "model/slot.h"
+#include "resp/answer.h"
+#include "resp/command_table.h"
+#include "resp/handlers/transaction.h"
+#include "resp/losses.h"
+#include "resp/words.h"
+
+namespace distkv::resp {
+
+using wire::RespArguments;
+using wire::RespRequestDecoder;
+using wire::RespWriter;
+using world::Task;
+
+namespace {
+
+constexpr time::Duration kHandshakeTakes = std::chrono::seconds(1);
+
+// Detects what a browser sends first; nothing after it is read. A web page must not be able to make
+// the browser write commands into a database that only the browser can reach.
+bool is_http(RespArguments words) {
+    return says(words[0], "POST") || says(words[0], "HOST:");
+}
+
+bool blocks(const Command& command) {
+    return (command.flags & flag::kBlocking) != 0;
+}
+
+}  // namespace
+
+RespSession::RespSession(RespService& service, world::Stream& stream, bool chooses_nodes)
+    : service_(service),
+      stream_(stream),
+      decoder_(wire::RespLimits{}),
+      written_(service.world().scheduler()),
+      sending_pushes_(service.world().scheduler()) {
+    client_.id = ++service.sessions().last_id;
+    service.sessions().by_id[client_.id] = this;
+    client_.chooses_nodes = chooses_nodes;
+    client_.peer = stream.peer();
+    client_.since = service.world().mono_now();
+    client_.hang_up = [this] { cancel(); };
+    client_.on_push = [this] {
+        if (idle_ && sending_pushes_.size() == 0) {
+            sending_pushes_.spawn("send_pushes", send_pushes());
+        }
+    };
+}
+
+RespSession::~RespSession() {
+    service_.channels().unsubscribe_all(client_);
+    service_.tracking().stop(client_);
+    service_.sessions().by_id.erase(client_.id);
+}
+
+Task<void> RespSession::run() {
+    for (;;) {
+        const bool goes_on = co_await answer_all();
+        if (!co_await send()) {
+            co_return;
+        }
+        if (!goes_on || leaving_) {
+            break;
+        }
+        if (client_.wants_notices() && !pushing_) {
+            pushing_.emplace(service_.world().scheduler()).spawn("push_notices", push_notices());
+        }
+        become_idle();
+        if (client_.subscribed.empty()) {
+            begin_waiting();
+        }
+        const auto received = co_await stream_.read(kReadBytes);
+        end_waiting();
+        idle_ = false;
+        if (!received || received->empty()) {
+            co_return;
+        }
+        stopwatch_.received(service_.world());
+        decoder_.feed(*received);
+        replies_.reserve(std::min(sent_last_, kReadBytes));
+    }
+    idle_ = true;
+    client_.on_push = [] {};
+    pushing_.reset();
+    sending_pushes_.cancel();
+    co_await sending_pushes_.join();
+    co_await service::send_away(service_.world(), stream_);
+}
+
+// Returns false if the connection is to be closed.
+Task<bool> RespSession::answer_all() {
+    RespArguments words;
+    RespRequestDecoder::Found found{};
+    while ((found = decoder_.find(words)) == RespRequestDecoder::Found::kRequest) {
+        const base::Result<const Command*> command = admit(client_, words);
+        if (!pipeline_.is_empty()) {
+            if (command && join_pipeline(**command, words)) {
+                continue;
+            }
+            if (!co_await answer_pipeline()) {
+                co_return false;
+            }
+        }
+        if (!command && is_http(words)) {
+            ++service_.counters().protocol_errors;
+            service_.world().log().warn("http_refused", {{"peer", client_.peer}});
+            co_return false;
+        }
+        take_pushes();
+        begin_command();
+        RespWriter out(replies_, client_.version);
+        ++service_.counters().commands;
+        if (!command) {
+            if (client_.transaction) {
+                client_.transaction->refused = true;
+            }
+            out.error(command.error().detail);
+        } else if (Turn turn{service_, client_, **command, words, out};
+                   begin(turn) == Begun::kMustWait) {
+            if (can_join_pipeline()) {
+                add_to_pipeline();
+                continue;
+            }
+            co_await wait_for(turn);
+        }
+        service_.count_errors(out);
+        if (client_.closing || (replies_.size() >= kRepliesBytesMax && !co_await send())) {
+            co_return false;
+        }
+    }
+    if (!pipeline_.is_empty() && !co_await answer_pipeline()) {
+        co_return false;
+    }
+    if (found == RespRequestDecoder::Found::kError) {
+        answer_protocol_error();
+        co_return false;
+    }
+    take_pushes();  // In one write with the replies, so a cache acts on both at once.
+    co_return true;
+}
+
+RespSession::Begun RespSession::begin(Turn& turn) {
+    const Command& command = turn.command;
+    watch_.begin(command, turn.words);
+    if (client_.transaction && (command.flags & flag::kNotQueued) == 0) {
+        queue(turn);
+        return Begun::kAnswered;
+    }
+    command_ = &command;
+    stopwatch_.count(measured(command));
+    if (const auto* now = std::get_if<AnswerNow>(&command.how)) {
+        (*now)(turn);
+        return Begun::kAnswered;
+    }
+    if (tells_loss(turn)) {
+        return Begun::kAnswered;
+    }
+    if (!is_planned(command)) {
+        return Begun::kMustWait;
+    }
+    if (answers_get(turn)) {
+        return Begun::kAnswered;
+    }
+    plan_.clear();
+    if (const auto made = make_plan(turn, plan_); !made) {
+        turn.out.error(made.error().detail);
+        return Begun::kAnswered;
+    }
+    if (plan_.ops.size() > base::limits::kCommandElementsMax) {
+        turn.out.error("ERR too many keys in one command");
+        return Begun::kAnswered;
+    }
+    if (const auto elsewhere = moved(turn, plan_)) {
+        turn.out.error(*elsewhere);
+        return Begun::kAnswered;
+    }
+    if (blocks(command) && keyspace_of(turn)) {
+        return Begun::kMustWait;
+    }
+    service_.tracking().note_reads(client_, plan_.ops);
+    return answer_at_once(turn, plan_) ? Begun::kAnswered : Begun::kMustWait;
+}
+
+bool RespSession::answers_get(Turn& turn) const {
+    if (turn.command.name != "get") {
+        return false;
+    }
+    const model::SlotId slot = model::slot_of(turn.words[1]);
+    return !pipeline_.holds_back(slot) && answer_plain_get(turn, turn.words[1], slot);
+}
+
+bool RespSession::can_join_pipeline() const {
+    return is_planned(*command_) && !blocks(*command_) && Pipeline::takes(plan_);
+}
+
+// Adds the command to the pipeline. Returns false, without any effect, if it cannot join.
+bool RespSession::join_pipeline(const Command& command, RespArguments words) {
+    if (pipeline_.is_full()) {
+        return false;
+    }
+    plan_.clear();
+    RespWriter out(pipeline_.answered(), client_.version);
+    Turn turn{service_, client_, command, words, out};
+    const bool is_answered = answers_get(turn);
+    if (!is_answered && (!is_planned(command) || blocks(command) || !make_plan(turn, plan_) ||
+                         !Pipeline::takes(plan_) || moved(turn, plan_) ||
+                         (!awaited_.empty() && !may_precede_offer(command)))) {
+        return false;
+    }
+    ++service_.counters().commands;
+    stopwatch_.count(measured(command));
+    begin_command();
+    service_.tracking().note_reads(client_, plan_.ops);
+    watch_.begin(command, words);
+    if (!is_answered && (pipeline_.holds_back(plan_.ops.front()) || !answer_at_once(turn, plan_))) {
+        add_to_pipeline();
+    }
+    service_.count_errors(out);
+    return true;
+}
+
+// Commands that only add take nothing from a waiter, so a pipeline of pushes stays one request.
+// Scripts count as such: else one waiting worker would make all scripts of a queue go one by one.
+bool RespSession::may_precede_offer(const Command& command) const {
+    const model::Op& op = plan_.ops.front();
+    const bool may_replace = !std::holds_alternative<model::Call>(op.action) &&
+                             std::ranges::find(awaited_, op.key) != awaited_.end();
+    return command.group == "scripting" ||
+           (model::needs_room(op.action) && !model::is_wide(op) && !may_replace);
+}
+
+void RespSession::add_to_pipeline() {
+    service_.waiters().note_awaited(client_.keyspace->id, plan_.ops, awaited_);
+    pipeline_.add(plan_);
+}
+
+// Returns false if the connection is broken.
+Task<bool> RespSession::answer_pipeline() {
+    RespWriter out(replies_, client_.version);
+    // The command that began the pipeline has found the keyspace.
+    const Turn first{service_, client_, *command_, {}, out};
+    co_await pipeline_.run(service_, *context_of(first, pipeline_.ops()), client_);
+    if (!awaited_.empty()) {
+        co_await service_.waiters().offer(client_.keyspace->id, std::exchange(awaited_, {}));
+    }
+    std::size_t before = replies_.size();
+    while (const auto behind = pipeline_.say_next(out)) {
+        replies_ += *behind;
+        if (MUTANT(resp_replies_out_of_order)) {
+            std::ranges::rotate(replies_, replies_.begin() + static_cast<std::ptrdiff_t>(before));
+        }
+        if (replies_.size() >= kRepliesBytesMax && !co_await send()) {
+            co_return false;
+        }
+        before = replies_.size();
+    }
+    service_.count_errors(out);
+    co_return true;
+}
+
+Task<void> RespSession::wait_for(Turn& turn) {
+    if (const auto* later = std::get_if<AnswerLater>(&command_->how)) {
+        co_await (*later)(turn);
+    } else if (blocks(*command_)) {
+        co_await block(turn);
+        decoder_.feed(std::exchange(early_, {}));
+    } else {
+        // answer_at_once() has found the keyspace.
+        co_await answer_after_waiting(turn, plan_, *context_of(turn, plan_.ops));
+    }
+}
+
+void RespSession::answer_protocol_error() {
+    ++service_.counters().protocol_errors;
+    RespWriter(replies_, client_.version).error("ERR " + decoder_.error().detail);
+}
+
+// Returns false if the connection is broken.
+Task<bool> RespSession::send() {
+    if (replies_.empty()) {
+        co_return true;
+    }
+    watch_.sent(client_, stopwatch_.sent(service_.world(), service_.counters()));
+    begin_waiting();
+    while (writing_) {
+        co_await written_.wait();
+    }
+    if (!client_.wants_notices()) {
+        pushing_.reset();
+    }
+    writing_ = true;
+    sent_last_ = replies_.size();
+    const auto sent = co_await stream_.write(std::exchange(replies_, {}));
+    writing_ = false;
+    written_.wake_all();
+    end_waiting();
+    co_return sent.has_value();
+}
+
+void RespSession::begin_command() {
+    if (client_.tracked && !client_.transaction) {
+        client_.tracked->is_opted = std::exchange(client_.tracked->opts_next, false);
+    }
+}
+
+// Call this only between two commands, when all replies so far are in `replies_`, or sent.
+void RespSession::take_pushes() {
+    if (!client_.pushes.empty()) {
+        replies_ += std::exchange(client_.pushes, {});
+    }
+}
+
+void RespSession::become_idle() {
+    idle_ = true;
+    if (!client_.pushes.empty()) {
+        client_.on_push();
+    }
+}
+
+Task<void> RespSession::send_pushes() {
+    while (idle_ && !client_.pushes.empty()) {
+        if (writing_) {
+            co_await written_.wait();
+            continue;
+        }
+        writing_ = true;
+        const auto sent = co_await stream_.write(std::exchange(client_.pushes, {}));
+        writing_ = false;
+        written_.wake_all();
+        if (!sent) {
+            cancel();
+            co_return;
+        }
+    }
+}
+
+// Each write of send() ends with a whole reply, so a push may stand between any two.
+Task<void> RespSession::push_notices() {
+    Departure::Listener listener(service_.departure(), client_);
+    // ioredis gives up a move that begins before its handshake has ended with INFO.
+    co_await service_.world().sleep_for(kHandshakeTakes);
+    for (;;) {
+        base::Bytes push = co_await listener.next();
+        while (writing_) {
+            co_await written_.wait();
+        }
+        writing_ = true;
+        // run() notices a broken connection by itself.
+        static_cast<void>(co_await stream_.write(std::move(push)));
+        writing_ = false;
+        written_.wake_all();
+    }
+}
+
+}  // namespace distkv::resp

@@ -1,0 +1,120 @@
+// A cluster in memory. `commands` evaluates its operations, so it has the real semantics. The
+// default keyspace has sixteen partitions, and others have one. Tests set its delays and failures.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "crdt/key_state.h"
+#include "model/slot.h"
+#include "service/cluster.h"
+#include "world/signal.h"
+#include "world/world.h"
+
+namespace distkv::memory_cluster {
+
+class MemoryCluster : public service::Cluster {
+public:
+    static constexpr std::uint64_t kPartitions = 16;
+
+    explicit MemoryCluster(world::World& world);
+
+    bool answers_at_once = true;
+    time::Duration round{std::chrono::milliseconds(1)};  // How long a request waits.
+    std::optional<base::Error> fails;                    // The error of each request that waits.
+    std::optional<std::uint64_t> age_us;                 // The age of the replicas' data.
+    bool replicas_lag = false;                           // Other replicas have nothing yet.
+    time::Hlc arrived = time::kHlcMax;  // Sessions that saw later stamps must wait.
+    std::set<std::uint64_t> broken;     // Partitions that answer `kRetry`.
+    std::size_t together_max = 1000;    // The most operations in one request.
+    std::uint64_t requests = 0;         // Counts the requests that waited.
+    std::vector<service::ServedSlots> served;
+    service::Region clients_are_in;  // The region of all client addresses.
+    base::ClusterId own_id{7};
+    model::Losses lost;
+    time::Hlc forgotten;  // Events up to this stamp are gone.
+
+    // Makes a key that string commands refuse.
+    void make_hash(const base::Bytes& key, model::KeyspaceId keyspace = {1});
+
+    world::Task<base::Result<model::Reply>> run(model::Context context, std::vector<model::Op> ops,
+                                                std::vector<model::Watched> watched) override;
+    std::optional<base::Result<model::Reply>> read_now(const model::Context& context,
+                                                       std::span<const model::Op> ops) override;
+    world::Task<std::vector<base::Result<model::Done>>> run_each(
+        model::Context context, std::span<const model::Op> ops) override;
+    world::Task<base::Result<model::PastPage>> versions(model::Context context, base::Bytes key,
+                                                        time::Hlc until,
+                                                        std::uint64_t versions_max) override;
+    world::Task<base::Result<service::ScanPage>> scan(model::Context context,
+                                                      service::ScanFrom from) override;
+    world::Task<base::Result<time::Hlc>> walk_keys(model::Context context, TakeKey take) override;
+    world::Task<base::Result<model::KeyCount>> count_keys(model::Context context) override;
+    world::Task<base::Result<time::Hlc>> flush(model::Context context) override;
+    std::vector<model::SlotRange> partitions(model::KeyspaceId keyspace) override;
+    world::Task<base::Result<model::EventPage>> listen(model::EventQuery query) override;
+    base::Result<service::Keyspace> find_keyspace(base::ByteView name) override;
+    model::MemoryLimit limit_of(model::KeyspaceId keyspace) override { return limits_[keyspace]; }
+    world::Task<base::Result<void>> set_limit(model::KeyspaceId keyspace,
+                                              service::LimitChange change,
+                                              time::Budget budget) override;
+    std::uint64_t copies_certain(model::KeyspaceId keyspace) override {
+        return keyspace.value == 3 ? 1 : 2;
+    }
+    base::Result<std::vector<service::ServedSlots>> topology(model::KeyspaceId keyspace) override;
+    std::optional<service::Member> led_elsewhere(model::KeyspaceId keyspace,
+                                                 model::SlotId slot) override;
+    service::NodeFacts facts() override {
+        return {.id = {1}, .version = "test", .members = 3, .databases = {0, 1}};
+    }
+    const model::SharedSettings& settings() override { return settings_; }
+    world::Task<base::Result<void>> change_settings(std::vector<model::SettingChange> changes,
+                                                    time::Budget budget) override;
+    base::ClusterId id() override { return own_id; }
+    time::Hlc now() override;
+    const model::Losses& losses() override { return lost; }
+    std::string region_of(base::NodeId node) override {
+        return node == base::NodeId{} ? "" : node == base::NodeId{1} ? "eu-west" : "us-east";
+    }
+    base::Result<service::Region> find_region(base::ByteView name) override;
+    service::Region region_of_client(base::ByteView /*address*/) override { return clients_are_in; }
+
+private:
+    using Keys = std::map<base::Bytes, crdt::KeyState>;
+
+    static std::uint64_t branch_of(model::KeyspaceId keyspace, const base::Bytes& key) {
+        return keyspace.value > 1 ? 0 : model::partition_of(model::slot_of(key), kPartitions).value;
+    }
+    // Returns whether a replica answers. Fails with kRedirect if it lags and no other may answer.
+    base::Result<bool> takes_replica(model::Context& context) const;
+    void certify(const model::Context& context, bool by_replica, time::Hlc at) const;
+    model::Dot next_dot();
+    base::Result<model::Reply> carry_out(model::KeyspaceId keyspace, std::span<const model::Op> ops,
+                                         std::span<const model::Watched> watched);
+    base::Result<std::vector<model::OpReply>> run(model::KeyspaceId keyspace,
+                                                  std::span<const model::Op> ops);
+    bool is_as_it_was(Keys& keys, const model::Watched& watched);
+    std::vector<service::ScannedKey> living(model::KeyspaceId keyspace);
+
+    world::World& world_;
+    std::map<model::KeyspaceId, Keys> keyspaces_;
+    std::map<base::Bytes, time::Hlc> written_;  // When each key was last written.
+    model::VersionVector seen_;
+    time::Hlc last_;
+    model::SharedSettings settings_;
+
+    struct Happened {
+        const Keys* keyspace;
+        model::SlotId slot;
+        time::Hlc at;
+        model::Event event;
+    };
+    std::vector<Happened> events_;
+    world::Signal happened_;
+    base::Bytes writer_;
+    std::map<model::KeyspaceId, model::MemoryLimit> limits_;  // Stored, but not enforced.
+};
+
+}  // namespace distkv::memory_cluster
