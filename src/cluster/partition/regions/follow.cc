@@ -59,7 +59,7 @@ Result<Leading*> Follower::lead_follower(GroupId id, GroupId source, std::uint64
     Leading* const leading = TRY(replicas_.lead_now(id));
     CHECK(leading->tenure.epoch == store_.find(id)->now().state.epoch);
     const auto follows = [&](const GroupState& state) {
-        return state.follows == source &&
+        return !state.is_home() && state.follows == source &&
                (state.epoch == epoch || MUTANT(partition_follows_old_epochs));
     };
     if (!follows(store_.find(id)->now().state) ||
