@@ -166,10 +166,7 @@ NodeId DirectoryClient::leader() const {
 }
 
 NodeId DirectoryClient::any_node() {
-    std::vector<NodeId> known = addresses_.others();
-    if (known.empty()) {
-        known = contacts_;
-    }
+    const std::vector<NodeId> known = addresses_.others();
     return known.empty() ? NodeId{} : known[world_.rng().below(known.size())];
 }
 

@@ -52,9 +52,6 @@ public:
     // Sends a probe to a node, and learns the seats that it knows. Returns its clock readings.
     world::Task<base::Result<ClockFacts>> probe(base::NodeId node, Probe probe);
 
-    // Sets the nodes to ask while no others are known.
-    void set_contacts(std::vector<base::NodeId> contacts) { contacts_ = std::move(contacts); }
-
 private:
     world::Task<base::Result<base::Bytes>> serve(base::NodeId from, base::Bytes question);
     world::Task<base::Result<Reply>> serve_submit(directory::Command command);
@@ -72,7 +69,6 @@ private:
     DirectoryCopy& copy_;
     AddressBook& addresses_;
     Probed probed_;
-    std::vector<base::NodeId> contacts_;
     std::uint64_t fresh_in_life_ = 0;
 };
 

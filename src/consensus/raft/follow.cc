@@ -1,6 +1,5 @@
 #include <algorithm>
 
-#include "base/check.h"
 #include "base/mutant.h"
 #include "raft/core.h"
 

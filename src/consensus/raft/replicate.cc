@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
 #include "base/mutant.h"
 #include "raft/core.h"
 

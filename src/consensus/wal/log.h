@@ -74,8 +74,6 @@ struct LogCounts {
     std::uint64_t segments_freed = 0;
     std::uint64_t segments_reused = 0;
     std::uint64_t records_copied = 0;  // Copied forward, so that a segment can be freed.
-    std::uint64_t reads_cached = 0;
-    std::uint64_t reads_from_disk = 0;
 };
 
 // What recovery found at the start.

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
 #include "base/format.h"
 #include "wal/log.h"
 
@@ -60,7 +59,6 @@ Task<Result<std::vector<Record>>> Log::read(GroupId id, IndexRange range, std::s
                                  fmt::format("entry {} of group {} is damaged", next, id));
         }
         if (place->cached) {
-            ++counts_.reads_cached;
             bytes += place->cached->size();
             records.push_back({RecordKind::kEntry, id, next, place->term, *place->cached});
             ++next;
@@ -114,7 +112,6 @@ Task<Result<std::vector<Record>>> Log::read_run(GroupId id, IndexRange run) {
     const Place from = places.front().at;
     const std::shared_ptr<world::File> file = segments_.at(from.segment).file;
     const base::Bytes data = CO_TRY(co_await file->read(from.offset, bytes));
-    ++counts_.reads_from_disk;
 
     std::vector<Record> records;
     std::size_t offset = 0;

@@ -1,7 +1,5 @@
 #include "sim/clock.h"
 
-#include "base/check.h"
-
 namespace distkv::sim {
 namespace {
 

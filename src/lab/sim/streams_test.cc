@@ -1,7 +1,6 @@
 // Tests simulated connections: the promises of every world, and the effects of faults.
 #include "sim/streams.h"
 
-#include <array>
 #include <functional>
 #include <string>
 

@@ -14,7 +14,6 @@ namespace distkv::partition {
 
 using base::GroupId;
 using base::Result;
-using world::Task;
 
 namespace {
 

@@ -1,6 +1,5 @@
 // What a home's leader decides and promises, besides writes.
 #include <algorithm>
-#include <utility>
 
 #include "base/check.h"
 #include "base/mutant.h"
