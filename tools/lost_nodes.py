@@ -78,8 +78,10 @@ def region_dies_in_turn():
             node.kill()
             time.sleep(0.5)  # This gap is the fault.
         living = {1, 2, 3, 7, 8, 9}
+        # The leader shows the new voters first. Until the others have them, the old ones count too.
         wait("living nodes replace a dead voter",
-             lambda: len(voters(asked)) == 5 and len(voters(asked) & living) == 4)
+             lambda: all(len(each) == 5 and len(each & living) == 4
+                         for each in (voters(node) for node in nodes if node.number in living)))
         expect("the region is available", http(asked.http, "/v1/bdbs/1/availability")[0] == 200)
         expect("no recovery is advised", "recover" not in status(asked)["verdict"])
         nodes[0].kill()  # Most likely it leads the directory.
