@@ -7,7 +7,7 @@
 #include "cli/number_text.h"
 #include "cli/progress.h"
 #include "os/node.h"
-#include "scenario/kv_users.h"
+#include "workloads/support/kv_users.h"
 #include "time/duration_text.h"
 #include "wire/json.h"
 #include "world/scope.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "scenario/cluster_run.h"
+#include "scenario/cluster/run.h"
 
 namespace distkv::cli {
 

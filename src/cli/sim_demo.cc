@@ -9,7 +9,7 @@
 #include "cli/number_text.h"
 #include "cli/stopwatch.h"
 #include "cli/table.h"
-#include "scenario/cluster_run.h"
+#include "scenario/cluster/run.h"
 #include "sim/trace.h"
 
 namespace distkv::cli {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "scenario/raft_run.h"
+#include "scenario/raft/run.h"
 #include "sim/weather.h"
 
 namespace distkv::cli {

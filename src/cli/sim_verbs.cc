@@ -4,8 +4,8 @@
 
 #include "cli/arguments.h"
 #include "cli/help_text.h"
-#include "scenario/cluster_run.h"
-#include "scenario/raft_run.h"
+#include "scenario/cluster/run.h"
+#include "scenario/raft/run.h"
 
 namespace distkv::cli {
 

@@ -1,5 +1,5 @@
 // What a host finds after a crash, and leaves after a destruction. (Faults of all kinds:
-// scenario/raft_run_test.cc.)
+// scenario/raft/run_test.cc.)
 #include "multiraft/host_test.h"
 #include "multiraft/snapshot_file.h"
 #include "sim/one_node.h"

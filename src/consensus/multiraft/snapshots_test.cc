@@ -1,4 +1,4 @@
-// How a host receives snapshots. (Sending them: scenario/raft_run_test.cc.)
+// How a host receives snapshots. (Sending them: scenario/raft/run_test.cc.)
 #include "multiraft/host_test.h"
 #include "multiraft/snapshot_file.h"
 

@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "node/assembly.h"
-#include "scenario/cluster_run.h"
-#include "scenario/kv_users.h"
-#include "scenario/ledger.h"
-#include "scenario/listeners.h"
-#include "scenario/owners.h"
-#include "scenario/queues.h"
-#include "scenario/travellers.h"
+#include "scenario/cluster/run.h"
+#include "workloads/support/kv_users.h"
+#include "workloads/support/ledger.h"
+#include "workloads/clients/listeners.h"
+#include "workloads/clients/owners.h"
+#include "workloads/clients/queues.h"
+#include "workloads/clients/travellers.h"
 
 namespace distkv::scenario {
 

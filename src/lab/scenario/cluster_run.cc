@@ -1,4 +1,4 @@
-#include "scenario/cluster_run.h"
+#include "scenario/cluster/run.h"
 
 #include "scenario/cluster_planet.h"
 #include "scenario/spared_disks.h"

@@ -1,0 +1,308 @@
+// Whole nodes with clients who speak RESP, in calm and in swarm weather.
+#include "scenario/cluster/run.h"
+
+#include <fstream>
+#include <iostream>
+#include <optional>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "base/slowness.h"
+#include "scenario/swarm_test.h"
+
+namespace distkv::scenario {
+namespace {
+
+using namespace std::chrono_literals;
+
+std::string lines(const std::vector<std::string>& all) {
+    std::string text;
+    for (const std::string& one : all) {
+        text += one + "\n";
+    }
+    return text;
+}
+
+ClusterRun run_of(std::uint64_t seed, bool calm) {
+    return {.seed = seed, .nodes = cluster_nodes(seed), .calm = calm};
+}
+
+TEST(ClusterRunLong, ACalmClusterGrowsAndShrinks) {
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        const ClusterReport report = run_cluster(run_of(seed, true));
+        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
+        EXPECT_EQ(lines(report.unfinished), "") << "seed " << seed;
+        EXPECT_GT(report.counts.acknowledged, 1000U) << "seed " << seed;
+        if (report.counts.buried == 0) {
+            EXPECT_EQ(report.operations.unknown, 0U) << "seed " << seed;
+        }
+    }
+}
+
+// The healing may leave a minority of the machines broken for good. Then a cluster that is still
+// growing may never settle. If all machines are healed, every run must settle.
+TEST(ClusterRunLong, ASwarmKeepsItsPromises) {
+    const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
+    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", 6);
+    sim::SwarmReport swarm;
+    std::uint64_t healed = 0;
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+        const ClusterReport report = run_cluster(run_of(seed, false));
+        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
+        if (report.all_healed) {
+            ++healed;
+            EXPECT_EQ(lines(report.unfinished), "") << "seed " << seed;
+        }
+        swarm.add(report);
+    }
+    for (const auto& [name, figure] : swarm.figures()) {
+        std::cout << figure << " " << name << ", ";
+    }
+    std::cout << swarm.events() << " events\n";
+    EXPECT_GT(healed, seeds / 3);
+    EXPECT_TRUE(swarm.enough_definite());
+}
+
+// One region's cluster, stretched over Virginia, Ireland and Tokyo.
+TEST(ClusterRunLong, ThreeContinentsKeepTheirPromises) {
+    const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
+    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(8));
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+        ClusterRun run = run_of(seed, seed % 2 == 0);
+        run.regions = three_continents();
+        run.plan = [](sim::Planet& planet) {
+            EXPECT_GE(planet.fabric().link({1}, {2}).delay, 27ms);
+            EXPECT_GE(planet.fabric().link({2}, {3}).delay, 47ms);
+        };
+        const ClusterReport report = run_cluster(run);
+        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
+        if (report.all_healed) {  // Otherwise the founder may stay broken.
+            EXPECT_EQ(lines(report.unfinished), "") << "seed " << seed;
+            EXPECT_GT(report.counts.acknowledged, 100U) << "seed " << seed;
+        }
+    }
+}
+
+// Seeds alternate between regions of one node and of three. Every region has a branch.
+ClusterRun planet_of(std::uint64_t seed, bool calm) {
+    ClusterRun run = run_of(seed, calm);
+    run.nodes = cluster_nodes(seed, 3);
+    run.regions = three_continents();
+    run.branches = true;
+    return run;
+}
+
+TEST(ClusterRunLong, BranchesFollowTheirHomes) {
+    const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
+    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(8));
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+        const ClusterReport report = run_cluster(planet_of(seed, seed % 4 == 1));
+        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
+        EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << "seed " << seed;
+        if (report.all_healed) {
+            EXPECT_GT(report.counts.ages_judged, 100U) << "seed " << seed;
+            EXPECT_GT(report.counts.branches_compared, 0U) << "seed " << seed;
+            EXPECT_GT(report.counts.levels_judged, 100U) << "seed " << seed;
+        }
+    }
+}
+
+TEST(ClusterRunLong, FiveRegionsKeepTheirPromises) {
+    const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
+    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(4));
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+        ClusterRun run = planet_of(seed, false);
+        run.regions = first_regions(5);
+        run.nodes = cluster_nodes(seed, 5);
+        const ClusterReport report = run_cluster(run);
+        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
+        EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << "seed " << seed;
+    }
+}
+
+// Whichever of the three regions dies, the other two keep the directory working.
+TEST(ClusterRunLong, ARegionThatDiesDoesNotTakeTheDirectoryAlong) {
+    for (std::uint64_t dead = 1; dead <= 3; ++dead) {
+        ClusterRun run = planet_of(2 * dead, true);
+        run.plan = [dead](sim::Planet& planet) {
+            planet.stage().events.schedule_in(60s, [&planet, dead] {
+                for (std::uint64_t node = dead; node <= 9; node += 3) {
+                    planet.node({node}).kill();
+                }
+            });
+        };
+        const ClusterReport report = run_cluster(run);
+        EXPECT_EQ(lines(report.violations), "") << "region " << dead;
+        EXPECT_FALSE(lines(report.unfinished).contains("nobody leads the directory"))
+            << "region " << dead;
+        EXPECT_GT(report.counts.after_healing, 10U) << "region " << dead;
+    }
+}
+
+TEST(ClusterRun, AClockThatIsAheadOutrunsTheLight) {
+    ClusterRun run = planet_of(1, true);
+    run.length = 120s;
+    EXPECT_EQ(run_cluster(run).counts.sooner_than_light, 0U);
+    run.plan = [](sim::Planet& planet) {
+        planet.stage().events.schedule_in(90s, [&planet] { planet.node({3}).clock().jump(2s); });
+    };
+    const ClusterReport report = run_cluster(run);
+    EXPECT_EQ(lines(report.violations), "");
+    EXPECT_GT(report.counts.sooner_than_light, 10U);
+}
+
+// The first writes create the keyspace. They arrive on several nodes, amid faults.
+TEST(ClusterRunLong, ADatabaseIsMadeInAnyWeather) {
+    const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
+    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(8));
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+        ClusterRun run = run_of(seed, seed % 4 == 0);
+        run.database = 3;
+        const ClusterReport report = run_cluster(run);
+        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
+        EXPECT_GT(report.counts.acknowledged, 0U) << "seed " << seed;
+        EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << "seed " << seed;
+    }
+}
+
+// No node ever receives what its program cannot read. In the end, all use the new feature level.
+TEST(ClusterRunLong, ACalmClusterIsUpgraded) {
+    for (std::uint64_t seed = 1; seed <= base::seeds_here(5); ++seed) {
+        ClusterRun run = run_of(seed, true);
+        run.upgrades = true;
+        const ClusterReport report = run_cluster(run);
+        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
+        EXPECT_EQ(lines(report.unfinished), "") << "seed " << seed;
+        EXPECT_GT(report.counts.acknowledged, 1000U) << "seed " << seed;
+    }
+}
+
+TEST(ClusterRunLong, AClusterIsUpgradedInAnyWeather) {
+    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(10));
+    for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+        ClusterRun run = run_of(seed, false);
+        run.upgrades = true;
+        const ClusterReport report = run_cluster(run);
+        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
+        EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << "seed " << seed;
+    }
+}
+
+TEST(ClusterRunLong, SeedsThatOnceShowedABugShowNoneNow) {
+    std::ifstream list(DISTKV_TESTDATA "/cluster_seeds.txt");
+    ASSERT_TRUE(list.is_open());
+    std::size_t replayed = 0;
+    for (std::string line; std::getline(list, line);) {
+        if (!line.empty() && line[0] != '#') {
+            const ClusterReport report = run_cluster(run_of(std::stoull(line), false));
+            EXPECT_EQ(lines(report.violations), "") << line;
+            EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << line;
+            ++replayed;
+        }
+    }
+    EXPECT_GE(replayed, 2U);
+}
+
+TEST(ClusterRun, ASeedGivesTheSameHashTwice) {
+    ClusterRun run = run_of(3, false);
+    run.length = 30s;
+    EXPECT_EQ(run_cluster(run).trace_hash, run_cluster(run).trace_hash);
+}
+
+#if DISTKV_MUTANTS
+
+// Any violation will do: the swarm above shows that these seeds have none without the bug.
+TEST(PlantedBugs, AReplicaCreatedByAnOutdatedCopyIsNoticed) {
+    const base::PlantedBug bug("control_creates_from_a_stale_copy");
+    std::string found;
+    std::uint64_t seed = 100;  // The first hundred do not show it.
+    while (found.empty() && seed < 300) {
+        found = lines(run_cluster(run_of(++seed, false)).violations);
+    }
+    EXPECT_NE(found, "") << "up to seed " << seed;
+}
+
+TEST(PlantedBugs, AWallClockLeakChangesTheHash) {
+    const base::PlantedBug bug("wall_clock_leak");
+    ClusterRun run = run_of(3, false);
+    run.length = 30s;
+    EXPECT_NE(run_cluster(run).trace_hash, run_cluster(run).trace_hash);
+}
+
+TEST(PlantedBugs, WritingWhatFormerProgramsCannotReadIsNoticed) {
+    const base::PlantedBug bug("control_ignores_feature_level");
+    ClusterRun run = run_of(3, true);
+    run.upgrades = true;
+    EXPECT_TRUE(lines(run_cluster(run).violations).contains("was given what it cannot read"));
+}
+
+// Returns whether the bug makes one of the first seeds show a violation with those words. Without
+// the bug, that seed must show none.
+bool is_noticed(const char* name, void (*plan)(sim::Planet&), std::string_view words = "") {
+    for (std::uint64_t seed = 1; seed < 80; seed += 2) {
+        ClusterRun run = planet_of(seed, true);
+        run.length = 60s;
+        run.plan = plan;
+        std::optional<base::PlantedBug> bug(name);
+        const std::string found = lines(run_cluster(run).violations);
+        bug.reset();
+        if (!found.empty() && found.contains(words)) {
+            EXPECT_EQ(lines(run_cluster(run).violations), "") << "seed " << seed;
+            return true;
+        }
+    }
+    return false;
+}
+
+// The home repeatedly loses what it sends to the next region, whichever node leads it. Each cut is
+// shorter than its timeout, so the next parcel arrives after a gap.
+void lose_parcels(sim::Planet& planet) {
+    for (time::Duration at = 10s; at < 40s; at += 1s) {
+        for (const base::NodeId home : {base::NodeId{1}, base::NodeId{4}}) {
+            sim::EventQueue& events = planet.stage().events;
+            events.schedule_in(at, [&planet, home] { planet.fabric().cut(home, {2}); });
+            events.schedule_in(at + 200ms, [&planet, home] { planet.fabric().mend(home, {2}); });
+        }
+    }
+}
+
+// Keeps writes in flight for long, at home and in the branches.
+void slow_disks_down(sim::Planet& planet) {
+    planet.stage().events.schedule_in(15s, [&planet] {
+        planet.stage().weather.disk_slow_ppm = 500'000;
+        planet.stage().weather.disk_slow_max = 300ms;
+    });
+    planet.stage().events.schedule_in(45s, [&planet] { planet.stage().weather.disk_slow_ppm = 0; });
+}
+
+TEST(PlantedBugs, AHomeThatMovesTooEarlyIsNoticed) {
+    EXPECT_TRUE(is_noticed("control_moves_a_home_too_early", lose_parcels));
+}
+
+TEST(PlantedBugs, ABranchThatMissesSomethingIsNoticed) {
+    EXPECT_TRUE(is_noticed("partition_follows_over_gaps", lose_parcels));
+}
+
+TEST(PlantedBugs, ABranchThatForgetsWhatItsEngineRefusedIsNoticed) {
+    EXPECT_TRUE(is_noticed("partition_moves_the_cursor_alone", lose_parcels));
+}
+
+TEST(PlantedBugs, ABranchThatIsOlderThanItSaysIsNoticed) {
+    EXPECT_TRUE(is_noticed("partition_takes_a_part_for_all", lose_parcels, " old; it has "));
+}
+
+TEST(PlantedBugs, ASessionThatForgetsWhatItHasReadIsNoticed) {
+    EXPECT_TRUE(is_noticed("gateway_sessions_forget_reads", slow_disks_down, "monotonic reads"));
+}
+
+TEST(PlantedBugs, RepliesThatBelongToOtherCommandsAreNoticed) {
+    const base::PlantedBug bug("gateway_replies_out_of_order");
+    EXPECT_NE(lines(run_cluster(run_of(3, true)).violations), "");
+}
+
+#endif
+
+}  // namespace
+}  // namespace distkv::scenario

@@ -1,0 +1,397 @@
+// Tests what clients and operators notice when disks go back in time, hang or fill up. The keyspace
+// has the defaults, unless a test says async.
+#include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "node/cluster_status.h"
+#include "node/http_call.h"
+#include "orphans/search.h"
+#include "workloads/support/ledger.h"
+#include "scenario/nodes/three_nodes_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using directory::FailoverCause;
+using world::Task;
+
+constexpr time::Duration kBackedUpAt = 36s;  // Nine nodes have settled by then.
+constexpr time::Duration kDiskFailsAt = 40s;
+constexpr time::Duration kTakesOverWithin = 15s;
+constexpr std::uint64_t kSimulatedFreeBytes = std::uint64_t{1} << 40U;
+
+Regions regions_of(std::uint64_t each) {
+    Regions all;
+    for (const std::string_view region : three_continents()) {
+        all.insert(all.end(), each, region);
+    }
+    return all;
+}
+
+Task<void> submit(node::Running& running, directory::Command command) {
+    EXPECT_TRUE(co_await running.directory.submit(
+        std::move(command), time::Budget::starting(running.world.mono_now(), 5s)));
+}
+
+// Virginia has the first nodes, and is the home. The last node is in Tokyo, and stays well.
+class Disks : public ThreeNodes {
+public:
+    Disks(std::uint64_t each, time::Duration after)
+        : ThreeNodes(1, kDiskFailsAt + after, regions_of(each), true),
+          each_(each),
+          ends_(kDiskFailsAt + after) {
+        keep_defaults();
+        at(ends_ - 2s, [this](ThreeNodes&) { note_newest(); });
+    }
+
+    [[nodiscard]] std::vector<std::uint64_t> region(std::uint64_t number) const {
+        std::vector<std::uint64_t> nodes;
+        while (nodes.size() < each_) {
+            nodes.push_back(number * each_ + nodes.size() + 1);
+        }
+        return nodes;
+    }
+    [[nodiscard]] std::uint64_t far() const { return 3 * each_; }
+    [[nodiscard]] const directory::State& state() { return running(far())->directory.state(); }
+    [[nodiscard]] const directory::Keyspace& keyspace() { return *state().find(kDefault); }
+
+    void in_tokyo(time::Duration when, std::function<Task<void>(node::Running&)> what) {
+        at(when, [this, what = std::move(what)](ThreeNodes&) {
+            ASSERT_NE(running(far()), nullptr);
+            if (!tasks_) {
+                tasks_.emplace(running(far())->world.scheduler());
+            }
+            tasks_->spawn("test", what(*running(far())));
+        });
+    }
+    void order(time::Duration when, std::function<directory::Command()> command) {
+        in_tokyo(when, [command = std::move(command)](node::Running& running) {
+            return submit(running, command());
+        });
+    }
+    void make_async() {
+        order(kBackedUpAt - 4s, [this] {
+            return directory::SetProtection{kDefault,
+                                            keyspace().policy_version,
+                                            {.acknowledge = directory::Acknowledge::kAsync}};
+        });
+    }
+    void pause_the_others(time::Duration when, bool paused) {
+        for (const char* const name : {"eu-west", "asia-pac"}) {
+            order(when, [=, this] {
+                return directory::PauseRegion{kDefault, *state().region_named(name), paused};
+            });
+        }
+    }
+
+    // The nodes lose their power, and start on their disks as of kBackedUpAt.
+    void go_back(const std::vector<std::uint64_t>& nodes, time::Duration down) {
+        for (const std::uint64_t node : nodes) {
+            sim::Node& its = planet().node({node});
+            sim::DiskImage::Backup& backup = backups_[node];
+            at(kBackedUpAt, [&its, &backup](ThreeNodes&) { backup = its.disk().back_up(); });
+            at(kDiskFailsAt, [&its, &backup](ThreeNodes&) {
+                its.crash();
+                its.disk().restore(backup);
+            });
+            at(kDiskFailsAt + down, [&its](ThreeNodes&) { its.start(); });
+        }
+    }
+
+    Task<void> write(node::Running& running) { return ledger_.write(running); }
+
+    // Writes between the backup and the failure, and reads each key once, as soon as it can.
+    // Returns what is wrong with the answers.
+    std::vector<std::string> run_with_ledger(time::Duration reads_from = kDiskFailsAt) {
+        for (time::Duration when = kBackedUpAt; when < kDiskFailsAt - 2s; when += 100ms) {
+            in_tokyo(when, [this](node::Running& running) { return write(running); });
+        }
+        for (time::Duration when = reads_from; when < ends_; when += 1s) {
+            in_tokyo(when, [this](node::Running& running) { return ledger_.read_back(running); });
+        }
+        run();
+        for (const Ledger::Write& write : ledger_.writes()) {
+            EXPECT_TRUE(write.acknowledged && write.at_the_end) << write.key;
+        }
+        return ledger_.judge(time::kHlcMax);
+    }
+
+    [[nodiscard]] std::optional<FailoverCause> first_failover() {
+        const auto& all = keyspace().failovers;
+        return all.empty() ? std::nullopt : std::optional(all.front().cause);
+    }
+    [[nodiscard]] node::Verdict status_at(std::uint64_t node) {
+        return node::judge(node::look(running(node)->directory.state(), running(node)->probes));
+    }
+    [[nodiscard]] int health_of(std::uint64_t node, time::Duration when) const {
+        return std::ranges::find_if(healths(),
+                                    [&](const Health& one) {
+                                        return one.node.value == node &&
+                                               one.at >= sim::TrueTime(when);
+                                    })
+            ->status;
+    }
+
+    // Every replica has what any had a moment ago, and every node has the whole directory.
+    void expect_all_is_well() {
+        for (std::uint64_t node = 1; node <= far(); ++node) {
+            EXPECT_TRUE(status_at(node).healthy) << status_at(node).text;
+            EXPECT_EQ(running(node)->directory.state().revision(), state().revision()) << node;
+            for (const auto& [group, machine] : running(node)->store.machines()) {
+                const partition::Record& record = machine->now();
+                EXPECT_GE(record.seen.newest(), newest_.at(partition_of(record)))
+                    << "node " << node << ", group " << group.value;
+            }
+        }
+    }
+    void expect_writes_go_on() {
+        EXPECT_LE(noticed(far(), kDiskFailsAt, 1h).longest / 1ms, kTakesOverWithin / 1ms);
+        const Noticed since = noticed(far(), kDiskFailsAt + kTakesOverWithin, 1h);
+        EXPECT_GT(since.writes, 4);
+        EXPECT_EQ(since.failed, 0) << since.problem;
+    }
+
+private:
+    static constexpr model::KeyspaceId kDefault{1};
+
+    using Partition = std::pair<model::KeyspaceId, model::SlotId>;
+    static Partition partition_of(const partition::Record& record) {
+        return {record.state.keyspace, record.state.slots.from};
+    }
+    void note_newest() {
+        for (std::uint64_t node = 1; node <= far(); ++node) {
+            if (running(node) == nullptr) {
+                continue;
+            }
+            for (const auto& [group, machine] : running(node)->store.machines()) {
+                time::Hlc& newest = newest_[partition_of(machine->now())];
+                newest = std::max(newest, machine->now().seen.newest());
+            }
+        }
+    }
+
+    std::uint64_t each_;
+    std::map<Partition, time::Hlc> newest_;
+    time::Duration ends_;
+    Ledger ledger_{kDefault, [] { return 0; }};
+    std::map<std::uint64_t, sim::DiskImage::Backup> backups_;
+    std::optional<world::Scope> tasks_;
+};
+
+const std::vector<std::string> kNothingWrong = {};
+
+void expect_deposed(std::uint64_t each) {
+    Disks planet(each, 20s);
+    planet.go_back(planet.region(0), 100ms);
+    EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
+    planet.expect_writes_go_on();
+    planet.expect_all_is_well();
+    EXPECT_TRUE(each > 1 || planet.first_failover() == FailoverCause::kOldDisk);
+}
+
+TEST(OldDisk, ABranchThatIsAheadDeposesItsHome) {
+    expect_deposed(1);
+}
+
+TEST(OldDiskLong, ABranchThatIsAheadDeposesItsHome) {
+    expect_deposed(3);
+}
+
+// It may return before it is deposed for its silence, just after that, or after the failover.
+TEST(OldDiskLong, TheHomeMayReturnAtAnyMoment) {
+    for (time::Duration down = 500ms; down < 6s; down += 500ms) {
+        Disks planet(1, 24s);
+        planet.go_back({1}, down);
+        EXPECT_EQ(planet.run_with_ledger(), kNothingWrong) << down / 1ms;
+        planet.expect_all_is_well();
+    }
+}
+
+TEST(OldDisk, AnAsyncHomeAnswersNothingBeforeItHasCompared) {
+    Disks planet(1, 24s);
+    planet.make_async();
+    planet.go_back({1}, 100ms);
+    EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
+    planet.expect_all_is_well();
+}
+
+// The home writes on until its log is longer than that of the branches.
+TEST(OldDisk, ABranchThatDiffersDeposesItsHome) {
+    Disks planet(1, 40s);
+    planet.make_async();
+    planet.pause_the_others(kDiskFailsAt - 1s, true);
+    planet.go_back({1}, 100ms);
+    planet.pause_the_others(kDiskFailsAt + 15s, false);
+    EXPECT_EQ(planet.run_with_ledger(kDiskFailsAt + 30s), kNothingWrong);
+    EXPECT_EQ(planet.first_failover(), FailoverCause::kOldDisk);
+    planet.expect_all_is_well();
+}
+
+// The leaders of the directory and of the region's groups count on entries that it has lost.
+void expect_follower_catches_up(std::uint64_t each) {
+    Disks planet(each, 14s);
+    planet.order(kBackedUpAt + 1s, [&planet] {
+        return directory::SetLevel{{1}, planet.keyspace().policy_version, model::Level::kEventual};
+    });
+    planet.go_back({2}, 100ms);
+    EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
+    EXPECT_EQ(planet.first_failover(), std::nullopt);
+    planet.expect_all_is_well();
+}
+
+TEST(OldDisk, AFollowerCatchesUpWithoutAFailover) {
+    expect_follower_catches_up(1);
+}
+
+TEST(OldDiskLong, AFollowerCatchesUpWithoutAFailover) {
+    expect_follower_catches_up(3);
+}
+
+// Tokyo is down, so only the home and the standby have the last writes.
+TEST(OldDisk, AStandbyThatTakesOverAfterARestartIsUnverified) {
+    Disks planet(1, 16s);
+    planet.at(kBackedUpAt - 1s, [](ThreeNodes& its) { its.planet().node({3}).crash(); });
+    planet.go_back({2}, 100ms);
+    planet.at(kDiskFailsAt, [](ThreeNodes& its) {
+        its.planet().node({1}).crash();
+        its.planet().node({3}).start();
+    });
+    planet.run();
+    ASSERT_EQ(planet.first_failover(), FailoverCause::kSilence);
+    const directory::Failover& failover = planet.keyspace().failovers.front();
+    EXPECT_TRUE(failover.is_finished() && failover.is_unverified);
+    EXPECT_TRUE(orphans::may_have_lost({failover}, *failover.quorum_kept_until));
+}
+
+// Tokyo is cut off while the home goes to Europe and back. Then it hears only Europe, and its
+// position in the home's first log lies beyond the end of the second.
+TEST(OldDisk, ARelayDoesNotVouchForAPositionOfAnEarlierReign) {
+    Disks planet(1, 20s);
+    const auto set_links = [&planet](void (sim::Fabric::*set)(base::NodeId, base::NodeId)) {
+        for (const std::uint64_t other : {1, 2}) {
+            (planet.planet().fabric().*set)({3}, {other});
+            (planet.planet().fabric().*set)({other}, {3});
+        }
+    };
+    for (time::Duration when = kBackedUpAt; when < kDiskFailsAt - 1s; when += 5ms) {
+        planet.in_tokyo(when, [&planet](node::Running& running) { return planet.write(running); });
+    }
+    planet.at(kDiskFailsAt, [&](ThreeNodes&) { set_links(&sim::Fabric::cut); });
+    planet.go_back({1}, 100ms);
+    std::optional<world::Scope> in_europe;
+    planet.at(kDiskFailsAt + 8s, [&in_europe](ThreeNodes& its) {
+        in_europe.emplace(its.running(2)->world.scheduler());
+        in_europe->spawn("move", ThreeNodes::set_regions(*its.running(2), three_continents()));
+    });
+    planet.at(kDiskFailsAt + 16s, [&](ThreeNodes& its) {
+        its.planet().node({1}).crash();
+        set_links(&sim::Fabric::mend);
+    });
+    std::size_t compared = 0;
+    const auto compare = [&compared](ThreeNodes& its) {
+        for (const auto& [here, tokyo] : its.running(3)->store.machines()) {
+            const auto fresh = its.running(3)->partitions.replicas.freshness_of(here);
+            for (const auto& [there, europe] : its.running(2)->store.machines()) {
+                const partition::Record& record = europe->now();
+                if (record.state.keyspace == tokyo->now().state.keyspace &&
+                    record.state.slots == tokyo->now().state.slots &&
+                    record.tip().reign > tokyo->now().tip().reign) {
+                    ++compared;
+                    EXPECT_TRUE(!fresh || fresh->age > 10s) << "group " << here.value;
+                }
+            }
+        }
+    };
+    for (time::Duration when = 16s; when < 19s; when += 50ms) {
+        planet.at(kDiskFailsAt + when, compare);
+    }
+    planet.run();
+    EXPECT_GT(compared, 0U);
+}
+
+void hang(Disks& planet, const std::vector<std::uint64_t>& nodes, time::Duration length) {
+    for (const std::uint64_t node : nodes) {
+        planet.at(kDiskFailsAt,
+                  [=](ThreeNodes& its) { its.planet().node({node}).disk().hang_for(length); });
+    }
+}
+
+void expect_takeover_from_hanging_disks(std::uint64_t each) {
+    Disks planet(each, 30s);
+    hang(planet, planet.region(0), 20s);
+    planet.at(kDiskFailsAt + 6s, [&planet](ThreeNodes&) {
+        for (const std::uint64_t asked : {std::uint64_t{1}, planet.far()}) {
+            const node::Verdict verdict = planet.status_at(asked);
+            EXPECT_TRUE(!verdict.healthy && verdict.text.contains(" hangs")) << verdict.text;
+        }
+    });
+    EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
+    EXPECT_EQ(planet.health_of(1, kDiskFailsAt + 6s), 503);
+    EXPECT_EQ(planet.health_of(planet.far(), kDiskFailsAt + 6s), 200);
+    EXPECT_EQ(planet.health_of(1, kDiskFailsAt + 22s), 200);
+    ASSERT_EQ(planet.first_failover(), FailoverCause::kCannotWrite);
+    EXPECT_FALSE(planet.keyspace().failovers.front().is_unverified);
+    planet.expect_writes_go_on();
+    planet.expect_all_is_well();
+}
+
+TEST(HangingDisk, TheStandbyTakesOverAndTheNodesSayWhy) {
+    expect_takeover_from_hanging_disks(1);
+}
+
+TEST(HangingDiskLong, TheStandbyTakesOverAndTheNodesSayWhy) {
+    expect_takeover_from_hanging_disks(3);
+}
+
+TEST(HangingDiskLong, OneOfThreeIsReplacedWithinItsRegion) {
+    Disks planet(3, 18s);
+    hang(planet, {1}, 1h);
+    planet.run();
+    planet.expect_writes_go_on();
+    EXPECT_EQ(planet.first_failover(), std::nullopt);
+}
+
+void fill(Disks& planet, std::uint64_t reserve) {
+    planet.at(kDiskFailsAt, [=](ThreeNodes& its) { its.running(1)->room.set_reserve(reserve); });
+}
+
+// Below its reserve a node still writes its log. Below half of it, it does not.
+TEST(FullDisk, TheStandbyTakesOver) {
+    for (const std::uint64_t reserve : {kSimulatedFreeBytes + 1, 4 * kSimulatedFreeBytes}) {
+        Disks planet(1, 18s);
+        fill(planet, reserve);
+        EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
+        EXPECT_EQ(planet.health_of(1, kDiskFailsAt + 2s), 503);
+        EXPECT_EQ(planet.keyspace().failovers.size(), 1);
+        planet.expect_writes_go_on();
+    }
+}
+
+TEST(FullDisk, AnOperatorMovesAnAsyncHome) {
+    Disks planet(1, 18s);
+    planet.make_async();
+    fill(planet, 4 * kSimulatedFreeBytes);
+    planet.in_tokyo(kDiskFailsAt + 2s, [](node::Running& running) -> Task<void> {
+        const auto begun =
+            co_await node::http_call(running.world,
+                                     {.endpoint = "node-3:8009",
+                                      .method = "POST",
+                                      .target = "/v1/regions/us-east/failover?forced=true"},
+                                     time::Budget::starting(running.world.mono_now(), 5s));
+        EXPECT_TRUE(begun && begun->status == 200);
+    });
+    EXPECT_EQ(planet.run_with_ledger(), kNothingWrong);
+    planet.expect_writes_go_on();
+}
+
+#if DISTKV_MUTANTS
+TEST(DiskBugs, AnOldDiskThatIsTrustedLosesWrites) {
+    const base::PlantedBug bug("stream_trusts_an_old_disk");
+    Disks planet(1, 20s);
+    planet.go_back({1}, 100ms);
+    EXPECT_NE(planet.run_with_ledger(), kNothingWrong);
+}
+#endif
+
+}  // namespace
+}  // namespace distkv::scenario::test

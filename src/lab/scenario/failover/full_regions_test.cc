@@ -1,0 +1,162 @@
+// Tests failovers while the disks of other regions than the home are full or hang. Node 1 in
+// us-east is the home, node 2 in eu-west its standby, and node 3 is in asia-pac.
+#include <gtest/gtest.h>
+
+#include "node/cluster_status.h"
+#include "node/http_call.h"
+#include "scenario/nodes/three_nodes_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using world::Task;
+
+constexpr time::Duration kTroubleAt = 25s;
+constexpr const char* kAvailability = "/v1/bdbs/1/availability";
+constexpr const char* kLeaveHome = "/v1/regions/us-east/failover";
+
+// All times count from kTroubleAt.
+class TroubledRegions : public ThreeNodes {
+public:
+    explicit TroubledRegions(time::Duration length)
+        : ThreeNodes(1, kTroubleAt + length, three_continents(), true) {
+        keep_defaults();
+    }
+
+    // The simulated disk has a quarter of this reserve free.
+    void fall_below_half(time::Duration when, std::uint64_t node) {
+        at(kTroubleAt + when, [node](ThreeNodes& its) {
+            its.running(node)->room.set_reserve(std::uint64_t{4} << 40U);
+        });
+    }
+    void to_node(time::Duration when, std::uint64_t node, std::function<void(sim::Node&)> what) {
+        at(kTroubleAt + when, [=](ThreeNodes& its) { what(its.planet().node({node})); });
+    }
+
+    // Asks node 3. The answer is there after run().
+    const node::HttpCallResult& ask(time::Duration when, const char* method, const char* target) {
+        node::HttpCallResult& answer = answers_[answers_.size()];
+        at(kTroubleAt + when, [=, this, &answer](ThreeNodes&) {
+            if (!tasks_) {
+                tasks_.emplace(running(3)->world.scheduler());
+            }
+            tasks_->spawn(
+                "ask",
+                call({.endpoint = "node-3:8009", .method = method, .target = target}, answer));
+        });
+        return answer;
+    }
+
+    [[nodiscard]] std::string verdict() {
+        return node::judge(node::look(running(3)->directory.state(), running(3)->probes)).text;
+    }
+    void expect_home(const char* region) {
+        const directory::State& state = running(3)->directory.state();
+        for (const base::GroupId home : state.branches_in({1})) {
+            EXPECT_EQ(state.find(home)->region, *state.region_named(region)) << home.value;
+            EXPECT_EQ(state.find(home)->deposed, directory::Deposed::kNo) << home.value;
+        }
+    }
+    void expect_writes_from(time::Duration when) {
+        const Noticed since = noticed(3, kTroubleAt + when, 1h);
+        EXPECT_GT(since.writes, 8);
+        EXPECT_EQ(since.failed, 0) << since.problem;
+    }
+
+private:
+    Task<void> call(node::HttpQuestion question, node::HttpCallResult& answer) {
+        world::World& world = running(3)->world;
+        const auto said = co_await node::http_call(world, std::move(question),
+                                                   time::Budget::starting(world.mono_now(), 5s));
+        answer = said.value_or(node::HttpCallResult{});
+    }
+
+    std::map<std::size_t, node::HttpCallResult> answers_;
+    std::optional<world::Scope> tasks_;
+};
+
+void lose_power(sim::Node& node) {
+    node.crash();
+}
+
+void hang_for_good(sim::Node& node) {
+    node.disk().hang_for(1h);
+}
+
+// With a delay, the home is deposed in favour of a standby that is about to be full.
+TEST(FullRegions, TheThirdTakesOverFromAFullHomeAndStandby) {
+    for (const time::Duration delay : {0ms, 300ms}) {
+        TroubledRegions planet(16s);
+        planet.fall_below_half(0s, 1);
+        planet.fall_below_half(delay, 2);
+        planet.run();
+        planet.expect_home("asia-pac");
+        planet.expect_writes_from(12s);
+    }
+}
+
+TEST(FullRegions, TheThirdTakesOverFromADeadHomeWithAFullStandby) {
+    TroubledRegions planet(18s);
+    planet.fall_below_half(0s, 2);
+    planet.to_node(300ms, 1, lose_power);
+    planet.run();
+    planet.expect_home("asia-pac");
+    planet.expect_writes_from(14s);
+    EXPECT_TRUE(planet.verdict().contains("Node 2 has too little room")) << planet.verdict();
+}
+
+TEST(FullRegions, ADirectoryThatCannotCommitIsReported) {
+    TroubledRegions planet(10s);
+    planet.to_node(0s, 2, [](sim::Node& node) { node.disk().set_full(true); });
+    planet.to_node(0s, 1, lose_power);
+    const auto& available = planet.ask(8s, "GET", kAvailability);
+    std::string verdict;
+    planet.at(kTroubleAt + 8s, [&](ThreeNodes&) { verdict = planet.verdict(); });
+    planet.run();
+    EXPECT_EQ(available.status, 503);
+    EXPECT_TRUE(available.body.contains("full disks")) << available.body;
+    EXPECT_TRUE(verdict.starts_with("The disk of node 2 is full, so the directory")) << verdict;
+}
+
+TEST(FullRegions, NoneIsTheTargetOfAFailover) {
+    TroubledRegions planet(5s);
+    planet.fall_below_half(0s, 2);
+    planet.fall_below_half(0s, 3);
+    planet.fall_below_half(1s, 1);
+    const auto& refused = planet.ask(3s, "POST", kLeaveHome);
+    planet.run();
+    EXPECT_TRUE(refused.problem().contains("node 2 in eu-west has too little room"))
+        << refused.body;
+    planet.expect_home("us-east");
+}
+
+TEST(HangingTarget, APlannedFailoverIsRefusedWithTheReason) {
+    TroubledRegions planet(9s);
+    planet.to_node(0s, 2, hang_for_good);
+    planet.fall_below_half(0s, 3);
+    const auto& refused = planet.ask(6s, "POST", kLeaveHome);
+    planet.run();
+    EXPECT_TRUE(refused.problem().contains("the disk of node 2 in eu-west hangs")) << refused.body;
+}
+
+// The failover begins before the hang is noticed.
+TEST(HangingTarget, TheHomeWritesOnAndTheReportSaysWhy) {
+    TroubledRegions planet(18s);
+    planet.to_node(0s, 2, hang_for_good);
+    const auto& begun = planet.ask(1s, "POST", kLeaveHome);
+    const auto& report = planet.ask(7s, "GET", "/v1/failovers");
+    planet.at(kTroubleAt + 12s, [&planet](ThreeNodes&) {
+        planet.expect_home("us-east");
+        planet.expect_writes_from(9s);
+    });
+    const auto& again = planet.ask(12s, "POST", kLeaveHome);
+    planet.run();
+    EXPECT_EQ(begun.status, 200);
+    EXPECT_TRUE(report.body.contains(R"("obstacle":"the disk of node 2 in eu-west hangs")"))
+        << report.body;
+    EXPECT_EQ(again.status, 200);
+    planet.expect_home("asia-pac");
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test

@@ -1,0 +1,185 @@
+// A request that waits through a failover hears whether its session has lost a write.
+#include <gtest/gtest.h>
+
+#include "model/slot.h"
+#include "node/http_call.h"
+#include "scenario/failover/split_brain_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using directory::Acknowledge;
+using world::Task;
+using Commands = std::vector<std::vector<std::string>>;
+
+constexpr time::Duration kOutlastsTheSplit = 35s;
+// By then the old home has lost its permission, so it refuses what it is asked.
+constexpr time::Duration kUntilRefused = 10s;
+
+// Returns the replies, with only the code of an error.
+Task<std::string> replies_to(RespClient& client, Commands commands) {
+    std::string said;
+    for (const auto& reply : co_await client.ask_all(std::move(commands), kOutlastsTheSplit)) {
+        said += said.empty() ? "" : " ";
+        said += !reply ? reply.error().detail.substr(0, reply.error().detail.find(' '))
+                : reply->kind == wire::RespValue::Kind::kInteger ? std::to_string(reply->integer)
+                                                                 : reply->text;
+    }
+    co_return said;
+}
+
+struct Story {
+    Commands writes;  // When Virginia is cut off already. They are acknowledged there.
+    Commands waits;   // These wait until it has returned.
+    std::string heard;
+    std::string value = "old";  // Of `key` afterwards.
+    std::string key = "{a}";
+};
+
+void tell(SplitBrain& shop, const Story& story) {
+    shop.act(SplitBrain::kBefore, SplitBrain::kOldHome, [story](Shopper here) -> Task<void> {
+        world::World& world = here.node.world;
+        const time::MonoTime split = world.mono_now() + SplitBrain::kSplit - SplitBrain::kBefore;
+        RespClient client(world);
+        EXPECT_TRUE((co_await client.connect("node-1:6379", 1s)).has_value());
+        Commands commands = {
+            {"SELECT", "shop"}, {"CONSISTENCY", "strong"}, {"SET", story.key, "old"}};
+        EXPECT_EQ(co_await replies_to(client, commands), "OK OK OK");
+        co_await world.sleep_until(split + 500ms);
+        for (const auto& reply : co_await client.ask_all(story.writes, 1s)) {
+            EXPECT_TRUE(reply.has_value());
+        }
+        co_await world.sleep_until(split + kUntilRefused);
+        EXPECT_EQ(co_await replies_to(client, story.waits), story.heard) << story.waits.back()[0];
+        commands = {{"GET", story.key}};
+        EXPECT_EQ(co_await replies_to(client, commands), story.value) << story.waits.back()[0];
+    });
+}
+
+Task<node::HttpCallResult> ask_virginia(Shopper& here, node::HttpQuestion question) {
+    question.endpoint = "node-1:8009";
+    const auto said = co_await node::http_call(here.node.world, std::move(question),
+                                               here.context(kOutlastsTheSplit).budget);
+    co_return said.value_or(node::HttpCallResult());
+}
+
+std::vector<node::HttpText> token_in(node::HttpCallResult said) {
+    std::erase_if(said.fields, [](const auto& field) { return field.name != "X-DistKV-Session"; });
+    EXPECT_EQ(said.fields.size(), 1U);
+    return said.fields;
+}
+
+// The same story over HTTP. `query` is that of the write that is lost.
+void tell_over_http(SplitBrain& shop, const std::string& query, const node::HttpQuestion& waits) {
+    shop.act(SplitBrain::kSplit + 500ms, SplitBrain::kOldHome, [=](Shopper here) -> Task<void> {
+        node::HttpQuestion question{
+            .method = "PUT", .target = "/v1/kv/shop/h" + query, .body = "1"};
+        node::HttpCallResult said = co_await ask_virginia(here, question);
+        co_await here.node.world.sleep_for(kUntilRefused);
+        question = waits;
+        question.fields = token_in(said);
+        said = co_await ask_virginia(here, question);
+        EXPECT_TRUE(said.body.contains("lost-in-failover")) << waits.target << ": " << said.body;
+        question = {.target = "/v1/kv/shop/h?level=strong", .fields = token_in(said)};
+        said = co_await ask_virginia(here, question);
+        EXPECT_EQ(said.status, 404) << waits.target << ": " << said.body;
+    });
+}
+
+TEST(LostWrites, ARequestThatWaitsIsToldAndNotCarriedOut) {
+    SplitBrain shop(Acknowledge::kAsync, directory::OrphanRule::kReview, 3, 4);
+    const std::vector<std::string> append = {"APPEND", "{a}", "+"};
+    const std::pair<Commands, std::string> requests[] = {
+        {{{"GET", "{a}"}}, "LOST"},
+        {{append}, "LOST"},
+        {{append, {"SET", "b", "1"}, {"GET", "{a}"}}, "LOST LOST LOST"},
+        {{{"MSET", "{a}", "1", "b", "1"}}, "LOST"},
+        {{{"WATCH", "{a}"}}, "LOST"},
+        {{{"MULTI"}, append, {"EXEC"}}, "OK QUEUED LOST"},
+        {{{"EVAL", "return redis.call('APPEND', KEYS[1], '+')", "1", "{a}"}}, "LOST"},
+        {{{"BLPOP", "{a}list", "0"}}, "LOST"},
+        {{{"WITH", "strong", "GET", "{a}"}}, "LOST"},
+        {{{"KEYS", "*"}}, "LOST"},
+        {{{"DBSIZE"}}, "LOST"},
+        {{{"FLUSHDB"}}, "LOST"}};
+    for (const auto& [waits, heard] : requests) {
+        tell(shop, {.writes = {{"SET", "{a}", "new"}}, .waits = waits, .heard = heard});
+    }
+    // This session has lost nothing, and the new home's answer does not change that.
+    tell(shop, {.waits = {{"APPEND", "c", "+"}}, .heard = "4", .value = "old+", .key = "c"});
+    tell_over_http(shop, "", {.method = "PUT", .target = "/v1/kv/shop/h", .body = "2"});
+    tell_over_http(shop, "", {.target = "/v1/kv/shop/h?level=strong"});
+    tell_over_http(shop, "", {.target = "/v1/kv/shop/h?history=true"});
+    tell_over_http(shop, "", {.target = "/v1/keyspaces/shop/keys?level=strong"});
+    shop.play();
+}
+
+// The old home still holds the lost write for some seconds after it has heard of the failover.
+TEST(LostWrites, AreNotShownToASessionThatHasBeenTold) {
+    SplitBrain shop(Acknowledge::kAsync, directory::OrphanRule::kReview);
+    tell(shop, {.writes = {{"SET", "{a}", "new"}, {"CONSISTENCY", "session"}},
+                .waits = {{"APPEND", "{a}", "+"}},
+                .heard = "LOST"});
+    shop.play();
+}
+
+TEST(LostWrites, AtTheLevelQuorumAreToldAndReported) {
+    SplitBrain shop(Acknowledge::kSemiSync, directory::OrphanRule::kReview);
+    tell(shop, {.writes = {{"WITH", "WRITE", "quorum", "SET", "{a}", "new"}},
+                .waits = {{"APPEND", "{a}", "+"}},
+                .heard = "LOST"});
+    tell(shop, {.writes = {{"CONSISTENCY", "WRITE", "quorum"}, {"SET", "{a}", "new"}},
+                .waits = {{"GET", "{a}"}},
+                .heard = "LOST"});
+    tell_over_http(shop, "?write_level=quorum", {.target = "/v1/kv/shop/h?level=strong"});
+    // A session with protected writes only goes through the failover, and never hears of it.
+    shop.act(SplitBrain::kBefore, SplitBrain::kThird, [](Shopper here) -> Task<void> {
+        RespClient client(here.node.world);
+        EXPECT_TRUE((co_await client.connect("node-3:6379", 1s)).has_value());
+        Commands commands = {{"SELECT", "shop"}};
+        EXPECT_EQ(co_await replies_to(client, commands), "OK");
+        commands = {{"INCR", "n"}};
+        for (int count = 1; count <= 30; ++count) {
+            EXPECT_EQ(co_await replies_to(client, commands), std::to_string(count));
+        }
+    });
+    shop.act(SplitBrain::kReturns + 10s, SplitBrain::kOldHome, [](Shopper here) -> Task<void> {
+        const node::HttpQuestion question{.target = "/v1/failovers"};
+        const std::string report = (co_await ask_virginia(here, question)).body;
+        EXPECT_TRUE(report.contains(R"("kept_until":null,"quorum_kept_until":"2)")) << report;
+    });
+    shop.play();
+}
+
+// Tokyo's branch follows the new home, but its copy of the directory is from before the failover.
+TEST(LostWrites, ANodeThatHasNotHeardOfTheFailoverDoesNotAnswerASession) {
+    SplitBrain shop(Acknowledge::kAsync, directory::OrphanRule::kReview);
+    base::Bytes before;
+    time::Hlc lost;
+    shop.act(SplitBrain::kBefore, SplitBrain::kOldHome, [&](Shopper here) -> Task<void> {
+        EXPECT_EQ(co_await here.set("a", "old"), "ok");
+        co_await here.node.world.sleep_for(SplitBrain::kSplit - SplitBrain::kBefore + 500ms);
+        before = here.node.directory.state().encode();
+        model::Request write{.context = here.context(), .ops = {{"a", model::Set{.value = "new"}}}};
+        lost = (co_await here.node.coordinator.execute(write)).value().at;
+    });
+    shop.act(SplitBrain::kTakenOver, SplitBrain::kThird, [&](Shopper here) -> Task<void> {
+        model::Context context = here.context();
+        context.level = model::Level::kSession;
+        context.seen = lost;
+        const std::vector<model::Op> get{{"a", model::Get()}};
+        coordinator::Coordinator& coordinator = here.node.coordinator;
+        EXPECT_TRUE(coordinator.read_now(context, get).has_value()) << "else this shows nothing";
+        EXPECT_TRUE(coordinator.get_now(context, model::slot_of("a"), "a").has_value());
+        const base::Bytes now = here.node.directory.state().encode();
+        here.node.directory.copy().replace(directory::State::decode(before).value());
+        EXPECT_FALSE(coordinator.read_now(context, get).has_value());
+        EXPECT_FALSE(coordinator.get_now(context, model::slot_of("a"), "a").has_value());
+        here.node.directory.copy().replace(directory::State::decode(now).value());
+        co_return;
+    });
+    shop.play();
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test

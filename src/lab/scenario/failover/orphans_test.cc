@@ -1,0 +1,269 @@
+// Each lost write is listed once and takes effect once, whatever happens in between.
+#include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "node/orphan_parts.h"
+#include "orphans/resolve.h"
+#include "scenario/failover/split_brain_test.h"
+#include "world/deadline.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using directory::Acknowledge;
+using directory::OrphanRule;
+using world::Task;
+using Split = SplitBrain;
+
+void lose_five(SplitBrain& shop) {
+    shop.act(Split::kSplit, Split::kOldHome,
+             [](Shopper one) -> Task<void> { EXPECT_EQ(co_await one.add("n", 5), "5"); });
+}
+
+// Plays, and returns the counter and the list.
+std::string ending_of(SplitBrain& shop, time::Duration when = Split::kSettled) {
+    std::string ending;
+    shop.act(when, Split::kThird, [&](Shopper clerk) -> Task<void> {
+        ending = co_await clerk.get("n");
+        ending += " | " + co_await clerk.orphans({"by", "state"});
+    });
+    shop.play();
+    return ending;
+}
+
+// The second increment makes the new home drop the answer to the first.
+std::string retried_at_the_new_home() {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    shop.act(Split::kBefore, Split::kNewHome,
+             [](Shopper one) -> Task<void> { EXPECT_EQ(co_await one.get("n"), "nil"); });
+    shop.act(Split::kSplit, Split::kNewHome, [](Shopper one) -> Task<void> {
+        EXPECT_EQ(co_await one.ask("n", model::Increment{5}, 30s), "5");
+        EXPECT_EQ(co_await one.add("n", 1), "6");
+    });
+    return ending_of(shop);
+}
+
+std::string retried_after_the_listing() {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    model::Request request{.ops = {{"n", model::Increment{5}}}};
+    const auto send = [&request](Shopper one) -> Task<void> {
+        if (request.id.sequence == 0) {
+            request.id = {Split::kOldHome, 77, one.node.clock.stamp_now().value().word};
+        }
+        request.context = one.context();
+        static_cast<void>(co_await one.node.coordinator.execute(request));
+    };
+    shop.act(Split::kSplit, Split::kOldHome, send);
+    shop.act(Split::kSettled - 3s, Split::kOldHome, send);
+    return ending_of(shop);
+}
+
+// Attempts overlap, and each is cancelled at a different step, as by a crash.
+std::string resolved_with_interruptions() {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
+    lose_five(shop);
+    shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
+        const orphans::Parts parts = node::orphan_parts(clerk.node);
+        const auto lists = orphans::List::all(parts);
+        const auto list =
+            std::ranges::find(lists, clerk.context().keyspace, &orphans::List::keyspace);
+        const auto attempt = [&](time::Duration lasts) -> Task<void> {
+            static_cast<void>(co_await world::with_deadline(
+                parts.world.scheduler(), parts.world.mono_now() + lasts,
+                orphans::resolve(parts, *list, {.rule = OrphanRule::kSum})));
+        };
+        world::Scope all(parts.world.scheduler());
+        for (time::Duration lasts = 2s; lasts > 0s; lasts -= 50ms) {
+            all.spawn("attempt", attempt(lasts));
+            co_await parts.world.sleep_for(30ms);
+        }
+        co_await all.join();
+    });
+    return ending_of(shop, Split::kSettled + 6s);
+}
+
+TEST(Orphans, ARetriedRequestIsNoOrphan) {
+    EXPECT_EQ(retried_at_the_new_home(), "6 | ");
+}
+
+TEST(OrphansLong, ALateRetryIsRefused) {
+    EXPECT_EQ(retried_after_the_listing(), "5 | 5 applied");
+}
+
+TEST(OrphansLong, InterruptedResolutionsWriteOnce) {
+    EXPECT_EQ(resolved_with_interruptions(), "5 | 5 applied");
+}
+
+// The operator is far from the list, so its leader often finishes the repair first.
+TEST(Orphans, AnOperatorHearsTheOutcomeWhoeverFinishes) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kReview);
+    static constexpr int kKeys = 8;
+    shop.act(Split::kSplit, Split::kOldHome, [](Shopper one) -> Task<void> {
+        for (int i = 0; i < kKeys; ++i) {
+            EXPECT_EQ(co_await one.add("n" + std::to_string(i), 5), "5");
+        }
+    });
+    shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
+        const auto all = (co_await orphans::list_all(node::orphan_parts(clerk.node))).value();
+        EXPECT_EQ(all.size(), kKeys);
+        for (const orphans::Listed& one : all) {
+            const std::string said =
+                co_await clerk.resolve(R"({"rule":"sum","id":")" + one.id() + "\"}");
+            EXPECT_TRUE(said.contains(R"("applied":1)")) << said;
+            co_await clerk.node.world.sleep_for(70ms);
+        }
+    });
+    shop.play();
+}
+
+TEST(OrphansLong, CrashesLoseNothingAndRepeatNothing) {
+    for (time::Duration later = 4s; later < 9s; later += 1s) {
+        SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+        lose_five(shop);
+        shop.crash(Split::kReturns + later, Split::kOldHome);
+        shop.crash(Split::kReturns + later + 700ms, Split::kNewHome);
+        EXPECT_EQ(ending_of(shop, Split::kSettled + 10s), "5 | 5 applied") << later / 1s;
+    }
+}
+
+// The new home dies for good just after it has become the home of the list.
+TEST(OrphansLong, AListThatHasNoStandbyYetFailsOver) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    lose_five(shop);
+    shop.act(Split::kReturns, Split::kThird, [&shop](Shopper clerk) -> Task<void> {
+        const orphans::Parts parts = node::orphan_parts(clerk.node);
+        while (orphans::List::all(parts).empty()) {
+            co_await clerk.node.world.sleep_for(10ms);
+        }
+        shop.at(0s, [](ThreeNodes& its) { its.planet().node({Split::kNewHome}).crash(); });
+    });
+    EXPECT_EQ(ending_of(shop, Split::kSettled + 25s), "5 | 5 applied");
+}
+
+// The new home takes no writes until the old one is its standby. The old one must first list its
+// orphans.
+TEST(OrphansLong, SyncInTwoRegionsGoesOn) {
+    SplitBrain shop(Acknowledge::kSync, OrphanRule::kSum, 2);
+    shop.act(Split::kSplit, Split::kOldHome, [](Shopper one) -> Task<void> {
+        model::Context alone = one.context();
+        alone.write_level = model::WriteLevel::kQuorum;
+        std::vector<model::Op> add{{"n", model::Increment{2}}};
+        EXPECT_TRUE(
+            (co_await one.node.coordinator.execute({.context = alone, .ops = add})).has_value());
+        EXPECT_EQ(co_await one.add("n", 5), "unknown");
+    });
+    EXPECT_EQ(ending_of(shop), "2 | 2 applied; 5 discarded");
+}
+
+TEST(Orphans, ValuesDeletionsAndLifetimesComeBack) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kNewest);
+    const std::string large(5000, 'x');
+    shop.act(Split::kBefore, Split::kOldHome, [](Shopper one) -> Task<void> {
+        EXPECT_EQ(co_await one.set("text", "a"), "ok");
+        EXPECT_EQ(co_await one.add("count", 1), "1");
+    });
+    shop.act(Split::kSplit, Split::kOldHome, [&](Shopper one) -> Task<void> {
+        const model::Expire hour{.lifetime = {model::Lifetime::Kind::kFor, 3'600'000}};
+        EXPECT_EQ(co_await one.ask("text", model::Remove()), "1");
+        EXPECT_EQ(co_await one.ask("count", model::Remove()), "1");
+        EXPECT_EQ(co_await one.set("large", large), "ok");
+        EXPECT_EQ(co_await one.ask("large", hour), "1");
+    });
+    shop.act(Split::kSettled, Split::kThird, [&](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.orphans({"write", "key", "value_bytes"}),
+                  "delete text; delete count; set large 5000; expire large");
+        EXPECT_EQ(co_await clerk.get("text"), "nil");
+        EXPECT_EQ(co_await clerk.get("count"), "nil");
+        EXPECT_EQ(co_await clerk.get("large"), large);
+        EXPECT_GT(std::stoll(co_await clerk.ask("large", model::GetTimeLeft())), 3'000'000);
+        directory::DropKeyspace drop{clerk.context().keyspace};
+        EXPECT_TRUE(
+            (co_await clerk.node.directory.submit(drop, clerk.context().budget)).has_value());
+        const std::string list = "_orphans." + to_string(drop.keyspace);
+        while (clerk.node.directory.state().keyspace_named(list)) {
+            co_await clerk.node.world.sleep_for(1s);
+        }
+    });
+    shop.play();
+}
+
+TEST(Orphans, LostElementsAreListedAndNoRuleTouchesTheirKeys) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kNewest);
+    const auto call = [](Shopper one, std::vector<base::Bytes> words) -> Task<void> {
+        const base::Bytes key = words[1];
+        static_cast<void>(co_await one.ask(key, model::Call{.words = words, .writes = true}));
+    };
+    shop.act(Split::kBefore, Split::kOldHome, [&](Shopper one) -> Task<void> {
+        co_await call(one, {"HSET", "h", "a", "1", "b", "2"});
+        co_await call(one, {"SADD", "s", "x", "y"});
+    });
+    shop.act(Split::kSplit, Split::kOldHome, [&](Shopper one) -> Task<void> {
+        co_await call(one, {"HSET", "h", "c", "3"});
+        co_await call(one, {"HDEL", "h", "a"});
+        co_await call(one, {"ZADD", "z", "1.5", "m"});
+        EXPECT_EQ(co_await one.ask("s", model::Remove()), "1");
+        EXPECT_EQ(co_await one.set("text", "t"), "ok");
+    });
+    shop.act(Split::kSettled, Split::kThird, [&](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.orphans({"write", "key", "value", "state"}),
+                  R"(elements h hash: set "c" "3" open; elements h hash: remove "a" open; )"
+                  R"(elements z zset: set "m" 1.5 open; delete s open; set text t applied)");
+        EXPECT_EQ(co_await clerk.ask("h", model::Call{.words = {"HLEN", "h"}}), ":2\r\n");
+    });
+    shop.play();
+}
+
+TEST(Orphans, TheStoreTellsWhatTheLogHasLost) {
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    shop.act(Split::kSplit, Split::kOldHome, [](Shopper one) -> Task<void> {
+        EXPECT_EQ(co_await one.set("text", "a"), "ok");
+        EXPECT_EQ(co_await one.add("n", 5), "5");
+        for (int i = 0; i < 200; ++i) {  // Until the store is flushed.
+            EXPECT_EQ(co_await one.set("filler", "f"), "ok");
+        }
+        co_await one.node.world.sleep_for(2s);  // The flush ends.
+
+        one.node.host.set_room(false);  // A full disk cuts all logs.
+        one.node.host.set_room(true);
+    });
+    shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
+        const std::string all =
+            co_await clerk.orphans({"write", "value", "by", "retried", "state"});
+        EXPECT_TRUE(all.starts_with("set a maybe open; increment 5 null maybe open;")) << all;
+        EXPECT_TRUE(all.contains("gap maybe open")) << all;
+        const std::string id = (co_await clerk.orphans({"id"})).substr(0, 20);
+        const std::string done = co_await clerk.resolve(R"({"rule":"newest","id":")" + id + "\"}");
+        EXPECT_EQ(co_await clerk.get("text"), "a") << done;
+        EXPECT_EQ(co_await clerk.get("n"), "nil");
+    });
+    shop.play();
+}
+
+#if DISTKV_MUTANTS
+
+TEST(OrphansLong, ACopyBeforeTheListingIsCaught) {
+    const base::PlantedBug bug("partition_copies_before_listing");
+    SplitBrain shop(Acknowledge::kAsync, OrphanRule::kSum);
+    lose_five(shop);
+    EXPECT_EQ(ending_of(shop), "nil | ");
+}
+
+TEST(OrphansLong, AListedRetryIsCaught) {
+    const base::PlantedBug bug("partition_forgets_retries");
+    EXPECT_EQ(retried_at_the_new_home(), "11 | 5 applied");
+}
+
+TEST(OrphansLong, ALateRetryThatCountsIsCaught) {
+    const base::PlantedBug bug("partition_takes_listed_requests");
+    EXPECT_EQ(retried_after_the_listing(), "10 | 5 applied");
+}
+
+TEST(OrphansLong, ASecondRepairIsCaught) {
+    const base::PlantedBug bug("orphans_repair_under_a_new_id");
+    EXPECT_GT(std::stoll(resolved_with_interruptions()), 5);
+}
+
+#endif
+
+}  // namespace
+}  // namespace distkv::scenario::test

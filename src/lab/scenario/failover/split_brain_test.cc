@@ -1,0 +1,237 @@
+// The three stories of docs/operate/orphans.md, each in async, semi-sync and sync.
+#include "scenario/failover/split_brain_test.h"
+
+#include <gtest/gtest.h>
+
+#include "node/http_call.h"
+#include "node/new_keyspace.h"
+#include "wire/json.h"
+
+namespace distkv::scenario::test {
+
+using directory::Acknowledge;
+using directory::OrphanRule;
+using world::Task;
+
+model::Context Shopper::context(time::Duration patience) const {
+    return {.keyspace = node.directory.state().keyspace_named("shop").value(),
+            .client = {.name = "till-" + to_string(node.world.node())},
+            .budget = time::Budget::starting(node.world.mono_now(), patience)};
+}
+
+Task<std::string> Shopper::ask(std::string key, model::Action action,
+                               time::Duration patience) const {
+    const bool sets = std::holds_alternative<model::Set>(action);
+    std::vector<model::Op> ops{{std::move(key), std::move(action)}};
+    const auto reply =
+        co_await node.coordinator.execute({.context = context(patience), .ops = std::move(ops)});
+    if (!reply) {
+        co_return reply.error().code == base::Errc::kUnknown ? "unknown" : "failed";
+    }
+    const model::OpReply& done = reply->answers.front();
+    if (const auto* number = std::get_if<std::int64_t>(&done.answer)) {
+        co_return std::to_string(*number);
+    }
+    co_return std::get<model::MaybeBytes>(done.answer)
+        .value_or(sets && !done.did_nothing ? "ok" : "nil");
+}
+
+namespace {
+
+Task<std::string> ask_http(const Shopper& shopper, node::HttpQuestion question) {
+    question.endpoint = "node-" + to_string(shopper.node.world.node()) + ":8009";
+    const auto said = co_await node::http_call(shopper.node.world, std::move(question),
+                                               shopper.context(10s).budget);
+    co_return said ? said->body : said.error().detail;
+}
+
+}  // namespace
+
+Task<std::string> Shopper::orphans(std::vector<std::string> members) const {
+    const std::string body = co_await ask_http(*this, {.target = "/v1/orphans?keyspace=shop"});
+    const auto json = wire::parse_json(body);
+    if (!json || json->find("orphans") == nullptr) {
+        co_return body;
+    }
+    std::string text;
+    for (const wire::Json& one : *json->find("orphans")->items()) {
+        text += text.empty() ? "" : ";";
+        for (const std::string& name : members) {
+            if (const wire::Json* const member = one.find(name)) {
+                text += text.empty() ? "" : " ";
+                text += member->text() == nullptr ? member->line() : *member->text();
+            }
+        }
+    }
+    co_return text;
+}
+
+Task<std::string> Shopper::resolve(std::string json) const {
+    return ask_http(*this, {.method = "POST",
+                            .target = "/v1/orphans/resolve",
+                            .body = std::move(json),
+                            .is_json = true});
+}
+
+SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t regions,
+                       std::uint64_t partitions)
+    : ThreeNodes(1, 200s, three_continents(), true) {
+    for (std::uint64_t node = kServers + 1; node <= 2 * kServers; ++node) {
+        at(5s, [node](ThreeNodes& its) { its.planet().node({node}).kill(); });  // Other clients.
+    }
+    act(10s, kOldHome, [=](Shopper here) -> Task<void> {
+        node::Running& its = here.node;
+        node::NewKeyspace shop{.name = "shop", .partitions = partitions};
+        for (const std::string_view name : first_regions(regions)) {
+            shop.regions.push_back(its.directory.state().region_named(name).value());
+        }
+        auto create = node::planned(shop, its.clock, its.directory.state(), its.probes).value();
+        create.protection = {.acknowledge = acknowledge,
+                             .failover = directory::FailoverRule::kAlways,
+                             .orphans = rule};
+        const auto budget = time::Budget::starting(its.world.mono_now(), 5s);
+        EXPECT_TRUE((co_await its.directory.submit(create, budget)).has_value());
+    });
+    // Requests still reach Virginia for a moment, but their answers do not come back.
+    for (const std::uint64_t other : {kNewHome, kThird}) {
+        sim::Fabric& fabric = planet().fabric();
+        at(kSplit - 1ms, [&fabric, other](ThreeNodes&) { fabric.cut({kOldHome}, {other}); });
+        at(kSplit + 300ms, [&fabric, other](ThreeNodes&) { fabric.cut({other}, {kOldHome}); });
+    }
+    at(kReturns, [](ThreeNodes& its) { its.planet().fabric().mend_everything(); });
+}
+
+void SplitBrain::act(time::Duration when, std::uint64_t node, Act what) {
+    ++acts_left_;
+    at(when, [this, node, what = std::move(what)](ThreeNodes&) {
+        ASSERT_NE(running(node), nullptr);
+        scopes_.try_emplace(node, running(node)->world.scheduler())
+            .first->second.spawn("act", perform(what, *running(node)));
+    });
+}
+
+Task<void> SplitBrain::perform(Act what, node::Running& running) {
+    co_await what(Shopper{running});
+    --acts_left_;
+}
+
+void SplitBrain::crash(time::Duration when, std::uint64_t node) {
+    at(when, [this, node](ThreeNodes&) {
+        scopes_.erase(node);
+        planet().node({node}).crash();
+    });
+    at(when + 200ms, [this, node](ThreeNodes&) { planet().node({node}).start(); });
+}
+
+void SplitBrain::play() {
+    planet().run([this] {
+        const bool ends = acts_left_ == 0 || planet().stage().now() > sim::TrueTime(190s);
+        if (ends) {
+            scopes_.clear();
+        }
+        return ends;
+    });
+    EXPECT_EQ(acts_left_, 0U);
+}
+
+namespace {
+
+using Split = SplitBrain;
+
+class SplitBrainLong : public testing::TestWithParam<Acknowledge> {
+protected:
+    // Only async acknowledges a write in the region that is cut off.
+    static std::string if_async(const char* then, const char* otherwise) {
+        return GetParam() == Acknowledge::kAsync ? then : otherwise;
+    }
+
+    // Expects that each region has this value in its own branch at the end.
+    static void expect_everywhere(SplitBrain& shop, const char* key, const std::string& value) {
+        for (std::uint64_t node = 1; node <= kServers; ++node) {
+            shop.act(Split::kSettled + 4s, node, [=](Shopper here) -> Task<void> {
+                model::Context context = here.context();
+                context.level = model::Level::kEventual;
+                std::vector<model::Op> get{{key, model::Get()}};
+                const auto reply = here.node.coordinator.read_now(context, get);
+                EXPECT_EQ(std::get<model::MaybeBytes>(reply.value().value().answers[0].answer),
+                          value)
+                    << "node " << node;
+                co_return;
+            });
+        }
+    }
+};
+
+// A till charges the card if it can claim the order.
+TEST_P(SplitBrainLong, DoubleCharge) {
+    SplitBrain shop(GetParam(), OrphanRule::kFirstWrite);
+    const auto claim = [](const char* charge) {
+        return model::Set{.value = charge, .when = model::Set::When::kAbsent};
+    };
+    shop.act(Split::kSplit, Split::kOldHome, [&](Shopper till) -> Task<void> {
+        EXPECT_EQ(co_await till.ask("order:7", claim("charge-1")), if_async("ok", "unknown"));
+    });
+    shop.act(Split::kTakenOver, Split::kNewHome, [&](Shopper till) -> Task<void> {
+        EXPECT_EQ(co_await till.ask("order:7", claim("charge-2")), "ok");
+    });
+    shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(
+            co_await clerk.orphans({"key", "value", "client", "state", "note"}),
+            "order:7 charge-1 till-1 " + if_async("applied the key is restored; it was 'charge-2'",
+                                                  "discarded it was never acknowledged"));
+    });
+    expect_everywhere(shop, "order:7", if_async("charge-1", "charge-2"));
+    shop.play();
+}
+
+// A till sells the item if the stock does not fall below zero.
+TEST_P(SplitBrainLong, LastItemSoldTwice) {
+    SplitBrain shop(GetParam(), OrphanRule::kReview);
+    shop.act(Split::kBefore, Split::kOldHome,
+             [](Shopper till) -> Task<void> { EXPECT_EQ(co_await till.set("stock", "1"), "ok"); });
+    shop.act(Split::kSplit, Split::kOldHome, [](Shopper till) -> Task<void> {
+        EXPECT_EQ(co_await till.add("stock", -1), if_async("0", "unknown"));
+    });
+    shop.act(Split::kTakenOver, Split::kNewHome,
+             [](Shopper till) -> Task<void> { EXPECT_EQ(co_await till.add("stock", -1), "0"); });
+    shop.act(Split::kSettled, Split::kNewHome, [](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.orphans({"key", "write", "by", "value", "state", "acknowledged"}),
+                  "stock increment -1 0 open " + if_async("maybe", "never"));
+        const std::string order = R"({"keyspace":"shop","rule":"sum"})";
+        EXPECT_TRUE((co_await clerk.resolve(order))
+                        .contains(if_async(R"("applied":1)", R"("discarded":1)")));
+        EXPECT_TRUE((co_await clerk.resolve(order)).contains(R"("applied":0,"discarded":0)"));
+    });
+    expect_everywhere(shop, "stock", if_async("-1", "0"));
+    shop.play();
+}
+
+TEST_P(SplitBrainLong, DivergedCounters) {
+    SplitBrain shop(GetParam(), OrphanRule::kSum);
+    const auto count = [&](time::Duration when, std::uint64_t node, std::int64_t by,
+                           const std::string& answer) {
+        shop.act(when, node, [=](Shopper page) -> Task<void> {
+            EXPECT_EQ(co_await page.add("views", by), answer);
+        });
+    };
+    count(Split::kBefore, Split::kOldHome, 100, "100");
+    count(Split::kSplit, Split::kOldHome, 3, if_async("103", "unknown"));
+    count(Split::kSplit + 200ms, Split::kOldHome, 4, if_async("107", "unknown"));
+    count(Split::kTakenOver, Split::kNewHome, 20, "120");
+    shop.act(Split::kSettled, Split::kThird, [](Shopper clerk) -> Task<void> {
+        EXPECT_EQ(co_await clerk.orphans({"by", "state"}),
+                  if_async("3 applied; 4 applied", "3 discarded; 4 discarded"));
+    });
+    expect_everywhere(shop, "views", if_async("127", "120"));
+    shop.play();
+}
+
+INSTANTIATE_TEST_SUITE_P(, SplitBrainLong,
+                         testing::Values(Acknowledge::kAsync, Acknowledge::kSemiSync,
+                                         Acknowledge::kSync),
+                         [](const auto& each) {
+                             return (std::array{"Async", "SemiSync", "Sync"}).at(each.index);
+                         });
+
+}  // namespace
+}  // namespace distkv::scenario::test

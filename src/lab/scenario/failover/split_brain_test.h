@@ -1,0 +1,60 @@
+// A shop whose home, Virginia, is cut off. Ireland takes over, and Virginia returns.
+#pragma once
+
+#include "scenario/nodes/three_nodes_test.h"
+
+namespace distkv::scenario::test {
+
+// What a client beside one node can do.
+struct Shopper {
+    node::Running& node;
+
+    [[nodiscard]] model::Context context(time::Duration patience = 3s) const;
+    // Returns the answer as text: a value, a number, "ok", "nil", or "unknown" or "failed".
+    world::Task<std::string> ask(std::string key, model::Action action,
+                                 time::Duration patience = 3s) const;
+    world::Task<std::string> get(std::string key) const {
+        return ask(std::move(key), model::Get());
+    }
+    world::Task<std::string> add(std::string key, std::int64_t by) const {
+        return ask(std::move(key), model::Increment{by});
+    }
+    world::Task<std::string> set(std::string key, std::string value) const {
+        return ask(std::move(key), model::Set{.value = std::move(value)});
+    }
+    // Returns those members of each orphan in /v1/orphans: "a b; a b".
+    world::Task<std::string> orphans(std::vector<std::string> members) const;
+    world::Task<std::string> resolve(std::string json) const;
+};
+
+class SplitBrain : public ThreeNodes {
+public:
+    static constexpr std::uint64_t kOldHome = 1;
+    static constexpr std::uint64_t kNewHome = 2;
+    static constexpr std::uint64_t kThird = 3;
+
+    static constexpr time::Duration kBefore = 17s;
+    static constexpr time::Duration kSplit = 20s;
+    static constexpr time::Duration kTakenOver = 38s;
+    static constexpr time::Duration kReturns = 42s;
+    static constexpr time::Duration kSettled = 62s;
+
+    // The shop is in the first `regions` of three. It fails over even with loss.
+    SplitBrain(directory::Acknowledge acknowledge, directory::OrphanRule rule,
+               std::uint64_t regions = 3, std::uint64_t partitions = 1);
+
+    using Act = std::function<world::Task<void>(Shopper)>;
+    void act(time::Duration when, std::uint64_t node, Act what);
+    // The node loses its power, and starts again a moment later.
+    void crash(time::Duration when, std::uint64_t node);
+    // Runs until all acts have ended.
+    void play();
+
+private:
+    world::Task<void> perform(Act what, node::Running& running);
+
+    std::size_t acts_left_ = 0;
+    std::map<std::uint64_t, world::Scope> scopes_;
+};
+
+}  // namespace distkv::scenario::test

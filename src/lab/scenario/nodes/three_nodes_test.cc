@@ -1,0 +1,365 @@
+// Tests what clients notice when a node is asked to stop, a link is cut or a disk is full. Each
+// client stays with one node, whatever happens.
+#include "scenario/nodes/three_nodes_test.h"
+
+#include <algorithm>
+
+#include <gtest/gtest.h>
+
+#include "memory_engine/memory_engine.h"
+#include "node/http_call.h"
+
+namespace distkv::scenario::test {
+
+using base::NodeId;
+using sim::TrueTime;
+using world::Task;
+using world::World;
+
+namespace {
+
+constexpr std::uint64_t kWritersEach = 2;  // Per node.
+constexpr time::Duration kPause = 15ms;
+constexpr time::Duration kBegins = 8s;  // The cluster has formed by then.
+constexpr time::Duration kPatience = 35s;
+constexpr std::size_t kFlushEntries = 100;
+
+std::string host_of(std::uint64_t node) {
+    return "node-" + std::to_string(node);
+}
+
+// Clients of each node stand beside it.
+sim::PlanetOptions planet_of(std::uint64_t seed, time::Duration length, const Regions& regions,
+                             std::uint64_t servers) {
+    return {.seed = seed,
+            .sites = sites_in(regions, 2 * servers),
+            .length = length,
+            .heal_percent = 99,
+            .weather = sim::Weather::calm(),
+            .reactors_per_node = 1};
+}
+
+node::AssemblyOptions options_of(const World& world, std::string region, std::uint64_t servers) {
+    const NodeId node = world.node();
+    const std::string host = host_of(node.value);
+    node::AssemblyOptions options;
+    options.enrolment = {.incarnation = {.bytes = {static_cast<std::uint8_t>(node.value)}},
+                         .region = std::move(region),
+                         .info = {.endpoints = {.peer = host + ":7400", .resp = host + ":6379"},
+                                  .software = "1",
+                                  .feature_level = model::kFeatureLevelKnown},
+                         .founds = {}};
+    if (node == NodeId{1}) {
+        options.enrolment.founds = directory::Bootstrap{.cluster = {1},
+                                                        .name = "three",
+                                                        .feature_level = model::kFeatureLevelKnown,
+                                                        .partitions = 8,
+                                                        .replication_factor = kServers};
+    }
+    for (std::uint64_t other = 1; other <= servers; ++other) {
+        options.contacts.push_back(
+            {.node = {other}, .replica = {}, .endpoint = host_of(other) + ":7400"});
+    }
+    options.open_engine = [](World& its) -> Task<base::Result<std::unique_ptr<storage::Engine>>> {
+        co_return CO_TRY(co_await memory_engine::MemoryEngine::open(its, {}));
+    };
+    options.host.log.segment_bytes = 1 << 20;
+    options.host.log.zeros_ahead = 4096;
+    options.host.flush_bytes = kFlushEntries * multiraft::kEntryBytesMin;
+    options.tier_bytes = 64 << 10;
+    options.resp.endpoint = host + ":6379";
+    options.http.endpoint = host + ":8009";
+    return options;
+}
+
+}  // namespace
+
+ThreeNodes::ThreeNodes(std::uint64_t seed, time::Duration length, Regions regions, bool branches)
+    : regions_(std::move(regions)),
+      servers_(regions_.empty() ? kServers : regions_.size()),
+      branches_(branches),
+      planet_(planet_of(seed, length, regions_, servers_), [this](World& world) {
+          return world.node().value <= servers_ ? serve(world) : use(world);
+      }) {}
+
+// A node that was asked to stop does not restart.
+Task<void> ThreeNodes::serve(World& world) {
+    const bool joins = now() < TrueTime(kBegins);  // Nodes join in the order of their numbers.
+    for (std::uint64_t before = 1; joins && before < world.node().value; ++before) {
+        while (running(before) == nullptr ||
+               running(before)->directory.state().find(NodeId{before}) == nullptr) {
+            co_await world.sleep_for(100ms);
+        }
+    }
+    const std::string region(branches_ ? regions_[world.node().value - 1] : "here");
+    node::AssemblyOptions options = options_of(world, region, servers_);
+    if (region == without_data_) {
+        options.enrolment.info.weight = 0;
+    }
+    const auto ended = co_await node::run(
+        world, std::move(options), [this](node::Running& running) { return accompany(running); });
+    EXPECT_TRUE(ended.has_value());
+    co_await world.sleep_for(24h);
+}
+
+Task<void> ThreeNodes::accompany(node::Running& running) {
+    struct Presence {
+        Presence(node::Running*& its_place, node::Running& its) : place(its_place) { place = &its; }
+        ~Presence() { place = nullptr; }
+        Presence(const Presence&) = delete;
+        Presence& operator=(const Presence&) = delete;
+        node::Running*& place;
+    };
+    const Presence presence(running_[running.world.node()], running);
+    const bool is_first_start = now() < TrueTime(kBegins);
+    if (branches_ && !keeps_defaults_ && running.world.node() == NodeId{1} && is_first_start) {
+        co_await open_branches(running);
+    }
+    co_await running.world.sleep_for(24h);
+}
+
+Task<void> ThreeNodes::open_branches(node::Running& running) {
+    const directory::State& state = running.directory.state();
+    Regions regions = regions_;
+    const auto twice = std::ranges::unique(regions);
+    regions.erase(twice.begin(), twice.end());
+    while (!state.exists()) {
+        co_await running.world.sleep_for(1ms);
+    }
+    if (const auto& [id, keyspace] = *state.contents().keyspaces.begin(); keyspace.spreads) {
+        const auto done = co_await running.directory.submit(
+            directory::SetProtection{
+                id, keyspace.policy_version, {.acknowledge = directory::Acknowledge::kAsync}},
+            time::Budget::starting(running.world.mono_now(), kPatience));
+        EXPECT_TRUE(done.has_value());
+        co_await set_regions(running, Regions(1, regions.front()));
+    }
+    while (state.cluster().regions.size() < regions.size()) {
+        co_await running.world.sleep_for(100ms);
+    }
+    std::erase(regions, without_data_);
+    co_await set_regions(running, std::move(regions));
+}
+
+Task<void> ThreeNodes::set_regions(node::Running& running, Regions regions) {
+    const directory::State& state = running.directory.state();
+    const auto& [id, keyspace] = *state.contents().keyspaces.begin();
+    directory::SetRegions set{
+        .keyspace = id, .expected_version = keyspace.policy_version, .regions = {}};
+    for (const std::string_view name : regions) {
+        set.regions.push_back(state.region_named(name).value());
+    }
+    const auto done = co_await running.directory.submit(
+        std::move(set), time::Budget::starting(running.world.mono_now(), kPatience));
+    EXPECT_TRUE(done.has_value());
+}
+
+Task<void> ThreeNodes::use(World& world) {
+    co_await world.sleep_for(kBegins);
+    world::Scope people(world.scheduler());
+    const std::uint64_t node = world.node().value - servers_;
+    people.spawn("health", ask_health(world, node));
+    for (std::uint64_t client = 0; client < kWritersEach; ++client) {
+        people.spawn("writer", write_through(world, node, client));
+    }
+    co_await people.join();
+}
+
+Task<void> ThreeNodes::write_through(World& world, std::uint64_t node, std::uint64_t client) {
+    RespClient connection(world);
+    for (std::uint64_t n = 0;; ++n) {
+        co_await world.sleep_for(kPause);
+        if (!connection.is_connected() &&
+            !co_await connection.connect(host_of(node) + ":6379", 1s)) {
+            continue;
+        }
+        const std::string key = std::to_string(client) + "-" + std::to_string(n % 100);
+        const std::size_t place = writes_.size();
+        writes_.push_back(
+            {.through = {node}, .begun = now(), .ended = planet_.ends_at(), .problem = {}});
+        const auto said = co_await connection.ask({"SET", key, "v"}, kPatience);
+        writes_[place].ended = now();
+        writes_[place].problem = said ? "" : said.error().detail;
+    }
+}
+
+Task<void> ThreeNodes::ask_health(World& world, std::uint64_t node) {
+    for (;;) {
+        const auto said = co_await node::http_call(
+            world, {.endpoint = host_of(node) + ":8009", .target = "/health"},
+            time::Budget::starting(world.mono_now(), 1s));
+        healths_.push_back({.node = {node}, .at = now(), .status = said ? said->status : 0});
+        co_await world.sleep_for(500ms);
+    }
+}
+
+std::size_t ThreeNodes::led_by(std::uint64_t node) {
+    std::size_t led = 0;
+    if (const node::Running* its = running(node)) {
+        for (const base::GroupId group : its->host.groups()) {
+            led += its->host.find(group)->is_leader() ? 1 : 0;
+        }
+    }
+    return led;
+}
+
+std::uint64_t ThreeNodes::busiest() {
+    std::uint64_t busiest = 1;
+    for (std::uint64_t node = 2; node <= servers_; ++node) {
+        busiest = led_by(node) > led_by(busiest) ? node : busiest;
+    }
+    return busiest;
+}
+
+ThreeNodes::Noticed ThreeNodes::noticed(std::uint64_t node, time::Duration from,
+                                        time::Duration until) const {
+    Noticed noticed;
+    for (const Write& write : writes_) {
+        if (write.through != NodeId{node} || write.ended < TrueTime(from) ||
+            write.begun > TrueTime(until)) {
+            continue;
+        }
+        ++noticed.writes;
+        noticed.longest = std::max(noticed.longest, write.ended - write.begun);
+        if (!write.problem.empty()) {
+            ++noticed.failed;
+            noticed.problem = write.problem;
+        }
+    }
+    return noticed;
+}
+
+namespace {
+
+constexpr time::Duration kTrouble = 10s;  // When it begins.
+
+TEST(ThreeNodes, ClientsOfOthersHardlyNoticeThatANodeIsAskedToStop) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        std::uint64_t leaver = 0;
+        ThreeNodes cluster(seed, kTrouble + 6s);
+        cluster.at(kTrouble, [&leaver](ThreeNodes& its) {
+            leaver = its.busiest();
+            EXPECT_GT(its.led_by(leaver), 1U);
+            its.planet().node({leaver}).stop();
+        });
+        cluster.run();
+        for (std::uint64_t node = 1; node <= kServers; ++node) {
+            const auto noticed = cluster.noticed(node, kTrouble, kTrouble + 6s);
+            if (node != leaver) {
+                EXPECT_GT(noticed.writes, 300U) << "seed " << seed;
+                EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
+                EXPECT_LE(noticed.longest / 1ms, 200) << "seed " << seed << ", node " << node;
+            }
+        }
+    }
+}
+
+TEST(ThreeNodes, WhereALinkIsCutQuestionsGoRoundByTheThird) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        ThreeNodes cluster(seed, kTrouble + 8s);
+        const NodeId one{1 + seed % 3};
+        const NodeId other{1 + (seed + 1) % 3};
+        cluster.at(kTrouble, [one, other, seed](ThreeNodes& its) {
+            its.planet().fabric().cut(one, other);
+            if (seed % 2 == 0) {
+                its.planet().fabric().cut(other, one);
+            }
+        });
+        cluster.run();
+        for (std::uint64_t node = 1; node <= kServers; ++node) {
+            const auto noticed = cluster.noticed(node, kTrouble, kTrouble + 8s);
+            EXPECT_GT(noticed.writes, 300U) << "seed " << seed;
+            EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
+            EXPECT_LE(noticed.longest / 1ms, 2000) << "seed " << seed << ", node " << node;
+        }
+        for (const auto& health : cluster.healths()) {
+            EXPECT_TRUE(health.at < TrueTime(kTrouble) || health.status == 200)
+                << "seed " << seed << ", node " << to_string(health.node) << ": " << health.status
+                << " after " << (health.at - TrueTime(kTrouble)) / 1ms << " ms";
+        }
+    }
+}
+
+// The free space of the simulated disk is constant, so the test changes the reserve instead.
+TEST(ThreeNodes, AFullDiskKeepsNobodyFromWriting) {
+    constexpr std::uint64_t kFree = std::uint64_t{1} << 40U;
+    constexpr time::Duration kFullFrom = kTrouble + 2s;
+    constexpr time::Duration kRoomAgain = kTrouble + 5s;
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        ThreeNodes cluster(seed, kRoomAgain + 5s);
+        std::uint64_t victim = 0;
+        std::uint64_t entries = 0;
+        const auto applied = [&cluster](std::uint64_t node) {
+            return cluster.running(node)->host.counts().entries_applied;
+        };
+        cluster.at(kTrouble, [&victim](ThreeNodes& its) {
+            victim = its.busiest();
+            its.running(victim)->room.set_reserve(kFree + 1);
+        });
+        cluster.at(kFullFrom, [&](ThreeNodes& its) {
+            EXPECT_EQ(its.led_by(victim), 0U) << "seed " << seed;
+            its.running(victim)->room.set_reserve(4 * kFree);
+        });
+        cluster.at(kFullFrom + 1s, [&](ThreeNodes&) { entries = applied(victim); });
+        cluster.at(kRoomAgain, [&](ThreeNodes& its) {
+            EXPECT_LE(applied(victim), entries + 10) << "its log grows; seed " << seed;
+            its.running(victim)->room.set_reserve(0);
+        });
+        cluster.at(kRoomAgain + 3s, [&](ThreeNodes&) {
+            EXPECT_GT(applied(victim), entries + 100) << "it does not catch up; seed " << seed;
+        });
+        cluster.run();
+        for (std::uint64_t node = 1; node <= kServers; ++node) {
+            const auto noticed = cluster.noticed(node, kTrouble, kRoomAgain + 5s);
+            EXPECT_GT(noticed.writes, 300U) << "seed " << seed;
+            EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
+            EXPECT_LE(noticed.longest / 1ms, 1000) << "seed " << seed << ", node " << node;
+        }
+    }
+}
+
+// The nodes are farther apart than any places on Earth, so a lease has expired when it arrives.
+TEST(ThreeNodes, WritesGoOnHoweverFarNodesAreApart) {
+    for (std::uint64_t seed = 1; seed <= 2; ++seed) {
+        ThreeNodes cluster(seed, kTrouble + 40s);
+        cluster.at(kTrouble, [](ThreeNodes& its) {
+            for (const std::uint64_t one : {1, 2, 3}) {
+                its.planet().fabric().set_link({one}, {1 + one % 3}, {.delay = 300ms});
+                its.planet().fabric().set_link({1 + one % 3}, {one}, {.delay = 300ms});
+            }
+        });
+        cluster.run();
+        for (std::uint64_t node = 1; node <= kServers; ++node) {
+            const auto noticed = cluster.noticed(node, kTrouble + 10s, kTrouble + 40s);
+            EXPECT_GT(noticed.writes, 20U) << "seed " << seed;
+            EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
+        }
+    }
+}
+
+// The bound holds for all partitions of a node together. Otherwise it would grow with their number.
+TEST(ThreeNodes, AStartAppliesAgainWhatIsNewAndNoMore) {
+    constexpr time::Duration kLook = 50ms;
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        ThreeNodes cluster(seed, kTrouble + 5s);
+        std::vector<std::uint64_t> applied;  // Sampled since the restart.
+        cluster.at(kTrouble, [](ThreeNodes& its) {
+            EXPECT_GT(its.running(1)->host.counts().entries_applied, 6 * kFlushEntries);
+            its.planet().node({1}).crash();
+            its.planet().node({1}).start();
+        });
+        for (time::Duration after = kLook; after < 5s; after += kLook) {
+            cluster.at(kTrouble + after, [&applied](ThreeNodes& its) {
+                if (const node::Running* back = its.running(1)) {
+                    applied.push_back(back->host.counts().entries_applied);
+                }
+            });
+        }
+        cluster.run();
+        ASSERT_GT(applied.size(), 10U) << "seed " << seed;
+        EXPECT_LE(applied.at(1), 3 * kFlushEntries) << "seed " << seed;
+    }
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test

@@ -1,0 +1,110 @@
+// The nodes and clients of a run of partitions.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "clock/durable_clock.h"
+#include "coordinator/coordinator.h"
+#include "directory/state.h"
+#include "partition/partitions.h"
+#include "peer/calls.h"
+#include "workloads/support/kv_history.h"
+#include "scenario/partition/run.h"
+
+namespace distkv::scenario {
+
+class PartitionCluster {
+public:
+    explicit PartitionCluster(const PartitionRun& run);
+
+    void settle_on(sim::Planet& planet);
+    world::Task<void> run_node(world::World& world);
+    void finish();
+
+    [[nodiscard]] std::vector<sim::Site> sites() const;
+    [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
+    [[nodiscard]] const sim::Operations& operations() const { return operations_; }
+    [[nodiscard]] const PartitionCounts& counts() const { return counts_; }
+
+private:
+    // The parts of a running node.
+    struct Node {
+        Node(PartitionCluster& its_cluster, world::World& its_world, partition::Store& its_store);
+        ~Node();
+        Node(const Node&) = delete;
+        Node& operator=(const Node&) = delete;
+
+        PartitionCluster& cluster;
+        world::World& world;
+        partition::Store& store;
+        world::Switchboard switchboard;
+        peer::Calls calls;
+        multiraft::Host* host = nullptr;
+        clock::DurableClock* clock = nullptr;
+        partition::Partitions* partitions = nullptr;
+        coordinator::Coordinator* coordinator = nullptr;
+    };
+
+    // partition_cluster.cc
+    world::Task<base::Result<void>> run_once(world::World& world);
+    world::Task<base::Result<void>> create_groups(world::World& world, multiraft::Host& host);
+    world::Task<void> reconciler(Node& node);
+    world::Task<void> auditor(Node& node);
+    void found_directory();
+    [[nodiscard]] std::optional<world::Address> address_of(base::GroupId group,
+                                                           raft::ReplicaId replica) const;
+    [[nodiscard]] partition::GroupState state_of(base::GroupId group) const;
+    [[nodiscard]] std::int64_t now() const;
+    [[nodiscard]] bool is_quiet() const;
+
+    // partition_clients.cc
+    struct Client {
+        Node& node;
+        std::uint64_t number;
+    };
+    world::Task<void> client(Node& node, std::uint64_t number);
+    world::Task<void> use_register(Client& client);
+    world::Task<void> use_counter(Client& client);
+    world::Task<void> use_pair(Client& client);
+    world::Task<void> use_lifetime(Client& client);
+    world::Task<void> glance(Client& client);
+    world::Task<void> look_back(Client& client);
+    // Any error other than kUnknown means that nothing happened.
+    world::Task<base::Result<model::Reply>> ask(Client& client, std::vector<model::Op> ops);
+    [[nodiscard]] base::GroupId group_of(base::ByteView key) const;
+    void judge_stamp(base::GroupId group, time::Hlc before, bool writes, const model::Reply& reply);
+    void note(const base::Result<model::Reply>& outcome);
+
+    PartitionRun run_;
+    base::Rng rng_;
+    sim::Planet* planet_ = nullptr;
+    multiraft::HostOptions options_;
+    std::uint64_t partitions_;
+    std::uint32_t would_block_ppm_;
+    std::uint32_t stall_ppm_;
+
+    directory::State directory_;  // Shared by all nodes. It never changes during the run.
+    model::KeyspaceId keyspace_;
+    std::vector<base::GroupId> groups_;
+
+    std::map<base::NodeId, Node*> up_;
+    PartitionHistory history_;
+    std::uint64_t next_value_ = 1;
+    std::map<std::uint64_t, std::uint64_t> last_seen_;  // By register, for compare-and-set.
+    struct State {
+        base::GroupId group;
+        std::uint64_t index = 0;
+        auto operator<=>(const State&) const = default;
+    };
+    std::map<State, std::map<base::NodeId, std::string>> sums_;
+    std::map<base::GroupId, time::Hlc> newest_;  // The newest stamp in any reply.
+    sim::Operations operations_;
+    PartitionCounts counts_;
+    std::vector<std::string> violations_;
+};
+
+}  // namespace distkv::scenario

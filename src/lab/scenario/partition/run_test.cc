@@ -1,0 +1,130 @@
+// Partitions under swarm faults: no violation, the same hash twice, and every planted bug caught.
+#include "scenario/partition/run.h"
+
+#include <cstdlib>
+#include <iostream>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "base/slowness.h"
+#include "workloads/support/kv_history.h"
+#include "scenario/swarm_test.h"
+
+namespace distkv::scenario {
+namespace {
+
+using namespace std::chrono_literals;
+
+PartitionRun run_of(std::uint64_t seed) {
+    constexpr std::size_t kNodes[] = {1, 3, 5};
+    return {.seed = seed, .nodes = kNodes[seed % 3]};
+}
+
+TEST(PartitionRun, ASwarmKeepsItsPromises) {
+    const std::uint64_t first = asked_for("DISTKV_PARTITION_FIRST", 1);
+    const std::uint64_t seeds = asked_for("DISTKV_PARTITION_SEEDS", base::kSlowness == 1 ? 30 : 6);
+    sim::SwarmReport swarm;
+    PartitionCounts all;
+    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+        const PartitionReport report = run_partitions(run_of(seed));
+        EXPECT_EQ(first_violation(report), "") << "seed " << seed;
+        swarm.add(report);
+        all.acknowledged += report.counts.acknowledged;
+        all.after_healing += report.counts.after_healing;
+        all.retried += report.counts.retried;
+        all.pasts_read += report.counts.pasts_read;
+        all.operations_judged += report.counts.operations_judged;
+        all.undecided += report.counts.undecided;
+        all.states_compared += report.counts.states_compared;
+    }
+    std::cout << all.acknowledged << " acknowledged, " << all.after_healing
+              << " of them after the healing, " << all.retried << " sent again, " << all.pasts_read
+              << " read of the past, " << all.operations_judged << " judged, " << all.undecided
+              << " keys undecided, " << all.states_compared << " states compared, "
+              << swarm.events() << " events\n";
+    EXPECT_GT(all.acknowledged, 500 * seeds);
+    EXPECT_GT(all.retried, seeds);
+    EXPECT_GT(all.pasts_read, 50 * seeds);
+    EXPECT_GT(all.states_compared, 2 * seeds);
+    EXPECT_LT(all.undecided, seeds);
+    EXPECT_TRUE(swarm.enough_definite());
+}
+
+TEST(PartitionRun, KeysGoOnceAndForAllThoughNobodyWrites) {
+    for (std::uint64_t seed = 1; seed <= base::seeds_here(30); ++seed) {
+        PartitionRun run = run_of(seed);
+        run.only_lifetimes = true;
+        EXPECT_EQ(first_violation(run_partitions(run)), "") << "seed " << seed;
+    }
+}
+
+TEST(PartitionRun, ASeedGivesTheSameHashTwice) {
+    for (const std::uint64_t seed : {1, 8, 43}) {
+        PartitionRun run = run_of(seed);
+        run.length = 20s;
+        EXPECT_EQ(run_partitions(run).trace_hash, run_partitions(run).trace_hash);
+    }
+}
+
+TEST(PartitionHistory, AGlanceShowsWhatWasThereAtTheTimeThatItNames) {
+    const auto verdict_on = [](std::optional<std::uint64_t> read, std::uint64_t at) {
+        PartitionHistory history;
+        history.stamps[1] = {{100, {10}}, {200, {20}}};  // Two values, and when they were set.
+        history.glances = {{.key = 1, .read = read, .at = {at}}};
+        return !history.judge(0).violations.empty();
+    };
+    EXPECT_FALSE(verdict_on({}, 9));
+    EXPECT_FALSE(verdict_on(100, 19));
+    EXPECT_FALSE(verdict_on(200, 25));
+    EXPECT_FALSE(verdict_on(300, 25)) << "whoever set it never heard when";
+    EXPECT_TRUE(verdict_on({}, 10)) << "too old";
+    EXPECT_TRUE(verdict_on(100, 20)) << "too old";
+    EXPECT_TRUE(verdict_on(200, 19)) << "from later";
+}
+
+#if DISTKV_MUTANTS
+
+struct Planted {
+    const char* bug;
+    const char* caught_by;  // Part of what the judge says.
+    bool only_lifetimes = false;
+};
+
+class PartitionRunMutants : public testing::TestWithParam<Planted> {};
+
+TEST_P(PartitionRunMutants, AreCaught) {
+    const base::PlantedBug bug(GetParam().bug);
+    for (std::uint64_t seed = 1; seed <= 400; ++seed) {
+        PartitionRun run = run_of(seed);
+        run.only_lifetimes = GetParam().only_lifetimes;
+        const PartitionReport report = run_partitions(run);
+        if (first_violation(report).find(GetParam().caught_by) != std::string::npos &&
+            !report.violations.empty()) {
+            std::cout << GetParam().bug << ": caught at seed " << seed << ": "
+                      << report.violations.front() << '\n';
+            return;
+        }
+    }
+    FAIL() << GetParam().bug << " went unnoticed";
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Partitions, PartitionRunMutants,
+    testing::Values(Planted{"partition_forgets_proposals", "not linearizable"},
+                    Planted{"partition_ignores_overlay", "not linearizable"},
+                    Planted{"partition_answers_the_neighbour", ""},
+                    Planted{"partition_gets_without_lease", "not linearizable"},
+                    Planted{"partition_expires_beyond_ceiling", "came back", true},
+                    Planted{"partition_stamps_go_back", "was stamped after"},
+                    Planted{"partition_claims_to_be_recent", "a replica showed"},
+                    Planted{"partition_answers_too_early", "a replica showed"},
+                    Planted{"partition_past_stays_open", "as it was before"},
+                    Planted{"coordinator_forgets_attempts", "not linearizable"}),
+    [](const auto& info) { return std::string(info.param.bug); });
+
+#endif
+
+}  // namespace
+}  // namespace distkv::scenario

@@ -1,0 +1,132 @@
+// The surroundings of simulated Raft groups. A directory knows where each replica is, clients read
+// and write, and a director moves members and replaces lost ones.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "history/linearizability.h"
+#include "multiraft/host.h"
+#include "scenario/raft/checker.h"
+#include "scenario/raft/run.h"
+#include "scenario/raft/register_machine.h"
+#include "sim/planet.h"
+
+namespace distkv::scenario {
+
+class RaftCluster {
+public:
+    explicit RaftCluster(const RaftRun& run);
+
+    // Call this before the planet runs.
+    void settle_on(sim::Planet& planet);
+
+    // What each node runs.
+    world::Task<void> run_node(world::World& world);
+
+    // look() runs after every event, and finish() after the last one.
+    void look();
+    void finish();
+
+    [[nodiscard]] std::vector<sim::Site> sites() const;
+    [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
+    [[nodiscard]] const sim::Operations& operations() const { return operations_; }
+    [[nodiscard]] RaftCounts counts() const;
+
+private:
+    using Replica = std::pair<multiraft::GroupId, raft::ReplicaId>;
+
+    // An order of the director to a node.
+    struct Order {
+        multiraft::GroupSpec create;  // The replica to create or destroy.
+        bool destroys = false;
+    };
+    struct Running {  // Registers a host while it is up.
+        Running(RaftCluster& cluster, world::World& its_world, multiraft::Host& its_host);
+        ~Running();
+        Running(const Running&) = delete;
+        Running& operator=(const Running&) = delete;
+
+        RaftCluster& cluster;
+        world::World& world;
+        multiraft::Host& host;
+        std::uint64_t boot;
+    };
+    struct Known {  // A replica's entry in the directory.
+        base::NodeId node;
+        bool dead = false;  // It will never answer again.
+        sim::TrueTime made{};
+    };
+
+    // raft_cluster.cc
+    [[nodiscard]] multiraft::HostOptions host_options() const;
+    [[nodiscard]] multiraft::HostServices services(world::World& world);
+    world::Task<void> run_host(world::World& world, multiraft::Host& host);
+    world::Task<void> reconciler(world::World& world, multiraft::Host& host);
+    world::Task<void> give_up(world::World& world, base::Error why);
+    world::Task<bool> obey(multiraft::Host& host, const Order& order);
+    world::Task<void> bury_lost(base::NodeId node, multiraft::Host& host);
+    void violated(std::string what);
+    void tell(const Running& running);
+    void tell_sent(multiraft::GroupId group, const raft::Message& message);
+    [[nodiscard]] sim::TrueTime now() const { return planet_->stage().now(); }
+
+    // raft_clients.cc
+    world::Task<void> client(world::World& world, multiraft::Host& host, multiraft::GroupId group);
+    world::Task<void> operate(world::World& world, multiraft::Host& host, multiraft::GroupId group,
+                              bool leads);
+    world::Task<base::Result<history::Op>> write(multiraft::Host& host, multiraft::GroupId group,
+                                                 history::Op op);
+    world::Task<base::Result<history::Op>> read(world::World& world, multiraft::Host& host,
+                                                multiraft::GroupId group, history::Op op);
+    void judge_history();
+
+    // raft_director.cc
+    world::Task<void> director(world::World& world, multiraft::Host& host);
+    world::Task<void> direct(world::World& world, multiraft::Host& host, multiraft::GroupId group);
+    [[nodiscard]] std::optional<raft::Change> choose_change(base::Rng& rng,
+                                                            const multiraft::GroupView& group);
+    [[nodiscard]] std::optional<raft::Change> add_somebody(base::Rng& rng,
+                                                           const multiraft::GroupView& group);
+    world::Task<void> clear_away(multiraft::Host& host, multiraft::GroupId group);
+    [[nodiscard]] raft::Member new_replica(multiraft::GroupId group, base::NodeId node);
+
+    // raft_alive.cc
+    [[nodiscard]] bool can_work(multiraft::GroupId group) const;
+    [[nodiscard]] bool hears(base::NodeId a, base::NodeId b) const;
+    void check_alive();
+
+    RaftRun run_;
+    base::Rng rng_;
+    sim::Planet* planet_ = nullptr;
+    multiraft::HostOptions options_;
+    std::size_t groups_ = 1;
+    bool is_lan_ = true;
+    RaftJudge judge_;
+
+    std::map<base::NodeId, Running*> running_;
+    std::map<Replica, Known> directory_;
+    std::map<base::NodeId, std::deque<Order>> orders_;
+    std::map<base::NodeId, int> failed_starts_;
+    std::set<base::NodeId> damaged_disks_;
+    bool disks_rot_ = false;  // This run's weather damages disks until the healing.
+    std::uint64_t next_replica_ = 1;
+    std::uint64_t boots_ = 0;
+
+    std::vector<history::Op> history_;
+    std::vector<bool> in_history_;  // False if it never happened, or is an unanswered read.
+    std::uint64_t next_value_ = 1;
+    std::map<multiraft::GroupId, sim::TrueTime> last_write_;
+    sim::Operations operations_;
+    RaftCounts counts_;
+    std::map<Replica, std::string> told_;
+    std::vector<std::string> violations_;
+};
+
+}  // namespace distkv::scenario

@@ -1,0 +1,188 @@
+// Three nodes stand in Virginia, Ireland and Tokyo. These tests check what their clients notice
+// when a continent dies, a cable is cut or a node restarts.
+#include <map>
+#include <set>
+
+#include <gtest/gtest.h>
+
+#include "control/directory_client.h"
+#include "node/cluster_status.h"
+#include "scenario/nodes/three_nodes_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+using base::GroupId;
+using base::NodeId;
+
+constexpr NodeId kVirginia{1};
+constexpr NodeId kIreland{2};
+constexpr NodeId kTokyo{3};
+constexpr time::Duration kTrouble = 25s;  // When it begins.
+
+// One-way delays, as measured between the regions of a cloud.
+struct Ways {
+    time::Duration virginia_ireland = 40ms;
+    time::Duration virginia_tokyo = 72ms;
+    time::Duration ireland_tokyo = 106ms;
+};
+
+class Continents : public ThreeNodes {
+public:
+    Continents(std::uint64_t seed, time::Duration length, const Ways& ways = {})
+        : ThreeNodes(seed, length, three_continents()) {
+        set_way(kVirginia, kIreland, ways.virginia_ireland);
+        set_way(kVirginia, kTokyo, ways.virginia_tokyo);
+        set_way(kIreland, kTokyo, ways.ireland_tokyo);
+    }
+
+    // Returns the partitions that this node leads, without the directory's group.
+    [[nodiscard]] std::set<GroupId> led_in(NodeId place) {
+        std::set<GroupId> led;
+        if (const node::Running* its = running(place.value)) {
+            for (const GroupId group : its->host.groups()) {
+                if (group != control::kDirectoryGroup && its->host.find(group)->is_leader()) {
+                    led.insert(group);
+                }
+            }
+        }
+        return led;
+    }
+
+    // Returns the sum of the terms of all groups on this node.
+    [[nodiscard]] std::uint64_t terms_in(NodeId place) {
+        std::uint64_t terms = 0;
+        for (const GroupId group : running(place.value)->host.groups()) {
+            terms += running(place.value)->host.find(group)->core.term();
+        }
+        return terms;
+    }
+
+    void set_cable(bool works) {
+        const auto set = [&](NodeId from, NodeId to) {
+            works ? planet().fabric().mend(from, to) : planet().fabric().cut(from, to);
+        };
+        set(kVirginia, kIreland);
+        set(kIreland, kVirginia);
+    }
+
+private:
+    void set_way(NodeId one, NodeId other, time::Duration way) {
+        planet().fabric().set_link(one, other, {.delay = way});
+        planet().fabric().set_link(other, one, {.delay = way});
+    }
+};
+
+constexpr std::size_t kPartitions = 8;
+
+TEST(Continents, SurvivorsFarApartAgreeOnLeaders) {
+    for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+        Continents cluster(seed, kTrouble + 11s, {.ireland_tokyo = 300ms});
+        std::uint64_t terms = 0;
+        cluster.at(kTrouble, [&](ThreeNodes& its) {
+            terms = cluster.terms_in(kIreland);
+            its.planet().node(kVirginia).crash();
+        });
+        cluster.at(kTrouble + 10s, [&](ThreeNodes&) {
+            EXPECT_EQ(cluster.led_in(kIreland).size() + cluster.led_in(kTokyo).size(), kPartitions)
+                << "seed " << seed;
+            EXPECT_LE(cluster.terms_in(kIreland) - terms, 8U) << "seed " << seed;
+        });
+        cluster.run();
+    }
+}
+
+TEST(Continents, LeadersGoToTheNearestPlaceAndComeBack) {
+    std::size_t went_far = 0;
+    std::size_t went = 0;
+    for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+        Continents cluster(seed, kTrouble + 20s);
+        std::set<GroupId> home;
+        std::set<GroupId> of_tokyo;
+        cluster.at(kTrouble, [&](ThreeNodes& its) {
+            home = cluster.led_in(kVirginia);
+            of_tokyo = cluster.led_in(kTokyo);
+            EXPECT_GE(home.size(), 2U);
+            its.planet().node(kVirginia).crash();
+        });
+        cluster.at(kTrouble + 6s, [&](ThreeNodes&) {
+            EXPECT_EQ(cluster.led_in(kIreland).size() + cluster.led_in(kTokyo).size(), kPartitions)
+                << "seed " << seed;
+            went += home.size();
+            went_far += cluster.led_in(kTokyo).size() - of_tokyo.size();
+        });
+        cluster.at(kTrouble + 8s, [](ThreeNodes& its) { its.planet().node(kVirginia).start(); });
+        cluster.run();
+        EXPECT_EQ(cluster.led_in(kVirginia), home) << "seed " << seed;
+    }
+    EXPECT_LE(went_far, went / 4) << "of " << went;
+}
+
+TEST(Continents, ACutCableIsNamedAndKeepsNobodyWaiting) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        Continents cluster(seed, kTrouble + 18s);
+        cluster.at(kTrouble, [&](ThreeNodes&) { cluster.set_cable(false); });
+        cluster.at(kTrouble + 11s, [seed](ThreeNodes& its) {
+            for (std::uint64_t node = 1; node <= kServers; ++node) {
+                const node::Running& here = *its.running(node);
+                const node::Verdict said =
+                    node::judge(node::look(here.directory.state(), here.probes));
+                EXPECT_TRUE(said.text.starts_with("Nodes 1 and 2 do not hear each other"))
+                    << "seed " << seed << ", node " << node << ": " << said.text;
+            }
+        });
+        cluster.at(kTrouble + 12s, [&](ThreeNodes&) { cluster.set_cable(true); });
+        cluster.run();
+        for (std::uint64_t node = 1; node <= kServers; ++node) {
+            const auto noticed = cluster.noticed(node, kTrouble, kTrouble + 18s);
+            EXPECT_GT(noticed.writes, 50U) << "seed " << seed;
+            EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
+            EXPECT_LE(noticed.longest / 1ms, 1500) << "seed " << seed << ", node " << node;
+        }
+        for (const auto& health : cluster.healths()) {
+            EXPECT_TRUE(health.at < sim::TrueTime(kTrouble) || health.status == 200)
+                << "seed " << seed << ", node " << to_string(health.node) << ": " << health.status
+                << " after " << (health.at - sim::TrueTime(kTrouble)) / 1ms << " ms";
+        }
+    }
+}
+
+TEST(Continents, ARestartIsHardlyNoticedFarAway) {
+    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+        const NodeId leaver{1 + seed % kServers};
+        Continents cluster(seed, kTrouble + 20s);
+        cluster.at(kTrouble, [leaver](ThreeNodes& its) { its.planet().node(leaver).stop(); });
+        cluster.at(kTrouble + 6s, [leaver](ThreeNodes& its) { its.planet().node(leaver).start(); });
+        cluster.run();
+        for (std::uint64_t node = 1; node <= kServers; ++node) {
+            const auto noticed = cluster.noticed(node, kTrouble, kTrouble + 20s);
+            if (NodeId{node} != leaver) {
+                EXPECT_EQ(noticed.failed, 0U) << "seed " << seed << ": " << noticed.problem;
+                EXPECT_LE(noticed.longest / 1ms, 1500) << "seed " << seed << ", node " << node;
+            }
+        }
+    }
+}
+
+// Every round trip takes a third of a second, so a write after a pause takes over a second.
+TEST(Continents, NobodyGivesUpWhatOnlyTakesItsTime) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        Continents cluster(seed, kTrouble + 30s, {170ms, 170ms, 170ms});
+        std::map<std::uint64_t, std::uint64_t> retries;
+        const auto retries_of = [&](std::uint64_t node) {
+            return cluster.running(node)->coordinator.counts().retries;
+        };
+        cluster.at(kTrouble + 15s, [&](ThreeNodes&) {
+            for (std::uint64_t node = 1; node <= kServers; ++node) {
+                retries[node] = retries_of(node);
+            }
+        });
+        cluster.run();
+        for (const auto& [node, before] : retries) {
+            EXPECT_EQ(retries_of(node), before) << "seed " << seed << ", node " << node;
+        }
+    }
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test

@@ -1,0 +1,43 @@
+// A home keeps its log for the branches that have not taken it yet.
+#include <gtest/gtest.h>
+
+#include "scenario/nodes/three_nodes_test.h"
+
+namespace distkv::scenario::test {
+namespace {
+
+world::Task<void> pause(node::Running& running, std::string_view region) {
+    const directory::PauseRegion pause{{1}, *running.directory.state().region_named(region), true};
+    const auto budget = time::Budget::starting(running.world.mono_now(), 3s);
+    EXPECT_TRUE((co_await running.directory.submit(pause, budget)).has_value());
+}
+
+// Both branches are paused, so no receipt makes the home look at their needs again.
+TEST(StreamRetention, ABranchThatIsRemovedLeavesTheLogToTheOthers) {
+    ThreeNodes planet(1, 30s, three_continents(), true);
+    std::optional<world::Scope> scope;
+    planet.at(12s, [&](ThreeNodes& its) {
+        scope.emplace(its.running(1)->world.scheduler());
+        scope->spawn("pause", pause(*its.running(1), "asia-pac"));
+        scope->spawn("pause", pause(*its.running(1), "eu-west"));
+    });
+    planet.at(14s, [&](ThreeNodes& its) {
+        scope->spawn("remove", ThreeNodes::set_regions(*its.running(1), {"us-east", "asia-pac"}));
+    });
+    planet.at(29s, [&](ThreeNodes& its) {
+        const directory::State& state = its.running(1)->directory.state();
+        for (const base::GroupId home : state.branches_in({1})) {
+            ASSERT_EQ(state.followers_of(home).size(), 1U);
+            const base::GroupId tokyo = *state.followers_of(home).begin();
+            const std::uint64_t taken = its.running(3)->store.find(tokyo)->now().followed.index;
+            const raft::Log& log = its.running(1)->host.find(home)->core.log();
+            EXPECT_GT(log.last_index(), taken + 50) << "else this shows nothing";
+            EXPECT_LE(log.cut().index, taken);
+        }
+    });
+    planet.at(29s + 1ms, [&](ThreeNodes&) { scope.reset(); });
+    planet.run();
+}
+
+}  // namespace
+}  // namespace distkv::scenario::test

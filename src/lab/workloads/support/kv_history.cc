@@ -1,0 +1,168 @@
+#include "workloads/support/kv_history.h"
+
+#include <algorithm>
+
+namespace distkv::scenario {
+
+namespace {
+
+constexpr std::uint64_t kStepsMax = 200'000;
+constexpr std::int64_t kMilli = 1'000'000;
+
+}  // namespace
+
+std::size_t PartitionHistory::begin(const history::Op& op) {
+    ops_.push_back({op, true});
+    return ops_.size() - 1;
+}
+
+PartitionHistory::Verdict PartitionHistory::judge(std::optional<std::int64_t> skew) const {
+    Verdict verdict;
+    judge_registers(verdict);
+    judge_glances(verdict);
+    judge_looks(verdict);
+    judge_increments(verdict);
+    if (skew) {
+        judge_lifetimes(*skew, verdict);
+    }
+    if (pairs_torn > 0) {
+        verdict.violations.push_back("two keys that are set together were seen apart, " +
+                                     std::to_string(pairs_torn) + " times");
+    }
+    if (pasts_changed > 0) {
+        verdict.violations.push_back("a moment that had passed looked different later, " +
+                                     std::to_string(pasts_changed) + " times");
+    }
+    if (pipelines_torn > 0) {
+        verdict.violations.push_back("commands of one pipeline did not see those before them, " +
+                                     std::to_string(pipelines_torn) + " times");
+    }
+    return verdict;
+}
+
+void PartitionHistory::judge_registers(Verdict& verdict) const {
+    std::map<std::uint64_t, std::vector<history::Op>> by_key;
+    for (const auto& [op, counts, may_have_shown] : ops_) {
+        if (counts) {
+            by_key[op.key].push_back(op);
+            ++verdict.judged;
+        }
+    }
+    for (const auto& [key, ops] : by_key) {
+        const auto answer = history::check_linearizable(ops, {.steps_max = kStepsMax});
+        if (answer.answer == history::Verdict::Answer::kViolated) {
+            verdict.violations.push_back("register " + std::to_string(key) +
+                                         " is not linearizable: " + answer.why);
+        }
+        verdict.undecided += answer.answer == history::Verdict::Answer::kUndecided ? 1 : 0;
+    }
+}
+
+void PartitionHistory::judge_glances(Verdict& verdict) const {
+    for (const Glance& glance : glances) {
+        const auto known = stamps.find(glance.key);
+        if (known == stamps.end()) {
+            continue;
+        }
+        time::Hlc seen;
+        if (glance.read) {
+            const auto set = known->second.find(*glance.read);
+            if (set == known->second.end()) {
+                continue;  // The writer got no answer, so the stamp is unknown.
+            }
+            seen = set->second;
+        }
+        ++verdict.judged;
+        const bool is_from_later = seen > glance.at;
+        const bool is_too_old = std::ranges::any_of(known->second, [&](const auto& set) {
+            return set.second > seen && set.second <= glance.at;
+        });
+        if (is_from_later || is_too_old) {
+            verdict.violations.push_back("a replica showed register " + std::to_string(glance.key) +
+                                         (is_too_old ? " as it was before" : " as it was after") +
+                                         " the time that it named");
+        }
+    }
+}
+
+// Each value is written only once, so it identifies its write.
+void PartitionHistory::judge_looks(Verdict& verdict) const {
+    std::map<std::pair<std::uint64_t, std::uint64_t>, std::int64_t>
+        asked;  // When each (register, value) was sent.
+    for (const auto& [op, counts, may_have_shown] : ops_) {
+        if ((counts || may_have_shown) && op.to) {
+            asked[{op.key, *op.to}] = op.called;
+        }
+    }
+    for (const Look& look : looks) {
+        ++verdict.judged;
+        const auto set = asked.find({look.key, look.read});
+        if (set == asked.end() || set->second > look.returned) {
+            verdict.violations.push_back("a replica showed " + std::to_string(look.read) +
+                                         " in register " + std::to_string(look.key) +
+                                         ", which nobody had written there");
+        }
+    }
+}
+
+void PartitionHistory::judge_increments(Verdict& verdict) const {
+    for (const auto& [key, all] : increments) {
+        std::vector<Increment> known;
+        std::ranges::copy_if(all, std::back_inserter(known),
+                             [](const Increment& one) { return one.returned.has_value(); });
+        std::ranges::sort(known, {}, &Increment::sum);
+        verdict.judged += known.size();
+        std::int64_t latest_call = 0;  // Among the increments with a lower sum.
+        for (std::size_t i = 0; i < known.size(); ++i) {
+            const std::string name = "counter " + std::to_string(key);
+            if (i > 0 && known[i].sum == known[i - 1].sum) {
+                verdict.violations.push_back(name + " came to " + std::to_string(known[i].sum) +
+                                             " twice");
+            }
+            if (*known[i].returned < latest_call) {
+                verdict.violations.push_back(name + ": " + std::to_string(known[i].sum) +
+                                             " was answered before a lower one was asked for");
+            }
+            if (known[i].sum < 1 || known[i].sum > static_cast<std::int64_t>(all.size())) {
+                verdict.violations.push_back(name + " came to " + std::to_string(known[i].sum) +
+                                             " by " + std::to_string(all.size()) + " increments");
+            }
+            latest_call = std::max(latest_call, known[i].called);
+        }
+    }
+}
+
+void PartitionHistory::judge_lifetimes(std::int64_t skew, Verdict& verdict) const {
+    for (const auto& [key, life] : lifetimes) {
+        const auto seen = lifetime_reads.find(key);
+        if (!life.returned || seen == lifetime_reads.end()) {
+            continue;
+        }
+        const std::string name = "key " + std::to_string(key);
+        std::int64_t seen_gone = INT64_MAX;  // When a reply first showed the key missing.
+        for (const LifetimeRead& read : seen->second) {
+            if (!read.there && read.called > *life.returned) {
+                seen_gone = std::min(seen_gone, read.returned);
+            }
+        }
+        for (const LifetimeRead& read : seen->second) {
+            ++verdict.judged;
+            const bool is_after = read.called > *life.returned;
+            if (is_after && !read.there && read.returned < life.called + life.ms * kMilli - skew) {
+                verdict.violations.push_back(
+                    name + " went before its time, by " +
+                    std::to_string((life.called - read.returned) / kMilli + life.ms) + " ms");
+            }
+            if (read.there && read.called > *life.returned + life.ms * kMilli + skew) {
+                verdict.violations.push_back(
+                    name + " was still there after its time, by " +
+                    std::to_string((read.called - *life.returned) / kMilli - life.ms) + " ms");
+            }
+            if (read.there && read.called > seen_gone) {
+                verdict.violations.push_back(name + " came back after it had been seen gone");
+            }
+        }
+    }
+}
+
+}  // namespace distkv::scenario

@@ -1,0 +1,68 @@
+// RESP clients that record what they do and see, so that it can be judged. They work against
+// simulated nodes and against real ones.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "workloads/support/kv_history.h"
+#include "workloads/support/resp_client.h"
+#include "sim/report.h"
+
+namespace distkv::scenario {
+
+class KvUsers {
+public:
+    struct Options {
+        // A client uses one endpoint at a time. It moves on if that one does not answer.
+        std::vector<std::string> endpoints;
+        std::string prefix;                 // Starts every key. Nobody else may use these keys.
+        std::uint64_t database = 0;         // Holds all the keys.
+        std::function<std::int64_t()> now;  // True time in nanoseconds, the same for all.
+        std::function<bool()> is_quiet;     // Clients send nothing while this returns true.
+        std::function<void()> answered = [] {};
+        bool looks_nearby = false;  // Some reads go to a near replica, however stale.
+        bool homes_fail = false;
+        bool pipelines_increments = false;
+    };
+    explicit KvUsers(Options options) : options_(std::move(options)) {}
+
+    // Runs one client until the task is cancelled.
+    world::Task<void> be_client(world::World& world, std::uint64_t number);
+    // Deletes the clients' keys, if any node answers.
+    world::Task<void> clean_up(world::World& world);
+
+    [[nodiscard]] std::size_t busy() const { return busy_; }  // Clients that wait for an answer.
+    [[nodiscard]] const PartitionHistory& history() const { return history_; }
+    [[nodiscard]] const sim::Operations& operations() const { return operations_; }
+
+private:
+    struct Client {
+        world::World& world;
+        RespClient connection;
+        std::uint64_t number;
+    };
+    using Words = std::vector<std::string>;
+
+    world::Task<void> connect(Client& client);
+    world::Task<void> use_something(Client& client);
+    world::Task<void> use_register(Client& client);
+    world::Task<void> swap_register(Client& client, history::Op op, std::string key);
+    world::Task<void> use_counter(Client& client, std::uint64_t key);
+    world::Task<void> use_pair(Client& client);
+    world::Task<void> use_lifetime(Client& client);
+    world::Task<void> use_own_keys(Client& client);
+    world::Task<void> look_nearby(Client& client);
+    world::Task<base::Result<wire::RespValue>> ask(Client& client, Words words);
+    void note(const base::Result<wire::RespValue>& outcome);
+
+    Options options_;
+    PartitionHistory history_;
+    std::uint64_t next_value_ = 1;
+    sim::Operations operations_;
+    std::size_t busy_ = 0;
+};
+
+}  // namespace distkv::scenario

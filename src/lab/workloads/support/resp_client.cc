@@ -1,0 +1,117 @@
+#include "workloads/support/resp_client.h"
+
+#include <utility>
+
+#include "world/deadline.h"
+
+namespace distkv::scenario {
+
+using base::Errc;
+using base::Result;
+using wire::RespValue;
+using world::Task;
+
+namespace {
+
+constexpr std::size_t kReadBytes = 4096;
+
+base::Bytes encode(const std::vector<std::string>& words) {
+    base::Bytes out = "*" + std::to_string(words.size()) + "\r\n";
+    for (const std::string& word : words) {
+        out += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
+    }
+    return out;
+}
+
+}  // namespace
+
+Task<Result<void>> RespClient::connect(std::string endpoint, time::Duration patience) {
+    stream_.reset();
+    replies_ = {};
+    stream_ = CO_TRY(co_await world::with_deadline(world_.scheduler(), world_.mono_now() + patience,
+                                                   world_.streams().connect(std::move(endpoint))));
+    co_return Result<void>();
+}
+
+Task<Result<void>> RespClient::send(base::Bytes requests) {
+    if (!stream_) {
+        co_return base::fail(Errc::kUnknown, "the connection is lost");
+    }
+    co_return co_await stream_->write(std::move(requests));
+}
+
+Task<Result<RespValue>> RespClient::receive() {
+    for (;;) {
+        if (auto reply = CO_TRY(replies_.next())) {
+            co_return *std::move(reply);
+        }
+        const base::Bytes bytes = CO_TRY(co_await stream_->read(kReadBytes));
+        if (bytes.empty()) {
+            co_return base::fail(Errc::kUnknown, "the server has hung up");
+        }
+        replies_.feed(bytes);
+    }
+}
+
+Task<Result<RespValue>> RespClient::receive_reply() {
+    for (;;) {
+        RespValue value = CO_TRY(co_await receive());
+        if (value.kind != RespValue::Kind::kPush ||
+            (!value.items.empty() && value.items[0].text.ends_with("subscribe"))) {
+            co_return value;
+        }
+        on_push(value);
+    }
+}
+
+Task<Result<void>> RespClient::receive_push() {
+    if (const Result<RespValue> push = co_await receive()) {
+        on_push(*push);
+    } else {
+        stream_.reset();
+    }
+    co_return Result<void>();
+}
+
+Task<void> RespClient::listen(time::Duration longest) {
+    if (stream_) {
+        static_cast<void>(co_await world::with_deadline(
+            world_.scheduler(), world_.mono_now() + longest, receive_push()));
+    }
+}
+
+Task<Result<RespValue>> RespClient::ask(std::vector<std::string> words, time::Duration patience) {
+    co_return std::move((co_await ask_all({std::move(words)}, patience)).front());
+}
+
+Task<std::vector<Result<RespValue>>> RespClient::ask_all(
+    std::vector<std::vector<std::string>> requests, time::Duration patience) {
+    const time::MonoTime deadline = world_.mono_now() + patience;
+    base::Bytes bytes;
+    for (const std::vector<std::string>& words : requests) {
+        bytes += encode(words);
+    }
+    std::vector<Result<RespValue>> outcomes;
+    const auto sent =
+        co_await world::with_deadline(world_.scheduler(), deadline, send(std::move(bytes)));
+    base::Error broken{Errc::kUnknown, sent ? "" : sent.error().detail};
+    while (outcomes.size() < requests.size()) {
+        Result<RespValue> reply = std::unexpected(broken);
+        if (broken.detail.empty()) {
+            reply = co_await world::with_deadline(world_.scheduler(), deadline, receive_reply());
+        }
+        if (!reply) {
+            broken.detail = reply.error().detail;
+            stream_.reset();
+            outcomes.emplace_back(std::unexpected(broken));
+        } else if (reply->kind == RespValue::Kind::kError) {
+            const bool unknown = reply->text.starts_with("UNKNOWN");
+            outcomes.emplace_back(base::fail(unknown ? Errc::kUnknown : Errc::kRetry, reply->text));
+        } else {
+            outcomes.push_back(std::move(reply));
+        }
+    }
+    co_return outcomes;
+}
+
+}  // namespace distkv::scenario
