@@ -2,6 +2,7 @@
 // to_string: fmt::format("node {} does not lead partition {}", node, group).
 #pragma once
 
+#include <algorithm>
 #include <concepts>
 #include <string>
 #include <type_traits>
@@ -21,6 +22,7 @@ template <distkv::base::HasText T>
 struct fmt::formatter<T> {
     constexpr auto parse(format_parse_context& context) { return context.begin(); }
     auto format(const T& value, format_context& context) const {
-        return fmt::format_to(context.out(), "{}", to_string(value));
+        const std::string text = to_string(value);
+        return std::copy(text.begin(), text.end(), context.out());
     }
 };
