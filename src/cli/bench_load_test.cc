@@ -113,8 +113,8 @@ TEST(BenchLoad, MistakesAreExplained) {
         std::string_view words;
         std::string_view why;
     } cases[] = {
-        {"kv --workload g", "a, b, c, d, f, get, set or shares"},
-        {"kv --workload e", "a, b, c, d or f would be right"},
+        {"kv --workload g", "a, b, c, d, f, get, set, or percentages"},
+        {"kv --workload e", "use a, b, c, d or f"},
         {"kv --distribution zipf", "uniform, zipfian, latest or sequential"},
         {"kv --endpoints here", "127.0.0.1:7001,127.0.0.1:7002 would be right"},
         {"kv --endpoints a:1,,b:2", "is no list of endpoints"},

@@ -56,20 +56,19 @@ TEST(RaftReplay, AMistakeIsNamedWithItsLineAndEndsIt) {
     EXPECT_EQ(ran.code, Exit::kBadUsage);
     EXPECT_EQ(lines_in(ran.out), 2);
     EXPECT_EQ(ran.err,
-              "distkv: line 3: there is no core n3; one of n1, n2 would be right (tick n1 [TIMES], "
+              "distkv: line 3: there is no core n3; expected one of n1, n2 (tick n1 [TIMES], "
               "or tick all [TIMES])\n");
 }
 
 TEST(RaftReplay, ALineWithoutEndIsCutOff) {
     const Ran ran = replay_typed("cores 1\n" + std::string(3'000'000, 'x'));
     EXPECT_EQ(ran.code, Exit::kBadUsage);
-    EXPECT_EQ(ran.err, "distkv: line 2: the line is too long; up to 4096 bytes would be right\n");
+    EXPECT_EQ(ran.err, "distkv: line 2: the line is too long; expected up to 4096 bytes\n");
 }
 
 TEST(RaftReplay, TooManyLines) {
     const Ran ran = replay_typed(std::string(6000, '\n'));
-    EXPECT_EQ(ran.err,
-              "distkv: line 5001: the file is too long; up to 5000 lines would be right\n");
+    EXPECT_EQ(ran.err, "distkv: line 5001: the file is too long; expected up to 5000 lines\n");
 }
 
 TEST(RaftReplay, ReadsAFile) {

@@ -25,7 +25,7 @@ Task<Result<wire::RespValue>> ask_for_slots(world::World& world, std::string end
     for (;;) {
         const base::Bytes bytes = CO_TRY(co_await stream->read(kReadBytesMax));
         if (bytes.empty()) {
-            co_return fail(Errc::kUnknown, "it hung up");
+            co_return fail(Errc::kUnknown, "the server closed the connection");
         }
         decoder.feed(bytes);
         if (auto reply = CO_TRY(decoder.next())) {
@@ -46,7 +46,7 @@ Task<Result<void>> learn_slots(world::World& world, Routes& routes) {
             co_return Result<void>();
         }
         trouble = endpoint + ": " +
-                  (slots ? "to CLUSTER SLOTS it says " + to_string(*slots) : slots.error().detail);
+                  (slots ? "CLUSTER SLOTS returned " + to_string(*slots) : slots.error().detail);
     }
     co_return fail(Errc::kRetry, trouble);
 }

@@ -142,11 +142,11 @@ TEST(EtcdConversation, WhatCannotBeAnAnswerEndsIt) {
         Bytes bytes;
         std::string_view why;
     } cases[] = {
-        {from_hex(kGoAway), "the server ends the connection"},
-        {"HTTP/1.1 400 Bad Request\r\n", "the server breaks the rules of HTTP/2"},
-        {done_of(9), "the server breaks the rules of HTTP/2"},  // An answer to nothing.
-        {too_long + done_of(1), "an answer that is too long"},
-        {fields_of(1) + done_of(1), "an answer that is not one whole message"},
+        {from_hex(kGoAway), "the server closed the connection"},
+        {"HTTP/1.1 400 Bad Request\r\n", "HTTP/2 protocol error"},
+        {done_of(9), "HTTP/2 protocol error"},  // An answer to nothing.
+        {too_long + done_of(1), "the reply is too long"},
+        {fields_of(1) + done_of(1), "the reply is not one complete message"},
     };
     for (const auto& [bytes, why] : cases) {
         Talk talk;
@@ -162,7 +162,7 @@ TEST(EtcdConversation, AnswersBeforeTheEndOfTheConnectionCount) {
     const Bytes stream =
         from_hex(kGreeting) + fields_of(1) + from_hex(kPutAnswer) + done_of(1) + from_hex(kGoAway);
     EXPECT_EQ(talk.hear(stream, stream.size()),
-              (std::vector<std::string>{"0 done", "the server ends the connection"}));
+              (std::vector<std::string>{"0 done", "the server closed the connection"}));
 }
 
 TEST(EtcdConversation, AStreamThatIsResetIsAnError) {

@@ -33,7 +33,7 @@ Task<Result<bool>> ask(world::World& world, std::string endpoint) {
         }
         const Bytes bytes = CO_TRY(co_await stream->read(kReadBytesMax));
         if (bytes.empty()) {
-            co_return fail(Errc::kUnknown, "it hung up");
+            co_return fail(Errc::kUnknown, "the server closed the connection");
         }
         ByteView in = bytes;
         if (const auto reply = CO_TRY(grpc.hear(in, out))) {
@@ -46,7 +46,7 @@ Task<Result<bool>> ask(world::World& world, std::string endpoint) {
 
 Task<Result<std::string>> find_etcd_leader(world::World& world,
                                            std::vector<std::string> endpoints) {
-    std::string trouble = "none of these etcds leads; all endpoints of the cluster would be right";
+    std::string trouble = "no etcd endpoint is the leader; list all endpoints of the cluster";
     for (const std::string& endpoint : endpoints) {
         const auto leads = co_await world::with_deadline(
             world.scheduler(), world.mono_now() + kPatience, ask(world, endpoint));

@@ -59,7 +59,7 @@ Result<Field> take_field(base::Decoder& in) {
             field.bytes = TRY(in.bytes(kBytesMax));
             return field;
     }
-    return fail(Errc::kCorrupt, "a field of no known kind");
+    return fail(Errc::kCorrupt, "a protobuf field has an unknown type");
 }
 
 // Returns the last field with this number. A missing field is all zeros, as protocol buffers say.
@@ -78,7 +78,7 @@ Result<Field> find_field(ByteView message, std::uint64_t number) {
 Result<ByteView> without_prefix(ByteView message) {
     if (message.size() < kGrpcPrefixBytes ||
         !message.starts_with(prefix_for(message.size() - kGrpcPrefixBytes))) {
-        return fail(Errc::kCorrupt, "an answer that is not one whole message");
+        return fail(Errc::kCorrupt, "the reply is not one complete message");
     }
     return message.substr(kGrpcPrefixBytes);
 }

@@ -83,7 +83,7 @@ struct GrpcClient::Callbacks {
                        const std::uint8_t* data, std::size_t size, void* self) {
         Bytes& message = client(self).calls_.at(stream).reply.message;
         if (message.size() + size > kReplyBytesMax) {
-            client(self).give_up(Errc::kCorrupt, "an answer that is too long");
+            client(self).give_up(Errc::kCorrupt, "the reply is too long");
         } else {
             message += view_of(data, size);
         }
@@ -92,7 +92,7 @@ struct GrpcClient::Callbacks {
 
     static int on_frame(nghttp2_session*, const nghttp2_frame* frame, void* self) {
         if (frame->hd.type == NGHTTP2_GOAWAY) {
-            client(self).give_up(Errc::kUnknown, "the server ends the connection");
+            client(self).give_up(Errc::kUnknown, "the server closed the connection");
         }
         return 0;
     }
@@ -159,10 +159,10 @@ base::Result<std::optional<GrpcReply>> GrpcClient::hear(ByteView& in, Bytes& out
         }
         // After most mistakes of the server, the library says goodbye and stops reading.
         if (taken < 0 || nghttp2_session_want_read(session_) == 0) {
-            give_up(Errc::kCorrupt, "the server breaks the rules of HTTP/2");
+            give_up(Errc::kCorrupt, "HTTP/2 protocol error");
         }
         if (nghttp2_session_get_next_stream_id(session_) > kStreamIdMax) {
-            give_up(Errc::kUnknown, "this connection has no more numbers for streams");
+            give_up(Errc::kUnknown, "the connection has run out of stream ids");
         }
     }
     if (!replies_.empty()) {

@@ -60,7 +60,8 @@ Task<bool> Link::converse(world::Stream& stream) {
     for (;;) {
         const auto bytes = co_await stream.read(kReadBytesMax);
         if (!bytes || bytes->empty()) {
-            stage_.trouble = stream.peer() + ": " + (bytes ? "it hung up" : bytes.error().detail);
+            stage_.trouble = stream.peer() + ": " +
+                             (bytes ? "the server closed the connection" : bytes.error().detail);
             break;
         }
         if (const auto heard = hear(*bytes); !heard) {

@@ -29,8 +29,8 @@ constexpr Named kNamed[] = {
 
 std::unexpected<base::Error> no_recipe() {
     return fail(Errc::kInvalid,
-                "no such workload; a, b, c, d, f, get, set or shares of read, update, insert and "
-                "modify that are 100 together, like read=80,update=20, would be right");
+                "unknown workload; use a, b, c, d, f, get, set, or percentages of read, update, "
+                "insert and modify that add up to 100, such as read=80,update=20");
 }
 
 // Adds a share such as "read=80" to the recipe.
@@ -52,8 +52,8 @@ bool add_share(std::string_view text, Recipe& recipe) {
 Result<Recipe> parse_recipe(std::string_view text) {
     if (text == "e") {
         return fail(Errc::kInvalid,
-                    "workload e reads ranges of keys in order, for which Redis' protocol has no "
-                    "command; a, b, c, d or f would be right");
+                    "workload e needs ordered range scans, for which Redis has no "
+                    "command; use a, b, c, d or f");
     }
     if (const auto* const named = std::ranges::find(kNamed, text, &Named::name);
         named != std::end(kNamed)) {
@@ -77,7 +77,7 @@ Result<Distribution> parse_distribution(std::string_view text) {
     const auto* const found = std::ranges::find(kDistributionNames, text);
     if (found == kDistributionNames.end()) {
         return fail(Errc::kInvalid,
-                    "no such distribution; uniform, zipfian, latest or sequential would be right");
+                    "unknown distribution; use uniform, zipfian, latest or sequential");
     }
     return static_cast<Distribution>(found - kDistributionNames.begin());
 }

@@ -39,9 +39,9 @@ TEST(Recipe, WhatIsNoneIsRefusedWithWhatWouldBeRight) {
                              "read=50,update=51", "read=100,,", "=100", "read=200,update=200"}) {
         const auto recipe = parse_recipe(text);
         ASSERT_FALSE(recipe.has_value()) << text;
-        EXPECT_TRUE(recipe.error().detail.contains("would be right")) << text;
+        EXPECT_TRUE(recipe.error().detail.contains("; use ")) << text;
     }
-    EXPECT_TRUE(parse_recipe("e").error().detail.contains("ranges"));
+    EXPECT_TRUE(parse_recipe("e").error().detail.contains("range scans"));
 }
 
 TEST(Recipe, DistributionsHaveNames) {

@@ -49,7 +49,7 @@ base::Result<std::optional<Answer>> RespConversation::hear(base::ByteView& in, b
         return std::nullopt;
     }
     if (asked_.empty()) {
-        return base::fail(base::Errc::kCorrupt, "a reply to nothing");
+        return base::fail(base::Errc::kCorrupt, "a reply arrived without a request");
     }
     Answer answer{.ticket = asked_.front(), .kind = Answer::Kind::kDone, .error = {}};
     asked_.pop_front();

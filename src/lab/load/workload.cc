@@ -45,7 +45,7 @@ Action Workload::next_action() {
     std::size_t action = 0;
     while (drawn >= options_.recipe.percent[action]) {
         drawn -= options_.recipe.percent[action++];
-        CHECK(action < kActions, "the shares are 100 together");
+        CHECK(action < kActions, "the shares add up to 100");
     }
     return static_cast<Action>(action);
 }

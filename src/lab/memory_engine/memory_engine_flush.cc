@@ -224,7 +224,7 @@ Task<Result<void>> MemoryEngine::checkpoint(std::string directory) {
     const auto there = co_await world_.disk().list(directory);
     if (there && !there->empty()) {
         co_return fail(Errc::kInvalid,
-                       directory + " is there already: a checkpoint needs a new one");
+                       directory + " already exists; a checkpoint needs a new directory");
     }
     const std::string aside = directory + "/image-1.new";
     const auto written = co_await write_image(aside, 1);

@@ -112,9 +112,8 @@ private:
                 engine_->durable_ = sequence;
                 return {};
             } else {
-                return damaged(
-                    path, at - record->bytes,
-                    "the image does not end as it should, with the count of its entries");
+                return damaged(path, at - record->bytes,
+                               "the image does not end with the count of its entries");
             }
         }
     }

@@ -34,7 +34,7 @@ Lab::Done Lab::tick(Words& words) {
 
 // Time advances, and no core gets a tick.
 Lab::Done Lab::wait(Words& words) {
-    const std::uint64_t times = TRY(words.number("how many ticks", {1, kTicksMax}));
+    const std::uint64_t times = TRY(words.number("a number of ticks", {1, kTicksMax}));
     TRY(words.end());
     now_ += kTick * times;
     return {};
@@ -42,7 +42,7 @@ Lab::Done Lab::wait(Words& words) {
 
 // Ticks all cores, and delivers all messages after each tick.
 Lab::Done Lab::run_for(Words& words) {
-    const std::uint64_t times = TRY(words.number("how many ticks", {1, kTicksMax}));
+    const std::uint64_t times = TRY(words.number("a number of ticks", {1, kTicksMax}));
     TRY(words.end());
     for (std::uint64_t n = 0; n < times; ++n) {
         now_ += kTick;
@@ -75,9 +75,10 @@ Lab::Done Lab::elect(Words& words) {
         arrive(*number, false);
     }
     if (replica.core->role() != raft::Role::kLeader) {
-        return wrong(name_of(id) + " was not elected",
-                     "a voter with an up-to-date log that reaches a majority which follows nobody "
-                     "else and has promised no lease (after 'wait 30'?)");
+        return wrong(
+            name_of(id) + " was not elected",
+            "a voter with an up-to-date log that reaches a majority which follows no other "
+            "leader and has promised no lease (after 'wait 30'?)");
     }
     return {};
 }
@@ -108,7 +109,7 @@ Lab::Done Lab::transfer(Words& words) {
 Lab::Done Lab::ceiling(Words& words) {
     ReplicaId id;
     static_cast<void>(TRY(next_up(words, id)));
-    const std::uint64_t up_to = TRY(words.number("a stamp, 1 or more,", {1}));
+    const std::uint64_t up_to = TRY(words.number("a stamp, 1 or more", {1}));
     TRY(words.end());
     step(id, raft::WantCeiling{time::Hlc{up_to}});
     return {};

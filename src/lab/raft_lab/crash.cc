@@ -125,7 +125,7 @@ Lab::Done Lab::restart(Words& words) {
     }
     if (replica.lost_disk) {
         return wrong(name_of(id) + " has forgotten what it promised, and never comes back",
-                     "a new core under a new id, added by 'change',");
+                     "a new core under a new id, added by 'change'");
     }
     const raft::HardState& kept = replica.disk.hard_state;
     tell(id, "restarts with term " + std::to_string(kept.term) +

@@ -26,7 +26,7 @@ Result<std::vector<Member>> members(Words& words, std::span<const std::string_vi
         members.push_back(TRY(parse_member(words.next())));
     }
     if (members.empty()) {
-        return wrong("nobody is named", "one member or more, like 1 2 3");
+        return wrong("no member is named", "one member or more, like 1 2 3");
     }
     return members;
 }
@@ -97,7 +97,7 @@ constexpr std::array<Setting, 6> kSettings = {{
 Lab::Done Lab::begin(const Membership& membership) {
     if (!replicas_.empty()) {
         return wrong("there are cores already",
-                     "one line 'cores' or 'voters', and 'change' to add more,");
+                     "one line 'cores' or 'voters', and 'change' to add more");
     }
     TRY(check(membership));
     for (const ReplicaId id : membership.everyone()) {
@@ -107,7 +107,7 @@ Lab::Done Lab::begin(const Membership& membership) {
 }
 
 Lab::Done Lab::cores(Words& words) {
-    const std::uint64_t count = TRY(words.number("how many, 1 to 7,", {1, kCoresMax}));
+    const std::uint64_t count = TRY(words.number("a count, 1 to 7", {1, kCoresMax}));
     TRY(words.end());
     Membership membership;
     for (std::uint64_t id = 1; id <= count; ++id) {
@@ -125,7 +125,7 @@ Lab::Done Lab::voters(Words& words) {
             take_in(membership.learners, TRY(members(words, kKeywords)));
         } else {
             words.next();
-            membership.regions_min = TRY(words.number("how many regions", {0, kRegionsMax}));
+            membership.regions_min = TRY(words.number("a number of regions", {0, kRegionsMax}));
         }
     }
     return begin(membership);
@@ -140,7 +140,7 @@ Lab::Done Lab::set(Words& words) {
     if (name == "leases") {
         const std::string_view value = words.next();
         if (value != "on" && value != "off") {
-            return wrong(in_quotes(value) + " is no value of leases", "'on' or 'off'");
+            return wrong(in_quotes(value) + " is not a value of leases", "'on' or 'off'");
         }
         TRY(words.end());
         options_.leases = value == "on";
@@ -153,7 +153,7 @@ Lab::Done Lab::set(Words& words) {
         return {};
     }
     if (name == "election") {
-        const std::uint64_t min = TRY(words.number("a time in ms, 10 or more,", {10, 10'000}));
+        const std::uint64_t min = TRY(words.number("a time in ms, 10 or more", {10, 10'000}));
         const std::uint64_t max = TRY(words.number_or(2 * min, {min, 20'000}));
         TRY(words.end());
         options_.timeouts.election_min = std::chrono::milliseconds(min);
@@ -171,7 +171,7 @@ Lab::Done Lab::set(Words& words) {
         }
         known += ", " + std::string(setting.name);
     }
-    return wrong(in_quotes(name) + " is nothing that can be set", "one of " + known);
+    return wrong("unknown setting " + in_quotes(name), "one of " + known);
 }
 
 // New cores start with an empty log as soon as the leader accepts the change.
@@ -194,7 +194,7 @@ Lab::Done Lab::change(Words& words) {
                 change.remove.push_back(member.id);
             }
         } else if (words.take("regions-min")) {
-            change.regions_min = TRY(words.number("how many regions", {0, kRegionsMax}));
+            change.regions_min = TRY(words.number("a number of regions", {0, kRegionsMax}));
         } else if (words.take("joint")) {
             change.joint = true;
         } else if (words.take("stay")) {
@@ -202,7 +202,7 @@ Lab::Done Lab::change(Words& words) {
         } else if (words.take("leave")) {
             change.leave = true;
         } else {
-            return wrong(in_quotes(words.peek()) + " is no part of a change",
+            return wrong(in_quotes(words.peek()) + " is not part of a change",
                          "add, add-learner, remove, regions-min, joint, stay or leave");
         }
     }

@@ -92,7 +92,7 @@ Result<std::vector<std::uint64_t>> Lab::choose(Words& words, bool only_open) {
         const std::string_view word = words.next();
         const Result<std::uint64_t> number = parse_number(word, {1, kLettersMax});
         if (!number) {
-            return wrong(in_quotes(word) + " says not which messages",
+            return wrong(in_quotes(word) + " does not select messages",
                          "a count, 'last', or a kind (" + all_kinds() + ")");
         }
         count = *number;
@@ -145,7 +145,7 @@ Lab::Done Lab::deliver_all() {
         arrive(next->number, false);
     }
     return wrong("messages still come after " + std::to_string(kDeliveriesMax) + " deliveries",
-                 "to deliver fewer");
+                 "fewer deliveries");
 }
 
 std::optional<std::uint64_t> Lab::next_of_election() const {
@@ -202,7 +202,7 @@ Lab::Done Lab::partition(Words& words) {
         }
     }
     if (side.empty()) {
-        return wrong("the partition names nobody", "'partition 1 | 2 3'");
+        return wrong("the partition names no core", "'partition 1 | 2 3'");
     }
     cut_.clear();
     for (const auto& [from, a] : replicas_) {

@@ -11,7 +11,7 @@ Lab::Done Lab::read(Words& words) {
     const std::string_view how = words.done() ? "lease" : words.next();
     TRY(words.end());
     if (how != "lease" && how != "index" && how != "quorum") {
-        return wrong(in_quotes(how) + " is no way to read", "'lease', 'index' or 'quorum'");
+        return wrong(in_quotes(how) + " is not a kind of read", "'lease', 'index' or 'quorum'");
     }
     const std::uint64_t ticket = next_ticket_++;
     tell(id, "read " + std::to_string(ticket) + " begins");

@@ -20,7 +20,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         // Go on after an error, because the next line may be valid.
         if (const auto done = script.take(line); !done) {
             CHECK(done.error().detail.starts_with("line "));
-            CHECK(done.error().detail.find("would be right") != std::string::npos);
+            CHECK(done.error().detail.find("; expected ") != std::string::npos);
         }
         static_cast<void>(script.lab().take_trace());
     }

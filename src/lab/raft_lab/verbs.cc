@@ -78,7 +78,7 @@ base::Result<void> Lab::run(std::string_view line) {
     if (verb == known.end()) {
         const std::vector<std::string_view> names = verb_names();
         const std::string_view near = nearest(name, names);
-        return wrong("there is no verb " + in_quotes(name),
+        return wrong("unknown verb " + in_quotes(name),
                      near.empty() ? "a verb like cores, tick, campaign, propose or deliver"
                                   : "'" + std::string(near) + "'");
     }
@@ -88,7 +88,7 @@ base::Result<void> Lab::run(std::string_view line) {
     }
     if (net_.size() > kLettersMax) {
         return wrong("more than " + std::to_string(kLettersMax) + " messages are under way",
-                     "to deliver or drop some now and then");
+                     "'deliver' or 'drop' now and then");
     }
     if (quiet) {
         trace_.resize(told_before);

@@ -19,7 +19,7 @@ constexpr std::size_t kSlipsMax = 2;
 }  // namespace
 
 std::unexpected<base::Error> wrong(const std::string& what, const std::string& right) {
-    return base::fail(Errc::kInvalid, what + "; " + right + " would be right");
+    return base::fail(Errc::kInvalid, what + "; expected " + right);
 }
 
 std::string printable(std::string_view text) {
@@ -56,7 +56,7 @@ Result<std::uint64_t> parse_number(std::string_view word, Range range) {
     const bool is_number = error == std::errc() && end == word.data() + word.size();
     if (!is_number || number < range.min || number > range.max) {
         const std::string from = std::to_string(range.min);
-        return wrong(in_quotes(word) + " is no number that can stand here",
+        return wrong(in_quotes(word) + " is not a valid number here",
                      range.max == UINT64_MAX ? from + " or more"
                                              : from + " to " + std::to_string(range.max));
     }
@@ -73,11 +73,11 @@ Result<raft::ReplicaId> parse_id(std::string_view word) {
 }
 
 Result<raft::Member> parse_member(std::string_view word) {
-    const std::string right = "an id, perhaps with @REGION and ^PRIORITY, like 3 or 3@2^5,";
+    const std::string right = "an id, perhaps with @REGION and ^PRIORITY, like 3 or 3@2^5";
     const std::size_t id_end = std::min(word.find_first_of("@^"), word.size());
     const Result<raft::ReplicaId> id = parse_id(word.substr(0, id_end));
     if (!id) {
-        return wrong(in_quotes(word) + " is no member", right);
+        return wrong(in_quotes(word) + " is not a member", right);
     }
     raft::Member member{.id = *id};
     std::string_view rest = word.substr(id_end);
@@ -87,7 +87,7 @@ Result<raft::Member> parse_member(std::string_view word) {
         const std::string_view digits = rest.substr(0, rest.find_first_of("@^"));
         const Result<std::uint64_t> number = parse_number(digits, {0, 1000});
         if (!number || (sign != '@' && sign != '^')) {
-            return wrong(in_quotes(word) + " is no member", right);
+            return wrong(in_quotes(word) + " is not a member", right);
         }
         if (sign == '@') {
             member.region = raft::RegionLabel{*number};
@@ -111,7 +111,7 @@ Result<Path> parse_path(std::string_view word) {
             return Path{*from, *to};
         }
     }
-    return wrong(in_quotes(word) + " does not say from whom to whom", "n1->n2, n1->* or *->n2");
+    return wrong(in_quotes(word) + " is not a link", "n1->n2, n1->* or *->n2");
 }
 
 std::string name_of(raft::ReplicaId id) {
@@ -159,7 +159,7 @@ Result<std::uint64_t> Words::number_or(std::uint64_t otherwise, Range range) {
 
 Result<raft::ReplicaId> Words::id() {
     if (done()) {
-        return wrong("the line ends too early", "the name of a core, n1 to n9,");
+        return wrong("the line ends too early", "the name of a core, n1 to n9");
     }
     return parse_id(next());
 }
@@ -173,7 +173,7 @@ Result<Path> Words::path() {
 
 Result<void> Words::end() const {
     if (!done()) {
-        return wrong(in_quotes(rest_) + " is too much", "the end of the line");
+        return wrong("unexpected " + in_quotes(rest_), "the end of the line");
     }
     return {};
 }

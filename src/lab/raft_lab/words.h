@@ -17,7 +17,7 @@ namespace distkv::raft_lab {
 inline constexpr std::uint64_t kIdMax = 9;
 inline constexpr std::size_t kCoresMax = 7;
 
-// Returns the error "WHAT; RIGHT would be right".
+// Returns the error "WHAT; expected RIGHT".
 std::unexpected<base::Error> wrong(const std::string& what, const std::string& right);
 
 // Quotes the text, shortens it and replaces control bytes.

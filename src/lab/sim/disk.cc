@@ -293,7 +293,7 @@ public:
             co_await turns_.wait();
         }
         if (refusing_) {
-            co_return fail(Errc::kRetry, "a write that was to come before it failed");
+            co_return fail(Errc::kRetry, "an earlier write failed");
         }
         Result<void> done = co_await write(offset, std::move(data));
         if (done) {
@@ -381,11 +381,11 @@ Task<Result<std::unique_ptr<world::File>>> Disk::open(std::string path, world::O
     DiskImage::InodeRef inode;
     if (found != image_.names_.end()) {
         if (mode == world::OpenMode::kExclusive) {
-            co_return fail(Errc::kInvalid, path + " exists already");
+            co_return fail(Errc::kInvalid, path + " already exists");
         }
         inode = found->second;
     } else if (mode == world::OpenMode::kExisting) {
-        co_return fail(Errc::kNotFound, "there is no file " + path);
+        co_return fail(Errc::kNotFound, "no such file: " + path);
     } else {
         inode = std::make_shared<DiskImage::Inode>();
         image_.change_name(path, inode);
@@ -398,7 +398,7 @@ Task<Result<void>> Disk::remove(std::string path) {
     co_await latency(kUsualAccess);
     done("remove");
     if (!image_.names_.contains(path)) {
-        co_return fail(Errc::kNotFound, "there is no file " + path);
+        co_return fail(Errc::kNotFound, "no such file: " + path);
     }
     image_.change_name(path, nullptr);
     co_return Result<void>();
@@ -411,7 +411,7 @@ Task<Result<void>> Disk::rename(std::string from, std::string to) {
     done("rename");
     const auto found = image_.names_.find(from);
     if (found == image_.names_.end()) {
-        co_return fail(Errc::kNotFound, "there is no file " + from);
+        co_return fail(Errc::kNotFound, "no such file: " + from);
     }
     // One change, not two: after a crash there is the old name or the new one, never neither.
     image_.change_name(to, found->second, from);
@@ -451,7 +451,7 @@ Task<Result<std::vector<std::string>>> Disk::list(std::string directory) {
         }
     }
     if (names.empty() && !directory.empty()) {
-        co_return fail(Errc::kNotFound, "there is no directory " + directory);
+        co_return fail(Errc::kNotFound, "no such directory: " + directory);
     }
     co_return std::vector<std::string>(names.begin(), names.end());
 }

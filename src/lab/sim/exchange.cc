@@ -48,9 +48,9 @@ base::Result<Port> Exchange::listen(Port at, Wake wake) {
         }
     }
     if (!listeners_.try_emplace(at, Listening{.wake = std::move(wake), .waiting = {}}).second) {
-        return base::fail(base::Errc::kInvalid, "somebody listens already at node-" +
-                                                    to_string(at.node) + ":" +
-                                                    std::to_string(at.number));
+        return base::fail(
+            base::Errc::kInvalid,
+            "address already in use: node-" + to_string(at.node) + ":" + std::to_string(at.number));
     }
     return at;
 }
@@ -140,7 +140,7 @@ void Exchange::knock(std::uint64_t number) {
 
 base::Result<bool> Exchange::is_open(End end) const {
     if (at(end).sides[end.side].broken) {
-        return base::fail(base::Errc::kRetry, "nobody answers");
+        return base::fail(base::Errc::kRetry, "connection timed out");
     }
     return at(end).answered;
 }

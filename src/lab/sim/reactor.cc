@@ -58,7 +58,8 @@ base::Result<void> SimNetwork::introduce(world::Address peer, std::string endpoi
 
 base::Result<void> SimNetwork::send(world::Address to, base::Bytes payload) {
     if (stage_.peers_are_strangers && to.node != self_.node && !introduced_.contains(to.node)) {
-        return base::fail(base::Errc::kRetry, "nobody has said yet where " + to_string(to) + " is");
+        return base::fail(base::Errc::kRetry,
+                          "the address of " + to_string(to) + " is not known yet");
     }
     auto sent = fabric_.send(self_, to, std::move(payload));
     if (!sent && sent.error().code == base::Errc::kRetry) {
@@ -154,7 +155,7 @@ void Reactor::run() {
         take_messages();
         scheduler().fire_timers(mono_now());
         while (scheduler().run_one()) {
-            CHECK(++steps < kStepsPerPassMax, "a task goes round without waiting");
+            CHECK(++steps < kStepsPerPassMax, "a task loops without waiting");
         }
     } while (!messages_.empty());
     if (program_ended_) {
