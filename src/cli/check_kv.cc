@@ -7,15 +7,15 @@
 #include "cli/number_text.h"
 #include "cli/progress.h"
 #include "os/node.h"
-#include "workloads/support/kv_users.h"
 #include "time/duration_text.h"
 #include "wire/json.h"
+#include "workloads/support/kv_users.h"
 #include "world/scope.h"
 
 namespace distkv::cli {
 
-using scenario::KvUsers;
-using scenario::PartitionHistory;
+using workloads::KvHistory;
+using workloads::KvUsers;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
@@ -59,14 +59,14 @@ Task<void> use(World& world, const CheckKv& options, Session& session, const Out
     co_await session.users->clean_up(world);
 }
 
-void print_verdict_json(const Session& session, const PartitionHistory::Verdict& verdict,
+void print_verdict_json(const Session& session, const KvHistory::Verdict& verdict,
                         std::ostream& out) {
     using wire::Json;
     const sim::Operations& operations = session.users->operations();
     out << Json(Json::Object{{"acknowledged", session.acknowledged},
                              {"refused", operations.definite - session.acknowledged},
                              {"unknown", operations.unknown},
-                             {"judged", verdict.judged},
+                             {"judged", verdict.checked},
                              {"undecided", verdict.undecided},
                              {"violations",
                               Json::Array(verdict.violations.begin(), verdict.violations.end())}})
@@ -74,13 +74,12 @@ void print_verdict_json(const Session& session, const PartitionHistory::Verdict&
         << '\n';
 }
 
-void print_text(const Session& session, const PartitionHistory::Verdict& verdict,
-                const Output& output) {
+void print_text(const Session& session, const KvHistory::Verdict& verdict, const Output& output) {
     const sim::Operations& operations = session.users->operations();
     output.out << "operations  " << grouped(session.acknowledged) << " acknowledged, "
                << grouped(operations.definite - session.acknowledged) << " refused, "
                << grouped(operations.unknown) << " with unknown outcome\n"
-               << "judged      " << grouped(verdict.judged) << ", and "
+               << "judged      " << grouped(verdict.checked) << ", and "
                << counted(verdict.undecided, "key") << " too tangled to judge\n";
     for (const std::string& violation : verdict.violations) {
         output.out << "  " << violation << '\n';
@@ -108,7 +107,7 @@ Exit run_check_kv(const CheckKv& options, const Output& output) {
                         "nobody answered at " + options.endpoints.front() +
                             "; the --endpoints of nodes that run would be right");
     }
-    const auto verdict = session.users->history().judge(options.skew.count());
+    const auto verdict = session.users->history().check(options.skew.count());
     if (options.json) {
         print_verdict_json(session, verdict, output.out);
     } else {

@@ -106,17 +106,19 @@ private:
     std::map<std::string, std::string> last_told_;  // By topic.
 };
 
-void print_checks(const scenario::ClusterCounts& counts, const Output& output) {
+void print_checks(const std::map<std::string, std::uint64_t>& counts, const Output& output) {
     Table table({{"the checkers saw", Align::kRight}, {"what"}});
-    if (counts.lossy_failovers == 0) {  // Else writes may vanish, as the keyspace allows.
-        table.row({grouped(counts.operations_judged), "operations, checked for linearizability"});
-        table.row({grouped(counts.levels_judged), "answers to clients who travel between regions"});
+    if (counts.at("lossy failovers") == 0) {  // Else writes may vanish, as the keyspace allows.
+        table.row(
+            {grouped(counts.at("operations checked")), "operations, checked for linearizability"});
+        table.row({grouped(counts.at("levels checked")),
+                   "answers to clients who travel between regions"});
     }
-    table.row({grouped(counts.writes_read_back), "writes that were read back at the end"});
-    table.row({grouped(counts.writes_lost), "of those were acknowledged, and lost"});
-    table.row({grouped(counts.orphans), "writes that the old home listed as orphans"});
-    table.row(
-        {grouped(counts.sooner_than_light), "answers that Tokyo's clock made faster than light"});
+    table.row({grouped(counts.at("writes read back")), "writes that were read back at the end"});
+    table.row({grouped(counts.at("writes lost")), "of those were acknowledged, and lost"});
+    table.row({grouped(counts.at("orphans listed")), "writes that the old home listed as orphans"});
+    table.row({grouped(counts.at("faster than light")),
+               "answers that Tokyo's clock made faster than light"});
     table.print(output.out, output.out_colours);
 }
 
@@ -139,7 +141,7 @@ Exit run_sim_demo(const SimDemo& options, const Output& output) {
                                .plan = [&](sim::Planet& planet) { narrator.plan(planet); },
                                .watch = [&](const node::Running& node) { narrator.watch(node); }});
     output.out << '\n';
-    print_checks(report.counts, output);
+    print_checks(report.figures, output);
     const bool kept = report.violations.empty();
     output.out << '\n'
                << grouped(report.events) << " events in " << short_text(stopwatch.elapsed()) << ": "

@@ -35,7 +35,7 @@ struct Known {
     Counts& operator[](Guarantee guarantee) { return by[static_cast<std::size_t>(guarantee)]; }
 };
 
-class Judge {
+class Checker {
 public:
     // Notes what the session knew when it wrote: readers of the write must see that, too.
     void call(const Visit& write) {
@@ -83,7 +83,7 @@ public:
     }
     void expect_at_most(const Visit& visit, std::uint64_t most) {
         if (visit.count > most) {
-            violate(visit, "any level", "only " + std::to_string(most) + " had been asked for");
+            violate(visit, "any level", "only " + std::to_string(most) + " had been requested");
         }
     }
 
@@ -131,7 +131,7 @@ private:
 
 }  // namespace
 
-std::vector<std::string> judge_levels(std::vector<Visit> visits) {
+std::vector<std::string> check_levels(std::vector<Visit> visits) {
     std::ranges::sort(visits, {}, &Visit::called);
     Progress asked;
     std::map<std::uint64_t, std::uint64_t> begun;
@@ -149,18 +149,18 @@ std::vector<std::string> judge_levels(std::vector<Visit> visits) {
     for (const Visit& visit : visits) {
         answered.take(visit.key, *visit.returned, visit.may_vanish ? 0 : visit.count);
     }
-    Judge judge;
+    Checker checker;
     for (const Visit& visit : visits) {
-        judge.expect_at_most(visit, asked.before(visit.key, *visit.returned));
+        checker.expect_at_most(visit, asked.before(visit.key, *visit.returned));
         if (visit.increments || visit.promise == Promise::kStrong) {
             const std::uint64_t own = visit.increments ? 1 : 0;
-            judge.expect(visit, answered.before(visit.key, visit.called) + own, "strong");
+            checker.expect(visit, answered.before(visit.key, visit.called) + own, "strong");
         } else if (visit.promise == Promise::kBounded) {
-            judge.expect(visit, answered.before(visit.key, visit.called - visit.age_max),
-                         "bounded");
+            checker.expect(visit, answered.before(visit.key, visit.called - visit.age_max),
+                           "bounded");
         }
         if (visit.age) {
-            judge.expect(visit, answered.before(visit.key, visit.called - *visit.age), "age");
+            checker.expect(visit, answered.before(visit.key, visit.called - *visit.age), "age");
         }
     }
     // A session may ask again at the very moment of an answer.
@@ -173,17 +173,17 @@ std::vector<std::string> judge_levels(std::vector<Visit> visits) {
     for (auto first = visits.begin(); first != visits.end();) {
         for (; call != calls.end() && (*call)->called < *first->returned; ++call) {
             if ((*call)->increments) {
-                judge.call(**call);
+                checker.call(**call);
             }
         }
         const auto next = std::find_if(first, visits.end(), [&](const Visit& visit) {
             return question(visit) != question(*first);
         });
-        std::for_each(first, next, [&](const Visit& visit) { judge.check(visit); });
-        std::for_each(first, next, [&](const Visit& visit) { judge.answer(visit); });
+        std::for_each(first, next, [&](const Visit& visit) { checker.check(visit); });
+        std::for_each(first, next, [&](const Visit& visit) { checker.answer(visit); });
         first = next;
     }
-    return std::move(judge).violations();
+    return std::move(checker).violations();
 }
 
 }  // namespace distkv::history

@@ -41,6 +41,6 @@ struct Visit {
 };
 
 // Takes visits in any order. Returns a line for each broken promise, starting with its name.
-std::vector<std::string> judge_levels(std::vector<Visit> visits);
+std::vector<std::string> check_levels(std::vector<Visit> visits);
 
 }  // namespace distkv::history

@@ -42,7 +42,7 @@ std::vector<Case> of_sessions() {
         {"the own write is not there",
          {add(1, 1, kX, 1), read(2, 1, kX, 0)},
          "read your writes: session 1 saw counter 1 at 0, and 1 was promised"},
-        {"unless nobody asked for a session",
+        {"unless no session was requested",
          {add(1, 1, kX, 1), read(2, 1, kX, 0, Promise::kEventual)},
          ""},
 
@@ -106,8 +106,8 @@ std::vector<Case> of_other_levels() {
 
         {"never was",
          {add(1, 1, kX, 1), read(2, 2, kX, 2, Promise::kEventual)},
-         "any level: session 2 saw counter 1 at 2, and only 1 had been asked for"},
-        {"unless somebody may have asked",
+         "any level: session 2 saw counter 1 at 2, and only 1 had been requested"},
+        {"unless a client may have asked",
          {{.session = 1, .key = kX, .increments = true, .called = 0, .returned = {}, .count = 0},
           add(1, 1, kX, 1),
           read(2, 2, kX, 2, Promise::kEventual)},
@@ -119,7 +119,7 @@ TEST(Levels, EachPromiseIsJudgedByItself) {
     std::vector<Case> cases = of_sessions();
     std::ranges::move(of_other_levels(), std::back_inserter(cases));
     for (const auto& [name, visits, expected] : cases) {
-        const auto found = judge_levels(visits);
+        const auto found = check_levels(visits);
         EXPECT_EQ(found.size(), expected.empty() ? 0U : 1U) << name;
         EXPECT_TRUE(found.empty() || found.front().starts_with(expected))
             << name << ": " << (found.empty() ? "nothing found" : found.front());

@@ -191,7 +191,7 @@ Verdict check_linearizable(const std::vector<Op>& history, Budget budget) {
         }
         if (answer == Verdict::Answer::kUndecided) {
             undecided = {answer, key,
-                         "the search for key " + std::to_string(key) + " was given up"};
+                         "the search for key " + std::to_string(key) + " ran out of steps"};
         }
     }
     return undecided;

@@ -1,6 +1,6 @@
 // Checks histories for linearizability. A history is linearizable if each operation can be given
 // one moment between its call and its return so that the answers are those of a plain register.
-// Registers do not influence each other, so each key is judged alone.
+// Registers do not influence each other, so each key is checked alone.
 //
 // An operation whose outcome is unknown may have happened at any moment after its call, or never.
 // One that failed never happened and is not in the history at all.

@@ -50,7 +50,7 @@ TEST(Linearizability, KnownHistories) {
     ASSERT_TRUE(file.is_open());
     std::vector<Op> history;
     std::string title;
-    int judged = 0;
+    int checked = 0;
     for (std::string line; std::getline(file, line);) {
         if (line.starts_with("#")) {
             title = line;
@@ -59,13 +59,13 @@ TEST(Linearizability, KnownHistories) {
             EXPECT_EQ(verdict.answer, line == "good" ? Answer::kLinearizable : Answer::kViolated)
                 << title << ' ' << verdict.why;
             history.clear();
-            ++judged;
+            ++checked;
         } else if (!line.empty()) {
             history.push_back(parse(line));
         }
     }
     EXPECT_TRUE(history.empty()) << "a history without a verdict";
-    EXPECT_GE(judged, 16);
+    EXPECT_GE(checked, 16);
 }
 
 TEST(Linearizability, SaysWhereEveryOrderBreaks) {

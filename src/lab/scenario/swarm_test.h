@@ -1,10 +1,18 @@
-// What the tests of swarms have in common.
+// What the tests of simulated runs have in common.
 #pragma once
 
 #include <cstdint>
 #include <cstdlib>
+#include <fstream>
+#include <functional>
+#include <iostream>
 #include <string>
+#include <vector>
 
+#include <gtest/gtest.h>
+
+#include "base/mutant.h"
+#include "sim/planet.h"
 #include "sim/report.h"
 
 namespace distkv::scenario {
@@ -18,5 +26,56 @@ inline std::uint64_t asked_for(const char* name, std::uint64_t otherwise) {
 inline std::string first_violation(const sim::RunReport& report) {
     return report.violations.empty() ? "" : report.violations.front();
 }
+
+// Cuts the links between a node and the other nodes from 1 to `servers`, for a while.
+inline void isolate(sim::Planet& planet, base::NodeId node, std::uint64_t servers,
+                    time::Duration length) {
+    for (base::NodeId other{1}; other.value <= servers; ++other.value) {
+        if (other != node) {
+            planet.fabric().cut(node, other);
+            planet.fabric().cut(other, node);
+            planet.stage().events.schedule_in(length, [&planet, node, other] {
+                planet.fabric().mend(node, other);
+                planet.fabric().mend(other, node);
+            });
+        }
+    }
+}
+
+// Returns the lines of a file of seeds, without its comments.
+inline std::vector<std::string> seeds_listed_in(const char* path) {
+    std::vector<std::string> seeds;
+    std::ifstream list(path);
+    for (std::string line; std::getline(list, line);) {
+        if (!line.empty() && line[0] != '#') {
+            seeds.push_back(line);
+        }
+    }
+    return seeds;
+}
+
+inline void print_figures(const sim::SwarmReport& swarm) {
+    for (const auto& [name, figure] : swarm.figures()) {
+        std::cout << figure << " " << name << ", ";
+    }
+    std::cout << swarm.events() << " events\n";
+}
+
+#if DISTKV_MUTANTS
+// Plants the bug, and expects that one of the first seeds shows a violation with those words.
+inline void expect_caught(const char* name, std::string_view words, std::uint64_t seeds,
+                          const std::function<sim::RunReport(std::uint64_t seed)>& run) {
+    const base::PlantedBug bug(name);
+    for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+        for (const std::string& violation : run(seed).violations) {
+            if (violation.contains(words)) {
+                std::cout << name << ": caught at seed " << seed << ": " << violation << '\n';
+                return;
+            }
+        }
+    }
+    ADD_FAILURE() << name << " went unnoticed";
+}
+#endif
 
 }  // namespace distkv::scenario

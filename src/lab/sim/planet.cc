@@ -131,7 +131,7 @@ const world::MarkCounts& Planet::marks_at_the_end() {
     return stage_.marks;
 }
 
-RunReport Planet::report() {
+RunReport Planet::report(const RunReport& seen) {
     RunReport report;
     report.seed = options_.seed;
     report.length = options_.length;
@@ -140,6 +140,9 @@ RunReport Planet::report() {
     report.events = stage_.events.events_run();
     report.faults = stage_.faults;
     report.marks = marks_at_the_end();
+    report.operations = seen.operations;
+    report.violations = seen.violations;
+    report.figures = seen.figures;
     return report;
 }
 

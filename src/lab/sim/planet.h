@@ -72,8 +72,9 @@ public:
     // The rare paths that the nodes of this run have passed.
     [[nodiscard]] const world::MarkCounts& marks_at_the_end();
 
-    // Ends all nodes, and returns the planet's report on the run. The scenario adds what it saw.
-    [[nodiscard]] RunReport report();
+    // Ends all nodes, and returns the report on the run. Its operations, violations and figures are
+    // those that the scenario has `seen` once the nodes have ended.
+    [[nodiscard]] RunReport report(const RunReport& seen = {});
 
 private:
     void place_nodes(const Program& program);

@@ -1,5 +1,5 @@
 // Whole nodes with clients who use all types, scripts, blocking commands, channels and tracking.
-#include <algorithm>
+#include <set>
 
 #include <gtest/gtest.h>
 
@@ -17,25 +17,25 @@ ClusterRun run_of(std::uint64_t seed) {
 }
 
 // Runs seeds until every checker has checked something.
-void expect_all_to_be_judged(const std::function<ClusterRun(std::uint64_t seed)>& run_of_seed) {
-    std::map<std::string, std::uint64_t> judged;
-    const auto is_blind = [](const auto& judge) { return judge.second == 0; };
-    for (std::uint64_t seed = 1; judged.empty() || std::ranges::any_of(judged, is_blind); ++seed) {
-        ASSERT_LE(seed, 20U) << testing::PrintToString(judged);
-        const ClusterReport report = run_cluster(run_of_seed(seed));
+void expect_all_to_be_checked(const std::function<ClusterRun(std::uint64_t seed)>& run_of_seed) {
+    std::set<std::string> idle{"writes modelled", "scripts modelled",  "MULTIs modelled",
+                               "reads modelled",  "final states read", "jobs checked",
+                               "queues checked",  "messages checked",  "cached keys checked"};
+    for (std::uint64_t seed = 1; !idle.empty(); ++seed) {
+        ASSERT_LE(seed, 20U) << testing::PrintToString(idle);
+        ClusterReport report = run_cluster(run_of_seed(seed));
         EXPECT_EQ(first_violation(report), "") << "seed " << seed;
-        for (const auto& [name, count] : report.counts.applications) {
-            judged[name] += count;
-        }
+        std::erase_if(idle,
+                      [&report](const std::string& name) { return report.figures[name] > 0; });
     }
 }
 
-TEST(ApplicationsLong, AreJudgedInOneRegion) {
-    expect_all_to_be_judged(run_of);
+TEST(ApplicationsLong, AreCheckedInOneRegion) {
+    expect_all_to_be_checked(run_of);
 }
 
-TEST(ApplicationsLong, AreJudgedWhileRegionsDie) {
-    expect_all_to_be_judged([](std::uint64_t seed) {
+TEST(ApplicationsLong, AreCheckedWhileRegionsDie) {
+    expect_all_to_be_checked([](std::uint64_t seed) {
         ClusterRun run = run_of(seed);
         run.nodes = 3;
         run.regions = three_continents();
@@ -47,23 +47,17 @@ TEST(ApplicationsLong, AreJudgedWhileRegionsDie) {
 
 #if DISTKV_MUTANTS
 
-// Returns whether one of the first seeds shows a violation with those words.
-bool is_found(std::string_view words, const std::function<void(sim::Planet&)>& plan = {}) {
-    for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+void expect_found(const char* bug, std::string_view words,
+                  const std::function<void(sim::Planet&)>& plan = {}) {
+    expect_caught(bug, words, 40, [&plan](std::uint64_t seed) {
         ClusterRun run = run_of(seed);
         run.plan = plan;
-        for (const std::string& violation : run_cluster(run).violations) {
-            if (violation.contains(words)) {
-                return true;
-            }
-        }
-    }
-    return false;
+        return run_cluster(run);
+    });
 }
 
 TEST(PlantedBugs, AnElementOnItsWayThatIsNotSeenIsNoticed) {
-    const base::PlantedBug bug("partition_ignores_pending_elements");
-    EXPECT_TRUE(is_found("and the model"));
+    expect_found("partition_ignores_pending_elements", "the model says");
 }
 
 // Nodes restart in turn, so that their memory tiers are empty again and again.
@@ -79,45 +73,57 @@ TEST(PlantedBugs, AnElementOnTheDiskThatIsNotSeenIsNoticed) {
             });
         }
     };
-    const base::PlantedBug bug("partition_ignores_missing_elements");
-    EXPECT_TRUE(is_found("and the model", plan));
+    expect_found("partition_ignores_missing_elements", "the model says", plan);
 }
 
 TEST(PlantedBugs, ASweepThatTakesTheLivingIsNoticed) {
-    const base::PlantedBug bug("commands_sweep_takes_the_living");
-    EXPECT_TRUE(is_found("and the model"));
+    expect_found("commands_sweep_takes_the_living", "the model says");
 }
 
 TEST(PlantedBugs, AnAnswerGivenToTheNeighbourIsNoticed) {
-    const base::PlantedBug bug("coordinator_answers_the_neighbour");
-    EXPECT_TRUE(is_found("commands of one pipeline"));
+    expect_found("coordinator_answers_the_neighbour", "commands of one pipeline");
 }
 
 TEST(PlantedBugs, AStaleCacheIsNoticed) {
-    const base::PlantedBug bug("gateway_tracks_stale_reads");
-    EXPECT_TRUE(is_found("is cached as"));
+    expect_found("gateway_tracks_stale_reads", "is cached as");
 }
 
-// Two nodes pause in turn, each for longer than the others keep messages.
-TEST(PlantedBugs, ASubscriberThatMissesMessagesIsNoticed) {
-    const auto plan = [](sim::Planet& planet) {
-        for (const std::uint64_t node : {1, 2}) {
-            sim::Node& victim = planet.node({node});
-            planet.stage().events.schedule_in(40s + 21s * node, [&victim] {
-                if (victim.up()) {
-                    victim.pause();
-                }
-            });
-            planet.stage().events.schedule_in(60s + 21s * node, [&victim] { victim.resume(); });
+// A node that has a subscriber is cut off from the other nodes for twice as long as they keep
+// messages. Its clients stay connected, and the publishers move to other nodes.
+ClusterReport with_a_subscriber_cut_off(std::uint64_t seed) {
+    sim::Planet* planet = nullptr;
+    bool is_cut = false;
+    ClusterRun run{.seed = seed, .nodes = 3, .calm = true, .applications = true};
+    run.plan = [&planet](sim::Planet& its) { planet = &its; };
+    run.watch = [&](const node::Running& running) {
+        if (is_cut || planet->stage().now() < sim::TrueTime(65s) ||
+            !running.service.channels().has_subscribers({.name = "default"})) {
+            return;
         }
+        is_cut = true;
+        isolate(*planet, running.world.node(), run.nodes + 1, 30s);
     };
-    const base::PlantedBug bug("listener_is_not_told_of_gaps");
-    EXPECT_TRUE(is_found("is missing or late", plan));
+    return run_cluster(run);
+}
+
+// The first seed that has listeners must show the bug, and nothing without it.
+TEST(PlantedBugs, ASubscriberThatMissesMessagesIsNoticed) {
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+        ClusterReport report = with_a_subscriber_cut_off(seed);
+        EXPECT_EQ(first_violation(report), "") << "seed " << seed;
+        if (report.figures["messages checked"] > 0) {
+            const base::PlantedBug bug("listener_is_not_told_of_gaps");
+            EXPECT_TRUE(
+                first_violation(with_a_subscriber_cut_off(seed)).contains("is missing or late"))
+                << "seed " << seed;
+            return;
+        }
+    }
+    FAIL() << "no seed has listeners";
 }
 
 TEST(PlantedBugs, AJobThatIsTakenTwiceIsNoticed) {
-    const base::PlantedBug bug("partition_forgets_proposals");
-    EXPECT_TRUE(is_found("was taken twice"));
+    expect_found("partition_forgets_proposals", "was taken twice");
 }
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/mutant.h"
 #include "base/slowness.h"
 #include "scenario/cluster/run.h"
+#include "scenario/swarm_test.h"
 
 namespace distkv::scenario {
 namespace {
@@ -36,18 +37,7 @@ void restart(Planet& planet, NodeId node, time::Duration when, time::Duration by
 }
 
 void cut(Planet& planet, NodeId node, time::Duration from, time::Duration until) {
-    for (const NodeId other : {kOne, kTwo, kThree}) {
-        if (other != node) {
-            at(planet, from, [&planet, node, other] {
-                planet.fabric().cut(node, other);
-                planet.fabric().cut(other, node);
-            });
-            at(planet, until, [&planet, node, other] {
-                planet.fabric().mend(node, other);
-                planet.fabric().mend(other, node);
-            });
-        }
-    }
+    at(planet, from, [=, &planet] { isolate(planet, node, 3, until - from); });
 }
 
 std::string violations_of(std::function<void(Planet&)> plan, std::uint64_t answers_min = 500) {
@@ -55,7 +45,7 @@ std::string violations_of(std::function<void(Planet&)> plan, std::uint64_t answe
     for (std::uint64_t seed = 1; seed <= base::seeds_here(3); ++seed) {
         const ClusterReport report = run_cluster(
             {.seed = seed, .nodes = 3, .calm = true, .length = 60s, .story = {}, .plan = plan});
-        EXPECT_GE(report.counts.acknowledged, answers_min) << "seed " << seed;
+        EXPECT_GE(report.figures.at("acknowledged"), answers_min) << "seed " << seed;
         for (const std::string& one : report.violations) {
             found += "seed " + std::to_string(seed) + ": " + one + "\n";
         }
@@ -133,7 +123,7 @@ TEST(ClusterClocksLong, AMajorityOfAPartitionNeedsNobodyElseToKnowTheTime) {
         };
         const ClusterReport report = run_cluster(
             {.seed = seed, .nodes = 5, .calm = true, .length = 120s, .story = {}, .plan = plan});
-        answered += report.counts.after_healing;
+        answered += report.figures.at("after the healing");
     }
     EXPECT_GT(answered, 10U);
 }

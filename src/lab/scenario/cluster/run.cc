@@ -1,11 +1,14 @@
-#include "scenario/cluster_planet.h"
+#include "scenario/cluster/run.h"
+
+#include <algorithm>
 
 #include "base/check.h"
-#include "scenario/engine.h"
+#include "scenario/simulated_node.h"
+#include "scenario/spared_disks.h"
+#include "workloads/workload.h"
 
 namespace distkv::scenario {
 
-using base::GroupId;
 using base::NodeId;
 using world::Task;
 using world::World;
@@ -16,264 +19,204 @@ namespace {
 constexpr std::uint64_t kPartitions = 8;
 constexpr std::size_t kClientMachines = 2;
 constexpr time::Duration kRestartServerAfter = 200ms;
-constexpr std::uint64_t kClients = 4;     // Per machine.
-constexpr std::uint64_t kTravellers = 3;  // Per machine, if the keyspace has branches.
-constexpr time::Duration kPoll = 100ms;
-constexpr time::Duration kQuietBefore = 15s;  // No writes for this long before the end.
+constexpr time::Duration kJoinPoll = 100ms;
+
+template <class List, class... Arguments>
+void notify(const List& watchers, Arguments&... arguments) {
+    for (const auto& watcher : watchers) {
+        watcher(arguments...);
+    }
+}
+
+sim::PlanetOptions planet_options(const ClusterRun& run, const workloads::Layout& layout) {
+    std::vector<sim::Site> sites = sites_in(run.regions, layout.servers + kClientMachines);
+    for (std::size_t i = run.nodes; run.branches && i < layout.servers; ++i) {
+        sites[i].place = sites[layout.stands_like({i + 1}).value - 1].place;
+    }
+    return {.seed = run.seed,
+            .sites = std::move(sites),
+            .length = run.length,
+            .heal_percent = 50,
+            .weather = is_calm_run(run) ? sim::Weather::calm()
+                                        : weather_that_spares_disks(run.seed, run.length),
+            .reactors_per_node = 1,
+            .clock_error_max = 50ms,
+            .good_clocks = layout.good_clocks,
+            .calm_for = run.disasters ? run.length / 6 : 0ns};
+}
+
+// Runs a node on each server, and the workloads' tasks on every machine.
+class ClusterPlanet {
+public:
+    ClusterPlanet(const ClusterRun& run, base::Rng rng)
+        : run_(run),
+          engine_{.would_block_ppm = rng.below(2) == 0 ? 0U : 100'000U,
+                  .stall_ppm = rng.below(2) == 0 ? 0U : 20'000U,
+                  .flush_every = 2s},
+          bed_(run, rng, planet_),
+          planet_(planet_options(run, bed_.layout), [this](World& world) {
+              return world.node().value <= bed_.layout.servers ? run_server(world)
+                                                               : run_client(world);
+          }) {
+        planet_.stage().diary = run.story;
+        planet_.stage().peers_are_strangers = true;
+        workloads_ = workloads::make_workloads(bed_);
+    }
+
+    ClusterReport run() {
+        if (run_.plan) {
+            run_.plan(planet_);
+        }
+        planet_.run([this] {
+            after_event();
+            return !bed_.report.violations.empty();
+        });
+        if (bed_.report.violations.empty()) {
+            check();
+        }
+        return {planet_.report(bed_.report), bed_.unfinished,
+                planet_.nemesis().broken_for_ever().empty()};
+    }
+
+private:
+    void after_event() {
+        const auto ran = bed_.up.find(std::exchange(planet_.stage().ran_last, {}));
+        if (ran == bed_.up.end()) {
+            return;
+        }
+        node::Running& node = *ran->second;
+        notify(bed_.on.event, node);
+        if (run_.watch) {
+            run_.watch(node);
+        }
+        for (const auto& [group, machine] : node.store.machines()) {
+            const partition::Record& record = machine->now();
+            notify(bed_.on.replica, node, group, record);
+            const multiraft::GroupView* here =
+                record.state.is_home() ? node.host.find(group) : nullptr;
+            if (here != nullptr && here->is_leader() &&
+                here->applied.at.term == here->core.term()) {
+                notify(bed_.on.home_leader, node, group, record);
+            }
+        }
+    }
+
+    void check() {
+        const auto leader = std::ranges::find_if(
+            bed_.up, [](const auto& at) { return at.second->directory.leads_in_term() != 0; });
+        for (const auto& workload : workloads_) {
+            workload->check();
+            if (leader != bed_.up.end()) {
+                workload->check_settled(*leader->second);
+            }
+        }
+        if (leader == bed_.up.end()) {
+            std::string replicas;
+            for (const auto& [node, running] : bed_.up) {
+                if (const auto* const group = running->host.find(directory::kDirectoryGroup)) {
+                    raft::Status status = group->core.status();
+                    status.terms.clear();
+                    replicas += fmt::format("; node {} {}", node, to_json(status));
+                }
+            }
+            bed_.miss("the directory has no leader" + replicas);
+        }
+    }
+
+    Task<void> run_client(World& world) {
+        world::Scope tasks(world.scheduler());
+        for (const auto& workload : workloads_) {
+            workload->start_on_client(tasks, world);
+        }
+        co_await tasks.join();
+    }
+
+    Task<void> run_server(World& world) {
+        const NodeId id = world.node();
+        while (!may_join(id)) {
+            co_await world.sleep_for(kJoinPoll);
+        }
+        while (!world.stopping() && !bed_.dead().contains(id)) {
+            const base::Result<void> ended =
+                co_await node::run(world, options_for(id),
+                                   [this](node::Running& running) { return accompany(running); });
+            if (!ended) {
+                notify(bed_.on.failure, id, ended.error());
+            }
+            co_await world.sleep_for(kRestartServerAfter);
+        }
+    }
+
+    // Nodes join in the order of their ids, so that the directory gives each its simulated id.
+    [[nodiscard]] bool may_join(NodeId node) const {
+        for (std::uint64_t before = 1; before < node.value; ++before) {
+            if (!bed_.joined.contains(NodeId{before})) {
+                return false;
+            }
+        }
+        return node.value <= run_.nodes || bed_.may_spares_join();
+    }
+
+    Task<void> accompany(node::Running& running) {
+        const NodeId id = running.world.node();
+        bed_.up[id] = &running;
+        const OnExit on_exit([this, id, &running] {
+            notify(bed_.on.stop, running);
+            bed_.up.erase(id);
+        });
+        while (running.directory.state().find(id) == nullptr) {
+            co_await running.world.sleep_for(kJoinPoll);
+        }
+        bed_.joined.insert(id);
+        world::Scope tasks(running.world.scheduler());
+        for (const auto& workload : workloads_) {
+            workload->start_on_server(tasks, running);
+        }
+        co_await tasks.join();
+        co_await running.world.sleep_for(1h);
+    }
+
+    node::AssemblyOptions options_for(NodeId node) {
+        node::AssemblyOptions options =
+            simulated_node(node, bed_.layout.regions.at(node), std::min<std::size_t>(run_.nodes, 3),
+                           {.cluster = {run_.seed + 1},
+                            .name = "simulated",
+                            .partitions = run_.disasters ? kPartitions / 4 : kPartitions,
+                            .replication_factor = bed_.layout.replicas});
+        // Only in the first region does each node have a rack of its own. So a planner that looked
+        // at racks alone would put all replicas there.
+        if (run_.branches && options.enrolment.region == run_.regions.front()) {
+            options.enrolment.info.rack = fmt::format("rack-{}", node);
+        }
+        options.open_engine = [this](World& world) { return open_engine(world, engine_); };
+        options.host.log.segment_bytes = 1 << 20;
+        options.host.log.zeros_ahead = 4096;
+        options.host.flush_bytes = 256 << 10;
+        options.host.laggard_bytes_max = 16 << 10;
+        // A large write of an owner must fit, or it is evaluated hundreds of times.
+        options.tier_bytes = run_.applications ? 256 << 10 : 64 << 10;
+        options.audit_every = 15s;
+        options.resp.farewell = 1s;
+        options.farewell = 2s;
+        for (const auto& workload : workloads_) {
+            workload->configure(node, options);
+        }
+        return options;
+    }
+
+    const ClusterRun& run_;
+    memory_engine::MemoryEngineOptions engine_;
+    workloads::Testbed bed_;
+    std::vector<std::unique_ptr<workloads::Workload>> workloads_;
+    sim::Planet planet_;  // Destroyed first: its tasks use the workloads.
+};
 
 }  // namespace
 
-ClusterPlanet::ClusterPlanet(const ClusterRun& run)
-    : run_(run),
-      rng_(base::Rng(run.seed).fork("cluster")),
-      users_(users_options()),
-      travellers_({.endpoints = endpoints(),
-                   .now = [this] { return now(); },
-                   .is_quiet = [this] { return is_quiet(); },
-                   .homes_fail = run.disasters}),
-      applications_({.endpoints = endpoints(),
-                     .now = [this] { return time::Duration(now()); },
-                     .quiet_from = run.length - kQuietBefore}) {
+ClusterReport run_cluster(const ClusterRun& run) {
     CHECK(run.nodes >= 1 &&
           run.nodes <= kClusterNodesMax * std::max<std::size_t>(run.regions.size(), 1));
-    CHECK(!run.branches || (run.regions.size() > 1 && run.nodes % run.regions.size() == 0));
-    would_block_ppm_ = rng_.below(2) == 0 ? 0 : 100'000;
-    stall_ppm_ = rng_.below(2) == 0 ? 0 : 20'000;
-    CHECK(run.branches || !run.disasters);
-    if (replaces_a_node()) {
-        leaver_ = {1 + rng_.below(run.nodes)};
-        leaver_dies_ = rng_.below(2) == 0 && replicas_wanted() > 1;
-        spoiled_ = {1 + (leaver_.value + rng_.below(run.nodes - 1)) % run.nodes};  // Another one.
-        // The log rots only if no node dies. Rot may cost one of three replicas before anybody
-        // notices.
-        rots_ =
-            !run.calm && !leaver_dies_ && replicas_wanted() > 1 && rng_.fork("rot").below(2) == 0;
-    }
-}
-
-void ClusterPlanet::settle_on(sim::Planet& planet) {
-    planet_ = &planet;
-    if (run_.upgrades) {
-        plan_upgrades();
-    }
-    if (run_.disasters) {
-        plan_disasters();
-        plan_loss();
-    }
-}
-
-std::vector<sim::Site> ClusterPlanet::sites() const {
-    std::vector<sim::Site> sites = sites_in(run_.regions, servers() + kClientMachines);
-    for (std::size_t i = run_.nodes; run_.branches && i < servers(); ++i) {
-        // A joining node stands in the same place as a leaving one, so that it can replace it.
-        sites[i].place = sites[stands_like({i + 1}).value - 1].place;
-    }
-    return sites;
-}
-
-std::int64_t ClusterPlanet::now() const {
-    return planet_->stage().now().time_since_epoch().count();
-}
-
-bool ClusterPlanet::is_quiet() const {
-    return now() > (run_.length - kQuietBefore).count();
-}
-
-Task<void> ClusterPlanet::run_machine(World& world) {
-    return is_server(world.node()) ? serve(world) : use(world);
-}
-
-std::vector<std::string> ClusterPlanet::endpoints() const {
-    std::vector<std::string> all;
-    for (std::size_t i = 1; i <= servers(); ++i) {
-        all.push_back("node-" + std::to_string(i) + ":6379");
-    }
-    return all;
-}
-
-KvUsers::Options ClusterPlanet::users_options() {
-    KvUsers::Options options{.endpoints = endpoints(),
-                             .prefix = "",
-                             .database = run_.database,
-                             .now = [this] { return now(); },
-                             .is_quiet = [this] { return is_quiet(); },
-                             .answered =
-                                 [this] {
-                                     ++counts_.acknowledged;
-                                     const bool healed =
-                                         planet_->stage().now() > planet_->heals_at();
-                                     counts_.after_healing += healed ? 1 : 0;
-                                 }};
-    options.looks_nearby = run_.branches;
-    options.homes_fail = run_.disasters;
-    options.pipelines_increments = run_.applications;
-    return options;
-}
-
-Task<void> ClusterPlanet::use(World& world) {
-    world::Scope clients(world.scheduler());
-    for (std::uint64_t i = 0; i < kClients; ++i) {
-        clients.spawn("client", users_.be_client(world, world.node().value * 100 + i));
-    }
-    for (std::uint64_t i = 0; run_.branches && i < kTravellers; ++i) {
-        clients.spawn("traveller", travellers_.travel(world));
-    }
-    if (run_.disasters) {
-        clients.spawn("tally", travellers_.keep_tally(world, "default"));
-        clients.spawn("tally", travellers_.keep_tally(world, "quorum"));
-    }
-    if (run_.applications) {
-        clients.spawn("owner", owners_.own(world));
-        // Both at once would cost too much, and listeners keep all groups from falling asleep.
-        const bool listens = rng_.fork("listeners").below(2) == 0;
-        clients.spawn("waiters", listens ? listeners_.use(world) : queues_.use(world));
-    }
-    co_await clients.join();
-}
-
-// Checks only the node that ran last, because no other can have changed.
-void ClusterPlanet::look() {
-    const auto ran = up_.find(std::exchange(planet_->stage().ran_last, {}));
-    if (ran == up_.end()) {
-        return;
-    }
-    node::Running& node = *ran->second;
-    look_at_failovers(node.directory.state());
-    look_at_clock(node);
-    look_at_last_stamp(node);
-    if (run_.watch) {
-        run_.watch(node);
-    }
-    for (const auto& [group, machine] : node.store.machines()) {
-        look_at_age(node, *machine, group);
-        const multiraft::GroupView* here =
-            machine->now().state.is_home() ? node.host.find(group) : nullptr;
-        if (here != nullptr && here->is_leader() && here->applied.at.term == here->core.term()) {
-            look_at_stamps(ran->first, group, machine->now().seen.newest());
-            look_at_home(node, group, machine->now().state);
-        }
-    }
-}
-
-// ---- a server
-
-Task<void> ClusterPlanet::serve(World& world) {
-    while (!may_join(world.node())) {
-        co_await world.sleep_for(kPoll);
-    }
-    while (!world.stopping() && !dead_.contains(world.node())) {
-        const base::Result<void> ended =
-            co_await node::run(world, options_of(world),
-                               [this](node::Running& running) { return accompany(running); });
-        if (!ended && ended.error().detail.contains("too old for this cluster")) {
-            violate("node " + to_string(world.node()) +
-                    " was given what it cannot read: " + ended.error().detail);
-        }
-        co_await world.sleep_for(kRestartServerAfter);
-    }
-}
-
-// Nodes join in the order of their ids, so that the directory gives each its simulated id. The
-// extra node joins after the others have settled.
-bool ClusterPlanet::may_join(NodeId node) const {
-    for (std::uint64_t before = 1; before < node.value; ++before) {
-        if (!enrolled_.contains(NodeId{before})) {
-            return false;
-        }
-    }
-    return node.value <= run_.nodes ||
-           (run_.disasters ? are_disks_replaced() : now() > (run_.length / 5).count());
-}
-
-Task<void> ClusterPlanet::accompany(node::Running& running) {
-    struct Presence {
-        Presence(ClusterPlanet& owner, node::Running& its) : planet(owner), running(its) {
-            planet.up_[running.world.node()] = &running;
-        }
-        ~Presence() {
-            planet.counts_.replaced += running.auditor.counts().replaced;
-            planet.up_.erase(running.world.node());
-        }
-        Presence(const Presence&) = delete;
-        Presence& operator=(const Presence&) = delete;
-        ClusterPlanet& planet;
-        node::Running& running;
-    };
-    const Presence presence(*this, running);
-    while (running.directory.state().find(running.world.node()) == nullptr) {
-        co_await running.world.sleep_for(kPoll);
-    }
-    enrolled_.insert(running.world.node());
-    world::Scope people(running.world.scheduler());
-    people.spawn("operator", operate(running));
-    people.spawn("auditor", audit(running));
-    people.spawn("rot", spoil(running));
-    if (run_.branches) {
-        people.spawn("regions", open_regions(running));
-    }
-    if (run_.disasters) {
-        people.spawn("undertaker", remove_the_dead(running));
-        people.spawn("protect", protect(running));
-        people.spawn("ledger", keep_ledger(running));
-        people.spawn("health", watch_health(running));
-    }
-    if (run_.upgrades) {
-        people.spawn("history", keep_history(running));
-    }
-    co_await people.join();
-    co_await running.world.sleep_for(1h);
-}
-
-node::AssemblyOptions ClusterPlanet::options_of(const World& world) {
-    const NodeId node = world.node();
-    const std::string host = "node-" + to_string(node);
-    node::AssemblyOptions options;
-    options.enrolment = control::EnrolmentOptions{
-        .incarnation = {.bytes = {static_cast<std::uint8_t>(node.value)}},
-        .region = region_of(node),
-        .info = {.endpoints = {.peer = host + ":7400", .resp = host + ":6379", .http = {}},
-                 .rack = rack_of(node),
-                 .software = "1",
-                 .feature_level = feature_level_known(node)},
-        .founds = {}};
-    if (node == NodeId{1}) {
-        options.enrolment.founds =
-            directory::Bootstrap{.cluster = {run_.seed + 1},
-                                 .name = "simulated",
-                                 .feature_level = feature_level_known(node),
-                                 .partitions = run_.disasters ? kPartitions / 4 : kPartitions,
-                                 .replication_factor = replicas_wanted()};
-    }
-    for (std::uint64_t other = 1; other <= std::min<std::size_t>(run_.nodes, 3); ++other) {
-        options.contacts.push_back({.node = {other},
-                                    .replica = {},
-                                    .endpoint = "node-" + std::to_string(other) + ":7400"});
-    }
-    options.open_engine = [this](World& its) {
-        return open_engine(
-            its, {.would_block_ppm = would_block_ppm_, .stall_ppm = stall_ppm_, .flush_every = 2s});
-    };
-    options.host.log.segment_bytes = 1 << 20;
-    options.host.log.zeros_ahead = 4096;
-    options.host.flush_bytes = 256 << 10;
-    options.host.laggard_bytes_max = 16 << 10;
-    // A large write of an owner must fit, or it is evaluated hundreds of times.
-    options.tier_bytes = run_.applications ? 256 << 10 : 64 << 10;
-    options.audit_every = 15s;
-    options.resp.endpoint = host + ":6379";
-    options.resp.farewell = 1s;
-    options.farewell = 2s;
-    options.watch.created = [this, node](GroupId group, raft::ReplicaId replica) {
-        ++counts_.replicas_created;
-        if (gone_.contains({group, replica})) {
-            violate("node " + to_string(node) + " created replica " + to_string(replica) +
-                    " of group " + to_string(group) + " again, after it had been destroyed");
-        }
-    };
-    options.watch.destroyed = [this](GroupId group, raft::ReplicaId replica) {
-        counts_.replicas_destroyed += gone_.insert({group, replica}).second ? 1 : 0;
-    };
-    return options;
+    return ClusterPlanet(run, base::Rng(run.seed).fork("cluster")).run();
 }
 
 }  // namespace distkv::scenario

@@ -1,9 +1,8 @@
 // Whole nodes with clients who speak RESP, in calm and in swarm weather.
 #include "scenario/cluster/run.h"
 
-#include <fstream>
-#include <iostream>
 #include <optional>
+#include <ranges>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -25,6 +24,21 @@ std::string lines(const std::vector<std::string>& all) {
     return text;
 }
 
+// The healing may leave a minority of the machines broken for good. Then a cluster that is still
+// growing may never settle. If all machines are healed, every run must settle.
+ClusterReport expect_correct(const ClusterRun& run) {
+    ClusterReport report = run_cluster(run);
+    EXPECT_EQ(lines(report.violations), "") << "seed " << run.seed;
+    EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << "seed " << run.seed;
+    return report;
+}
+
+// Returns the first `count` seeds, unless the environment asks for others.
+auto cluster_seeds(std::uint64_t count) {
+    const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
+    return std::views::iota(first, first + asked_for("DISTKV_CLUSTER_SEEDS", count));
+}
+
 ClusterRun run_of(std::uint64_t seed, bool calm) {
     return {.seed = seed, .nodes = cluster_nodes(seed), .calm = calm};
 }
@@ -34,53 +48,38 @@ TEST(ClusterRunLong, ACalmClusterGrowsAndShrinks) {
         const ClusterReport report = run_cluster(run_of(seed, true));
         EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
         EXPECT_EQ(lines(report.unfinished), "") << "seed " << seed;
-        EXPECT_GT(report.counts.acknowledged, 1000U) << "seed " << seed;
-        if (report.counts.buried == 0) {
+        EXPECT_GT(report.figures.at("acknowledged"), 1000U) << "seed " << seed;
+        if (report.figures.at("dead nodes removed") == 0) {
             EXPECT_EQ(report.operations.unknown, 0U) << "seed " << seed;
         }
     }
 }
 
-// The healing may leave a minority of the machines broken for good. Then a cluster that is still
-// growing may never settle. If all machines are healed, every run must settle.
 TEST(ClusterRunLong, ASwarmKeepsItsPromises) {
-    const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
-    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", 6);
     sim::SwarmReport swarm;
     std::uint64_t healed = 0;
-    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
-        const ClusterReport report = run_cluster(run_of(seed, false));
-        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
-        if (report.all_healed) {
-            ++healed;
-            EXPECT_EQ(lines(report.unfinished), "") << "seed " << seed;
-        }
+    for (const std::uint64_t seed : cluster_seeds(6)) {
+        const ClusterReport report = expect_correct(run_of(seed, false));
+        healed += report.all_healed ? 1 : 0;
         swarm.add(report);
     }
-    for (const auto& [name, figure] : swarm.figures()) {
-        std::cout << figure << " " << name << ", ";
-    }
-    std::cout << swarm.events() << " events\n";
-    EXPECT_GT(healed, seeds / 3);
+    print_figures(swarm);
+    EXPECT_GT(healed, swarm.seeds().size() / 3);
     EXPECT_TRUE(swarm.enough_definite());
 }
 
 // One region's cluster, stretched over Virginia, Ireland and Tokyo.
 TEST(ClusterRunLong, ThreeContinentsKeepTheirPromises) {
-    const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
-    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(8));
-    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+    for (const std::uint64_t seed : cluster_seeds(base::seeds_here(8))) {
         ClusterRun run = run_of(seed, seed % 2 == 0);
         run.regions = three_continents();
         run.plan = [](sim::Planet& planet) {
             EXPECT_GE(planet.fabric().link({1}, {2}).delay, 27ms);
             EXPECT_GE(planet.fabric().link({2}, {3}).delay, 47ms);
         };
-        const ClusterReport report = run_cluster(run);
-        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
+        const ClusterReport report = expect_correct(run);
         if (report.all_healed) {  // Otherwise the founder may stay broken.
-            EXPECT_EQ(lines(report.unfinished), "") << "seed " << seed;
-            EXPECT_GT(report.counts.acknowledged, 100U) << "seed " << seed;
+            EXPECT_GT(report.figures.at("acknowledged"), 100U) << "seed " << seed;
         }
     }
 }
@@ -95,30 +94,22 @@ ClusterRun planet_of(std::uint64_t seed, bool calm) {
 }
 
 TEST(ClusterRunLong, BranchesFollowTheirHomes) {
-    const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
-    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(8));
-    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
-        const ClusterReport report = run_cluster(planet_of(seed, seed % 4 == 1));
-        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
-        EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << "seed " << seed;
+    for (const std::uint64_t seed : cluster_seeds(base::seeds_here(8))) {
+        const ClusterReport report = expect_correct(planet_of(seed, seed % 4 == 1));
         if (report.all_healed) {
-            EXPECT_GT(report.counts.ages_judged, 100U) << "seed " << seed;
-            EXPECT_GT(report.counts.branches_compared, 0U) << "seed " << seed;
-            EXPECT_GT(report.counts.levels_judged, 100U) << "seed " << seed;
+            EXPECT_GT(report.figures.at("ages checked"), 100U) << "seed " << seed;
+            EXPECT_GT(report.figures.at("branches compared"), 0U) << "seed " << seed;
+            EXPECT_GT(report.figures.at("levels checked"), 100U) << "seed " << seed;
         }
     }
 }
 
 TEST(ClusterRunLong, FiveRegionsKeepTheirPromises) {
-    const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
-    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(4));
-    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+    for (const std::uint64_t seed : cluster_seeds(base::seeds_here(4))) {
         ClusterRun run = planet_of(seed, false);
         run.regions = first_regions(5);
         run.nodes = cluster_nodes(seed, 5);
-        const ClusterReport report = run_cluster(run);
-        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
-        EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << "seed " << seed;
+        expect_correct(run);
     }
 }
 
@@ -135,35 +126,31 @@ TEST(ClusterRunLong, ARegionThatDiesDoesNotTakeTheDirectoryAlong) {
         };
         const ClusterReport report = run_cluster(run);
         EXPECT_EQ(lines(report.violations), "") << "region " << dead;
-        EXPECT_FALSE(lines(report.unfinished).contains("nobody leads the directory"))
+        EXPECT_FALSE(lines(report.unfinished).contains("the directory has no leader"))
             << "region " << dead;
-        EXPECT_GT(report.counts.after_healing, 10U) << "region " << dead;
+        EXPECT_GT(report.figures.at("after the healing"), 10U) << "region " << dead;
     }
 }
 
 TEST(ClusterRun, AClockThatIsAheadOutrunsTheLight) {
     ClusterRun run = planet_of(1, true);
     run.length = 120s;
-    EXPECT_EQ(run_cluster(run).counts.sooner_than_light, 0U);
+    EXPECT_EQ(run_cluster(run).figures.at("faster than light"), 0U);
     run.plan = [](sim::Planet& planet) {
         planet.stage().events.schedule_in(90s, [&planet] { planet.node({3}).clock().jump(2s); });
     };
     const ClusterReport report = run_cluster(run);
     EXPECT_EQ(lines(report.violations), "");
-    EXPECT_GT(report.counts.sooner_than_light, 10U);
+    EXPECT_GT(report.figures.at("faster than light"), 10U);
 }
 
 // The first writes create the keyspace. They arrive on several nodes, amid faults.
 TEST(ClusterRunLong, ADatabaseIsMadeInAnyWeather) {
-    const std::uint64_t first = asked_for("DISTKV_CLUSTER_FIRST", 1);
-    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(8));
-    for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+    for (const std::uint64_t seed : cluster_seeds(base::seeds_here(8))) {
         ClusterRun run = run_of(seed, seed % 4 == 0);
         run.database = 3;
-        const ClusterReport report = run_cluster(run);
-        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
-        EXPECT_GT(report.counts.acknowledged, 0U) << "seed " << seed;
-        EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << "seed " << seed;
+        const ClusterReport report = expect_correct(run);
+        EXPECT_GT(report.figures.at("acknowledged"), 0U) << "seed " << seed;
     }
 }
 
@@ -175,34 +162,24 @@ TEST(ClusterRunLong, ACalmClusterIsUpgraded) {
         const ClusterReport report = run_cluster(run);
         EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
         EXPECT_EQ(lines(report.unfinished), "") << "seed " << seed;
-        EXPECT_GT(report.counts.acknowledged, 1000U) << "seed " << seed;
+        EXPECT_GT(report.figures.at("acknowledged"), 1000U) << "seed " << seed;
     }
 }
 
 TEST(ClusterRunLong, AClusterIsUpgradedInAnyWeather) {
-    const std::uint64_t seeds = asked_for("DISTKV_CLUSTER_SEEDS", base::seeds_here(10));
-    for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    for (const std::uint64_t seed : cluster_seeds(base::seeds_here(10))) {
         ClusterRun run = run_of(seed, false);
         run.upgrades = true;
-        const ClusterReport report = run_cluster(run);
-        EXPECT_EQ(lines(report.violations), "") << "seed " << seed;
-        EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << "seed " << seed;
+        expect_correct(run);
     }
 }
 
 TEST(ClusterRunLong, SeedsThatOnceShowedABugShowNoneNow) {
-    std::ifstream list(DISTKV_TESTDATA "/cluster_seeds.txt");
-    ASSERT_TRUE(list.is_open());
-    std::size_t replayed = 0;
-    for (std::string line; std::getline(list, line);) {
-        if (!line.empty() && line[0] != '#') {
-            const ClusterReport report = run_cluster(run_of(std::stoull(line), false));
-            EXPECT_EQ(lines(report.violations), "") << line;
-            EXPECT_EQ(report.all_healed ? lines(report.unfinished) : "", "") << line;
-            ++replayed;
-        }
+    const auto seeds = seeds_listed_in(DISTKV_TESTDATA "/cluster_seeds.txt");
+    EXPECT_GE(seeds.size(), 2U);
+    for (const std::string& seed : seeds) {
+        expect_correct(run_of(std::stoull(seed), false));
     }
-    EXPECT_GE(replayed, 2U);
 }
 
 TEST(ClusterRun, ASeedGivesTheSameHashTwice) {
@@ -235,7 +212,7 @@ TEST(PlantedBugs, WritingWhatFormerProgramsCannotReadIsNoticed) {
     const base::PlantedBug bug("control_ignores_feature_level");
     ClusterRun run = run_of(3, true);
     run.upgrades = true;
-    EXPECT_TRUE(lines(run_cluster(run).violations).contains("was given what it cannot read"));
+    EXPECT_TRUE(lines(run_cluster(run).violations).contains("received what it cannot read"));
 }
 
 // Returns whether the bug makes one of the first seeds show a violation with those words. Without

@@ -6,8 +6,8 @@
 #include "node/cluster_status.h"
 #include "node/http_call.h"
 #include "orphans/search.h"
-#include "workloads/support/ledger.h"
 #include "scenario/nodes/three_nodes_test.h"
+#include "workloads/support/ledger.h"
 
 namespace distkv::scenario::test {
 namespace {
@@ -26,11 +26,6 @@ Regions regions_of(std::uint64_t each) {
         all.insert(all.end(), each, region);
     }
     return all;
-}
-
-Task<void> submit(node::Running& running, directory::Command command) {
-    EXPECT_TRUE(co_await running.directory.submit(
-        std::move(command), time::Budget::starting(running.world.mono_now(), 5s)));
 }
 
 // Virginia has the first nodes, and is the home. The last node is in Tokyo, and stays well.
@@ -58,15 +53,12 @@ public:
     void in_tokyo(time::Duration when, std::function<Task<void>(node::Running&)> what) {
         at(when, [this, what = std::move(what)](ThreeNodes&) {
             ASSERT_NE(running(far()), nullptr);
-            if (!tasks_) {
-                tasks_.emplace(running(far())->world.scheduler());
-            }
-            tasks_->spawn("test", what(*running(far())));
+            spawn(far(), what(*running(far())));
         });
     }
     void order(time::Duration when, std::function<directory::Command()> command) {
         in_tokyo(when, [command = std::move(command)](node::Running& running) {
-            return submit(running, command());
+            return submit(running, command(), 5s);
         });
     }
     void make_async() {
@@ -110,10 +102,10 @@ public:
             in_tokyo(when, [this](node::Running& running) { return ledger_.read_back(running); });
         }
         run();
-        for (const Ledger::Write& write : ledger_.writes()) {
+        for (const workloads::Ledger::Write& write : ledger_.writes()) {
             EXPECT_TRUE(write.acknowledged && write.at_the_end) << write.key;
         }
-        return ledger_.judge(time::kHlcMax);
+        return ledger_.check(time::kHlcMax);
     }
 
     [[nodiscard]] std::optional<FailoverCause> first_failover() {
@@ -173,9 +165,8 @@ private:
     std::uint64_t each_;
     std::map<Partition, time::Hlc> newest_;
     time::Duration ends_;
-    Ledger ledger_{kDefault, [] { return 0; }};
+    workloads::Ledger ledger_{kDefault, [] { return 0; }};
     std::map<std::uint64_t, sim::DiskImage::Backup> backups_;
-    std::optional<world::Scope> tasks_;
 };
 
 const std::vector<std::string> kNothingWrong = {};
@@ -278,10 +269,8 @@ TEST(OldDisk, ARelayDoesNotVouchForAPositionOfAnEarlierReign) {
     }
     planet.at(kDiskFailsAt, [&](ThreeNodes&) { set_links(&sim::Fabric::cut); });
     planet.go_back({1}, 100ms);
-    std::optional<world::Scope> in_europe;
-    planet.at(kDiskFailsAt + 8s, [&in_europe](ThreeNodes& its) {
-        in_europe.emplace(its.running(2)->world.scheduler());
-        in_europe->spawn("move", ThreeNodes::set_regions(*its.running(2), three_continents()));
+    planet.at(kDiskFailsAt + 8s, [](ThreeNodes& its) {
+        its.spawn(2, ThreeNodes::set_regions(*its.running(2), three_continents()));
     });
     planet.at(kDiskFailsAt + 16s, [&](ThreeNodes& its) {
         its.planet().node({1}).crash();

@@ -7,9 +7,9 @@
 
 #include "base/mutant.h"
 #include "scenario/cluster/run.h"
-#include "workloads/support/ledger.h"
-#include "scenario/swarm_test.h"
 #include "scenario/nodes/three_nodes_test.h"
+#include "scenario/swarm_test.h"
+#include "workloads/support/ledger.h"
 
 namespace distkv::scenario::test {
 namespace {
@@ -25,12 +25,6 @@ public:
     Protected(std::uint64_t seed, Acknowledge acknowledge, time::Duration after)
         : ThreeNodes(seed, kStruckAt + after, three_continents(), true) {
         at(kStruckAt - 5s, [=, this](ThreeNodes&) { spawn(3, protect(*running(3), acknowledge)); });
-    }
-
-    // The node must live to the end.
-    void spawn(std::uint64_t node, Task<void> task) {
-        scopes_.try_emplace(node, running(node)->world.scheduler())
-            .first->second.spawn("test", std::move(task));
     }
 
     void cut_off(std::uint64_t node, bool still_hears = false) {
@@ -50,17 +44,6 @@ public:
         EXPECT_EQ(seen.failed, 0) << seen.problem;
         return seen.longest / 1ms;
     }
-
-    static Task<void> protect(node::Running& running, Acknowledge acknowledge) {
-        const auto& [id, keyspace] = *running.directory.state().contents().keyspaces.begin();
-        const auto done = co_await running.directory.submit(
-            directory::SetProtection{id, keyspace.policy_version, {.acknowledge = acknowledge}},
-            time::Budget::starting(running.world.mono_now(), 3s));
-        EXPECT_TRUE(done.has_value());
-    }
-
-private:
-    std::map<std::uint64_t, world::Scope> scopes_;
 };
 
 TEST(Failover, WritesGoOnWithinSecondsWhenTheHomeDies) {
@@ -135,7 +118,7 @@ TEST(FailoverLong, PermissionOutlastsAnElectionOfTheDirectory) {
 
 TEST(FailoverLong, ASuccessorWithAWrongClockStampsByTheRightTime) {
     for (const time::Duration off : {-1h, 1h}) {
-        Ledger ledger({1}, [] { return 0; });
+        workloads::Ledger ledger({1}, [] { return 0; });
         Protected planet(1, Acknowledge::kSemiSync, 12s);
         const auto write = [&](ThreeNodes&) { planet.spawn(3, ledger.write(*planet.running(3))); };
         planet.at(kStruckAt - 2s,
@@ -193,20 +176,14 @@ TEST(Failover, OnlyEventualReadsShowWhatMayVanish) {
 #endif
 }
 
-Task<void> pause_tokyo(node::Running& running) {
-    const directory::PauseRegion pause{
-        {1}, *running.directory.state().region_named("asia-pac"), true};
-    EXPECT_TRUE(co_await running.directory.submit(
-        pause, time::Budget::starting(running.world.mono_now(), 3s)));
-}
-
 // Ireland is chosen as the standby just after it was cut off. It lacks a write that the home had
 // acknowledged alone. Then the home is cut off instead.
 bool loses_to_a_new_standby() {
-    Ledger ledger({1}, [] { return 0; });
+    workloads::Ledger ledger({1}, [] { return 0; });
     Protected planet(1, Acknowledge::kAsync, 18s);
-    planet.at(kStruckAt - 2s,
-              [&](ThreeNodes&) { planet.spawn(1, pause_tokyo(*planet.running(1))); });
+    planet.at(kStruckAt - 2s, [&](ThreeNodes&) {
+        planet.spawn(1, ThreeNodes::pause(*planet.running(1), "asia-pac"));
+    });
     planet.at(kStruckAt, [&](ThreeNodes&) {
         planet.cut_off(2);
         planet.spawn(1, ledger.write(*planet.running(1)));
@@ -220,7 +197,7 @@ bool loses_to_a_new_standby() {
               [&](ThreeNodes&) { planet.spawn(2, ledger.read_back(*planet.running(2))); });
     planet.run();
     EXPECT_TRUE(ledger.writes().front().acknowledged);
-    return !ledger.judge(time::kHlcMax).empty();
+    return !ledger.check(time::kHlcMax).empty();
 }
 
 TEST(Failover, AStandbyCountsOnlyOnceItHasEverything) {
@@ -237,9 +214,7 @@ Task<void> send_late(node::Running& running, bool& taken) {
     const base::GroupId home = state.branches_in({1}).front();
     const base::GroupId here = state.branches_in({1}, *state.region_named("eu-west")).front();
     const std::uint64_t epoch = state.find(home)->epoch;
-    EXPECT_TRUE(
-        co_await running.directory.submit(directory::FailOver{.homes = {{home, epoch}}},
-                                          time::Budget::starting(running.world.mono_now(), 3s)));
+    co_await ThreeNodes::submit(running, directory::FailOver{.homes = {{home, epoch}}});
     while (running.store.find(here)->now().state.epoch == epoch) {
         co_await running.store.applied().wait();
     }
@@ -341,15 +316,14 @@ ClusterReport with_disasters(std::uint64_t seed) {
 }
 
 TEST(FailoverLong, DisastersLoseNothingButWhatIsAdmitted) {
-    ClusterCounts sum;
+    sim::SwarmReport swarm;
     for (std::uint64_t seed = 1; seed <= 8; ++seed) {
         const ClusterReport report = with_disasters(seed);
         EXPECT_EQ(first_violation(report), "") << "seed " << seed;
-        sum.failovers += report.counts.failovers;
-        sum.writes_read_back += report.counts.writes_read_back;
+        swarm.add(report);
     }
-    EXPECT_GE(sum.failovers, 4);
-    EXPECT_GE(sum.writes_read_back, 2000);
+    EXPECT_GE(swarm.figures().at("failovers"), 4);
+    EXPECT_GE(swarm.figures().at("writes read back"), 2000);
 }
 
 TEST(FailoverLong, SeedsThatOnceShowedABugShowNoneNow) {
@@ -375,15 +349,7 @@ TEST(FailoverLong, SeedsThatOnceShowedABugShowNoneNow) {
 class FailoverBugsLong : public ::testing::TestWithParam<const char*> {};
 
 TEST_P(FailoverBugsLong, AreFound) {
-    constexpr std::uint64_t kSeedsMax = 60;
-    const base::PlantedBug bug(GetParam());
-    for (std::uint64_t seed = 1; seed <= kSeedsMax; ++seed) {
-        if (const std::string found = first_violation(with_disasters(seed)); !found.empty()) {
-            std::cout << GetParam() << ", seed " << seed << ": " << found << "\n";
-            return;
-        }
-    }
-    ADD_FAILURE() << "no seed finds " << GetParam();
+    expect_caught(GetParam(), "", 60, with_disasters);
 }
 
 INSTANTIATE_TEST_SUITE_P(

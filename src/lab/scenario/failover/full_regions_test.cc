@@ -37,12 +37,7 @@ public:
     const node::HttpCallResult& ask(time::Duration when, const char* method, const char* target) {
         node::HttpCallResult& answer = answers_[answers_.size()];
         at(kTroubleAt + when, [=, this, &answer](ThreeNodes&) {
-            if (!tasks_) {
-                tasks_.emplace(running(3)->world.scheduler());
-            }
-            tasks_->spawn(
-                "ask",
-                call({.endpoint = "node-3:8009", .method = method, .target = target}, answer));
+            spawn(3, call({.endpoint = "node-3:8009", .method = method, .target = target}, answer));
         });
         return answer;
     }
@@ -72,7 +67,6 @@ private:
     }
 
     std::map<std::size_t, node::HttpCallResult> answers_;
-    std::optional<world::Scope> tasks_;
 };
 
 void lose_power(sim::Node& node) {

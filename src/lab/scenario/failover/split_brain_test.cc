@@ -13,18 +13,18 @@ using directory::Acknowledge;
 using directory::OrphanRule;
 using world::Task;
 
-model::Context Shopper::context(time::Duration patience) const {
+model::Context Shopper::context(time::Duration timeout) const {
     return {.keyspace = node.directory.state().keyspace_named("shop").value(),
             .client = {.name = "till-" + to_string(node.world.node())},
-            .budget = time::Budget::starting(node.world.mono_now(), patience)};
+            .budget = time::Budget::starting(node.world.mono_now(), timeout)};
 }
 
 Task<std::string> Shopper::ask(std::string key, model::Action action,
-                               time::Duration patience) const {
+                               time::Duration timeout) const {
     const bool sets = std::holds_alternative<model::Set>(action);
     std::vector<model::Op> ops{{std::move(key), std::move(action)}};
     const auto reply =
-        co_await node.coordinator.execute({.context = context(patience), .ops = std::move(ops)});
+        co_await node.coordinator.execute({.context = context(timeout), .ops = std::move(ops)});
     if (!reply) {
         co_return reply.error().code == base::Errc::kUnknown ? "unknown" : "failed";
     }
@@ -89,8 +89,7 @@ SplitBrain::SplitBrain(Acknowledge acknowledge, OrphanRule rule, std::uint64_t r
         create.protection = {.acknowledge = acknowledge,
                              .failover = directory::FailoverRule::kAlways,
                              .orphans = rule};
-        const auto budget = time::Budget::starting(its.world.mono_now(), 5s);
-        EXPECT_TRUE((co_await its.directory.submit(create, budget)).has_value());
+        co_await submit(its, create, 5s);
     });
     // Requests still reach Virginia for a moment, but their answers do not come back.
     for (const std::uint64_t other : {kNewHome, kThird}) {
@@ -105,8 +104,7 @@ void SplitBrain::act(time::Duration when, std::uint64_t node, Act what) {
     ++acts_left_;
     at(when, [this, node, what = std::move(what)](ThreeNodes&) {
         ASSERT_NE(running(node), nullptr);
-        scopes_.try_emplace(node, running(node)->world.scheduler())
-            .first->second.spawn("act", perform(what, *running(node)));
+        spawn(node, perform(what, *running(node)));
     });
 }
 
@@ -116,21 +114,13 @@ Task<void> SplitBrain::perform(Act what, node::Running& running) {
 }
 
 void SplitBrain::crash(time::Duration when, std::uint64_t node) {
-    at(when, [this, node](ThreeNodes&) {
-        scopes_.erase(node);
-        planet().node({node}).crash();
-    });
+    at(when, [this, node](ThreeNodes&) { planet().node({node}).crash(); });
     at(when + 200ms, [this, node](ThreeNodes&) { planet().node({node}).start(); });
 }
 
 void SplitBrain::play() {
-    planet().run([this] {
-        const bool ends = acts_left_ == 0 || planet().stage().now() > sim::TrueTime(190s);
-        if (ends) {
-            scopes_.clear();
-        }
-        return ends;
-    });
+    planet().run(
+        [this] { return acts_left_ == 0 || planet().stage().now() > sim::TrueTime(190s); });
     EXPECT_EQ(acts_left_, 0U);
 }
 

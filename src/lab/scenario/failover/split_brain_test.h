@@ -9,10 +9,10 @@ namespace distkv::scenario::test {
 struct Shopper {
     node::Running& node;
 
-    [[nodiscard]] model::Context context(time::Duration patience = 3s) const;
+    [[nodiscard]] model::Context context(time::Duration timeout = 3s) const;
     // Returns the answer as text: a value, a number, "ok", "nil", or "unknown" or "failed".
     world::Task<std::string> ask(std::string key, model::Action action,
-                                 time::Duration patience = 3s) const;
+                                 time::Duration timeout = 3s) const;
     world::Task<std::string> get(std::string key) const {
         return ask(std::move(key), model::Get());
     }
@@ -54,7 +54,6 @@ private:
     world::Task<void> perform(Act what, node::Running& running);
 
     std::size_t acts_left_ = 0;
-    std::map<std::uint64_t, world::Scope> scopes_;
 };
 
 }  // namespace distkv::scenario::test

@@ -4,44 +4,26 @@
 
 #include <gtest/gtest.h>
 
-#include "geo/geography.h"
-#include "memory_engine/memory_engine.h"
-#include "node/assembly.h"
-#include "workloads/support/resp_client.h"
+#include "scenario/places.h"
+#include "scenario/simulated_node.h"
 #include "sim/planet.h"
+#include "workloads/support/resp_client.h"
 
 namespace distkv::scenario {
 namespace {
 
+using workloads::RespClient;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
 constexpr std::size_t kServers = 3;
-constexpr time::Duration kPatience = 40s;  // Longer than a node's budget for a request.
+constexpr time::Duration kTimeout = 40s;  // Longer than a node's budget for a request.
 
 node::AssemblyOptions options_of(const World& world) {
-    const std::string host = "node-" + to_string(world.node());
-    node::AssemblyOptions options;
-    options.enrolment = {.incarnation = {.bytes = {static_cast<std::uint8_t>(world.node().value)}},
-                         .region = "here",
-                         .info = {.endpoints = {.peer = host + ":7400", .resp = host + ":6379"},
-                                  .software = "1",
-                                  .feature_level = model::kFeatureLevelKnown},
-                         .founds = {}};
-    if (world.node() == base::NodeId{1}) {
-        options.enrolment.founds = directory::Bootstrap{.cluster = {7},
-                                                        .name = "small",
-                                                        .feature_level = model::kFeatureLevelKnown,
-                                                        .partitions = 4,
-                                                        .replication_factor = 3};
-    }
-    options.contacts = {{.node = {1}, .replica = {}, .endpoint = "node-1:7400"}};
-    options.open_engine = [](World& its) -> Task<base::Result<std::unique_ptr<storage::Engine>>> {
-        co_return CO_TRY(co_await memory_engine::MemoryEngine::open(its, {}));
-    };
-    options.resp.endpoint = host + ":6379";
-    return options;
+    return simulated_node(
+        world.node(), "here", 1,
+        {.cluster = {7}, .name = "small", .partitions = 4, .replication_factor = 3});
 }
 
 // Three servers that know each other, as the client's test sees them.
@@ -60,7 +42,7 @@ struct Stage {
         co_return client;
     }
     static Task<std::string> say(RespClient& client, std::vector<std::string> words) {
-        const auto reply = co_await client.ask(std::move(words), kPatience);
+        const auto reply = co_await client.ask(std::move(words), kTimeout);
         co_return reply ? to_string(*reply) : reply.error().detail;
     }
 };
@@ -82,15 +64,9 @@ bool is_complete(const std::array<node::Running*, kServers>& servers) {
 void play(const std::function<Task<void>(Stage)>& story) {
     std::array<node::Running*, kServers> servers{};
     bool played = false;
-    const auto place = geo::find_place(geo::twelve_cities().front());
-    ASSERT_TRUE(place.has_value());
-    std::vector<sim::Site> sites;
-    for (std::size_t i = 1; i <= kServers + 1; ++i) {
-        sites.push_back({"node-" + std::to_string(i), place->at});
-    }
     sim::Planet planet(
         {.seed = 1,
-         .sites = sites,
+         .sites = sites_in({}, kServers + 1),
          .length = 10min,
          .weather = sim::Weather::calm(),
          .reactors_per_node = 1},
@@ -161,7 +137,7 @@ TEST(Databases, ReadsAndRemovalsGoOnBesideAWriteThatFindsNoRoom) {
             const std::vector<std::vector<std::string>> pipeline{
                 {"SET", "a", "new"}, {"GET", "a"}, {"DEL", "a"}, {"INCR", "a"}, {"GET", "a"}};
             std::string said;
-            for (const auto& reply : co_await client.ask_all(pipeline, kPatience)) {
+            for (const auto& reply : co_await client.ask_all(pipeline, kTimeout)) {
                 const std::string text = reply ? to_string(*reply) : reply.error().detail;
                 said += (text.contains("OOM") ? "OOM" : text) + " ";
             }

@@ -5,8 +5,8 @@
 
 #include "node/http_call.h"
 #include "scenario/cluster/run.h"
-#include "scenario/swarm_test.h"
 #include "scenario/nodes/three_nodes_test.h"
+#include "scenario/swarm_test.h"
 
 namespace distkv::scenario::test {
 namespace {
@@ -43,8 +43,7 @@ public:
                                           .body = std::move(body),
                                           .is_json = true};
         then(after, [this, question, &answer](ThreeNodes&) {
-            world::World& world = running(last_)->world;
-            asking_.emplace_back(world.scheduler()).spawn("ask", ask(world, question, answer));
+            spawn(last_, ask(running(last_)->world, question, answer));
         });
         return answer;
     }
@@ -75,7 +74,6 @@ private:
 
     std::uint64_t last_;
     std::list<std::string> answers_;
-    std::list<world::Scope> asking_;
 };
 
 // Nodes 1 to 3 are in the first region. Nodes 1, 2, 4, 5 and 7 vote.
@@ -185,7 +183,7 @@ TEST(LostNodesLong, ARegionWithEmptyDisksGetsItsCopyAgain) {
                                                   .branches = true,
                                                   .disasters = true,
                                                   .length = 120s});
-        EXPECT_EQ(report.counts.buried, 1) << "seed " << seed;
+        EXPECT_EQ(report.figures.at("dead nodes removed"), 1) << "seed " << seed;
         EXPECT_EQ(first_violation(report), "") << "seed " << seed;
         EXPECT_EQ(report.unfinished, std::vector<std::string>{}) << "seed " << seed;
     }

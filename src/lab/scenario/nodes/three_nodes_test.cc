@@ -6,8 +6,8 @@
 
 #include <gtest/gtest.h>
 
-#include "memory_engine/memory_engine.h"
 #include "node/http_call.h"
+#include "scenario/simulated_node.h"
 
 namespace distkv::scenario::test {
 
@@ -21,7 +21,7 @@ namespace {
 constexpr std::uint64_t kWritersEach = 2;  // Per node.
 constexpr time::Duration kPause = 15ms;
 constexpr time::Duration kBegins = 8s;  // The cluster has formed by then.
-constexpr time::Duration kPatience = 35s;
+constexpr time::Duration kTimeout = 35s;
 constexpr std::size_t kFlushEntries = 100;
 
 std::string host_of(std::uint64_t node) {
@@ -40,35 +40,14 @@ sim::PlanetOptions planet_of(std::uint64_t seed, time::Duration length, const Re
 }
 
 node::AssemblyOptions options_of(const World& world, std::string region, std::uint64_t servers) {
-    const NodeId node = world.node();
-    const std::string host = host_of(node.value);
-    node::AssemblyOptions options;
-    options.enrolment = {.incarnation = {.bytes = {static_cast<std::uint8_t>(node.value)}},
-                         .region = std::move(region),
-                         .info = {.endpoints = {.peer = host + ":7400", .resp = host + ":6379"},
-                                  .software = "1",
-                                  .feature_level = model::kFeatureLevelKnown},
-                         .founds = {}};
-    if (node == NodeId{1}) {
-        options.enrolment.founds = directory::Bootstrap{.cluster = {1},
-                                                        .name = "three",
-                                                        .feature_level = model::kFeatureLevelKnown,
-                                                        .partitions = 8,
-                                                        .replication_factor = kServers};
-    }
-    for (std::uint64_t other = 1; other <= servers; ++other) {
-        options.contacts.push_back(
-            {.node = {other}, .replica = {}, .endpoint = host_of(other) + ":7400"});
-    }
-    options.open_engine = [](World& its) -> Task<base::Result<std::unique_ptr<storage::Engine>>> {
-        co_return CO_TRY(co_await memory_engine::MemoryEngine::open(its, {}));
-    };
+    node::AssemblyOptions options = simulated_node(
+        world.node(), std::move(region), servers,
+        {.cluster = {1}, .name = "three", .partitions = 8, .replication_factor = kServers});
     options.host.log.segment_bytes = 1 << 20;
     options.host.log.zeros_ahead = 4096;
     options.host.flush_bytes = kFlushEntries * multiraft::kEntryBytesMin;
     options.tier_bytes = 64 << 10;
-    options.resp.endpoint = host + ":6379";
-    options.http.endpoint = host + ":8009";
+    options.http.endpoint = host_of(world.node().value) + ":8009";
     return options;
 }
 
@@ -103,16 +82,16 @@ Task<void> ThreeNodes::serve(World& world) {
 }
 
 Task<void> ThreeNodes::accompany(node::Running& running) {
-    struct Presence {
-        Presence(node::Running*& its_place, node::Running& its) : place(its_place) { place = &its; }
-        ~Presence() { place = nullptr; }
-        Presence(const Presence&) = delete;
-        Presence& operator=(const Presence&) = delete;
-        node::Running*& place;
-    };
-    const Presence presence(running_[running.world.node()], running);
+    const NodeId node = running.world.node();
+    world::Scope tasks(running.world.scheduler());
+    running_[node] = &running;
+    tasks_[node] = &tasks;
+    const OnExit on_exit([this, node] {
+        running_[node] = nullptr;
+        tasks_.erase(node);
+    });
     const bool is_first_start = now() < TrueTime(kBegins);
-    if (branches_ && !keeps_defaults_ && running.world.node() == NodeId{1} && is_first_start) {
+    if (branches_ && !keeps_defaults_ && node == NodeId{1} && is_first_start) {
         co_await open_branches(running);
     }
     co_await running.world.sleep_for(24h);
@@ -126,12 +105,8 @@ Task<void> ThreeNodes::open_branches(node::Running& running) {
     while (!state.exists()) {
         co_await running.world.sleep_for(1ms);
     }
-    if (const auto& [id, keyspace] = *state.contents().keyspaces.begin(); keyspace.spreads) {
-        const auto done = co_await running.directory.submit(
-            directory::SetProtection{
-                id, keyspace.policy_version, {.acknowledge = directory::Acknowledge::kAsync}},
-            time::Budget::starting(running.world.mono_now(), kPatience));
-        EXPECT_TRUE(done.has_value());
+    if (state.contents().keyspaces.begin()->second.spreads) {
+        co_await protect(running, directory::Acknowledge::kAsync, kTimeout);
         co_await set_regions(running, Regions(1, regions.front()));
     }
     while (state.cluster().regions.size() < regions.size()) {
@@ -149,9 +124,27 @@ Task<void> ThreeNodes::set_regions(node::Running& running, Regions regions) {
     for (const std::string_view name : regions) {
         set.regions.push_back(state.region_named(name).value());
     }
-    const auto done = co_await running.directory.submit(
-        std::move(set), time::Budget::starting(running.world.mono_now(), kPatience));
-    EXPECT_TRUE(done.has_value());
+    co_await submit(running, std::move(set), kTimeout);
+}
+
+Task<void> ThreeNodes::submit(node::Running& running, directory::Command command,
+                              time::Duration timeout) {
+    EXPECT_TRUE(co_await running.directory.submit(
+        std::move(command), time::Budget::starting(running.world.mono_now(), timeout)));
+}
+
+Task<void> ThreeNodes::protect(node::Running& running, directory::Acknowledge acknowledge,
+                               time::Duration timeout) {
+    const auto& [id, keyspace] = *running.directory.state().contents().keyspaces.begin();
+    co_await submit(
+        running,
+        directory::SetProtection{id, keyspace.policy_version, {.acknowledge = acknowledge}},
+        timeout);
+}
+
+Task<void> ThreeNodes::pause(node::Running& running, std::string_view region) {
+    co_await submit(running, directory::PauseRegion{
+                                 {1}, *running.directory.state().region_named(region), true});
 }
 
 Task<void> ThreeNodes::use(World& world) {
@@ -177,7 +170,7 @@ Task<void> ThreeNodes::write_through(World& world, std::uint64_t node, std::uint
         const std::size_t place = writes_.size();
         writes_.push_back(
             {.through = {node}, .begun = now(), .ended = planet_.ends_at(), .problem = {}});
-        const auto said = co_await connection.ask({"SET", key, "v"}, kPatience);
+        const auto said = co_await connection.ask({"SET", key, "v"}, kTimeout);
         writes_[place].ended = now();
         writes_[place].problem = said ? "" : said.error().detail;
     }

@@ -9,11 +9,12 @@
 
 #include "node/assembly.h"
 #include "scenario/places.h"
-#include "workloads/support/resp_client.h"
 #include "sim/planet.h"
+#include "workloads/support/resp_client.h"
 
 namespace distkv::scenario::test {
 
+using workloads::RespClient;
 using namespace std::chrono_literals;
 
 inline constexpr std::uint64_t kServers = 3;
@@ -46,6 +47,17 @@ public:
     }
     void run() { planet_.run(); }
 
+    // Runs a task beside that node, which must be up. The task dies with the node.
+    void spawn(std::uint64_t node, world::Task<void> task) {
+        tasks_.at({node})->spawn("test", std::move(task));
+    }
+
+    // These expect that the directory accepts the command.
+    static world::Task<void> submit(node::Running& running, directory::Command command,
+                                    time::Duration timeout = 3s);
+    static world::Task<void> protect(node::Running& running, directory::Acknowledge acknowledge,
+                                     time::Duration timeout = 3s);
+    static world::Task<void> pause(node::Running& running, std::string_view region);
     // Moves the keyspace to these regions. The first is its home.
     static world::Task<void> set_regions(node::Running& running, Regions regions);
 
@@ -89,6 +101,7 @@ private:
     bool keeps_defaults_ = false;
     std::string without_data_;
     std::map<base::NodeId, node::Running*> running_;
+    std::map<base::NodeId, world::Scope*> tasks_;
     std::vector<Write> writes_;
     std::vector<Health> healths_;
     sim::Planet planet_;  // Destroyed first.

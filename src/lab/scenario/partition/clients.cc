@@ -21,7 +21,7 @@ namespace {
 constexpr time::Duration kClientPause =
     80ms;                               // The longest pause between two operations of a client.
 constexpr time::Duration kBeat = 80ms;  // Clients that send on this beat share log entries.
-constexpr time::Duration kClientPatience = 4s;
+constexpr time::Duration kClientTimeout = 4s;
 constexpr time::Duration kStarts = 500ms;
 
 // Clients move to new registers this often, to keep the search for a linearization short.
@@ -98,10 +98,10 @@ Task<void> PartitionCluster::client(Node& node, std::uint64_t number) {
 
 void PartitionCluster::note(const Result<Reply>& outcome) {
     const bool unknown = !outcome && outcome.error().code == Errc::kUnknown;
-    ++(unknown ? operations_.unknown : operations_.definite);
+    ++(unknown ? report_.operations.unknown : report_.operations.definite);
     if (outcome) {
-        ++counts_.acknowledged;
-        counts_.after_healing += planet_->stage().now() > planet_->heals_at() ? 1 : 0;
+        ++acknowledged_;
+        after_healing_ += planet_->stage().now() > planet_->heals_at() ? 1 : 0;
     }
 }
 
@@ -167,8 +167,8 @@ Task<void> PartitionCluster::use_counter(Client& client) {
     }
     const auto* const sum = std::get_if<std::int64_t>(&reply->answers.at(0).answer);
     if (sum == nullptr) {
-        violations_.push_back("counter " + text(key) +
-                              ": an increment was answered with no number");
+        report_.violations.push_back("counter " + text(key) +
+                                     ": an increment was answered with no number");
         co_return;
     }
     auto& its = history_.increments[key].at(place);
@@ -186,7 +186,7 @@ Task<void> PartitionCluster::glance(Client& client) {
         {.keyspace = keyspace_,
          .level = model::Level::kEventual,
          .client = {},
-         .budget = time::Budget::starting(world.mono_now(), kClientPatience)},
+         .budget = time::Budget::starting(world.mono_now(), kClientTimeout)},
         {&get, 1});
     if (const auto& seen = replies.front()) {
         history_.glances.push_back({.key = key, .read = number_in(seen->reply), .at = seen->at});
@@ -211,12 +211,12 @@ Task<void> PartitionCluster::look_back(Client& client) {
         {.context = {.keyspace = keyspace_,
                      .as_of = at,
                      .client = {},
-                     .budget = time::Budget::starting(world.mono_now(), kClientPatience)},
+                     .budget = time::Budget::starting(world.mono_now(), kClientTimeout)},
          .ops = {{.key = "r" + text(key), .action = model::Get{}}}});
     if (!reply) {
-        co_return;  // Nothing is kept of that moment, or nobody leads.
+        co_return;  // Nothing is kept of that moment, or the group has no leader.
     }
-    ++counts_.pasts_read;
+    ++pasts_read_;
     const auto read = number_in(reply->answers.at(0));
     history_.glances.push_back({.key = key, .read = read, .at = at});
     history_.pasts_changed +=
@@ -274,12 +274,12 @@ base::GroupId PartitionCluster::group_of(base::ByteView key) const {
 
 // Checks that a partition's stamps never go back and that no two writes share one, whatever the
 // leaders' clocks say. `before` was the newest stamp when the request began.
-void PartitionCluster::judge_stamp(base::GroupId group, time::Hlc before, bool writes,
+void PartitionCluster::check_stamp(base::GroupId group, time::Hlc before, bool writes,
                                    const Reply& reply) {
     const bool changed = writes && !reply.answers.at(0).did_nothing;
     if (reply.at < before || (changed && reply.at == before)) {
-        violations_.push_back("group " + to_string(group) + ": " + to_string(reply.at) +
-                              " was stamped after " + to_string(before));
+        report_.violations.push_back("group " + to_string(group) + ": " + to_string(reply.at) +
+                                     " was stamped after " + to_string(before));
     }
     newest_[group] = std::max(newest_[group], reply.at);
 }
@@ -294,7 +294,7 @@ Task<Result<Reply>> PartitionCluster::ask(Client& client, std::vector<model::Op>
         if (auto reply = coordinator.read_now({.keyspace = keyspace_, .client = {}}, ops)) {
             note(*reply);
             if (*reply) {
-                judge_stamp(group, newest, false, **reply);
+                check_stamp(group, newest, false, **reply);
             }
             co_return *std::move(reply);
         }
@@ -303,16 +303,16 @@ Task<Result<Reply>> PartitionCluster::ask(Client& client, std::vector<model::Op>
     const model::Context context{
         .keyspace = keyspace_,
         .client = {},
-        .budget = time::Budget::starting(world.mono_now(), kClientPatience)};
+        .budget = time::Budget::starting(world.mono_now(), kClientTimeout)};
     Task<Result<Reply>> asking =
         world.rng().below(2) == 0
             ? execute_in_pipeline(coordinator, context, std::move(ops))
             : coordinator.execute({.context = context, .ops = std::move(ops)});
     auto outcome = co_await std::move(asking);
-    counts_.retried += coordinator.counts().retries - before;
+    retried_ += coordinator.counts().retries - before;
     note(outcome);
     if (outcome) {
-        judge_stamp(group, newest, !reads, *outcome);
+        check_stamp(group, newest, !reads, *outcome);
     }
     co_return outcome;
 }

@@ -1,13 +1,12 @@
 #include "scenario/partition/cluster.h"
 
-#include <array>
 #include <utility>
 
 #include "base/check.h"
 #include "clock/ceiling_file.h"
 #include "directory/branch.h"
-#include "geo/geography.h"
-#include "scenario/engine.h"
+#include "scenario/any_of.h"
+#include "scenario/simulated_node.h"
 #include "storage/checksum.h"
 
 namespace distkv::scenario {
@@ -31,27 +30,22 @@ constexpr time::Duration kQuietBefore = 6s;  // Clients stop so long before the 
 constexpr time::Duration kAuditBefore = 2s;  // States are compared so long before the end.
 constexpr time::Duration kLeapsBelow = 500ms;
 
-template <class T, std::size_t N>
-T any_of(base::Rng& rng, const std::array<T, N>& values) {
-    return values[rng.below(N)];
-}
-
 }  // namespace
 
 PartitionCluster::PartitionCluster(const PartitionRun& run)
     : run_(run), rng_(base::Rng(run.seed).fork("partitions")) {
     CHECK(run.nodes >= 1 && run.nodes <= 7);
     partitions_ = std::uint64_t{1} << rng_.below(3);
-    would_block_ppm_ = any_of<std::uint32_t, 3>(rng_, {0, 10'000, 300'000});
-    stall_ppm_ = any_of<std::uint32_t, 2>(rng_, {0, 20'000});
-    options_.log.segment_bytes = any_of<std::uint64_t, 2>(rng_, {16 << 10, 1 << 20});
+    would_block_ppm_ = any_of<std::uint32_t>(rng_, {0, 10'000, 300'000});
+    stall_ppm_ = any_of<std::uint32_t>(rng_, {0, 20'000});
+    options_.log.segment_bytes = any_of<std::uint64_t>(rng_, {16 << 10, 1 << 20});
     options_.log.zeros_ahead = 4096;
     options_.raft.leases = rng_.below(4) != 0;
-    options_.raft.apply_bytes_max = any_of<std::size_t, 2>(rng_, {2 << 10, 1 << 20});
-    options_.flush_bytes = any_of<std::size_t, 3>(rng_, {2 << 10, 16 << 10, 1 << 20});
-    options_.laggard_bytes_max = any_of<std::size_t, 2>(rng_, {0, 64 << 10});
-    options_.chunk_bytes = any_of<std::size_t, 2>(rng_, {300, 64 << 10});
-    options_.sleep_after = any_of<time::Duration, 2>(rng_, {300ms, 2s});
+    options_.raft.apply_bytes_max = any_of<std::size_t>(rng_, {2 << 10, 1 << 20});
+    options_.flush_bytes = any_of<std::size_t>(rng_, {2 << 10, 16 << 10, 1 << 20});
+    options_.laggard_bytes_max = any_of<std::size_t>(rng_, {0, 64 << 10});
+    options_.chunk_bytes = any_of<std::size_t>(rng_, {300, 64 << 10});
+    options_.sleep_after = any_of<time::Duration>(rng_, {300ms, 2s});
     found_directory();
 }
 
@@ -95,20 +89,6 @@ void PartitionCluster::found_directory() {
                         .placement = std::vector<std::vector<NodeId>>(partitions_, everyone)})
                     .keyspace;
     groups_ = directory_.branches_in(keyspace_);
-}
-
-void PartitionCluster::settle_on(sim::Planet& planet) {
-    planet_ = &planet;
-}
-
-std::vector<sim::Site> PartitionCluster::sites() const {
-    std::vector<sim::Site> sites;
-    const auto place = geo::find_place(geo::twelve_cities().front());
-    CHECK(place.has_value());
-    for (std::size_t i = 1; i <= run_.nodes; ++i) {
-        sites.push_back({"node-" + std::to_string(i), place->at});
-    }
-    return sites;
 }
 
 std::optional<world::Address> PartitionCluster::address_of(GroupId group,
@@ -259,7 +239,8 @@ Task<void> PartitionCluster::auditor(Node& node) {
             const auto step =
                 storage::checksum(node.store.engine(), rows, seen, *snapshot, 100, summer);
             if (!step) {
-                violations_.push_back("a state cannot be summed: " + to_string(step.error()));
+                report_.violations.push_back(
+                    fmt::format("the checksum of group {} failed: {}", group, step.error()));
                 co_return;
             }
             if (!step->next) {
@@ -270,36 +251,24 @@ Task<void> PartitionCluster::auditor(Node& node) {
                 {step->missing.from.empty() && step->missing.until.empty() ? rows : step->missing},
                 64 << 10, snapshot.get()));
         }
-        const storage::Checksum sum = summer.finish();
-        sums_[{group, index}][node.world.node()] = std::to_string(sum.high) + "." +
-                                                   std::to_string(sum.low) + " of " +
-                                                   std::to_string(sum.keys) + " keys";
+        checksums_.add({group, index}, node.world.node(), summer.finish());
     }
 }
 
 void PartitionCluster::finish() {
-    for (const auto& [state, by_node] : sums_) {
-        for (const auto& [node, sum] : by_node) {
-            ++counts_.states_compared;
-            if (sum != by_node.begin()->second) {
-                violations_.push_back(
-                    "group " + to_string(state.group) + " at " + std::to_string(state.index) +
-                    ": node " + to_string(node) + " has " + sum + ", node " +
-                    to_string(by_node.begin()->first) + " has " + by_node.begin()->second);
-            }
-        }
-    }
-    if (counts_.after_healing == 0 && !run_.only_lifetimes) {
-        violations_.emplace_back("nothing was answered after the healing");
+    checksums_.compare(report_);
+    if (after_healing_ == 0 && !run_.only_lifetimes) {
+        report_.violations.emplace_back("no request was answered after the healing");
     }
     // `skew` covers the distance between two healthy clocks, plus how far a new leader may start
     // ahead of its own clock.
     const time::Duration skew =
         planet_->stage().walls_erred() ? time::Duration(24h) : time::Duration(800ms);
-    const auto verdict = history_.judge(skew.count());
-    violations_.insert(violations_.end(), verdict.violations.begin(), verdict.violations.end());
-    counts_.operations_judged = verdict.judged;
-    counts_.undecided = verdict.undecided;
+    const auto verdict = history_.check(skew.count());
+    report_.violations.insert(report_.violations.end(), verdict.violations.begin(),
+                              verdict.violations.end());
+    report_.figures["operations checked"] = verdict.checked;
+    report_.figures["keys undecided"] = verdict.undecided;
 }
 
 }  // namespace distkv::scenario

@@ -12,8 +12,9 @@
 #include "directory/state.h"
 #include "partition/partitions.h"
 #include "peer/calls.h"
-#include "workloads/support/kv_history.h"
 #include "scenario/partition/run.h"
+#include "workloads/support/checksums.h"
+#include "workloads/support/kv_history.h"
 
 namespace distkv::scenario {
 
@@ -21,14 +22,11 @@ class PartitionCluster {
 public:
     explicit PartitionCluster(const PartitionRun& run);
 
-    void settle_on(sim::Planet& planet);
+    void settle_on(sim::Planet& planet) { planet_ = &planet; }
     world::Task<void> run_node(world::World& world);
     void finish();
 
-    [[nodiscard]] std::vector<sim::Site> sites() const;
-    [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
-    [[nodiscard]] const sim::Operations& operations() const { return operations_; }
-    [[nodiscard]] const PartitionCounts& counts() const { return counts_; }
+    [[nodiscard]] const sim::RunReport& report() const { return report_; }
 
 private:
     // The parts of a running node.
@@ -76,7 +74,7 @@ private:
     // Any error other than kUnknown means that nothing happened.
     world::Task<base::Result<model::Reply>> ask(Client& client, std::vector<model::Op> ops);
     [[nodiscard]] base::GroupId group_of(base::ByteView key) const;
-    void judge_stamp(base::GroupId group, time::Hlc before, bool writes, const model::Reply& reply);
+    void check_stamp(base::GroupId group, time::Hlc before, bool writes, const model::Reply& reply);
     void note(const base::Result<model::Reply>& outcome);
 
     PartitionRun run_;
@@ -92,19 +90,16 @@ private:
     std::vector<base::GroupId> groups_;
 
     std::map<base::NodeId, Node*> up_;
-    PartitionHistory history_;
+    workloads::KvHistory history_;
     std::uint64_t next_value_ = 1;
     std::map<std::uint64_t, std::uint64_t> last_seen_;  // By register, for compare-and-set.
-    struct State {
-        base::GroupId group;
-        std::uint64_t index = 0;
-        auto operator<=>(const State&) const = default;
-    };
-    std::map<State, std::map<base::NodeId, std::string>> sums_;
+    workloads::Checksums checksums_;
     std::map<base::GroupId, time::Hlc> newest_;  // The newest stamp in any reply.
-    sim::Operations operations_;
-    PartitionCounts counts_;
-    std::vector<std::string> violations_;
+    sim::RunReport report_;
+    std::uint64_t& acknowledged_ = report_.figures["acknowledged"];
+    std::uint64_t& after_healing_ = report_.figures["after the healing"];
+    std::uint64_t& pasts_read_ = report_.figures["reads of the past"];
+    std::uint64_t& retried_ = report_.figures["requests retried"];
 };
 
 }  // namespace distkv::scenario

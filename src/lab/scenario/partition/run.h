@@ -19,21 +19,6 @@ struct PartitionRun {
     bool only_lifetimes = false;
 };
 
-struct PartitionCounts {
-    std::uint64_t acknowledged = 0;
-    std::uint64_t after_healing = 0;
-    std::uint64_t pasts_read = 0;
-    std::uint64_t retried = 0;  // Requests that were sent again with the same id.
-    std::uint64_t operations_judged = 0;
-    std::uint64_t undecided = 0;
-    std::uint64_t states_compared = 0;
-    std::uint64_t snapshots = 0;
-};
-
-struct PartitionReport : sim::RunReport {
-    PartitionCounts counts;
-};
-
-PartitionReport run_partitions(const PartitionRun& run);
+sim::RunReport run_partitions(const PartitionRun& run);
 
 }  // namespace distkv::scenario

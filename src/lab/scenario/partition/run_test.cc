@@ -2,15 +2,14 @@
 #include "scenario/partition/run.h"
 
 #include <cstdlib>
-#include <iostream>
 #include <string>
 
 #include <gtest/gtest.h>
 
 #include "base/mutant.h"
 #include "base/slowness.h"
-#include "workloads/support/kv_history.h"
 #include "scenario/swarm_test.h"
+#include "workloads/support/kv_history.h"
 
 namespace distkv::scenario {
 namespace {
@@ -26,33 +25,21 @@ TEST(PartitionRun, ASwarmKeepsItsPromises) {
     const std::uint64_t first = asked_for("DISTKV_PARTITION_FIRST", 1);
     const std::uint64_t seeds = asked_for("DISTKV_PARTITION_SEEDS", base::kSlowness == 1 ? 30 : 6);
     sim::SwarmReport swarm;
-    PartitionCounts all;
     for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
-        const PartitionReport report = run_partitions(run_of(seed));
+        const sim::RunReport report = run_partitions(run_of(seed));
         EXPECT_EQ(first_violation(report), "") << "seed " << seed;
         swarm.add(report);
-        all.acknowledged += report.counts.acknowledged;
-        all.after_healing += report.counts.after_healing;
-        all.retried += report.counts.retried;
-        all.pasts_read += report.counts.pasts_read;
-        all.operations_judged += report.counts.operations_judged;
-        all.undecided += report.counts.undecided;
-        all.states_compared += report.counts.states_compared;
     }
-    std::cout << all.acknowledged << " acknowledged, " << all.after_healing
-              << " of them after the healing, " << all.retried << " sent again, " << all.pasts_read
-              << " read of the past, " << all.operations_judged << " judged, " << all.undecided
-              << " keys undecided, " << all.states_compared << " states compared, "
-              << swarm.events() << " events\n";
-    EXPECT_GT(all.acknowledged, 500 * seeds);
-    EXPECT_GT(all.retried, seeds);
-    EXPECT_GT(all.pasts_read, 50 * seeds);
-    EXPECT_GT(all.states_compared, 2 * seeds);
-    EXPECT_LT(all.undecided, seeds);
+    print_figures(swarm);
+    EXPECT_GT(swarm.figures().at("acknowledged"), 500 * seeds);
+    EXPECT_GT(swarm.figures().at("requests retried"), seeds);
+    EXPECT_GT(swarm.figures().at("reads of the past"), 50 * seeds);
+    EXPECT_GT(swarm.figures().at("checksums compared"), 2 * seeds);
+    EXPECT_LT(swarm.figures().at("keys undecided"), seeds);
     EXPECT_TRUE(swarm.enough_definite());
 }
 
-TEST(PartitionRun, KeysGoOnceAndForAllThoughNobodyWrites) {
+TEST(PartitionRun, ExpiredKeysStayGoneWithoutWrites) {
     for (std::uint64_t seed = 1; seed <= base::seeds_here(30); ++seed) {
         PartitionRun run = run_of(seed);
         run.only_lifetimes = true;
@@ -68,17 +55,17 @@ TEST(PartitionRun, ASeedGivesTheSameHashTwice) {
     }
 }
 
-TEST(PartitionHistory, AGlanceShowsWhatWasThereAtTheTimeThatItNames) {
+TEST(KvHistory, AGlanceShowsWhatWasThereAtTheTimeThatItNames) {
     const auto verdict_on = [](std::optional<std::uint64_t> read, std::uint64_t at) {
-        PartitionHistory history;
+        workloads::KvHistory history;
         history.stamps[1] = {{100, {10}}, {200, {20}}};  // Two values, and when they were set.
         history.glances = {{.key = 1, .read = read, .at = {at}}};
-        return !history.judge(0).violations.empty();
+        return !history.check(0).violations.empty();
     };
     EXPECT_FALSE(verdict_on({}, 9));
     EXPECT_FALSE(verdict_on(100, 19));
     EXPECT_FALSE(verdict_on(200, 25));
-    EXPECT_FALSE(verdict_on(300, 25)) << "whoever set it never heard when";
+    EXPECT_FALSE(verdict_on(300, 25)) << "its writer got no stamp";
     EXPECT_TRUE(verdict_on({}, 10)) << "too old";
     EXPECT_TRUE(verdict_on(100, 20)) << "too old";
     EXPECT_TRUE(verdict_on(200, 19)) << "from later";
@@ -88,26 +75,18 @@ TEST(PartitionHistory, AGlanceShowsWhatWasThereAtTheTimeThatItNames) {
 
 struct Planted {
     const char* bug;
-    const char* caught_by;  // Part of what the judge says.
+    const char* caught_by;  // Part of what the checker says.
     bool only_lifetimes = false;
 };
 
 class PartitionRunMutants : public testing::TestWithParam<Planted> {};
 
 TEST_P(PartitionRunMutants, AreCaught) {
-    const base::PlantedBug bug(GetParam().bug);
-    for (std::uint64_t seed = 1; seed <= 400; ++seed) {
+    expect_caught(GetParam().bug, GetParam().caught_by, 400, [](std::uint64_t seed) {
         PartitionRun run = run_of(seed);
         run.only_lifetimes = GetParam().only_lifetimes;
-        const PartitionReport report = run_partitions(run);
-        if (first_violation(report).find(GetParam().caught_by) != std::string::npos &&
-            !report.violations.empty()) {
-            std::cout << GetParam().bug << ": caught at seed " << seed << ": "
-                      << report.violations.front() << '\n';
-            return;
-        }
-    }
-    FAIL() << GetParam().bug << " went unnoticed";
+        return run_partitions(run);
+    });
 }
 
 INSTANTIATE_TEST_SUITE_P(

@@ -10,7 +10,7 @@ using raft::Position;
 using raft::ReplicaId;
 using raft::Role;
 
-void RaftJudge::look(const GroupView& group, const wal::Log& log, std::uint64_t boot) {
+void RaftChecker::look(const GroupView& group, const wal::Log& log, std::uint64_t boot) {
     OneGroup& all = groups_[group.id];
     Life& life = all.lives[group.replica];
     Durable& disk = all.disks[group.replica];
@@ -61,7 +61,7 @@ void RaftJudge::look(const GroupView& group, const wal::Log& log, std::uint64_t 
 }
 
 // Checks the applied membership, because a snapshot would pass it on to other replicas.
-void RaftJudge::look_at_applied(const GroupView& group) {
+void RaftChecker::look_at_applied(const GroupView& group) {
     const raft::Log& log = group.core.log();
     const std::uint64_t index = group.applied.at.index;
     if (index < log.cut().index || group.core.snapshot_pending() || group.loading) {
@@ -69,12 +69,11 @@ void RaftJudge::look_at_applied(const GroupView& group) {
     }
     if (*log.membership_at(index).membership != group.applied.membership) {
         violated(group.id, "replica " + to_string(group.replica) + " has applied entry " +
-                               std::to_string(index) +
-                               " and believes in other members than its log");
+                               std::to_string(index) + ", but its membership differs from its log");
     }
 }
 
-void RaftJudge::look_at_durable(const GroupView& group, const wal::Log& log) {
+void RaftChecker::look_at_durable(const GroupView& group, const wal::Log& log) {
     const raft::Core& core = group.core;
     const std::uint64_t index = core.durable_last();
     if (index <= core.log().cut().index || core.snapshot_pending()) {
@@ -88,11 +87,11 @@ void RaftJudge::look_at_durable(const GroupView& group, const wal::Log& log) {
     if (entry == nullptr || entry->term != core.log().term_at(index)) {
         violated(group.id, "replica " + to_string(group.replica) + " believes that entry " +
                                std::to_string(index) +
-                               " is durable, and its disk does not have it");
+                               " is durable, but its disk does not have it");
     }
 }
 
-void RaftJudge::look_at_leader(const GroupView& group, OneGroup& all) {
+void RaftChecker::look_at_leader(const GroupView& group, OneGroup& all) {
     const raft::Core& core = group.core;
     const auto [leader, is_new] = all.leaders.try_emplace(core.term(), group.replica);
     if (leader->second != group.replica) {
@@ -113,7 +112,7 @@ void RaftJudge::look_at_leader(const GroupView& group, OneGroup& all) {
 }
 
 // A leader may have read up to its ceiling, so later leaders must stamp above it.
-void RaftJudge::look_at_ceilings(const GroupView& group, OneGroup& all) {
+void RaftChecker::look_at_ceilings(const GroupView& group, OneGroup& all) {
     const std::uint64_t term = group.core.term();
     time::Hlc& used = all.ceilings[term];
     const time::Hlc ceiling = group.core.ceiling();
@@ -141,8 +140,8 @@ void RaftJudge::look_at_ceilings(const GroupView& group, OneGroup& all) {
     }
 }
 
-void RaftJudge::look_at_commit(const GroupView& group, OneGroup& all, std::uint64_t before,
-                               const raft::Membership& membership_before) {
+void RaftChecker::look_at_commit(const GroupView& group, OneGroup& all, std::uint64_t before,
+                                 const raft::Membership& membership_before) {
     const raft::Core& core = group.core;
     for (std::uint64_t index = std::max(before + 1, core.log().first_index());
          index <= core.commit(); ++index) {
@@ -150,7 +149,7 @@ void RaftJudge::look_at_commit(const GroupView& group, OneGroup& all, std::uint6
         const auto [agreed, is_new] = all.agreed.try_emplace(index, Agreed{term, core.term()});
         if (agreed->second.term != term) {
             violated(group.id, "state-machine safety: replica " + to_string(group.replica) +
-                                   " commits another entry " + std::to_string(index));
+                                   " commits a different entry at index " + std::to_string(index));
             return;
         }
     }
@@ -172,8 +171,8 @@ void RaftJudge::look_at_commit(const GroupView& group, OneGroup& all, std::uint6
     }
 }
 
-// A damaged entry counts as held, because a replica that has lost an entry votes for nobody.
-bool RaftJudge::has(const OneGroup& all, GroupId group, ReplicaId replica, Position at) const {
+// A damaged entry counts as held, because a replica that has lost an entry does not vote.
+bool RaftChecker::has(const OneGroup& all, GroupId group, ReplicaId replica, Position at) const {
     const auto found = all.disks.find(replica);
     if (found == all.disks.end()) {
         return false;
@@ -196,12 +195,12 @@ bool RaftJudge::has(const OneGroup& all, GroupId group, ReplicaId replica, Posit
                                           (entry->term == at.term || entry->term == 0));
 }
 
-void RaftJudge::closed(GroupId group, time::Hlc up_to) {
+void RaftChecker::closed(GroupId group, time::Hlc up_to) {
     time::Hlc& highest = groups_[group].closed;
     highest = std::max(highest, up_to);
 }
 
-void RaftJudge::remember(const GroupView& group, const wal::Log& log) {
+void RaftChecker::remember(const GroupView& group, const wal::Log& log) {
     Durable& disk = groups_[group.id].disks[group.replica];
     disk.running = false;
     disk.log = nullptr;
@@ -218,31 +217,31 @@ void RaftJudge::remember(const GroupView& group, const wal::Log& log) {
     }
 }
 
-void RaftJudge::applied(GroupId group, const raft::Entry& entry, std::uint32_t sum) {
+void RaftChecker::applied(GroupId group, const raft::Entry& entry, std::uint32_t sum) {
     const OneGroup& all = groups_[group];
     const auto agreed = all.agreed.find(entry.index);
     if (agreed != all.agreed.end() && agreed->second.term != entry.term) {
         violated(group, "entry " + std::to_string(entry.index) + " of term " +
                             std::to_string(entry.term) +
-                            " is applied and is not what was committed there");
+                            " is applied, but another was committed there");
     }
     compare_sum(group, entry.index, sum);
 }
 
-void RaftJudge::loaded(GroupId group, const multiraft::Mark& mark, std::uint32_t sum) {
+void RaftChecker::loaded(GroupId group, const multiraft::Mark& mark, std::uint32_t sum) {
     if (mark.at.index > 0) {
         compare_sum(group, mark.at.index, sum);
     }
 }
 
-void RaftJudge::compare_sum(GroupId group, std::uint64_t index, std::uint32_t sum) {
+void RaftChecker::compare_sum(GroupId group, std::uint64_t index, std::uint32_t sum) {
     const auto [known, is_new] = groups_[group].sums.try_emplace(index, sum);
     if (known->second != sum) {
         violated(group, "two replicas differ in their state after entry " + std::to_string(index));
     }
 }
 
-RaftJudge::Totals RaftJudge::totals() const {
+RaftChecker::Totals RaftChecker::totals() const {
     Totals totals;
     for (const auto& [id, group] : groups_) {
         totals.committed += group.agreed.size();

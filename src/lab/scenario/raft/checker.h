@@ -25,10 +25,10 @@
 
 namespace distkv::scenario {
 
-class RaftJudge {
+class RaftChecker {
 public:
     using Violation = std::function<void(std::string what)>;
-    explicit RaftJudge(Violation violation) : violation_(std::move(violation)) {}
+    explicit RaftChecker(Violation violation) : violation_(std::move(violation)) {}
 
     // Bits may flip in this run.
     void let_disks_rot() { disks_rot_ = true; }
@@ -57,7 +57,7 @@ private:
         raft::Position cut;
         std::vector<raft::Position> entries;
         std::uint64_t term = 0;
-        bool owes = false;  // It has lost entries, knows it, and votes for nobody.
+        bool owes = false;  // It has lost entries, knows it, and does not vote.
         bool running = false;
         const wal::Log* log = nullptr;
     };
@@ -75,8 +75,8 @@ private:
         std::uint64_t committed_in = 0;  // The term of the first replica that committed it.
     };
     struct OneGroup {
-        // By index. One may be missing until somebody else commits it: a replica may cut an entry
-        // before the judge has seen it.
+        // By index. One may be missing until another replica commits it: a replica may cut an entry
+        // before the checker has seen it.
         std::map<std::uint64_t, Agreed> agreed;
         std::uint64_t durable_checked = 0;
         std::map<std::uint64_t, raft::ReplicaId> leaders;  // By term.

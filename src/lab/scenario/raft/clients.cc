@@ -21,7 +21,7 @@ namespace {
 
 constexpr time::Duration kRegisterPause =
     60ms;  // The longest pause between two operations of a client.
-constexpr time::Duration kRegisterPatience = 3s;
+constexpr time::Duration kRegisterTimeout = 3s;
 
 // Clients move to new keys this often, to keep the search for a linearization short.
 constexpr time::Duration kKeyLives = 4s;
@@ -89,14 +89,14 @@ Task<void> RaftCluster::operate(World& world, Host& host, GroupId group, bool le
 
     auto work = op.kind == OpKind::kRead ? read(world, host, group, op) : write(host, group, op);
     const Result<Op> done = co_await world::with_deadline(
-        world.scheduler(), world.mono_now() + kRegisterPatience, std::move(work));
+        world.scheduler(), world.mono_now() + kRegisterTimeout, std::move(work));
     const bool unknown = !done && done.error().code == Errc::kUnknown;
-    ++(unknown ? operations_.unknown : operations_.definite);
+    ++(unknown ? report_.operations.unknown : report_.operations.definite);
     if (done) {
         history_[place] = *done;
         history_[place].returned = now().time_since_epoch().count();
         if (op.kind == OpKind::kRead) {
-            ++counts_.reads;
+            ++reads_;
         } else {
             last_write_[group] = now();
         }
@@ -112,7 +112,7 @@ Task<Result<Op>> RaftCluster::write(Host& host, GroupId group, Op op) {
         const auto* const machine = static_cast<const RegisterMachine*>(host.machine(group));
         const auto swapped = machine == nullptr ? std::nullopt : machine->swapped(at.index);
         if (!swapped) {
-            co_return base::fail(Errc::kUnknown, "nobody knows any more whether it swapped");
+            co_return base::fail(Errc::kUnknown, "the outcome of the compare-and-set is unknown");
         }
         op.swapped = *swapped;
     }
@@ -131,12 +131,12 @@ Task<Result<Op>> RaftCluster::read(World& world, Host& host, GroupId group, Op o
     co_return op;
 }
 
-void RaftCluster::judge_history() {
+void RaftCluster::check_history() {
     std::map<std::uint64_t, std::vector<Op>> by_key;
     for (std::size_t i = 0; i < history_.size(); ++i) {
         if (in_history_[i]) {
             by_key[history_[i].key].push_back(history_[i]);
-            ++counts_.operations_judged;
+            ++operations_checked_;
         }
     }
     for (const auto& [key, ops] : by_key) {
@@ -144,7 +144,7 @@ void RaftCluster::judge_history() {
         if (verdict.answer == history::Verdict::Answer::kViolated) {
             violated("group " + std::to_string(key % 16) + ": not linearizable: " + verdict.why);
         }
-        counts_.undecided += verdict.answer == history::Verdict::Answer::kUndecided ? 1 : 0;
+        undecided_ += verdict.answer == history::Verdict::Answer::kUndecided ? 1 : 0;
     }
 }
 

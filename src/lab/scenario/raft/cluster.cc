@@ -1,11 +1,11 @@
 #include "scenario/raft/cluster.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "base/check.h"
 #include "geo/geography.h"
+#include "scenario/any_of.h"
 #include "world/switchboard.h"
 
 namespace distkv::scenario {
@@ -31,35 +31,30 @@ constexpr int kStartsMax = 20;
 constexpr time::Duration kRestartHostAfter = 200ms;
 constexpr time::Duration kReconcileEvery = 100ms;
 
-template <class T, std::size_t N>
-T any_of(base::Rng& rng, const std::array<T, N>& values) {
-    return values[rng.below(N)];
-}
-
 }  // namespace
 
 // Each seed draws its own sizes and timeouts. Small logs make cuts and snapshots frequent.
 RaftCluster::RaftCluster(const RaftRun& run)
     : run_(run),
       rng_(base::Rng(run.seed).fork("raft")),
-      judge_([this](std::string what) { violated(std::move(what)); }) {
+      checker_([this](std::string what) { violated(std::move(what)); }) {
     CHECK(run.voters >= 1 && run.voters <= kVotersMax);
     groups_ = 1 + rng_.below(3);
     is_lan_ = rng_.below(2) == 0;
-    options_.log.segment_bytes = any_of<std::uint64_t, 3>(rng_, {8 << 10, 64 << 10, 1 << 20});
+    options_.log.segment_bytes = any_of<std::uint64_t>(rng_, {8 << 10, 64 << 10, 1 << 20});
     options_.log.zeros_ahead = 4096;
     options_.log.batch_bytes = 16 << 10;
-    options_.log.cache_bytes = any_of<std::uint64_t, 2>(rng_, {1 << 10, 64 << 10});
-    options_.raft.message_bytes_max = any_of<std::size_t, 2>(rng_, {300, 64 << 10});
-    options_.raft.cache_bytes_max = any_of<std::size_t, 3>(rng_, {0, 1000, 64 << 10});
-    options_.raft.apply_bytes_max = any_of<std::size_t, 2>(rng_, {300, 64 << 10});
-    options_.raft.inflight_messages_max = any_of<std::size_t, 2>(rng_, {2, 64});
+    options_.log.cache_bytes = any_of<std::uint64_t>(rng_, {1 << 10, 64 << 10});
+    options_.raft.message_bytes_max = any_of<std::size_t>(rng_, {300, 64 << 10});
+    options_.raft.cache_bytes_max = any_of<std::size_t>(rng_, {0, 1000, 64 << 10});
+    options_.raft.apply_bytes_max = any_of<std::size_t>(rng_, {300, 64 << 10});
+    options_.raft.inflight_messages_max = any_of<std::size_t>(rng_, {2, 64});
     options_.raft.leases = rng_.below(3) != 0;
-    options_.flush_bytes = any_of<std::size_t, 3>(rng_, {500, 4 << 10, 64 << 10});
-    options_.laggard_bytes_max = any_of<std::size_t, 3>(rng_, {0, 2 << 10, 64 << 10});
-    options_.sleep_after = any_of<time::Duration, 2>(rng_, {100ms, 1s});
-    options_.chunk_bytes = any_of<std::size_t, 2>(rng_, {100, 64 << 10});
-    options_.snapshot_bytes_per_second = any_of<std::size_t, 2>(rng_, {1 << 10, 64 << 20});
+    options_.flush_bytes = any_of<std::size_t>(rng_, {500, 4 << 10, 64 << 10});
+    options_.laggard_bytes_max = any_of<std::size_t>(rng_, {0, 2 << 10, 64 << 10});
+    options_.sleep_after = any_of<time::Duration>(rng_, {100ms, 1s});
+    options_.chunk_bytes = any_of<std::size_t>(rng_, {100, 64 << 10});
+    options_.snapshot_bytes_per_second = any_of<std::size_t>(rng_, {1 << 10, 64 << 20});
 }
 
 std::vector<sim::Site> RaftCluster::sites() const {
@@ -79,7 +74,7 @@ void RaftCluster::settle_on(sim::Planet& planet) {
     const sim::Weather& weather = planet.stage().weather;
     disks_rot_ = weather.has(sim::Fault::kDiskBitFlip) || weather.has(sim::Fault::kDiskReadError);
     if (weather.has(sim::Fault::kDiskBitFlip)) {
-        judge_.let_disks_rot();
+        checker_.let_disks_rot();
     }
     for (std::uint64_t g = 1; g <= groups_; ++g) {
         multiraft::GroupSpec spec{.group = {g}, .replica = {}, .membership = {}};
@@ -119,11 +114,11 @@ multiraft::HostServices RaftCluster::services(World& world) {
                 RegisterMachine::Watch watch{
                     .applied = [this, group](
                                    const raft::Entry& entry,
-                                   std::uint32_t sum) { judge_.applied(group, entry, sum); },
+                                   std::uint32_t sum) { checker_.applied(group, entry, sum); },
                     .has_room = [&world] { return world.rng().below(50) != 0; },
                     .loaded = [this, group](
                                   const multiraft::Mark& mark,
-                                  std::uint32_t sum) { judge_.loaded(group, mark, sum); }};
+                                  std::uint32_t sum) { checker_.loaded(group, mark, sum); }};
                 return std::make_unique<RegisterMachine>(world, "groups/" + to_string(group),
                                                          std::move(watch));
             },
@@ -150,7 +145,7 @@ RaftCluster::Running::Running(RaftCluster& its_cluster, World& its_world, Host& 
 
 RaftCluster::Running::~Running() {
     for (const GroupId id : host.groups()) {
-        cluster.judge_.remember(*host.find(id), host.log());
+        cluster.checker_.remember(*host.find(id), host.log());
     }
     cluster.running_.erase(world.node());
 }
@@ -246,7 +241,7 @@ Task<bool> RaftCluster::obey(Host& host, const Order& order) {
     if (!is_it) {
         co_return true;
     }
-    judge_.remember(*here, host.log());
+    checker_.remember(*here, host.log());
     const Result<void> destroyed = co_await host.destroy(group);
     co_return destroyed || destroyed.error().code == Errc::kNotFound;
 }
@@ -257,7 +252,7 @@ Task<void> RaftCluster::bury_lost(NodeId node, Host& host) {
         const bool excused = disks_rot_ || damaged_disks_.contains(node);
         if (!excused) {
             violated("group " + to_string(lost.group) + ": node " + to_string(node) +
-                     " has lost its replica, and its disk is not to blame: " + lost.why);
+                     " has lost its replica, but its disk was not damaged: " + lost.why);
         }
         for (auto& [replica, known] : directory_) {
             if (replica.first == lost.group && known.node == node) {
@@ -275,10 +270,10 @@ Task<void> RaftCluster::bury_lost(NodeId node, Host& host) {
 void RaftCluster::look() {
     for (const auto& [node, running] : running_) {
         for (const GroupId id : running->host.groups()) {
-            judge_.look(*running->host.find(id), running->host.log(), running->boot);
+            checker_.look(*running->host.find(id), running->host.log(), running->boot);
             const time::Hlc closed = running->host.closed(id);
-            judge_.closed(id, closed);
-            counts_.closed += closed > time::Hlc{} ? 1 : 0;
+            checker_.closed(id, closed);
+            closed_ += closed > time::Hlc{} ? 1 : 0;
         }
         if (run_.story) {
             tell(*running);
@@ -315,22 +310,17 @@ void RaftCluster::tell_sent(GroupId group, const raft::Message& m) {
 }
 
 void RaftCluster::violated(std::string what) {
-    if (violations_.size() < kViolationsKept) {
+    if (report_.violations.size() < kViolationsKept) {
         const auto ms =
             std::chrono::duration_cast<std::chrono::milliseconds>(now().time_since_epoch());
-        violations_.push_back("at " + std::to_string(ms.count()) + " ms: " + std::move(what));
+        report_.violations.push_back("at " + std::to_string(ms.count()) +
+                                     " ms: " + std::move(what));
     }
 }
 
-RaftCounts RaftCluster::counts() const {
-    RaftCounts counts = counts_;
-    const RaftJudge::Totals totals = judge_.totals();
-    counts.committed = totals.committed;
-    counts.leaders = totals.leaders;
-    return counts;
-}
-
 void RaftCluster::finish() {
+    report_.figures["committed"] = checker_.totals().committed;
+    report_.figures["leaders"] = checker_.totals().leaders;
     if (run_.story) {
         for (const auto& [node, running] : running_) {
             for (const GroupId id : running->host.groups()) {
@@ -349,8 +339,8 @@ void RaftCluster::finish() {
             }
         }
     }
-    if (violations_.empty()) {  // A violation stops the run early.
-        judge_history();
+    if (report_.violations.empty()) {  // A violation stops the run early.
+        check_history();
         check_alive();
     }
 }

@@ -14,8 +14,8 @@
 #include "history/linearizability.h"
 #include "multiraft/host.h"
 #include "scenario/raft/checker.h"
-#include "scenario/raft/run.h"
 #include "scenario/raft/register_machine.h"
+#include "scenario/raft/run.h"
 #include "sim/planet.h"
 
 namespace distkv::scenario {
@@ -35,9 +35,7 @@ public:
     void finish();
 
     [[nodiscard]] std::vector<sim::Site> sites() const;
-    [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
-    [[nodiscard]] const sim::Operations& operations() const { return operations_; }
-    [[nodiscard]] RaftCounts counts() const;
+    [[nodiscard]] const sim::RunReport& report() const { return report_; }
 
 private:
     using Replica = std::pair<multiraft::GroupId, raft::ReplicaId>;
@@ -85,15 +83,15 @@ private:
                                                  history::Op op);
     world::Task<base::Result<history::Op>> read(world::World& world, multiraft::Host& host,
                                                 multiraft::GroupId group, history::Op op);
-    void judge_history();
+    void check_history();
 
     // raft_director.cc
     world::Task<void> director(world::World& world, multiraft::Host& host);
     world::Task<void> direct(world::World& world, multiraft::Host& host, multiraft::GroupId group);
     [[nodiscard]] std::optional<raft::Change> choose_change(base::Rng& rng,
                                                             const multiraft::GroupView& group);
-    [[nodiscard]] std::optional<raft::Change> add_somebody(base::Rng& rng,
-                                                           const multiraft::GroupView& group);
+    [[nodiscard]] std::optional<raft::Change> add_member(base::Rng& rng,
+                                                         const multiraft::GroupView& group);
     world::Task<void> clear_away(multiraft::Host& host, multiraft::GroupId group);
     [[nodiscard]] raft::Member new_replica(multiraft::GroupId group, base::NodeId node);
 
@@ -108,7 +106,7 @@ private:
     multiraft::HostOptions options_;
     std::size_t groups_ = 1;
     bool is_lan_ = true;
-    RaftJudge judge_;
+    RaftChecker checker_;
 
     std::map<base::NodeId, Running*> running_;
     std::map<Replica, Known> directory_;
@@ -123,10 +121,15 @@ private:
     std::vector<bool> in_history_;  // False if it never happened, or is an unanswered read.
     std::uint64_t next_value_ = 1;
     std::map<multiraft::GroupId, sim::TrueTime> last_write_;
-    sim::Operations operations_;
-    RaftCounts counts_;
     std::map<Replica, std::string> told_;
-    std::vector<std::string> violations_;
+
+    sim::RunReport report_;
+    std::uint64_t& reads_ = report_.figures["reads"];
+    std::uint64_t& changes_ = report_.figures["membership changes"];
+    // Followers that could answer reads of the past, summed over events.
+    std::uint64_t& closed_ = report_.figures["closed stamps seen"];
+    std::uint64_t& operations_checked_ = report_.figures["operations checked"];
+    std::uint64_t& undecided_ = report_.figures["keys undecided"];  // The search ran out of steps.
 };
 
 }  // namespace distkv::scenario

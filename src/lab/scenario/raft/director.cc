@@ -23,7 +23,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kEvery = 2s;
-constexpr time::Duration kChangePatience = 5s;
+constexpr time::Duration kChangeTimeout = 5s;
 
 // A new replica is spared for so long, because it may not have been added to its group yet.
 constexpr time::Duration kLonely = 15s;
@@ -44,7 +44,7 @@ Task<void> RaftCluster::director(World& world, Host& host) {
 }
 
 Task<void> RaftCluster::direct(World& world, Host& host, GroupId id) {
-    const auto by = [&world] { return world.mono_now() + kChangePatience; };
+    const auto by = [&world] { return world.mono_now() + kChangeTimeout; };
     const multiraft::GroupView* group = host.find(id);
     const std::vector<Member>& voters = group->core.membership().voters;
     if (world.rng().below(5) == 0 && !planet_->nemesis().healed()) {
@@ -56,7 +56,7 @@ Task<void> RaftCluster::direct(World& world, Host& host, GroupId id) {
     if (const auto change = choose_change(world.rng(), *group)) {
         const auto done =
             co_await world::with_deadline(world.scheduler(), by(), host.change(id, *change));
-        counts_.changes += done ? 1 : 0;
+        changes_ += done ? 1 : 0;
     }
     const auto cleared = [](RaftCluster& cluster, Host& its, GroupId of) -> Task<Result<void>> {
         co_await cluster.clear_away(its, of);
@@ -84,7 +84,7 @@ std::optional<Change> RaftCluster::choose_change(base::Rng& rng,
         }
     }
     if (now_in.voters.size() + now_in.learners.size() < run_.voters) {
-        return add_somebody(rng, group);
+        return add_member(rng, group);
     }
     if (!run_.members_change || planet_->nemesis().healed() || rng.below(2) == 0) {
         return std::nullopt;
@@ -94,7 +94,7 @@ std::optional<Change> RaftCluster::choose_change(base::Rng& rng,
     const Member& voter = now_in.voters[rng.below(now_in.voters.size())];
     switch (rng.below(5)) {
         case 0:
-            return add_somebody(rng, group);
+            return add_member(rng, group);
         case 1:  // Swap a voter for a learner.
             if (now_in.learners.empty()) {
                 return std::nullopt;
@@ -126,7 +126,7 @@ std::optional<Change> RaftCluster::choose_change(base::Rng& rng,
 
 // Adds a replica on a node that has none of this group. It is a learner, or may be a voter if
 // voters are missing.
-std::optional<Change> RaftCluster::add_somebody(base::Rng& rng, const multiraft::GroupView& group) {
+std::optional<Change> RaftCluster::add_member(base::Rng& rng, const multiraft::GroupView& group) {
     std::set<NodeId> taken;
     for (const auto& [replica, known] : directory_) {
         if (replica.first == group.id && !known.dead) {

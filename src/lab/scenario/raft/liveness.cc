@@ -70,7 +70,7 @@ void RaftCluster::check_alive() {
         if (can_work(id) && now() - last_write_[id] > kFresh) {
             violated("group " + std::to_string(g) + ": nothing was written since " +
                      std::to_string(last_write_[id].time_since_epoch() / 1ms) +
-                     " ms, though a quorum is well");
+                     " ms, although a quorum is healthy");
         }
     }
 }

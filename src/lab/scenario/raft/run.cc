@@ -31,7 +31,7 @@ void cut_a_link_for_ever(sim::Planet& planet, base::Rng rng) {
 
 }  // namespace
 
-RaftReport run_raft(const RaftRun& run) {
+sim::RunReport run_raft(const RaftRun& run) {
     RaftCluster cluster(run);
     sim::Planet planet({.seed = run.seed,
                         .sites = cluster.sites(),
@@ -47,20 +47,10 @@ RaftReport run_raft(const RaftRun& run) {
     }
     planet.run([&cluster] {
         cluster.look();
-        return !cluster.violations().empty();
+        return !cluster.report().violations.empty();
     });
     cluster.finish();
-    RaftReport report;
-    static_cast<sim::RunReport&>(report) = planet.report();
-    report.operations = cluster.operations();
-    report.violations = cluster.violations();
-    report.counts = cluster.counts();
-    report.figures = {{"committed", report.counts.committed},
-                      {"leaders", report.counts.leaders},
-                      {"membership changes", report.counts.changes},
-                      {"operations judged", report.counts.operations_judged},
-                      {"keys undecided", report.counts.undecided}};
-    return report;
+    return planet.report(cluster.report());
 }
 
 }  // namespace distkv::scenario

@@ -26,20 +26,6 @@ struct RaftRun {
     std::function<void(sim::Planet& planet)> arrange = {};
 };
 
-struct RaftCounts {
-    std::uint64_t committed = 0;
-    std::uint64_t leaders = 0;
-    std::uint64_t reads = 0;
-    std::uint64_t changes = 0;
-    std::uint64_t closed = 0;  // Followers that could answer reads of the past, summed over events.
-    std::uint64_t operations_judged = 0;
-    std::uint64_t undecided = 0;  // Keys whose history exhausted the search's budget.
-};
-
-struct RaftReport : sim::RunReport {
-    RaftCounts counts;
-};
-
-RaftReport run_raft(const RaftRun& run);
+sim::RunReport run_raft(const RaftRun& run);
 
 }  // namespace distkv::scenario

@@ -20,10 +20,7 @@ public:
     // Runs a client beside that node, which must live to the end.
     void client(time::Duration when, std::uint64_t node, std::function<Task<void>()> story) {
         ++unfinished_;
-        at(when, [this, node, story = std::move(story)](ThreeNodes&) {
-            scopes_.try_emplace(node, running(node)->world.scheduler())
-                .first->second.spawn("client", play(story));
-        });
+        at(when, [this, node, story = std::move(story)](ThreeNodes&) { spawn(node, play(story)); });
     }
 
     // Returns the status and the body of the node's answer.
@@ -62,7 +59,6 @@ private:
     }
 
     int unfinished_ = 0;
-    std::map<std::uint64_t, world::Scope> scopes_;
 };
 
 // The home dies in the moment in which the first write of a keyspace is acknowledged.

@@ -15,7 +15,7 @@ using world::Task;
 using world::World;
 
 constexpr time::Duration kListsBegin = 8s;
-constexpr time::Duration kListPatience = 30s;
+constexpr time::Duration kListTimeout = 30s;
 constexpr time::Duration kWayToTokyo = 75ms;
 constexpr time::Duration kLocal = 20ms;
 
@@ -26,7 +26,7 @@ struct Lister {
 
     Task<RespValue> ask(std::vector<std::string> words) {
         const time::MonoTime began = world.mono_now();
-        const auto reply = co_await client.ask(std::move(words), kListPatience);
+        const auto reply = co_await client.ask(std::move(words), kListTimeout);
         took = world.mono_now() - began;
         EXPECT_TRUE(reply.has_value()) << reply.error().detail;
         co_return reply.value_or(RespValue());
@@ -48,31 +48,26 @@ Task<void> make_shop(node::Running& running) {
     for (const std::string_view name : three_continents()) {
         wanted.regions.push_back(state.region_named(name).value());
     }
-    const auto made = co_await running.directory.submit(
-        node::planned(std::move(wanted), running.clock, state, running.probes).value(),
-        time::Budget::starting(running.world.mono_now(), kListPatience));
-    EXPECT_TRUE(made.has_value());
+    co_await ThreeNodes::submit(
+        running, node::planned(std::move(wanted), running.clock, state, running.probes).value(),
+        kListTimeout);
     co_await running.world.sleep_for(8s);
 }
 
 void in_tokyo(const std::function<Task<void>(Lister&)>& story) {
-    ThreeNodes planet(1, kListsBegin + 17s, three_continents(), true);
+    ThreeNodes planet(1, kListsBegin + 16s, three_continents(), true);
     planet.planet().fabric().set_link({1}, {3}, {.delay = kWayToTokyo});
     planet.planet().fabric().set_link({3}, {1}, {.delay = kWayToTokyo});
     bool has_ended = false;
     const auto play = [&](node::Running& tokyo) -> Task<void> {
         co_await make_shop(tokyo);
         Lister lister{tokyo.world};
-        EXPECT_TRUE((co_await lister.client.connect("node-3:6379", kListPatience)).has_value());
+        EXPECT_TRUE((co_await lister.client.connect("node-3:6379", kListTimeout)).has_value());
         co_await lister.ask({"SELECT", "shop"});
         co_await story(lister);
         has_ended = true;
     };
-    std::optional<world::Scope> scope;
-    planet.at(kListsBegin, [&](ThreeNodes& its) {
-        scope.emplace(its.running(3)->world.scheduler()).spawn("lists", play(*its.running(3)));
-    });
-    planet.at(kListsBegin + 16s, [&](ThreeNodes&) { scope.reset(); });
+    planet.at(kListsBegin, [&](ThreeNodes& its) { its.spawn(3, play(*its.running(3))); });
     planet.run();
     EXPECT_TRUE(has_ended);
 }
@@ -95,7 +90,7 @@ Task<void> list_seven_keys(Lister& lister, std::string level, time::Duration bou
     const auto said = co_await node::http_call(
         lister.world,
         {.endpoint = "node-3:8009", .target = "/v1/keyspaces/shop/keys?level=" + level},
-        time::Budget::starting(began, kListPatience));
+        time::Budget::starting(began, kListTimeout));
     EXPECT_TRUE(said && said->body.contains("key6") && said->body.contains(R"("next":null)"));
     EXPECT_LT(lister.world.mono_now() - began, bound);
 }

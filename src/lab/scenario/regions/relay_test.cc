@@ -91,28 +91,21 @@ Task<void> put_large(World& world) {
 // from the home, the one that lags catches up from the other.
 TEST(Relay, BothEndUpWithWhatTheForemostHad) {
     Branches planet(1);
-    std::optional<world::Scope> scope;
     planet.at(kCut, [&](ThreeNodes&) { planet.cut(kVirginia, kTokyo); });
     planet.at(kCut + 3s, [&](ThreeNodes& its) {
-        World& world = its.running(kVirginia.value)->world;
-        scope.emplace(world.scheduler());
-        scope->spawn("put", put_large(world));
+        its.spawn(kVirginia.value, put_large(its.running(kVirginia.value)->world));
     });
     planet.at(kCut + 6s, [&](ThreeNodes&) { planet.cut(kVirginia, kIreland); });
-    planet.at(kCut + 14s, [&](ThreeNodes&) {
-        scope.reset();
-        EXPECT_EQ(planet.taken_in(kTokyo), planet.taken_in(kIreland));
-    });
+    planet.at(kCut + 14s,
+              [&](ThreeNodes&) { EXPECT_EQ(planet.taken_in(kTokyo), planet.taken_in(kIreland)); });
     planet.run();
 }
 
 TEST(Relay, ARegionThatLeavesKeepsNothingAndComesBackWithEverything) {
     Branches planet(1);
-    std::optional<world::Scope> scope;
     const auto set = [&](Regions regions) {
         node::Running& home = *planet.running(kVirginia.value);
-        scope.emplace(home.world.scheduler());
-        scope->spawn("set", ThreeNodes::set_regions(home, std::move(regions)));
+        planet.spawn(kVirginia.value, ThreeNodes::set_regions(home, std::move(regions)));
     };
     planet.at(kCut, [&](ThreeNodes&) { set({"us-east", "eu-west"}); });
     planet.at(kCut + 5s, [&](ThreeNodes&) {
@@ -120,10 +113,7 @@ TEST(Relay, ARegionThatLeavesKeepsNothingAndComesBackWithEverything) {
         EXPECT_EQ(planet.ages_in(kIreland).known, 8U);
         set(three_continents());
     });
-    planet.at(kCut + 14s, [&](ThreeNodes&) {
-        scope.reset();
-        EXPECT_EQ(planet.ages_in(kTokyo).known, 8U);
-    });
+    planet.at(kCut + 14s, [&](ThreeNodes&) { EXPECT_EQ(planet.ages_in(kTokyo).known, 8U); });
     planet.run();
 }
 

@@ -3,6 +3,7 @@
 
 #include "node/http_call.h"
 #include "scenario/nodes/three_nodes_test.h"
+#include "scenario/swarm_test.h"
 
 namespace distkv::scenario::test {
 namespace {
@@ -11,10 +12,10 @@ using world::Task;
 using world::World;
 
 constexpr time::Duration kBegin = 20s;
-constexpr time::Duration kPatience = 5s;
+constexpr time::Duration kTimeout = 5s;
 
 Task<std::string> say(RespClient& client, std::vector<std::string> words) {
-    const auto reply = co_await client.ask(std::move(words), kPatience);
+    const auto reply = co_await client.ask(std::move(words), kTimeout);
     co_return reply ? reply->text : reply.error().detail;
 }
 
@@ -22,7 +23,7 @@ Task<std::string> say(RespClient& client, std::vector<std::string> words) {
 Task<std::string> token_of(World& world, std::string endpoint, std::string target) {
     const auto said = co_await node::http_call(
         world, {.endpoint = std::move(endpoint), .target = std::move(target)},
-        time::Budget::starting(world.mono_now(), kPatience));
+        time::Budget::starting(world.mono_now(), kTimeout));
     for (const node::HttpText& field : said ? said->fields : std::vector<node::HttpText>()) {
         if (field.name == "X-DistKV-Session") {
             co_return field.value;
@@ -40,8 +41,8 @@ struct Journeys {
 Task<void> travel(World& world, Journeys& journeys) {
     RespClient writer(world);
     RespClient tokyo(world);
-    EXPECT_TRUE((co_await writer.connect("node-1:6379", kPatience)).has_value());
-    EXPECT_TRUE((co_await tokyo.connect("node-3:6379", kPatience)).has_value());
+    EXPECT_TRUE((co_await writer.connect("node-1:6379", kTimeout)).has_value());
+    EXPECT_TRUE((co_await tokyo.connect("node-3:6379", kTimeout)).has_value());
     const std::vector<std::vector<std::string>> views = {
         {"KEYS", "*"},
         {"DBSIZE"},
@@ -51,7 +52,7 @@ Task<void> travel(World& world, Journeys& journeys) {
     for (std::size_t i = 0; i < views.size(); ++i) {
         const std::string name = "key-" + std::to_string(i);
         RespClient reader(world);
-        EXPECT_TRUE((co_await reader.connect("node-1:6379", kPatience)).has_value());
+        EXPECT_TRUE((co_await reader.connect("node-1:6379", kTimeout)).has_value());
         EXPECT_EQ(co_await say(writer, {"SET", name, "v"}), "OK");
         std::string token;
         if (views[i].front() == "GET") {
@@ -68,16 +69,12 @@ Task<void> travel(World& world, Journeys& journeys) {
 }
 
 TEST(Sessions, GoOnWithWhatListsAndThePastHaveShown) {
-    ThreeNodes planet(1, kBegin + 20s, three_continents(), true);
-    std::optional<world::Scope> scope;
+    ThreeNodes planet(1, kBegin + 19s, three_continents(), true);
     Journeys journeys;
     planet.at(kBegin, [&](ThreeNodes& its) {
         its.planet().fabric().set_link({1}, {3}, {.delay = 600ms});
-        World& ireland = its.running(2)->world;
-        scope.emplace(ireland.scheduler());
-        scope->spawn("travel", travel(ireland, journeys));
+        its.spawn(2, travel(its.running(2)->world, journeys));
     });
-    planet.at(kBegin + 19s, [&](ThreeNodes&) { scope.reset(); });
     planet.run();
     EXPECT_EQ(journeys.made, 5U);
     EXPECT_GT(journeys.lagged, 0U) << "else this shows nothing";
@@ -85,23 +82,19 @@ TEST(Sessions, GoOnWithWhatListsAndThePastHaveShown) {
 
 Task<void> ask_who_answers(World& world, std::string& region) {
     RespClient client(world);
-    EXPECT_TRUE((co_await client.connect("node-2:6379", kPatience)).has_value());
+    EXPECT_TRUE((co_await client.connect("node-2:6379", kTimeout)).has_value());
     std::vector<std::string> words = {"WITH", "eventual", "CERTIFICATE", "GET", "k"};
-    const auto reply = co_await client.ask(std::move(words), kPatience);
+    const auto reply = co_await client.ask(std::move(words), kTimeout);
     region = reply ? reply->items.at(1).items.at(5).text : reply.error().detail;
 }
 
 TEST(Sessions, ARegionWithoutACopyReadsFromTheNearestOne) {
-    ThreeNodes planet(1, kBegin + 30s, {"asia-pac", "eu-west", "us-east"}, true);
+    ThreeNodes planet(1, kBegin + 9s, {"asia-pac", "eu-west", "us-east"}, true);
     planet.keep_data_out_of("eu-west");
-    std::optional<world::Scope> scope;
     std::string region;
     planet.at(kBegin, [&](ThreeNodes& its) {
-        World& ireland = its.running(2)->world;
-        scope.emplace(ireland.scheduler());
-        scope->spawn("ask", ask_who_answers(ireland, region));
+        its.spawn(2, ask_who_answers(its.running(2)->world, region));
     });
-    planet.at(kBegin + 9s, [&](ThreeNodes&) { scope.reset(); });
     planet.run();
     EXPECT_EQ(region, "us-east");
 }
@@ -109,31 +102,24 @@ TEST(Sessions, ARegionWithoutACopyReadsFromTheNearestOne) {
 // Runs a client beside the home, Virginia. With `is_cut`, that has lost its permission by then.
 void in_virginia(bool is_cut, const std::function<Task<void>(RespClient&)>& talk) {
     ThreeNodes planet(1, kBegin + 12s, three_continents(), true);
-    std::optional<world::Scope> scope;
     bool has_ended = false;
     const auto visit = [&](World& world) -> Task<void> {
         RespClient client(world);
-        EXPECT_TRUE((co_await client.connect("node-1:6379", kPatience)).has_value());
+        EXPECT_TRUE((co_await client.connect("node-1:6379", kTimeout)).has_value());
         co_await talk(client);
         has_ended = true;
     };
-    planet.at(kBegin - 9s, [&](ThreeNodes& its) {
-        for (std::uint64_t other = 2; is_cut && other <= kServers; ++other) {
-            its.planet().fabric().cut({1}, {other});
-            its.planet().fabric().cut({other}, {1});
-        }
-    });
-    planet.at(kBegin, [&](ThreeNodes& its) {
-        World& world = its.running(1)->world;
-        scope.emplace(world.scheduler()).spawn("visit", visit(world));
-    });
+    if (is_cut) {
+        planet.at(kBegin - 9s, [](ThreeNodes& its) { isolate(its.planet(), {1}, kServers, 1h); });
+    }
+    planet.at(kBegin, [&](ThreeNodes& its) { its.spawn(1, visit(its.running(1)->world)); });
     planet.planet().run([&] { return has_ended; });
     EXPECT_TRUE(has_ended);
 }
 
 // Returns the certificate of a reply as "name=value name=value ".
 Task<std::string> certificate_of(RespClient& client, std::vector<std::string> words) {
-    const auto reply = co_await client.ask(std::move(words), kPatience);
+    const auto reply = co_await client.ask(std::move(words), kTimeout);
     if (!reply) {
         co_return reply.error().detail;
     }

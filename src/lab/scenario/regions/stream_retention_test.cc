@@ -6,23 +6,15 @@
 namespace distkv::scenario::test {
 namespace {
 
-world::Task<void> pause(node::Running& running, std::string_view region) {
-    const directory::PauseRegion pause{{1}, *running.directory.state().region_named(region), true};
-    const auto budget = time::Budget::starting(running.world.mono_now(), 3s);
-    EXPECT_TRUE((co_await running.directory.submit(pause, budget)).has_value());
-}
-
 // Both branches are paused, so no receipt makes the home look at their needs again.
 TEST(StreamRetention, ABranchThatIsRemovedLeavesTheLogToTheOthers) {
     ThreeNodes planet(1, 30s, three_continents(), true);
-    std::optional<world::Scope> scope;
     planet.at(12s, [&](ThreeNodes& its) {
-        scope.emplace(its.running(1)->world.scheduler());
-        scope->spawn("pause", pause(*its.running(1), "asia-pac"));
-        scope->spawn("pause", pause(*its.running(1), "eu-west"));
+        its.spawn(1, ThreeNodes::pause(*its.running(1), "asia-pac"));
+        its.spawn(1, ThreeNodes::pause(*its.running(1), "eu-west"));
     });
     planet.at(14s, [&](ThreeNodes& its) {
-        scope->spawn("remove", ThreeNodes::set_regions(*its.running(1), {"us-east", "asia-pac"}));
+        its.spawn(1, ThreeNodes::set_regions(*its.running(1), {"us-east", "asia-pac"}));
     });
     planet.at(29s, [&](ThreeNodes& its) {
         const directory::State& state = its.running(1)->directory.state();
@@ -35,7 +27,6 @@ TEST(StreamRetention, ABranchThatIsRemovedLeavesTheLogToTheOthers) {
             EXPECT_LE(log.cut().index, taken);
         }
     });
-    planet.at(29s + 1ms, [&](ThreeNodes&) { scope.reset(); });
     planet.run();
 }
 

@@ -1,204 +1,177 @@
-// The checks at the end of a run: replicas hold the same data, and the cluster is as the directory
-// wants it.
+// Reads every replica near the end of the run, when the writes have stopped, and checks:
+//
+//  - The replicas of a group hold the same data at the same log index, and count their keys right.
+//  - A home and its branches hold the same data at the same index of the home's log.
 #include <algorithm>
 
-#include "directory/branch.h"
+#include "crdt/merge.h"
 #include "partition/sum.h"
-#include "scenario/cluster_planet.h"
+#include "storage/version_walk.h"
+#include "workloads/support/checksums.h"
+#include "workloads/workload.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 using base::GroupId;
 using base::NodeId;
+using storage::VersionWalk;
 using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
 
 constexpr time::Duration kAuditBefore = 5s;  // Before the end of the run.
+constexpr std::size_t kPrefetchBytes = std::size_t{256} << 10;
 
-// Describes the replicas as the directory lists them.
-std::string replicas_of(const directory::Branch& branch) {
-    std::string text;
-    for (const auto& [id, replica] : branch.replicas) {
-        text += " " + to_string(id) + " on node " + to_string(replica.node) + " (role " +
-                std::to_string(static_cast<int>(replica.role)) +
-                (replica.is_wanted() ? ", wanted" : "") + (replica.lost ? ", lost" : "") +
-                (replica.destroyed ? ", destroyed)" : ")");
-    }
-    return text;
-}
+using Contents = std::map<std::string, std::string>;
 
-std::string text_of(const storage::Checksum& sum) {
-    return std::to_string(sum.high) + "." + std::to_string(sum.low) + " of " +
-           std::to_string(sum.keys) + " keys";
-}
-
-}  // namespace
-
-// Computes the checksum of each replica near the end of the run, when the writes have stopped.
-Task<void> ClusterPlanet::audit(node::Running& running) {
-    const std::int64_t begins = (run_.length - kAuditBefore).count();
-    co_await running.world.sleep_for(time::Duration(std::max<std::int64_t>(0, begins - now())));
-    if (running.world.node() == spoiled_ && !planet_->nemesis().broken_for_ever().empty()) {
-        co_return;  // The replica was corrupted, and too few may be left to detect that.
-    }
-    std::vector<GroupId> groups;
-    for (const auto& [group, machine] : running.store.machines()) {
-        groups.push_back(group);
-    }
-    for (const GroupId group : groups) {
-        const partition::StoreMachine* machine = running.store.find(group);
-        // Skip a replica that is being loaded. Also skip one that has crashed and has no leader
-        // yet: its store may hold rows of later states.
-        if (machine == nullptr || !machine->now().state.is_decided() ||
-            machine->now().mark.at.index == 0 || !machine->is_exact()) {
+// Returns a digest of each live key. The names omit the space, which differs from group to group.
+Task<base::Result<Contents>> contents_of(partition::Store& store, partition::Record record,
+                                         const storage::Snapshot& at) {
+    Contents contents;
+    const storage::Range rows = storage::slots(record.state.space(), record.state.slots);
+    const std::size_t space = storage::space_prefix(record.state.space()).size();
+    VersionWalk walk = CO_TRY(VersionWalk::over(store.engine(), rows, &at, &record.seen));
+    VersionWalk::Place place = CO_TRY(walk.seek(rows.from));
+    std::map<std::string, crdt::KeyState> states;
+    while (place != VersionWalk::Place::kEnd) {
+        if (place == VersionWalk::Place::kWouldBlock) {
+            CO_TRY(co_await store.engine().prefetch_ranges({walk.missing()}, kPrefetchBytes, &at));
+            place = CO_TRY(walk.resume());
             continue;
+        }
+        if (place == VersionWalk::Place::kAtCell) {
+            const std::size_t end = CO_TRY(storage::extents_of(walk.raw_key())).key;
+            states[std::string(walk.raw_key().substr(space, end - space))].put(CO_TRY(walk.cell()));
+        }
+        place = CO_TRY(walk.next());
+    }
+    for (const auto& [name, state] : states) {
+        base::Encoder digest;
+        if (crdt::digest(state, digest)) {
+            contents[name] = digest.view();
+        }
+    }
+    co_return contents;
+}
+
+std::string first_difference(const Contents& one, const Contents& other) {
+    for (const auto& [name, cells] : one) {
+        const auto found = other.find(name);
+        if (found == other.end() || found->second != cells) {
+            return name.substr(sizeof(std::uint16_t), name.size() - 2 * sizeof(std::uint16_t)) +
+                   (found == other.end() ? " is missing" : " differs");
+        }
+    }
+    return one == other ? "" : "it has extra keys";
+}
+
+class Audit final : public Workload {
+public:
+    explicit Audit(Testbed& bed) : Workload(bed) {
+        bed.on.stop.emplace_back([this](const node::Running& running) {
+            replaced_ += running.auditor.counts().replaced;
+        });
+    }
+
+    void start_on_server(world::Scope& tasks, node::Running& running) override {
+        tasks.spawn("auditor", audit(running));
+    }
+
+    void check() override {
+        checksums_.compare(bed_.report);
+        for (const auto& [at, replicas] : contents_) {
+            const auto home = std::ranges::find(replicas, at.first, &Replica::group);
+            for (const Replica& replica : replicas) {
+                if (home == replicas.end() || replica.group == at.first) {
+                    continue;
+                }
+                ++branches_compared_;
+                const std::string difference = first_difference(home->contents, replica.contents);
+                if (!difference.empty()) {
+                    bed_.violate(fmt::format(
+                        "group {} on node {} has followed group {} up to index {}, but {}",
+                        replica.group, replica.node, at.first, at.second, difference));
+                }
+            }
+        }
+    }
+
+private:
+    struct Replica {
+        NodeId node;
+        GroupId group;
+        Contents contents;
+    };
+
+    Task<void> audit(node::Running& running) {
+        co_await running.world.sleep_for(bed_.time_until(run_.length - kAuditBefore));
+        if (running.world.node() == bed_.facts.corrupted &&
+            !bed_.planet.nemesis().broken_for_ever().empty()) {
+            co_return;  // Too few replicas may be left to detect the corruption.
+        }
+        std::vector<GroupId> groups;
+        for (const auto& [group, machine] : running.store.machines()) {
+            groups.push_back(group);
+        }
+        for (const GroupId group : groups) {
+            const partition::StoreMachine* machine = running.store.find(group);
+            // Skip a replica that is being loaded. Also skip one that has crashed and has no leader
+            // yet: its store may hold rows of later states.
+            if (machine == nullptr || !machine->now().state.is_decided() ||
+                machine->now().mark.at.index == 0 || !machine->is_exact()) {
+                continue;
+            }
+            const partition::Record record = machine->now();
+            const auto snapshot = running.store.engine().snapshot();
+            const auto sum =
+                co_await partition::sum_up(running.store, record.state, record.seen, *snapshot, {});
+            if (!sum) {
+                bed_.violate(
+                    fmt::format("the checksum of group {} failed: {}", group, sum.error()));
+                co_return;
+            }
+            // Replicas at the same index have removed the same expired keys.
+            checksums_.add({group, record.mark.at.index}, running.world.node(), *sum);
+            if (static_cast<std::int64_t>(sum->keys) != record.counts.keys) {
+                bed_.violate(fmt::format("group {} counts {} keys, but has {}", group,
+                                         record.counts.keys, sum->keys));
+            }
+            if (run_.branches) {
+                co_await read_all(running, group);
+            }
+        }
+    }
+
+    Task<void> read_all(node::Running& running, GroupId group) {
+        const partition::StoreMachine* const machine = running.store.find(group);
+        if (machine == nullptr || !machine->now().state.is_decided() || !machine->is_exact()) {
+            co_return;
         }
         const partition::Record record = machine->now();
         const auto snapshot = running.store.engine().snapshot();
-        const auto sum =
-            co_await partition::sum_up(running.store, record.state, record.seen, *snapshot, {});
-        if (!sum) {
-            violate("a state cannot be summed: " + to_string(sum.error()));
+        auto contents = co_await contents_of(running.store, record, *snapshot);
+        if (!contents) {
+            bed_.violate(fmt::format("group {} cannot be read: {}", group, contents.error()));
             co_return;
         }
-        // Replicas at the same index have removed the same expired keys.
-        sums_[{group, record.mark.at.index}][running.world.node()] =
-            text_of(*sum) + ", " + std::to_string(record.counts.keys) + " counted";
-        if (static_cast<std::int64_t>(sum->keys) != record.counts.keys) {
-            violate("group " + to_string(group) + " counts " + std::to_string(record.counts.keys) +
-                    " keys, and has " + std::to_string(sum->keys));
-        }
-        if (run_.branches) {
-            co_await read_all(running, group);
-        }
+        const auto at = record.state.is_home()
+                            ? Checksums::Position{group, record.mark.at.index}
+                            : Checksums::Position{record.followed.source, record.followed.index};
+        contents_[at].push_back({running.world.node(), group, *std::move(contents)});
     }
+
+    Checksums checksums_;
+    std::map<Checksums::Position, std::vector<Replica>>
+        contents_;  // By position in the home's log.
+    std::uint64_t& branches_compared_ = bed_.counter("branches compared");
+    std::uint64_t& replaced_ = bed_.counter("replicas replaced");  // By the nodes' own audits.
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_audit(Testbed& bed) {
+    return std::make_unique<Audit>(bed);
 }
 
-void ClusterPlanet::finish() {
-    judge_clocks();
-    for (const auto& [state, by_node] : sums_) {
-        for (const auto& [node, sum] : by_node) {
-            ++counts_.states_compared;
-            if (sum != by_node.begin()->second) {
-                violate("group " + to_string(state.group) + " at " + std::to_string(state.index) +
-                        ": node " + to_string(node) + " has " + sum + ", node " +
-                        to_string(by_node.begin()->first) + " has " + by_node.begin()->second);
-            }
-        }
-    }
-    compare_branches();
-    judge_ledger();
-    judge_rest();
-    if (run_.applications) {
-        judge_applications();
-    }
-    if (counts_.lossy_failovers > 0) {
-        judge_cut();
-        return;  // Clients have seen writes vanish, as the policy allowed.
-    }
-    // `skew` covers the distance between two clocks that count as correct, plus how far a new
-    // leader may start ahead of its own clock. A single node cannot detect that its clock is wrong.
-    const bool erred = planet_->stage().walls_erred();
-    const std::int64_t skew = time::Duration(erred ? 1500ms : 800ms).count();
-    const bool knew_the_time = !erred || (keeps_time() && !misled_);
-    const auto verdict = users_.history().judge(knew_the_time ? std::optional(skew) : std::nullopt);
-    violations_.insert(violations_.end(), verdict.violations.begin(), verdict.violations.end());
-    const auto broken = travellers_.judge();
-    violations_.insert(violations_.end(), broken.begin(), broken.end());
-    counts_.levels_judged = travellers_.answers();
-    counts_.operations_judged = verdict.judged;
-    counts_.undecided = verdict.undecided;
-}
-
-void ClusterPlanet::judge_applications() {
-    std::ranges::copy(applications_.damage(), std::back_inserter(violations_));
-    if (counts_.lossy_failovers > 0) {
-        return;  // The models do not know which writes have vanished.
-    }
-    const bool all_healed =
-        planet_->nemesis().broken_for_ever().empty() && (!run_.disasters || dead_.empty());
-    queues_.judge(all_healed);
-    listeners_.judge(all_healed);
-    std::ranges::copy(applications_.violations(), std::back_inserter(violations_));
-    counts_.applications = applications_.judged();
-}
-
-void ClusterPlanet::judge_rest() {
-    const auto leads = std::ranges::find_if(
-        up_, [](const auto& at) { return at.second->directory.leads_in_term() != 0; });
-    if (leads == up_.end()) {
-        std::string replicas;
-        for (const auto& [node, running] : up_) {
-            if (const auto* const group = running->host.find(directory::kDirectoryGroup)) {
-                raft::Status status = group->core.status();
-                status.terms.clear();
-                replicas += "; node " + to_string(node) + " " + to_json(status);
-            }
-        }
-        miss("nobody leads the directory" + replicas);
-        return;
-    }
-    if (counts_.after_healing == 0) {
-        miss("nothing was answered after the healing");
-    }
-    const directory::State& state = leads->second->directory.state();
-    for (const auto& [node, member] : state.contents().members) {
-        if (!member.is_removed() && member.state != directory::MemberState::kActive) {
-            miss("node " + to_string(node) + " is not active");
-        }
-    }
-    const directory::Member* leaver = state.find(leaver_);
-    if (leaver_ != NodeId{} && (leaver == nullptr || !leaver->is_removed())) {
-        miss("node " + to_string(leaver_) + " has not been removed");
-    }
-    judge_upgrade(state);
-    if (run_.branches && (!run_.disasters || dead_.empty())) {
-        judge_regions(state);
-    }
-    if (run_.disasters) {
-        judge_health();
-        judge_protection(state);
-        judge_voters(*leads->second);
-        judge_rebuilt(state);
-    }
-    for (const auto& [group, branch] : state.contents().branches) {
-        if (!is_lost(branch) && (branch.is_home() || !is_lost(*state.find(branch.follows)))) {
-            judge_partition(state, group, branch);
-        }
-    }
-}
-
-void ClusterPlanet::judge_partition(const directory::State& state, GroupId group,
-                                    const directory::Branch& branch) {
-    const std::string name = "group " + to_string(group);
-    const std::size_t wanted = replicas_wanted();
-    // An outgoing replica stays if its successor has died and every other node already has a
-    // replica.
-    const bool nobody_can_come = std::ranges::all_of(state.contents().members, [&](const auto& at) {
-        return at.second.is_removed() || directory::holds_any(branch, at.first) ||
-               (branch.region != directory::RegionId{} && branch.region != at.second.region);
-    });
-    if ((directory::is_changing(branch) && !nobody_can_come) || branch.replicas.size() != wanted) {
-        miss(name + " is still changing:" + replicas_of(branch));
-    }
-    std::set<NodeId> nodes;
-    for (const auto& [id, replica] : branch.replicas) {
-        if (replica.is_wanted() && !nodes.insert(replica.node).second) {
-            violate(name + " has two replicas on node " + to_string(replica.node));
-        }
-    }
-    const auto leaders = std::ranges::count_if(up_, [&](const auto& at) {
-        const multiraft::GroupView* here = at.second->host.find(group);
-        return here != nullptr && here->is_leader();
-    });
-    if (leaders != 1) {
-        miss(name + " has " + std::to_string(leaders) + " leaders");
-    }
-    if (run_.branches) {
-        judge_branch(state, group, branch);
-    }
-}
-
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

@@ -1,11 +1,18 @@
-#include "workloads/clients/listeners.h"
-
+// Clients that receive pushes, and the writers that cause them. The checks are:
+//
+// - A subscriber hears a message at most once, and never hears a refused one.
+// - A subscriber misses no message that was sent after it subscribed and was acknowledged before a
+//   message that it has heard was sent. The earlier message comes first.
+// - If all has healed, a subscriber that is still connected at the end has heard all messages.
+// - If all has healed, every page in a tracking client's cache equals the stored one at the end. A
+//   page is written only for a few seconds, so that no later write hides a missed invalidation.
 #include <algorithm>
-#include <set>
+#include <deque>
+#include <optional>
 
-#include "world/scope.h"
+#include "workloads/support/application.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 using wire::RespValue;
 using world::Task;
@@ -19,34 +26,71 @@ constexpr time::Duration kPageWrittenFor = 3s;
 constexpr std::uint64_t kPagesAtATime = 2;
 constexpr time::Duration kPushesArrive = 3s;
 
-}  // namespace
+class Listeners final : public Application {
+public:
+    using Application::Application;
 
-Task<void> Listeners::use(World& world) {
-    world::Scope clients(world.scheduler());
-    clients.spawn("writer", write(world));
-    clients.spawn("subscriber", subscribe(world));
-    if (world.node().value % 2 == 0) {  // A cache is costly: its node hears of every write.
-        clients.spawn("cache", keep_cache(world));
+    void start_on_client(world::Scope& tasks, World& world) override {
+        if (has_listeners()) {
+            tasks.spawn("listeners", use(world));
+        }
     }
-    co_await clients.join();
-}
+
+private:
+    Task<void> use(World& world) {
+        world::Scope tasks(world.scheduler());
+        tasks.spawn("writer", write(world));
+        tasks.spawn("subscriber", subscribe(world));
+        if (world.node().value % 2 == 0) {  // A cache is costly: its node hears of every write.
+            tasks.spawn("cache", keep_cache(world));
+        }
+        co_await tasks.join();
+    }
+
+    struct Message {
+        time::Duration sent{};
+        Outcome outcome = Outcome::kUnknown;
+        time::Duration answered{};
+    };
+    struct Subscription {
+        time::Duration confirmed{};
+        std::vector<std::size_t> heard;
+        bool has_lasted = false;  // It was still connected at the end.
+    };
+    using Cache = std::map<std::string, std::string>;
+
+    Task<void> write(World& world);
+    Task<void> publish(World& world, RespClient& client);
+    Task<void> subscribe(World& world);
+    Task<void> keep_cache(World& world);
+    Task<void> compare(World& world, RespClient& client, const Cache& cache);
+    [[nodiscard]] std::string current_page(base::Rng& rng) const;
+    void check_at_end(bool all_healed) override;
+    void check_subscription(const Subscription& subscription, bool all_healed);
+
+    std::deque<Message> messages_;  // The text of each is its number.
+    std::deque<Subscription> subscriptions_;
+    std::uint64_t versions_ = 0;
+    std::size_t pages_compared_ = 0;
+    std::vector<std::string> stale_;
+};
 
 std::string Listeners::current_page(base::Rng& rng) const {
-    return "page" + std::to_string(all_.now() / kPageWrittenFor) + "." +
+    return "page" + std::to_string(bed_.now() / kPageWrittenFor) + "." +
            std::to_string(rng.below(kPagesAtATime));
 }
 
 Task<void> Listeners::write(World& world) {
     base::Rng& rng = world.rng();
     RespClient client(world);
-    for (; !all_.is_quiet(); co_await pause(world, kListenerPause)) {
+    for (; !bed_.is_quiet(); co_await pause(world, kListenerPause)) {
         if (!client.is_connected()) {
-            co_await all_.connect(client, rng.next());
+            co_await connect(client, rng.next());
         } else if (rng.below(2) == 0) {
             co_await publish(world, client);
         } else {
             const Words words{"HSET", current_page(rng), "version", std::to_string(++versions_)};
-            co_await all_.ask(client, {words});
+            co_await ask(client, {words});
         }
     }
 }
@@ -57,31 +101,31 @@ Task<void> Listeners::publish(World& world, RespClient& client) {
                       ? Words{"EVAL", "return redis.call('publish', 'news', ARGV[1])", "0"}
                       : Words{"PUBLISH", "news"};
     words.push_back(std::to_string(messages_.size()));
-    Message& message = messages_.emplace_back(Message{.sent = all_.now()});
-    message.outcome = outcome_of((co_await all_.ask(client, {words})).front());
-    message.answered = all_.now();
+    Message& message = messages_.emplace_back(Message{.sent = bed_.now()});
+    message.outcome = outcome_of((co_await ask(client, {words})).front());
+    message.answered = bed_.now();
 }
 
 Task<void> Listeners::subscribe(World& world) {
-    for (; !all_.is_quiet(); co_await pause(world, kListenerPause)) {
+    for (; !bed_.is_quiet(); co_await pause(world, kListenerPause)) {
         RespClient client(world);
         const Words words = split(world.rng().below(2) == 0 ? "SUBSCRIBE news" : "PSUBSCRIBE n*");
-        if (!co_await all_.connect(client, world.rng().next(), {{"HELLO", "3"}, words})) {
+        if (!co_await connect(client, world.rng().next(), {{"HELLO", "3"}, words})) {
             continue;
         }
         Subscription& mine = subscriptions_.emplace_back();
-        mine.confirmed = all_.now();
+        mine.confirmed = bed_.now();
         client.on_push = [&mine](const RespValue& push) {
             mine.heard.push_back(std::stoull(push.items.back().text));
         };
         std::optional<time::Duration> ends;
-        while (client.is_connected() && all_.now() < ends.value_or(time::Duration::max())) {
+        while (client.is_connected() && bed_.now() < ends.value_or(time::Duration::max())) {
             co_await client.listen(kListenerPause);
-            if (!ends && all_.is_settled()) {
-                ends = all_.now() + kPushesArrive;
+            if (!ends && is_settled()) {
+                ends = bed_.now() + kPushesArrive;
             }
         }
-        mine.has_lasted = (co_await all_.ask(client, {{"PING"}})).front().has_value();
+        mine.has_lasted = (co_await ask(client, {{"PING"}})).front().has_value();
     }
 }
 
@@ -99,11 +143,11 @@ Task<void> Listeners::keep_cache(World& world) {
             wanted.insert(key.text);
         }
     };
-    while (!all_.is_settled()) {
+    while (!is_settled()) {
         if (!client.is_connected()) {
             cache.clear();
             co_await pause(world, kListenerPause);
-            co_await all_.connect(
+            co_await connect(
                 client, world.rng().next(),
                 {{"HELLO", "3"}, {"CONSISTENCY", "eventual"}, {"CLIENT", "TRACKING", "ON"}});
         } else if (wanted.empty()) {
@@ -113,7 +157,7 @@ Task<void> Listeners::keep_cache(World& world) {
             }
         } else {
             const std::string page = wanted.extract(wanted.begin()).value();
-            const auto reply = (co_await all_.ask(client, {{"HGET", page, "version"}})).front();
+            const auto reply = (co_await ask(client, {{"HGET", page, "version"}})).front();
             if (reply) {
                 cache[page] = to_string(*reply);
             }
@@ -127,9 +171,9 @@ Task<void> Listeners::compare(World& world, RespClient& client, const Cache& cac
     for (const auto& [page, version] : cache) {
         requests.push_back({"HGET", page, "version"});
     }
-    const Replies stored = co_await all_.ask(client, requests);
+    const Replies stored = co_await ask(client, requests);
     co_await world.sleep_for(kPushesArrive);
-    if (!(co_await all_.ask(client, {{"PING"}})).front()) {
+    if (!(co_await ask(client, {{"PING"}})).front()) {
         co_return;
     }
     for (std::size_t i = 1; i < requests.size(); ++i) {
@@ -138,28 +182,28 @@ Task<void> Listeners::compare(World& world, RespClient& client, const Cache& cac
             ++pages_compared_;
             if (cached->second != to_string(*stored[i])) {
                 stale_.push_back(cached->first + " is cached as " + cached->second +
-                                 ", and stored as " + to_string(*stored[i]));
+                                 ", but stored as " + to_string(*stored[i]));
             }
         }
     }
 }
 
-void Listeners::judge(bool all_healed) {
+void Listeners::check_at_end(bool all_healed) {
     for (const Subscription& subscription : subscriptions_) {
-        judge_subscription(subscription, all_healed);
+        check_subscription(subscription, all_healed);
     }
     if (all_healed) {
-        all_.count("cached keys judged", pages_compared_);
+        count("cached keys checked", pages_compared_);
         for (const std::string& what : stale_) {
-            all_.violate(what);
+            violate(what);
         }
     }
 }
 
-void Listeners::judge_subscription(const Subscription& subscription, bool all_healed) {
-    const auto violate = [&](std::size_t number, const std::string& what) {
-        all_.violate("the subscriber since " + std::to_string(subscription.confirmed / 1ms) +
-                     " ms: message " + std::to_string(number) + what);
+void Listeners::check_subscription(const Subscription& subscription, bool all_healed) {
+    const auto complain = [&](std::size_t number, std::string_view what) {
+        violate(fmt::format("subscription of {} ms: message {} {}", subscription.confirmed / 1ms,
+                            number, what));
     };
     std::set<std::size_t> heard;
     const auto expect_all_before = [&](time::Duration moment) {
@@ -167,24 +211,30 @@ void Listeners::judge_subscription(const Subscription& subscription, bool all_he
             const Message& message = messages_[number];
             if (message.outcome == Outcome::kAnswered && message.sent > subscription.confirmed &&
                 message.answered < moment && heard.insert(number).second) {
-                violate(number, " is missing or late");
+                complain(number, "is missing or late");
             }
         }
     };
     for (const std::size_t number : subscription.heard) {
         if (number >= messages_.size() || messages_[number].outcome == Outcome::kRefused) {
-            violate(number, " came, and was refused or never sent");
+            complain(number, "arrived, but was refused or never sent");
             continue;
         }
         expect_all_before(messages_[number].sent);
         if (!heard.insert(number).second) {
-            violate(number, " came twice or late");
+            complain(number, "arrived twice or late");
         }
     }
     if (all_healed && subscription.has_lasted) {
         expect_all_before(time::Duration::max());
     }
-    all_.count("messages judged", subscription.heard.size());
+    count("messages checked", subscription.heard.size());
 }
 
-}  // namespace distkv::scenario
+}  // namespace
+
+std::unique_ptr<Workload> make_listeners(Testbed& bed) {
+    return std::make_unique<Listeners>(bed);
+}
+
+}  // namespace distkv::workloads

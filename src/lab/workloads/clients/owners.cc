@@ -1,13 +1,21 @@
-#include "workloads/clients/owners.h"
-
+// Clients that each own the keys of one hash tag. They use all types, scripts and transactions.
+// Only the owner writes these keys, so each reply must equal the model's (type_model.h). An owner
+// is connected to two nodes, in any regions, and carries its session from one to the other.
+//
+// A write with an unknown outcome may still happen at any later time. So the owner abandons those
+// keys and takes another tag. In the end it reads all its tags in several regions. Each read must
+// show the state before or after that write. Once one has shown the later state, all must.
 #include <algorithm>
 #include <array>
+#include <deque>
+#include <span>
 
+#include "workloads/support/application.h"
 #include "workloads/support/type_commands.h"
-#include "world/scope.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
+using base::NodeId;
 using wire::RespValue;
 using world::Task;
 using world::World;
@@ -59,16 +67,39 @@ std::string complaint(const Words& words, const std::string& answer, const std::
         static_cast<std::size_t>(std::ranges::mismatch(answer, expected).in1 - answer.begin());
     const std::size_t from = same - std::min(same, kShownBytes / 2);
     return command.substr(0, kShownBytes) + "answered " + answer.substr(from, kShownBytes) +
-           " and the model " + expected.substr(from, kShownBytes);
+           "; the model says " + expected.substr(from, kShownBytes);
 }
 
-}  // namespace
+class Owners final : public Application {
+public:
+    using Application::Application;
+
+    void start_on_client(world::Scope& tasks, World& world) override {
+        tasks.spawn("owner", own(world));
+    }
+
+private:
+    struct Property {
+        std::string tag;
+        std::deque<TypeModel> possible;  // Oldest first; several while an outcome is unknown.
+        Words tokens;                    // Together they cover all that the owner has seen.
+    };
+
+    Task<void> own(World& world);
+    Task<void> write(World& world, std::span<RespClient> clients, Property& property);
+    Task<void> send(RespClient& client, std::vector<Words> commands, Property& property,
+                    std::vector<std::string>& answers, std::size_t& refused);
+    Task<bool> read(RespClient& client, Property& property, std::vector<Words> reads);
+    Task<void> inspect(World& world, Property& property);
+
+    std::map<NodeId, std::deque<Property>> properties_;
+};
 
 Task<void> Owners::own(World& world) {
     base::Rng& rng = world.rng();
     std::deque<Property>& mine = properties_[world.node()];
     std::array clients{RespClient(world), RespClient(world)};
-    for (; !all_.is_quiet(); co_await pause(world, kOwnerPause)) {
+    for (; !bed_.is_quiet(); co_await pause(world, kOwnerPause)) {
         if (mine.empty() || mine.back().possible.size() > 1) {
             const std::string tag = to_string(world.node()) + "." + std::to_string(mine.size());
             mine.push_back({.tag = "{owner" + tag + "}", .possible = {{}}, .tokens = {}});
@@ -77,7 +108,7 @@ Task<void> Owners::own(World& world) {
         const std::size_t which = rng.below(clients.size());
         RespClient& client = clients.at(which);
         if (!client.is_connected() || rng.below(kMovesEvery) == 0) {
-            co_await all_.connect(client, rng.next(), {{"CONSISTENCY", "session"}});
+            co_await connect(client, rng.next(), {{"CONSISTENCY", "session"}});
         } else if (rng.below(3) == 0) {
             co_await read(client, property, {draw_read(property.possible[0], property.tag, rng)});
         } else if (clients.at(1 - which).is_connected() && rng.below(4) == 0) {
@@ -86,7 +117,7 @@ Task<void> Owners::own(World& world) {
             co_await write(world, {&client, 1}, property);
         }
     }
-    co_await all_.until_settled(world);
+    co_await until_settled(world);
     world::Scope inspections(world.scheduler());
     for (Property& property : mine) {
         inspections.spawn("inspect", inspect(world, property));
@@ -115,11 +146,11 @@ Task<void> Owners::write(World& world, std::span<RespClient> clients, Property& 
         if (const auto found = std::ranges::find(expected, answer); found != expected.end()) {
             expected.erase(found);
         } else {
-            all_.violate(complaint(commands[0], answer, expected[0]));
+            violate(complaint(commands[0], answer, expected[0]));
         }
-        all_.count(commands.size() > 1        ? "MULTIs modelled"
-                   : commands[0][0] == "EVAL" ? "scripts modelled"
-                                              : "writes modelled");
+        count(commands.size() > 1        ? "MULTIs modelled"
+              : commands[0][0] == "EVAL" ? "scripts modelled"
+                                         : "writes modelled");
     }
 }
 
@@ -132,7 +163,7 @@ Task<void> Owners::send(RespClient& client, std::vector<Words> commands, Propert
         requests.push_back({"EXEC"});
     }
     requests.push_back({"SESSION"});
-    const Replies replies = co_await all_.ask(client, std::move(requests));
+    const Replies replies = co_await ask(client, std::move(requests));
     const auto& reply = replies[replies.size() - 2];
     if (outcome_of(reply) == Outcome::kRefused) {
         ++refused;
@@ -142,7 +173,7 @@ Task<void> Owners::send(RespClient& client, std::vector<Words> commands, Propert
     }
 }
 
-// Returns whether all reads were judged.
+// Returns whether all reads were checked.
 Task<bool> Owners::read(RespClient& client, Property& property, std::vector<Words> reads) {
     std::vector<Words> requests;
     for (const std::string& token : property.tokens) {
@@ -151,37 +182,36 @@ Task<bool> Owners::read(RespClient& client, Property& property, std::vector<Word
     const std::size_t first = requests.size();
     requests.insert(requests.end(), reads.begin(), reads.end());
     requests.push_back({"SESSION"});
-    const Replies replies = co_await all_.ask(client, requests);
+    const Replies replies = co_await ask(client, requests);
     for (std::size_t i = 0; i < requests.size(); ++i) {
         if (requests[i][0] != "SESSION" || replies[i]) {
             continue;
         }
         const std::string& why = replies[i].error().detail;
         if (outcome_of(replies[i]) == Outcome::kAnswered && !why.contains("lies in the future")) {
-            all_.violate("SESSION answered " + why);
+            violate("SESSION answered " + why);
         }
         co_return false;
     }
     property.tokens = {replies.back()->text};
-    std::size_t judged = 0;
+    std::size_t checked = 0;
     for (std::size_t i = 0; i < reads.size(); ++i) {
         if (outcome_of(replies[first + i]) != Outcome::kAnswered) {
             continue;
         }
-        ++judged;
+        ++checked;
         const std::string answer = answer_of({reads[i]}, value_of(replies[first + i]));
         const auto shown = std::ranges::find_if(property.possible, [&](TypeModel& model) {
             return expected_of({reads[i]}, model) == answer;
         });
         if (shown == property.possible.end()) {
-            all_.violate(
-                complaint(reads[i], answer, expected_of({reads[i]}, property.possible[0])));
+            violate(complaint(reads[i], answer, expected_of({reads[i]}, property.possible[0])));
         } else {
             property.possible.erase(property.possible.begin(), shown);
         }
     }
-    all_.count("reads modelled", judged);
-    co_return judged == reads.size();
+    count("reads modelled", checked);
+    co_return checked == reads.size();
 }
 
 Task<void> Owners::inspect(World& world, Property& property) {
@@ -192,11 +222,17 @@ Task<void> Owners::inspect(World& world, Property& property) {
     const std::uint64_t first = world.rng().below(1000);
     for (std::uint64_t server = first; server < first + kInspections; ++server) {
         RespClient client(world);
-        if (co_await all_.connect(client, server, {{"CONSISTENCY", "session"}}) &&
+        if (co_await connect(client, server, {{"CONSISTENCY", "session"}}) &&
             co_await read(client, property, {reads.begin(), reads.end()})) {
-            all_.count("ends modelled");
+            count("final states read");
         }
     }
 }
 
-}  // namespace distkv::scenario
+}  // namespace
+
+std::unique_ptr<Workload> make_owners(Testbed& bed) {
+    return std::make_unique<Owners>(bed);
+}
+
+}  // namespace distkv::workloads

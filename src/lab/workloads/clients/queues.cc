@@ -1,11 +1,20 @@
-#include "workloads/clients/queues.h"
-
+// Producers put unique jobs into shared queues, and consumers block until they can take one. The
+// checks are:
+//
+// - No job is invented or taken twice, and no refused job appears.
+// - A queue that keeps its taken jobs (BLMOVE, XREADGROUP) loses no acknowledged job. In the other
+//   queues, each take with an unknown outcome may lose one.
+// - If all has healed, no consumer stays blocked on a queue with jobs. Producers fill only empty
+//   queues, so that no later job hides a missed wake-up.
 #include <algorithm>
+#include <array>
+#include <optional>
 
-#include "world/scope.h"
+#include "workloads/support/application.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
+using base::NodeId;
 using wire::RespValue;
 using world::Task;
 using world::World;
@@ -63,35 +72,72 @@ Words jobs_in(const RespValue& reply) {
     return jobs;
 }
 
-}  // namespace
+class Queues final : public Application {
+public:
+    using Application::Application;
 
-Queues::Queues(Applications& all) : all_(all), queues_(std::size(kKinds)) {}
-
-Task<void> Queues::use(World& world) {
-    world::Scope clients(world.scheduler());
-    clients.spawn("producer", produce(world));
-    for (std::size_t kind = 0; kind < queues_.size(); ++kind) {
-        queues_[kind].blocked_since.erase(world.node());
-        clients.spawn("consumer", consume(world, kind));
+    void start_on_client(world::Scope& tasks, World& world) override {
+        if (!has_listeners()) {
+            tasks.spawn("queues", use(world));
+        }
     }
-    co_await clients.join();
-}
+
+private:
+    // Runs one producer on this machine, and one consumer for each queue.
+    Task<void> use(World& world) {
+        world::Scope tasks(world.scheduler());
+        tasks.spawn("producer", produce(world));
+        for (std::size_t kind = 0; kind < queues_.size(); ++kind) {
+            queues_[kind].blocked_since.erase(world.node());
+            tasks.spawn("consumer", consume(world, kind));
+        }
+        co_await tasks.join();
+    }
+
+    struct Job {
+        Outcome put = Outcome::kUnknown;
+        time::Duration answered{};
+        std::optional<time::Duration> taken;
+    };
+    struct Look {
+        time::Duration began{};
+        Words waiting;
+        Words kept;
+    };
+    struct Queue {
+        std::map<std::string, Job> jobs;
+        std::size_t unanswered = 0;  // Takes, including those that are blocked now.
+        std::map<NodeId, time::Duration> blocked_since;
+        std::optional<Look> at_the_end;
+    };
+
+    Task<void> produce(World& world);
+    Task<std::optional<Look>> look(RespClient& client, std::size_t kind);
+    Task<void> put(RespClient& client, std::size_t kind, std::uint64_t count);
+    Task<void> consume(World& world, std::size_t kind);
+    void note_taken(Queue& queue, const std::string& name);
+    void check_at_end(bool all_healed) override;
+    void check_stored(const Queue& queue);
+    void check_missing(std::size_t kind, bool all_healed);
+
+    std::array<Queue, std::size(kKinds)> queues_;  // One of each kind.
+};
 
 Task<void> Queues::produce(World& world) {
     base::Rng& rng = world.rng();
     RespClient client(world);
-    for (; !all_.is_quiet(); co_await pause(world, kProducerPause)) {
-        if (client.is_connected() || co_await all_.connect(client, rng.next())) {
+    for (; !bed_.is_quiet(); co_await pause(world, kProducerPause)) {
+        if (client.is_connected() || co_await connect(client, rng.next())) {
             const std::size_t kind = rng.below(queues_.size());
             const std::optional<Look> seen = co_await look(client, kind);
-            if (seen && seen->waiting.empty() && !all_.is_quiet()) {
+            if (seen && seen->waiting.empty() && !bed_.is_quiet()) {
                 co_await put(client, kind, 1 + rng.below(kJobsAtOnce));
             }
         }
     }
-    co_await all_.until_settled(world);
+    co_await until_settled(world);
     for (std::size_t kind = 0; kind < queues_.size(); ++kind) {
-        if (client.is_connected() || co_await all_.connect(client, rng.next())) {
+        if (client.is_connected() || co_await connect(client, rng.next())) {
             if (std::optional<Look> seen = co_await look(client, kind)) {
                 queues_[kind].at_the_end = std::move(seen);
             }
@@ -100,17 +146,17 @@ Task<void> Queues::produce(World& world) {
 }
 
 Task<std::optional<Queues::Look>> Queues::look(RespClient& client, std::size_t kind) {
-    const time::Duration began = all_.now();
+    const time::Duration began = bed_.now();
     Words words{"EVAL", std::string(kKinds[kind].look), "1", "{jobs}"};
-    if (all_.is_settled()) {
+    if (is_settled()) {
         words.emplace_back("thoroughly");
     }
-    const auto reply = (co_await all_.ask(client, {words})).front();
+    const auto reply = (co_await ask(client, {words})).front();
     if (reply) {
         co_return Look{began, jobs_in(reply->items.at(0)), jobs_in(reply->items.at(1))};
     }
     if (outcome_of(reply) == Outcome::kAnswered) {
-        all_.violate("a queue cannot be read: " + reply.error().detail);
+        violate("a queue cannot be read: " + reply.error().detail);
     }
     co_return std::nullopt;
 }
@@ -124,10 +170,10 @@ Task<void> Queues::put(RespClient& client, std::size_t kind, std::uint64_t count
         sent.push_back(&jobs[name]);
         requests.push_back(command_of(kKinds[kind].put, name));
     }
-    const Replies replies = co_await all_.ask(client, std::move(requests));
+    const Replies replies = co_await ask(client, std::move(requests));
     for (std::size_t i = 0; i < count; ++i) {
         sent[i]->put = outcome_of(replies[i]);
-        sent[i]->answered = all_.now();
+        sent[i]->answered = bed_.now();
     }
 }
 
@@ -135,15 +181,15 @@ Task<void> Queues::consume(World& world, std::size_t kind) {
     Queue& queue = queues_[kind];
     RespClient client(world);
     for (;; co_await pause(world, kConsumerPause)) {
-        if (!client.is_connected() && !co_await all_.connect(client, world.rng().next())) {
+        if (!client.is_connected() && !co_await connect(client, world.rng().next())) {
             continue;
         }
-        const bool is_short = !all_.is_quiet() && world.rng().below(3) == 0;
+        const bool is_short = !bed_.is_quiet() && world.rng().below(3) == 0;
         const Words take =
             command_of(kKinds[kind].take, is_short ? kKinds[kind].short_timeout : "0");
         ++queue.unanswered;
-        queue.blocked_since[world.node()] = all_.now();
-        const auto reply = (co_await all_.ask(client, {take}, kForEver)).front();
+        queue.blocked_since[world.node()] = bed_.now();
+        const auto reply = (co_await ask(client, {take}, kForEver)).front();
         queue.blocked_since.erase(world.node());
         queue.unanswered -= outcome_of(reply) == Outcome::kUnknown ? 0 : 1;
         if (reply) {
@@ -152,7 +198,7 @@ Task<void> Queues::consume(World& world, std::size_t kind) {
             }
         } else if (outcome_of(reply) == Outcome::kAnswered &&
                    !reply.error().detail.starts_with("NOGROUP")) {
-            all_.violate(take[0] + " answered " + reply.error().detail);
+            violate(take[0] + " answered " + reply.error().detail);
         }
     }
 }
@@ -160,58 +206,58 @@ Task<void> Queues::consume(World& world, std::size_t kind) {
 void Queues::note_taken(Queue& queue, const std::string& name) {
     const auto job = queue.jobs.find(name);
     if (job == queue.jobs.end()) {
-        all_.violate(name + " was taken, and nobody has put it");
-    } else if (std::exchange(job->second.taken, all_.now())) {
-        all_.violate(name + " was taken twice");
+        violate(name + " was taken, but was never put");
+    } else if (std::exchange(job->second.taken, bed_.now())) {
+        violate(name + " was taken twice");
     }
 }
 
-void Queues::judge(bool all_healed) {
+void Queues::check_at_end(bool all_healed) {
     for (std::size_t kind = 0; kind < queues_.size(); ++kind) {
         const Queue& queue = queues_[kind];
         for (const auto& [name, job] : queue.jobs) {
             if (job.taken && job.put == Outcome::kRefused) {
-                all_.violate(name + " was refused, and was taken");
+                violate(name + " was refused, but was taken");
             }
-            all_.count("jobs judged", job.taken ? 1 : 0);
+            count("jobs checked", job.taken ? 1 : 0);
         }
         if (!queue.at_the_end) {
             continue;
         }
-        all_.count("queues judged");
-        judge_stored(queue);
-        judge_missing(kind, all_healed);
+        count("queues checked");
+        check_stored(queue);
+        check_missing(kind, all_healed);
         const Look& look = *queue.at_the_end;
         for (const auto& [machine, since] : queue.blocked_since) {
             if (all_healed && since < look.began && !look.waiting.empty()) {
-                all_.violate(look.waiting.back() + " waits, and a client on machine " +
-                             to_string(machine) + " is blocked since " +
-                             std::to_string(since / 1ms) + " ms");
+                violate(fmt::format(
+                    "{} is queued, but a client on machine {} has been blocked since {} ms",
+                    look.waiting.back(), machine, since / 1ms));
             }
         }
     }
 }
 
-void Queues::judge_stored(const Queue& queue) {
+void Queues::check_stored(const Queue& queue) {
     const Look& look = *queue.at_the_end;
     std::set<std::string> stored;
     for (const Words* const names : {&look.waiting, &look.kept}) {
         for (const std::string& name : *names) {
             const auto job = queue.jobs.find(name);
             if (job == queue.jobs.end() || job->second.put == Outcome::kRefused) {
-                all_.violate(name + " is stored, and was refused or never put");
+                violate(name + " is stored, but was refused or never put");
             } else if (!stored.insert(name).second) {
-                all_.violate(name + " is stored twice");
+                violate(name + " is stored twice");
             } else if (names == &look.waiting &&
                        job->second.taken.value_or(kForEver) < look.began) {
-                all_.violate(name + " was taken, and still waits");
+                violate(name + " was taken, but is still queued");
             }
         }
     }
 }
 
 // If all has healed, a client that is blocked in the end has taken nothing.
-void Queues::judge_missing(std::size_t kind, bool all_healed) {
+void Queues::check_missing(std::size_t kind, bool all_healed) {
     const Queue& queue = queues_[kind];
     const Look& look = *queue.at_the_end;
     const bool keeps = kKinds[kind].keeps;
@@ -224,12 +270,18 @@ void Queues::judge_missing(std::size_t kind, bool all_healed) {
             missing.push_back(name);
         }
     }
-    const std::size_t excused =
+    const std::size_t explained =
         keeps ? 0 : queue.unanswered - (all_healed ? queue.blocked_since.size() : 0);
-    if (missing.size() > excused) {
-        all_.violate(std::to_string(missing.size()) + " jobs are lost, such as " + missing[0] +
-                     "; unknown outcomes explain " + std::to_string(excused));
+    if (missing.size() > explained) {
+        violate(fmt::format("{} jobs are lost, such as {}; unknown outcomes explain only {}",
+                            missing.size(), missing[0], explained));
     }
 }
 
-}  // namespace distkv::scenario
+}  // namespace
+
+std::unique_ptr<Workload> make_queues(Testbed& bed) {
+    return std::make_unique<Queues>(bed);
+}
+
+}  // namespace distkv::workloads

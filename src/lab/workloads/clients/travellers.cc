@@ -1,11 +1,18 @@
-#include "workloads/clients/travellers.h"
-
+// Clients that move from region to region and take their session along. They increment counters,
+// and read them at every level and in the recent past. history/levels.h checks what they saw
+// against the promise of each level.
+//
+// Where homes fail, others keep a tally that only they increment, and wait through failovers. A
+// tally may go back only after its session has heard LOST.
 #include <algorithm>
 #include <charconv>
 #include <optional>
-#include <utility>
 
-namespace distkv::scenario {
+#include "history/levels.h"
+#include "workloads/support/resp_client.h"
+#include "workloads/workload.h"
+
+namespace distkv::workloads {
 
 using history::Promise;
 using history::Visit;
@@ -17,11 +24,12 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kTravellerPause = 150ms;
-constexpr time::Duration kTravellerPatience = 6s;
-constexpr time::Duration kTallyPatience = 35s;  // Longer than a node tries.
-constexpr time::Duration kConnects = 1s;
+constexpr time::Duration kTravellerTimeout = 6s;
+constexpr time::Duration kTallyTimeout = 35s;  // Longer than a node tries.
+constexpr time::Duration kConnectTimeout = 1s;
 constexpr std::uint64_t kCounters = 6;      // Spread over partitions, so that one may lag.
 constexpr std::uint64_t kVisitsAtOnce = 8;  // The mean number of requests before moving on.
+constexpr std::uint64_t kTravellersPerMachine = 3;
 constexpr std::int64_t kMilli = 1'000'000;
 
 std::string name_of(std::uint64_t counter) {
@@ -48,18 +56,72 @@ std::string token_in(const RespValue& certificate) {
     return {};
 }
 
-}  // namespace
+class Travellers final : public Workload {
+public:
+    using Workload::Workload;
+
+    void start_on_client(world::Scope& tasks, World& world) override {
+        for (std::uint64_t i = 0; i < kTravellersPerMachine; ++i) {
+            tasks.spawn("traveller", travel(world));
+        }
+        if (run_.disasters) {
+            tasks.spawn("tally", keep_tally(world, "default"));
+            tasks.spawn("tally", keep_tally(world, "quorum"));
+        }
+    }
+
+    void check() override {
+        bed_.violate(unreported_);
+        if (bed_.has_lost_writes()) {
+            return;
+        }
+        if (protected_was_told_) {
+            bed_.violate("a session with protected writes got LOST, but no write was lost");
+        }
+        bed_.violate(history::check_levels(visits_));
+        levels_checked_ = answers_;
+    }
+
+private:
+    struct Traveller {
+        World& world;
+        RespClient connection;
+        std::uint64_t session = 0;
+        std::string token = {};  // From the last answer.
+    };
+
+    Task<void> travel(World& world);
+    Task<void> keep_tally(World& world, std::string write_level);
+    Task<void> reconnect(Traveller& traveller);
+    Task<void> count(Traveller& traveller);
+    Task<void> read(Traveller& traveller);
+    Task<void> look_around(Traveller& traveller);
+    struct Answer {
+        RespValue value;
+        std::optional<std::int64_t> age;  // The maximal age that the answer claims.
+    };
+    // Returns nullopt for an error or a missing answer.
+    Task<std::optional<Answer>> ask(Traveller& traveller, std::vector<std::string> words);
+
+    std::vector<Visit> visits_;
+    std::uint64_t sessions_ = 0;
+    std::size_t answers_ = 0;
+    std::uint64_t tallies_ = 0;
+    std::vector<std::string> unreported_;
+    bool protected_was_told_ = false;
+    std::uint64_t& levels_checked_ = bed_.counter("levels checked");
+    std::uint64_t& losses_told_ = bed_.counter("LOST errors");
+};
 
 Task<void> Travellers::travel(World& world) {
     Traveller traveller{world, RespClient(world)};
     for (;;) {
-        co_await world.sleep_for(
-            time::Duration(world.rng().between(0, time::Duration(kTravellerPause).count())));
-        if (options_.is_quiet()) {
+        co_await world.sleep_for(up_to(world.rng(), kTravellerPause));
+        if (bed_.is_quiet()) {
             continue;
         }
         if (!traveller.connection.is_connected() || world.rng().below(kVisitsAtOnce) == 0) {
-            co_await go_on_elsewhere(traveller);
+            co_await reconnect(traveller);
         } else if (world.rng().below(3) == 0) {
             co_await count(traveller);
         } else if (world.rng().below(6) == 0) {
@@ -70,16 +132,16 @@ Task<void> Travellers::travel(World& world) {
     }
 }
 
-Task<void> Travellers::go_on_elsewhere(Traveller& traveller) {
+Task<void> Travellers::reconnect(Traveller& traveller) {
     const std::string& endpoint =
-        options_.endpoints[traveller.world.rng().below(options_.endpoints.size())];
-    if (!co_await traveller.connection.connect(endpoint, kConnects)) {
+        bed_.layout.endpoints[traveller.world.rng().below(bed_.layout.endpoints.size())];
+    if (!co_await traveller.connection.connect(endpoint, kConnectTimeout)) {
         co_return;
     }
     if (traveller.token.empty()) {
         traveller.session = ++sessions_;
     } else if (!co_await traveller.connection.ask({"SESSION", traveller.token},
-                                                  kTravellerPatience)) {
+                                                  kTravellerTimeout)) {
         traveller.connection.hang_up();
     }
 }
@@ -87,7 +149,7 @@ Task<void> Travellers::go_on_elsewhere(Traveller& traveller) {
 // The token comes in the answer's certificate, so a traveller gets both or neither.
 Task<std::optional<Travellers::Answer>> Travellers::ask(Traveller& traveller,
                                                         std::vector<std::string> words) {
-    auto reply = co_await traveller.connection.ask(std::move(words), kTravellerPatience);
+    auto reply = co_await traveller.connection.ask(std::move(words), kTravellerTimeout);
     if (!reply || reply->items.size() != 2 || reply->items[0].kind == RespValue::Kind::kError) {
         co_return std::nullopt;
     }
@@ -110,11 +172,11 @@ Task<void> Travellers::count(Traveller& traveller) {
     visits_.push_back({.session = traveller.session,
                        .key = key,
                        .increments = true,
-                       .called = options_.now(),
+                       .called = bed_.now().count(),
                        .returned = {}});
     const auto answer = co_await ask(traveller, {"WITH", "CERTIFICATE", "INCR", name_of(key)});
     if (answer) {
-        visits_[place].returned = options_.now();
+        visits_[place].returned = bed_.now().count();
         visits_[place].count = static_cast<std::uint64_t>(answer->value.integer);
     }
 }
@@ -129,9 +191,9 @@ Task<void> Travellers::read(Traveller& traveller) {
     Visit visit{.session = traveller.session,
                 .key = rng.below(kCounters),
                 .promise = promise,
-                .called = options_.now(),
+                .called = bed_.now().count(),
                 .returned = {}};
-    visit.may_vanish = options_.homes_fail && promise == Promise::kEventual;
+    visit.may_vanish = run_.disasters && promise == Promise::kEventual;
     // Often read several counters at once. They may be in different partitions.
     const std::uint64_t count = rng.below(2) == 0 ? 1 : 1 + rng.below(kCounters);
     std::vector<std::string> words{"WITH", std::string(level)};
@@ -146,7 +208,7 @@ Task<void> Travellers::read(Traveller& traveller) {
         words.push_back(name_of((visit.key + i) % kCounters));
     }
     const auto answer = co_await ask(traveller, std::move(words));
-    visit.returned = options_.now();
+    visit.returned = bed_.now().count();
     for (std::uint64_t i = 0; answer && i < count; ++i) {
         const RespValue& value = count == 1 ? answer->value : answer->value.items.at(i);
         if (const auto seen = count_in(value)) {
@@ -165,19 +227,19 @@ Task<void> Travellers::look_around(Traveller& traveller) {
     Visit visit{.session = traveller.session,
                 .key = traveller.world.rng().below(kCounters),
                 .promise = Promise::kEventual,
-                .called = options_.now(),
+                .called = bed_.now().count(),
                 .returned = {}};
     const auto answer = co_await traveller.connection.ask(
         lists ? std::vector<std::string>{"KEYS", "level*"}
               : std::vector<std::string>{"ASOF", "-1ms", "GET", name_of(visit.key)},
-        kTravellerPatience);
-    const auto token = co_await traveller.connection.ask({"SESSION"}, kTravellerPatience);
+        kTravellerTimeout);
+    const auto token = co_await traveller.connection.ask({"SESSION"}, kTravellerTimeout);
     if (!answer || !token || answer->kind == RespValue::Kind::kError) {
         co_return;
     }
     ++answers_;
     traveller.token = token->text;
-    visit.returned = options_.now();
+    visit.returned = bed_.now().count();
     const auto add = [&](std::uint64_t key, std::uint64_t count) {
         visit.key = key;
         visit.count = count;
@@ -198,9 +260,9 @@ Task<void> Travellers::look_around(Traveller& traveller) {
 Task<void> Travellers::keep_tally(World& world, std::string write_level) {
     Traveller traveller{world, RespClient(world)};
     const std::string key = "tally" + std::to_string(++tallies_);
-    for (std::uint64_t least = 0; !options_.is_quiet(); co_await world.sleep_for(kTravellerPause)) {
+    for (std::uint64_t least = 0; !bed_.is_quiet(); co_await world.sleep_for(kTravellerPause)) {
         if (!traveller.connection.is_connected()) {
-            co_await go_on_elsewhere(traveller);
+            co_await reconnect(traveller);
             continue;
         }
         const bool writes = world.rng().below(2) == 0;
@@ -211,7 +273,7 @@ Task<void> Travellers::keep_tally(World& world, std::string write_level) {
                                           "CERTIFICATE",
                                           writes ? "INCR" : "GET",
                                           key};
-        const auto reply = co_await traveller.connection.ask(std::move(words), kTallyPatience);
+        const auto reply = co_await traveller.connection.ask(std::move(words), kTallyTimeout);
         if ((reply ? reply->items.at(0).text : reply.error().detail).starts_with("LOST ")) {
             ++losses_told_;
             protected_was_told_ = protected_was_told_ || write_level != "quorum";
@@ -225,21 +287,18 @@ Task<void> Travellers::keep_tally(World& world, std::string write_level) {
         const std::uint64_t count =
             writes ? static_cast<std::uint64_t>(value.integer) : count_in(value).value_or(0);
         if (count < least + (writes ? 1 : 0)) {
-            untold_.push_back("a loss was not told: " + key + " was " + std::to_string(least) +
-                              ", and " + (writes ? "INCR" : "GET") + " answered " +
-                              std::to_string(count) + " at " +
-                              std::to_string(options_.now() / kMilli) + " ms");
+            unreported_.push_back(
+                fmt::format("a loss was not reported: {} was {}, but {} answered {} at {} ms", key,
+                            least, writes ? "INCR" : "GET", count, bed_.now() / 1ms));
         }
         least = writes ? count : least;
     }
 }
 
-std::vector<std::string> Travellers::judge_tallies(bool is_lossy) const {
-    std::vector<std::string> violations = untold_;
-    if (protected_was_told_ && !is_lossy) {
-        violations.emplace_back("a session with protected writes heard LOST, and none was lost");
-    }
-    return violations;
+}  // namespace
+
+std::unique_ptr<Workload> make_travellers(Testbed& bed) {
+    return std::make_unique<Travellers>(bed);
 }
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

@@ -1,11 +1,11 @@
-// The simulated operator drains a living node or removes a dead one. This file also damages disks.
+// A spare joins, and an operator drains an old node or removes it after its death. On another node
+// one replica is corrupted, and bits may flip in the log.
 #include <algorithm>
-#include <utility>
 
 #include "directory/branch.h"
-#include "scenario/cluster_planet.h"
+#include "workloads/workload.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 using base::NodeId;
 using world::Task;
@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kOperatorPoll = 500ms;
-constexpr time::Duration kOperatorPatience = 5s;
+constexpr time::Duration kOperatorTimeout = 5s;
 
 bool is_at_rest(const directory::State& state) {
     return std::ranges::all_of(state.contents().branches, [&state](const auto& at) {
@@ -31,118 +31,134 @@ bool is_directory_at_rest(const node::Running& running) {
            group->core.membership().voters.size() >= 3;
 }
 
-}  // namespace
+class Replacement final : public Workload {
+public:
+    explicit Replacement(Testbed& bed) : Workload(bed) {
+        if (leaver_ == NodeId{}) {
+            return;
+        }
+        const bool is_replicated = bed.layout.replicas > 1;
+        leaver_dies_ = bed.rng.below(2) == 0 && is_replicated;
+        bed.facts.corrupted = {1 + (leaver_.value + bed.rng.below(run_.nodes - 1)) % run_.nodes};
+        bed.facts.spares_join_at = run_.length / 5;  // The others have settled by then.
+        // The log rots only if no node dies. Rot may cost one of three replicas unnoticed.
+        rots_ = !run_.calm && !leaver_dies_ && is_replicated && bed.rng.fork("rot").below(2) == 0;
+    }
 
-Task<void> ClusterPlanet::operate(node::Running& running) {
-    if (leaver_ == NodeId{} || running.world.node() == leaver_) {
-        co_return;
+    void start_on_server(world::Scope& tasks, node::Running& running) override {
+        tasks.spawn("operator", operate(running));
+        tasks.spawn("corruption", corrupt_a_replica(running));
     }
-    for (;;) {
-        co_await running.world.sleep_for(kOperatorPoll);
-        // Wait until all nodes have joined, so that no group loses its majority.
-        if (enrolled_.size() == servers()) {
-            co_await shrink(running);
-        }
-    }
-}
 
-Task<void> ClusterPlanet::shrink(node::Running& running) {
-    const directory::State& state = running.directory.state();
-    const directory::Member* member = state.find(leaver_);
-    if (member == nullptr || member->is_removed()) {
-        if (member != nullptr && run_.applications) {
-            bury(leaver_);  // Switch it off, or its blocked clients wait for half a minute.
-        }
-        co_return;
-    }
-    const bool everybody_is_there = std::ranges::none_of(
-        state.contents().members,
-        [](const auto& at) { return at.second.state == directory::MemberState::kJoining; });
-    const time::Budget budget = time::Budget::starting(running.world.mono_now(), kOperatorPatience);
-    if (dead_.contains(leaver_)) {
-        const auto removed = co_await running.directory.submit(
-            directory::Remove{.node = leaver_, .forced = true}, budget);
-        counts_.buried += removed && removed->changed ? 1 : 0;
-    } else if (member->state == directory::MemberState::kDraining) {
-        if (state.branches_on(leaver_).empty() && !member->directory_voter) {
-            const auto removed = co_await running.directory.submit(
-                directory::Remove{.node = leaver_, .forced = false}, budget);
-            counts_.drained += removed && removed->changed ? 1 : 0;
-        }
-    } else if (everybody_is_there && is_at_rest(state) && is_directory_at_rest(running) &&
-               !state.branches_on(NodeId{servers()}).empty()) {
-        if (std::exchange(rots_, false)) {
-            damage_log(spoiled_);  // By now other replicas have whatever this one loses.
-        } else if (leaver_dies_) {
-            bury(leaver_);
-        } else {
-            static_cast<void>(co_await running.directory.submit(directory::Drain{leaver_}, budget));
+    void check_settled(const node::Running& leader) override {
+        const directory::Member* member = leader.directory.state().find(leaver_);
+        if (leaver_ != NodeId{} && (member == nullptr || !member->is_removed())) {
+            bed_.miss(fmt::format("node {} has not been removed", leaver_));
         }
     }
-}
 
-// Kills the node for good. If its machine restarts, it runs nothing.
-void ClusterPlanet::bury(NodeId node) {
-    if (dead_.insert(node).second) {
-        planet_->stage().events.schedule_in({}, [this, node] { planet_->node(node).crash(); });
+private:
+    Task<void> operate(node::Running& running) {
+        while (leaver_ != NodeId{} && running.world.node() != leaver_) {
+            co_await running.world.sleep_for(kOperatorPoll);
+            // Wait until all nodes have joined, so that no group loses its majority.
+            if (bed_.joined.size() == bed_.layout.servers) {
+                co_await shrink(running);
+            }
+        }
     }
-}
 
-// Flips bits in the node's log. Then it restarts the node, because only a start reads the log.
-void ClusterPlanet::damage_log(NodeId node) {
-    constexpr std::uint64_t kBitsMax = 8;
-    planet_->stage().events.schedule_in({}, [this, node] {
-        sim::Node& victim = planet_->node(node);
-        for (std::uint64_t bits = 1 + rng_.below(kBitsMax); bits > 0; --bits) {
-            counts_.bits_flipped += victim.disk().flip_bit("log") ? 1 : 0;
+    Task<void> shrink(node::Running& running) {
+        const directory::State& state = running.directory.state();
+        const directory::Member* member = state.find(leaver_);
+        if (member == nullptr || member->is_removed()) {
+            if (member != nullptr && run_.applications) {
+                bed_.bury(
+                    leaver_);  // Switch it off, or its blocked clients wait for half a minute.
+            }
+            co_return;
         }
-        if (victim.up()) {
-            victim.crash();
+        const bool all_have_joined = std::ranges::none_of(
+            state.contents().members,
+            [](const auto& at) { return at.second.state == directory::MemberState::kJoining; });
+        const bool is_dead = bed_.dead().contains(leaver_);
+        if (is_dead || member->state == directory::MemberState::kDraining) {
+            const directory::Remove remove{.node = leaver_, .forced = is_dead};
+            if ((is_dead || (state.branches_on(leaver_).empty() && !member->directory_voter)) &&
+                co_await submit(running, remove, kOperatorTimeout)) {
+                ++(is_dead ? removed_dead_ : drained_);
+            }
+        } else if (all_have_joined && is_at_rest(state) && is_directory_at_rest(running) &&
+                   !state.branches_on(NodeId{bed_.layout.servers}).empty()) {
+            if (std::exchange(rots_, false)) {
+                // By now other replicas have whatever this one loses.
+                bed_.after({}, [this] { damage_log(bed_.facts.corrupted); });
+            } else if (leaver_dies_) {
+                bed_.bury(leaver_);
+            } else {
+                co_await submit(running, directory::Drain{leaver_}, kOperatorTimeout);
+            }
         }
-    });
-    planet_->stage().events.schedule_in(1s, [this, node] {
-        if (!planet_->node(node).up()) {
-            planet_->node(node).start();
-        }
-    });
-}
-
-// Plants a key in one replica, as a faulty disk or a bug would. The other replicas must notice it
-// and replace that replica.
-Task<void> ClusterPlanet::spoil(node::Running& running) {
-    if (running.world.node() != spoiled_ || counts_.spoiled > 0) {
-        co_return;
     }
-    const std::int64_t begins = (run_.length * 2 / 5).count();
-    const std::int64_t ends = (run_.length * 3 / 5).count();  // Leaves time to notice it.
-    co_await running.world.sleep_for(time::Duration(std::max<std::int64_t>(0, begins - now())));
-    while (counts_.spoiled == 0 && now() < ends) {
-        co_await running.world.sleep_for(kOperatorPoll);
-        // Three replicas survive the loss of one. The audit gives up a spoiled replica if the two
-        // others agree, so neither of them may die just then. A dead one gives no sum.
-        if (leaver_dies_ && !dead_.contains(leaver_)) {
-            continue;
+
+    // Flips bits in the node's log. Then it restarts the node, because only a start reads the log.
+    void damage_log(NodeId node) {
+        constexpr std::uint64_t kBitsMax = 8;
+        for (std::uint64_t bits = 1 + bed_.rng.below(kBitsMax); bits > 0; --bits) {
+            bits_flipped_ += bed_.planet.node(node).disk().flip_bit("log") ? 1 : 0;
         }
-        for (const auto& [group, machine] : running.store.machines()) {
-            const partition::Record& record = machine->now();
-            const directory::Branch* wanted = running.directory.state().find(group);
-            if (!record.state.is_decided() || wanted == nullptr || wanted->replicas.size() != 3 ||
-                directory::is_changing(*wanted)) {
+        bed_.restart(node, 1s);
+    }
+
+    // Plants a key in one replica, as a faulty disk or a bug would. The other replicas must notice
+    // it and replace that replica.
+    Task<void> corrupt_a_replica(node::Running& running) {
+        if (running.world.node() != bed_.facts.corrupted || corrupted_ > 0) {
+            co_return;
+        }
+        co_await running.world.sleep_for(bed_.time_until(run_.length * 2 / 5));
+        while (corrupted_ == 0 && bed_.now() < run_.length * 3 / 5) {  // Leaves time to notice it.
+            co_await running.world.sleep_for(kOperatorPoll);
+            // Three replicas survive the loss of one. The audit drops a corrupt replica if the two
+            // others agree, so neither of them may die just then. A dead one gives no checksum.
+            if (leaver_dies_ && !bed_.dead().contains(leaver_)) {
                 continue;
             }
-            const model::KeyName name{record.state.space(), record.state.slots.from, "rot"};
-            const crdt::Effect effect{
-                .field = {},
-                .cell = {.dot = {{1}, {{1}, 1}}, .kind = crdt::Kind::kValue, .value = "rot"}};
-            storage::Batch batch;
-            storage::add_to(batch,
-                            {.name = name, .effects = {effect}, .summary = {}, .superseded = {}});
-            if (running.store.engine().apply(batch)) {
-                ++counts_.spoiled;
-                break;
+            for (const auto& [group, machine] : running.store.machines()) {
+                const partition::Record& record = machine->now();
+                const directory::Branch* wanted = running.directory.state().find(group);
+                if (!record.state.is_decided() || wanted == nullptr ||
+                    wanted->replicas.size() != 3 || directory::is_changing(*wanted)) {
+                    continue;
+                }
+                const model::KeyName name{record.state.space(), record.state.slots.from, "rot"};
+                const crdt::Effect effect{
+                    .field = {},
+                    .cell = {.dot = {{1}, {{1}, 1}}, .kind = crdt::Kind::kValue, .value = "rot"}};
+                storage::Batch batch;
+                storage::add_to(
+                    batch, {.name = name, .effects = {effect}, .summary = {}, .superseded = {}});
+                if (running.store.engine().apply(batch)) {
+                    ++corrupted_;
+                    break;
+                }
             }
         }
     }
+
+    const NodeId leaver_ = bed_.layout.leaver;
+    bool leaver_dies_ = false;
+    bool rots_ = false;
+    std::uint64_t& drained_ = bed_.counter("nodes drained");
+    std::uint64_t& removed_dead_ = bed_.counter("dead nodes removed");
+    std::uint64_t& bits_flipped_ = bed_.counter("bits flipped");
+    std::uint64_t& corrupted_ = bed_.counter("replicas corrupted");
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_replacement(Testbed& bed) {
+    return std::make_unique<Replacement>(bed);
 }
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

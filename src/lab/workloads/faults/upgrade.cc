@@ -2,11 +2,13 @@
 //
 //   node 1       old ── new ── old ─────────────────── new
 //   node 2, ...  old ──────────────── new, one by one
+//
+// In every run, it checks that no node receives what its program cannot read.
 #include <algorithm>
 
-#include "scenario/cluster_planet.h"
+#include "workloads/workload.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 using base::NodeId;
 using world::Task;
@@ -15,89 +17,106 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr time::Duration kUpgradePoll = 200ms;
-constexpr time::Duration kAskAgain = 1s;
-constexpr time::Duration kReplacing = 1s;  // Downtime while a program is replaced.
-constexpr time::Duration kUpgradePatience = 5s;
+constexpr time::Duration kUpgradeDowntime = 1s;
+constexpr time::Duration kUpgradeTimeout = 5s;
 constexpr std::uint64_t kHistoryMs = 7000;
-constexpr model::KeyspaceId kKeyspace{1};
+
+class Upgrade final : public Workload {
+public:
+    explicit Upgrade(Testbed& bed) : Workload(bed) {
+        bed.on.failure.emplace_back([this](NodeId node, const base::Error& error) {
+            if (error.detail.contains("too old for this cluster")) {
+                bed_.violate(
+                    fmt::format("node {} received what it cannot read: {}", node, error.detail));
+            }
+        });
+        if (!run_.upgrades) {
+            return;
+        }
+        const time::Duration turn = run_.length / 30;
+        const time::Duration founded = 6 * turn;
+        bed.after(founded, [this, turn] {
+            if (bed_.joined.size() >=
+                3) {  // The others keep the level low, so node 1 can roll back.
+                install(NodeId{1}, true);
+                bed_.after(turn, [this] { install(NodeId{1}, false); });
+            }
+        });
+        for (std::uint64_t node = 2; node <= bed.layout.servers; ++node) {
+            bed.after(founded + node * turn, [this, node] { upgrade({node}); });
+        }
+        bed.after(founded + (bed.layout.servers + 1) * turn, [this] { install(NodeId{1}, true); });
+    }
+
+    void configure(NodeId node, node::AssemblyOptions& options) override {
+        const std::uint64_t level = run_.upgrades && !is_upgraded_[node]
+                                        ? model::kFeatureLevelKnown - 1
+                                        : model::kFeatureLevelKnown;
+        options.enrolment.info.feature_level = level;
+        if (options.enrolment.founds) {
+            options.enrolment.founds->feature_level = level;
+        }
+    }
+
+    void start_on_server(world::Scope& tasks, node::Running& running) override {
+        if (run_.upgrades) {
+            tasks.spawn("new feature", use_new_feature(running));
+        }
+    }
+
+    void check_settled(const node::Running& leader) override {
+        const directory::State& state = leader.directory.state();
+        if (state.cluster().feature_level != model::kFeatureLevelKnown) {
+            bed_.miss(fmt::format("the feature level is still {}", state.cluster().feature_level));
+        }
+        if (run_.upgrades && state.find(kDefaultKeyspace)->history_ms != kHistoryMs) {
+            bed_.miss("the keyspace has no history yet");
+        }
+    }
+
+private:
+    // Waits while any node believes that node 1 still runs the new program. Otherwise the feature
+    // level would be raised.
+    void upgrade(NodeId node) {
+        const bool must_wait =
+            !is_upgraded_[NodeId{1}] && std::ranges::any_of(bed_.up, [](const auto& at) {
+                const directory::Member* first = at.second->directory.state().find(NodeId{1});
+                return first != nullptr && first->info.feature_level == model::kFeatureLevelKnown;
+            });
+        if (must_wait) {
+            bed_.after(1s, [this, node] { upgrade(node); });
+        } else {
+            install(node, true);
+        }
+    }
+
+    void install(NodeId node, bool is_new) {
+        is_upgraded_[node] = is_new;
+        bed_.restart(node, kUpgradeDowntime);
+    }
+
+    // Keeps asking, from the start, for a setting that the old program cannot read.
+    Task<void> use_new_feature(node::Running& running) {
+        for (;;) {
+            co_await running.world.sleep_for(kUpgradePoll);
+            const directory::Keyspace* keyspace = running.directory.state().find(kDefaultKeyspace);
+            if (keyspace != nullptr && keyspace->history_ms != kHistoryMs) {
+                co_await submit(running,
+                                directory::SetHistory{.keyspace = kDefaultKeyspace,
+                                                      .expected_version = keyspace->policy_version,
+                                                      .history_ms = kHistoryMs},
+                                kUpgradeTimeout);
+            }
+        }
+    }
+
+    std::map<NodeId, bool> is_upgraded_;
+};
 
 }  // namespace
 
-std::uint64_t ClusterPlanet::feature_level_known(NodeId node) const {
-    return run_.upgrades && !upgraded_.contains(node) ? model::kFeatureLevelKnown - 1
-                                                      : model::kFeatureLevelKnown;
+std::unique_ptr<Workload> make_upgrade(Testbed& bed) {
+    return std::make_unique<Upgrade>(bed);
 }
 
-void ClusterPlanet::plan_upgrades() {
-    sim::EventQueue& events = planet_->stage().events;
-    const time::Duration turn = run_.length / 30;
-    const time::Duration founded = 6 * turn;
-    events.schedule_in(founded, [this, &events, turn] {
-        if (enrolled_.size() >= 3) {  // The others keep the level low, so node 1 can roll back.
-            change_program(NodeId{1}, true);
-            events.schedule_in(turn, [this] { change_program(NodeId{1}, false); });
-        }
-    });
-    for (std::uint64_t node = 2; node <= servers(); ++node) {
-        events.schedule_in(founded + node * turn, [this, node] { upgrade({node}); });
-    }
-    events.schedule_in(founded + (servers() + 1) * turn,
-                       [this] { change_program(NodeId{1}, true); });
-}
-
-// Waits while any node believes that node 1 still runs the new program. Otherwise the feature level
-// would be raised.
-void ClusterPlanet::upgrade(NodeId node) {
-    const bool misunderstood =
-        !upgraded_.contains(NodeId{1}) && std::ranges::any_of(up_, [](const auto& at) {
-            const directory::Member* first = at.second->directory.state().find(NodeId{1});
-            return first != nullptr && first->info.feature_level == model::kFeatureLevelKnown;
-        });
-    if (misunderstood) {
-        planet_->stage().events.schedule_in(kAskAgain, [this, node] { upgrade(node); });
-    } else {
-        change_program(node, true);
-    }
-}
-
-void ClusterPlanet::change_program(NodeId node, bool to_this) {
-    if (to_this) {
-        upgraded_.insert(node);
-    } else {
-        upgraded_.erase(node);
-    }
-    if (planet_->node(node).up()) {
-        planet_->node(node).crash();
-    }
-    planet_->stage().events.schedule_in(kReplacing, [this, node] {
-        if (!planet_->node(node).up()) {
-            planet_->node(node).start();
-        }
-    });
-}
-
-// Keeps asking, from the start, for a setting that the old program cannot read.
-Task<void> ClusterPlanet::keep_history(node::Running& running) {
-    for (;;) {
-        co_await running.world.sleep_for(kUpgradePoll);
-        const directory::Keyspace* keyspace = running.directory.state().find(kKeyspace);
-        if (keyspace != nullptr && keyspace->history_ms != kHistoryMs) {
-            static_cast<void>(co_await running.directory.submit(
-                directory::SetHistory{.keyspace = kKeyspace,
-                                      .expected_version = keyspace->policy_version,
-                                      .history_ms = kHistoryMs},
-                time::Budget::starting(running.world.mono_now(), kUpgradePatience)));
-        }
-    }
-}
-
-void ClusterPlanet::judge_upgrade(const directory::State& state) {
-    if (state.cluster().feature_level != model::kFeatureLevelKnown) {
-        miss("the feature level is still " + std::to_string(state.cluster().feature_level));
-    }
-    if (run_.upgrades && state.find(kKeyspace)->history_ms != kHistoryMs) {
-        miss("the keyspace has no history yet");
-    }
-}
-
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <ranges>
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 using world::Task;
 using namespace std::chrono_literals;
 
 namespace {
 
-constexpr time::Duration kApplicationConnects = 1s;
+constexpr time::Duration kApplicationConnectTimeout = 1s;
 constexpr std::size_t kFindingsMax = 5;  // Later ones mostly follow from the first.
 
 }  // namespace
@@ -38,19 +38,20 @@ Outcome outcome_of(const base::Result<wire::RespValue>& reply) {
 }
 
 Task<void> pause(world::World& world, time::Duration longest) {
-    co_await world.sleep_for(time::Duration(world.rng().between(0, longest.count())));
+    co_await world.sleep_for(up_to(world.rng(), longest));
 }
 
-Task<void> Applications::until_settled(world::World& world) const {
+Task<void> Application::until_settled(world::World& world) const {
     while (!is_settled()) {
         co_await world.sleep_for(100ms);
     }
 }
 
-Task<bool> Applications::connect(RespClient& client, std::uint64_t server,
-                                 std::vector<Words> greeting) {
-    if (!co_await client.connect(options_.endpoints[server % options_.endpoints.size()],
-                                 kApplicationConnects)) {
+Task<bool> Application::connect(RespClient& client, std::uint64_t server,
+                                std::vector<Words> greeting) {
+    const std::vector<std::string>& endpoints = bed_.layout.endpoints;
+    if (!co_await client.connect(endpoints[server % endpoints.size()],
+                                 kApplicationConnectTimeout)) {
         co_return false;
     }
     if (!greeting.empty() && !std::ranges::all_of(co_await ask(client, std::move(greeting)),
@@ -60,26 +61,33 @@ Task<bool> Applications::connect(RespClient& client, std::uint64_t server,
     co_return client.is_connected();
 }
 
-Task<Replies> Applications::ask(RespClient& client, std::vector<Words> requests,
-                                time::Duration patience) {
-    Replies replies = co_await client.ask_all(std::move(requests), patience);
+Task<Replies> Application::ask(RespClient& client, std::vector<Words> requests,
+                               time::Duration timeout) {
+    Replies replies = co_await client.ask_all(std::move(requests), timeout);
     for (const auto& reply : replies) {
-        if (!reply && reply.error().detail.contains("what is stored cannot be read") &&
-            damage_.size() < kFindingsMax) {
-            damage_.push_back(dated(reply.error().detail));
+        if (!reply && reply.error().detail.contains("what is stored cannot be read")) {
+            note(damage_, reply.error().detail);
         }
     }
     co_return replies;
 }
 
-void Applications::violate(const std::string& what) {
-    if (violations_.size() < kFindingsMax) {
-        violations_.push_back(dated(what));
+void Application::note(std::vector<std::string>& findings, std::string_view what) const {
+    if (findings.size() < kFindingsMax) {
+        findings.push_back(fmt::format("at {} ms: {}", bed_.now() / 1ms, what));
     }
 }
 
-std::string Applications::dated(const std::string& what) const {
-    return "at " + std::to_string(now() / 1ms) + " ms: " + what;
+void Application::check() {
+    bed_.violate(damage_);
+    if (bed_.has_lost_writes()) {
+        return;
+    }
+    check_at_end(bed_.is_all_healed());
+    bed_.violate(violations_);
+    for (const auto& [name, count] : counts_) {
+        bed_.counter(name) += count;
+    }
 }
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

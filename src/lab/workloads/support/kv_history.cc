@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 namespace {
 
@@ -11,26 +11,26 @@ constexpr std::int64_t kMilli = 1'000'000;
 
 }  // namespace
 
-std::size_t PartitionHistory::begin(const history::Op& op) {
+std::size_t KvHistory::begin(const history::Op& op) {
     ops_.push_back({op, true});
     return ops_.size() - 1;
 }
 
-PartitionHistory::Verdict PartitionHistory::judge(std::optional<std::int64_t> skew) const {
+KvHistory::Verdict KvHistory::check(std::optional<std::int64_t> skew) const {
     Verdict verdict;
-    judge_registers(verdict);
-    judge_glances(verdict);
-    judge_looks(verdict);
-    judge_increments(verdict);
+    check_registers(verdict);
+    check_glances(verdict);
+    check_looks(verdict);
+    check_increments(verdict);
     if (skew) {
-        judge_lifetimes(*skew, verdict);
+        check_lifetimes(*skew, verdict);
     }
     if (pairs_torn > 0) {
-        verdict.violations.push_back("two keys that are set together were seen apart, " +
+        verdict.violations.push_back("a read saw only half of an atomic write of two keys, " +
                                      std::to_string(pairs_torn) + " times");
     }
     if (pasts_changed > 0) {
-        verdict.violations.push_back("a moment that had passed looked different later, " +
+        verdict.violations.push_back("two reads of the same past moment differed, " +
                                      std::to_string(pasts_changed) + " times");
     }
     if (pipelines_torn > 0) {
@@ -40,12 +40,12 @@ PartitionHistory::Verdict PartitionHistory::judge(std::optional<std::int64_t> sk
     return verdict;
 }
 
-void PartitionHistory::judge_registers(Verdict& verdict) const {
+void KvHistory::check_registers(Verdict& verdict) const {
     std::map<std::uint64_t, std::vector<history::Op>> by_key;
     for (const auto& [op, counts, may_have_shown] : ops_) {
         if (counts) {
             by_key[op.key].push_back(op);
-            ++verdict.judged;
+            ++verdict.checked;
         }
     }
     for (const auto& [key, ops] : by_key) {
@@ -58,7 +58,7 @@ void PartitionHistory::judge_registers(Verdict& verdict) const {
     }
 }
 
-void PartitionHistory::judge_glances(Verdict& verdict) const {
+void KvHistory::check_glances(Verdict& verdict) const {
     for (const Glance& glance : glances) {
         const auto known = stamps.find(glance.key);
         if (known == stamps.end()) {
@@ -72,7 +72,7 @@ void PartitionHistory::judge_glances(Verdict& verdict) const {
             }
             seen = set->second;
         }
-        ++verdict.judged;
+        ++verdict.checked;
         const bool is_from_later = seen > glance.at;
         const bool is_too_old = std::ranges::any_of(known->second, [&](const auto& set) {
             return set.second > seen && set.second <= glance.at;
@@ -86,7 +86,7 @@ void PartitionHistory::judge_glances(Verdict& verdict) const {
 }
 
 // Each value is written only once, so it identifies its write.
-void PartitionHistory::judge_looks(Verdict& verdict) const {
+void KvHistory::check_looks(Verdict& verdict) const {
     std::map<std::pair<std::uint64_t, std::uint64_t>, std::int64_t>
         asked;  // When each (register, value) was sent.
     for (const auto& [op, counts, may_have_shown] : ops_) {
@@ -95,44 +95,46 @@ void PartitionHistory::judge_looks(Verdict& verdict) const {
         }
     }
     for (const Look& look : looks) {
-        ++verdict.judged;
+        ++verdict.checked;
         const auto set = asked.find({look.key, look.read});
         if (set == asked.end() || set->second > look.returned) {
             verdict.violations.push_back("a replica showed " + std::to_string(look.read) +
                                          " in register " + std::to_string(look.key) +
-                                         ", which nobody had written there");
+                                         ", but no client had written that");
         }
     }
 }
 
-void PartitionHistory::judge_increments(Verdict& verdict) const {
+void KvHistory::check_increments(Verdict& verdict) const {
     for (const auto& [key, all] : increments) {
         std::vector<Increment> known;
         std::ranges::copy_if(all, std::back_inserter(known),
                              [](const Increment& one) { return one.returned.has_value(); });
         std::ranges::sort(known, {}, &Increment::sum);
-        verdict.judged += known.size();
+        verdict.checked += known.size();
         std::int64_t latest_call = 0;  // Among the increments with a lower sum.
         for (std::size_t i = 0; i < known.size(); ++i) {
             const std::string name = "counter " + std::to_string(key);
             if (i > 0 && known[i].sum == known[i - 1].sum) {
-                verdict.violations.push_back(name + " came to " + std::to_string(known[i].sum) +
+                verdict.violations.push_back(name + " reached " + std::to_string(known[i].sum) +
                                              " twice");
             }
             if (*known[i].returned < latest_call) {
-                verdict.violations.push_back(name + ": " + std::to_string(known[i].sum) +
-                                             " was answered before a lower one was asked for");
+                verdict.violations.push_back(
+                    name + ": " + std::to_string(known[i].sum) +
+                    " was returned before the increment with a lower sum was sent");
             }
             if (known[i].sum < 1 || known[i].sum > static_cast<std::int64_t>(all.size())) {
-                verdict.violations.push_back(name + " came to " + std::to_string(known[i].sum) +
-                                             " by " + std::to_string(all.size()) + " increments");
+                verdict.violations.push_back(name + " reached " + std::to_string(known[i].sum) +
+                                             " with only " + std::to_string(all.size()) +
+                                             " increments");
             }
             latest_call = std::max(latest_call, known[i].called);
         }
     }
 }
 
-void PartitionHistory::judge_lifetimes(std::int64_t skew, Verdict& verdict) const {
+void KvHistory::check_lifetimes(std::int64_t skew, Verdict& verdict) const {
     for (const auto& [key, life] : lifetimes) {
         const auto seen = lifetime_reads.find(key);
         if (!life.returned || seen == lifetime_reads.end()) {
@@ -146,23 +148,23 @@ void PartitionHistory::judge_lifetimes(std::int64_t skew, Verdict& verdict) cons
             }
         }
         for (const LifetimeRead& read : seen->second) {
-            ++verdict.judged;
+            ++verdict.checked;
             const bool is_after = read.called > *life.returned;
             if (is_after && !read.there && read.returned < life.called + life.ms * kMilli - skew) {
                 verdict.violations.push_back(
-                    name + " went before its time, by " +
+                    name + " expired early, by " +
                     std::to_string((life.called - read.returned) / kMilli + life.ms) + " ms");
             }
             if (read.there && read.called > *life.returned + life.ms * kMilli + skew) {
                 verdict.violations.push_back(
-                    name + " was still there after its time, by " +
+                    name + " expired late, by " +
                     std::to_string((read.called - *life.returned) / kMilli - life.ms) + " ms");
             }
             if (read.there && read.called > seen_gone) {
-                verdict.violations.push_back(name + " came back after it had been seen gone");
+                verdict.violations.push_back(name + " came back after it had expired");
             }
         }
     }
 }
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

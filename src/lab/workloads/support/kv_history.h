@@ -22,9 +22,9 @@
 #include "history/linearizability.h"
 #include "time/hlc.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
-class PartitionHistory {
+class KvHistory {
 public:
     // Moments are nanoseconds of true time.
     struct Increment {
@@ -77,19 +77,19 @@ public:
 
     struct Verdict {
         std::vector<std::string> violations;
-        std::uint64_t judged = 0;
+        std::uint64_t checked = 0;
         std::uint64_t undecided = 0;
     };
     // `skew` is the largest distance between two clocks. If it is nullopt, no node knew the time,
     // and lifetimes are not checked.
-    [[nodiscard]] Verdict judge(std::optional<std::int64_t> skew) const;
+    [[nodiscard]] Verdict check(std::optional<std::int64_t> skew) const;
 
 private:
-    void judge_registers(Verdict& verdict) const;
-    void judge_glances(Verdict& verdict) const;
-    void judge_looks(Verdict& verdict) const;
-    void judge_increments(Verdict& verdict) const;
-    void judge_lifetimes(std::int64_t skew, Verdict& verdict) const;
+    void check_registers(Verdict& verdict) const;
+    void check_glances(Verdict& verdict) const;
+    void check_looks(Verdict& verdict) const;
+    void check_increments(Verdict& verdict) const;
+    void check_lifetimes(std::int64_t skew, Verdict& verdict) const;
 
     struct Placed {
         history::Op op;
@@ -99,4 +99,4 @@ private:
     std::vector<Placed> ops_;
 };
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

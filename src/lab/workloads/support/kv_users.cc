@@ -4,7 +4,7 @@
 #include <charconv>
 #include <utility>
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 using base::Errc;
 using base::Result;
@@ -19,8 +19,8 @@ namespace {
 
 constexpr time::Duration kUserPause = 120ms;
 constexpr time::Duration kRushEvery = 500ms;
-constexpr time::Duration kUserPatience = 6s;
-constexpr time::Duration kUserConnects = 1s;
+constexpr time::Duration kUserTimeout = 6s;
+constexpr time::Duration kUserConnectTimeout = 1s;
 
 // Clients move to new registers this often, to keep the search for a linearization short.
 constexpr std::int64_t kEpoch = 4'000'000'000;
@@ -100,15 +100,15 @@ Task<void> KvUsers::connect(Client& client) {
     const std::string& endpoint =
         options_.endpoints[client.world.rng().below(options_.endpoints.size())];
     const bool connected =
-        (co_await client.connection.connect(endpoint, kUserConnects)).has_value();
+        (co_await client.connection.connect(endpoint, kUserConnectTimeout)).has_value();
     if (connected && options_.database != 0 &&
-        !co_await client.connection.ask({"SELECT", text(options_.database)}, kUserPatience)) {
+        !co_await client.connection.ask({"SELECT", text(options_.database)}, kUserTimeout)) {
         client.connection.hang_up();  // It would use the wrong database.
     }
-    // All clients' reads are judged together, so they must be strong. A keyspace with branches has
+    // All clients' reads are checked together, so they must be strong. A keyspace with branches has
     // session reads by default.
     if (connected && options_.looks_nearby &&
-        !co_await client.connection.ask({"READWRITE"}, kUserPatience)) {
+        !co_await client.connection.ask({"READWRITE"}, kUserTimeout)) {
         client.connection.hang_up();
     }
 }
@@ -117,7 +117,7 @@ Task<Result<RespValue>> KvUsers::ask(Client& client, Words words) {
     if (!client.connection.is_connected()) {
         co_return base::fail(Errc::kRetry, "not connected");
     }
-    auto outcome = co_await client.connection.ask(std::move(words), kUserPatience);
+    auto outcome = co_await client.connection.ask(std::move(words), kUserTimeout);
     note(outcome);
     co_return outcome;
 }
@@ -128,6 +128,7 @@ void KvUsers::note(const Result<RespValue>& outcome) {
     if (outcome) {
         options_.answered();
     }
+    options_.ended();
 }
 
 Task<void> KvUsers::use_register(Client& client) {
@@ -183,7 +184,7 @@ Task<void> KvUsers::swap_register(Client& client, Op op, std::string key) {
         co_return;
     }
     if (!reply || reply->kind != RespValue::Kind::kArray) {
-        // Somebody wrote after the WATCH, perhaps even before the GET.
+        // Another client wrote after the WATCH, perhaps even before the GET.
         history_.never_happened(place);
         if (reply && options_.homes_fail) {
             history_.may_have_shown(place);  // The next home has evaluated it again.
@@ -203,7 +204,7 @@ Task<void> KvUsers::use_counter(Client& client, std::uint64_t key) {
     all.insert(all.end(), count, {.called = options_.now(), .returned = {}, .sum = 0});
     const std::vector<Words> requests(count, {"INCR", options_.prefix + "c" + text(key)});
     std::int64_t last_sum = 0;
-    for (const auto& reply : co_await client.connection.ask_all(requests, kUserPatience)) {
+    for (const auto& reply : co_await client.connection.ask_all(requests, kUserTimeout)) {
         note(reply);
         auto& increment = history_.increments[key].at(place++);
         if (reply && reply->kind == RespValue::Kind::kInteger) {
@@ -241,7 +242,7 @@ Task<void> KvUsers::use_own_keys(Client& client) {
                                                              {"GET", other},
                                                              {"GET", one},
                                                              {"DEL", other}},
-                                                            kUserPatience);
+                                                            kUserTimeout);
     for (const auto& reply : replies) {
         note(reply);
     }
@@ -266,7 +267,7 @@ Task<void> KvUsers::look_nearby(Client& client) {
                                             {"GET", options_.prefix + "r" + text(key)},
                                             {"MGET", tag + "a", tag + "b"},
                                             {"READWRITE"}},
-                                           kUserPatience);
+                                           kUserTimeout);
     for (const auto& reply : replies) {
         note(reply);
     }
@@ -323,10 +324,10 @@ Task<void> KvUsers::clean_up(World& world) {
     for (std::size_t n = 0; n < 3 * options_.endpoints.size(); ++n) {
         co_await connect(client);
         if (client.connection.is_connected() &&
-            co_await client.connection.ask(words, kUserPatience)) {
+            co_await client.connection.ask(words, kUserTimeout)) {
             co_return;
         }
     }
 }
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

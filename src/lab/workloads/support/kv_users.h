@@ -1,4 +1,4 @@
-// RESP clients that record what they do and see, so that it can be judged. They work against
+// RESP clients that record what they do and see, so that it can be checked. They work against
 // simulated nodes and against real ones.
 #pragma once
 
@@ -7,23 +7,24 @@
 #include <string>
 #include <vector>
 
+#include "sim/report.h"
 #include "workloads/support/kv_history.h"
 #include "workloads/support/resp_client.h"
-#include "sim/report.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 class KvUsers {
 public:
     struct Options {
         // A client uses one endpoint at a time. It moves on if that one does not answer.
         std::vector<std::string> endpoints;
-        std::string prefix;                 // Starts every key. Nobody else may use these keys.
+        std::string prefix = {};            // Starts every key. No other client may use these keys.
         std::uint64_t database = 0;         // Holds all the keys.
         std::function<std::int64_t()> now;  // True time in nanoseconds, the same for all.
         std::function<bool()> is_quiet;     // Clients send nothing while this returns true.
         std::function<void()> answered = [] {};
-        bool looks_nearby = false;  // Some reads go to a near replica, however stale.
+        std::function<void()> ended = [] {};  // After each request, however it ended.
+        bool looks_nearby = false;            // Some reads go to a near replica, however stale.
         bool homes_fail = false;
         bool pipelines_increments = false;
     };
@@ -35,7 +36,7 @@ public:
     world::Task<void> clean_up(world::World& world);
 
     [[nodiscard]] std::size_t busy() const { return busy_; }  // Clients that wait for an answer.
-    [[nodiscard]] const PartitionHistory& history() const { return history_; }
+    [[nodiscard]] const KvHistory& history() const { return history_; }
     [[nodiscard]] const sim::Operations& operations() const { return operations_; }
 
 private:
@@ -59,10 +60,10 @@ private:
     void note(const base::Result<wire::RespValue>& outcome);
 
     Options options_;
-    PartitionHistory history_;
+    KvHistory history_;
     std::uint64_t next_value_ = 1;
     sim::Operations operations_;
     std::size_t busy_ = 0;
 };
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

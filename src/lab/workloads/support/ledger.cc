@@ -6,7 +6,7 @@
 #include "model/slot.h"
 #include "node/orphan_parts.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 using world::Task;
 using namespace std::chrono_literals;
@@ -106,7 +106,7 @@ Task<void> Ledger::read_back(node::Running& running) {
     }
 }
 
-std::vector<std::string> Ledger::judge(time::Hlc kept_until) const {
+std::vector<std::string> Ledger::check(time::Hlc kept_until) const {
     std::vector<std::string> violations;
     for (const Write& write : writes_) {
         if (!write.at_the_end) {
@@ -114,14 +114,14 @@ std::vector<std::string> Ledger::judge(time::Hlc kept_until) const {
         }
         const bool is_there = !write.at_the_end->empty();
         if (is_there && *write.at_the_end != "1") {
-            violations.push_back(write.key + " was incremented once, and is " + *write.at_the_end);
+            violations.push_back(write.key + " was incremented once, but is " + *write.at_the_end);
         } else if (is_there && write.refused) {
-            violations.push_back(write.key + " was refused, and is there");
+            violations.push_back(write.key + " was refused, but exists");
         } else if ((!is_there || is_repaired(write)) && write.acknowledged &&
                    (write.stamp <= kept_until || write.is_outside_rpo)) {
             violations.push_back(write.key + " was acknowledged at " +
                                  std::to_string(*write.acknowledged / 1'000'000) +
-                                 " ms, and is lost");
+                                 " ms, but is lost");
         }
     }
     return violations;
@@ -132,12 +132,12 @@ bool Ledger::is_repaired(const Write& write) const {
     return orphan != orphans_.end() && orphan->second.state == orphans::State::kApplied;
 }
 
-std::vector<std::string> Ledger::judge_cut(const directory::Failover& failover) const {
+std::vector<std::string> Ledger::check_cut(const directory::Failover& failover) const {
     std::vector<std::string> violations;
     for (const Write& write : writes_) {
         if (has_read_orphans_ && write.at_the_end == "1" && !orphans_.contains(write.key) &&
             write.stamp > failover.kept_until && write.stamp <= failover.decided) {
-            violations.push_back(write.key + " was written after the cut, and is there");
+            violations.push_back(write.key + " was written after the cut, but exists");
         }
     }
     return violations;
@@ -152,7 +152,7 @@ Task<void> Ledger::read_orphans(node::Running& running) {
     }
 }
 
-std::vector<std::string> Ledger::judge_orphans(bool all_are_back) const {
+std::vector<std::string> Ledger::check_orphans(bool all_are_back) const {
     std::vector<std::string> violations;
     if (all_are_back && !has_read_orphans_) {
         return {"the orphans cannot be read"};
@@ -167,20 +167,21 @@ std::vector<std::string> Ledger::judge_orphans(bool all_are_back) const {
                 certain += one.unsure || one.state == orphans::State::kResolving ? 0 : 1;
             }
             if (one.never_acknowledged && !one.unsure && write.acknowledged) {
-                violations.push_back(write.key + " was acknowledged, and its orphan denies that");
+                violations.push_back(write.key +
+                                     " was acknowledged, but its orphan says that it was not");
             }
         }
         if (certain > 1) {
             violations.push_back(write.key + " is listed twice as an orphan");
         } else if (certain > 0 && write.at_the_end == "1") {
             violations.push_back(
-                write.key + " is listed as an orphan, and is there" +
+                write.key + " is listed as an orphan, but exists" +
                 (orphans_.find(write.key)->second.is_resolved() ? "; it was discarded" : ""));
         } else if (all_are_back && write.acknowledged && write.at_the_end == "" && waiting == 0) {
-            violations.push_back(write.key + " is lost, and is not listed as an orphan");
+            violations.push_back(write.key + " is lost, but is not listed as an orphan");
         }
     }
     return violations;
 }
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

@@ -10,7 +10,7 @@
 #include "node/assembly.h"
 #include "orphans/list.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 class Ledger {
 public:
@@ -36,15 +36,15 @@ public:
     world::Task<void> read_back(node::Running& running);
 
     // `kept_until`: failovers have admitted that writes above this stamp may be lost.
-    [[nodiscard]] std::vector<std::string> judge(time::Hlc kept_until) const;
+    [[nodiscard]] std::vector<std::string> check(time::Hlc kept_until) const;
 
     // Checks a failover that cut the keyspace: no write of the former home above the cut is left.
-    [[nodiscard]] std::vector<std::string> judge_cut(const directory::Failover& failover) const;
+    [[nodiscard]] std::vector<std::string> check_cut(const directory::Failover& failover) const;
 
     // A write that is listed as an orphan must be missing. If all regions are back, every
     // acknowledged write that is missing must be listed.
     world::Task<void> read_orphans(node::Running& running);
-    [[nodiscard]] std::vector<std::string> judge_orphans(bool all_are_back) const;
+    [[nodiscard]] std::vector<std::string> check_orphans(bool all_are_back) const;
     [[nodiscard]] std::size_t orphans() const { return orphans_.size(); }
 
     [[nodiscard]] const std::vector<Write>& writes() const { return writes_; }
@@ -60,4 +60,4 @@ private:
     std::multimap<std::string, orphans::Listed> orphans_;  // By key.
 };
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

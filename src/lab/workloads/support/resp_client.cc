@@ -4,7 +4,7 @@
 
 #include "world/deadline.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 using base::Errc;
 using base::Result;
@@ -25,10 +25,10 @@ base::Bytes encode(const std::vector<std::string>& words) {
 
 }  // namespace
 
-Task<Result<void>> RespClient::connect(std::string endpoint, time::Duration patience) {
+Task<Result<void>> RespClient::connect(std::string endpoint, time::Duration timeout) {
     stream_.reset();
     replies_ = {};
-    stream_ = CO_TRY(co_await world::with_deadline(world_.scheduler(), world_.mono_now() + patience,
+    stream_ = CO_TRY(co_await world::with_deadline(world_.scheduler(), world_.mono_now() + timeout,
                                                    world_.streams().connect(std::move(endpoint))));
     co_return Result<void>();
 }
@@ -47,7 +47,7 @@ Task<Result<RespValue>> RespClient::receive() {
         }
         const base::Bytes bytes = CO_TRY(co_await stream_->read(kReadBytes));
         if (bytes.empty()) {
-            co_return base::fail(Errc::kUnknown, "the server has hung up");
+            co_return base::fail(Errc::kUnknown, "the server closed the connection");
         }
         replies_.feed(bytes);
     }
@@ -80,13 +80,13 @@ Task<void> RespClient::listen(time::Duration longest) {
     }
 }
 
-Task<Result<RespValue>> RespClient::ask(std::vector<std::string> words, time::Duration patience) {
-    co_return std::move((co_await ask_all({std::move(words)}, patience)).front());
+Task<Result<RespValue>> RespClient::ask(std::vector<std::string> words, time::Duration timeout) {
+    co_return std::move((co_await ask_all({std::move(words)}, timeout)).front());
 }
 
 Task<std::vector<Result<RespValue>>> RespClient::ask_all(
-    std::vector<std::vector<std::string>> requests, time::Duration patience) {
-    const time::MonoTime deadline = world_.mono_now() + patience;
+    std::vector<std::vector<std::string>> requests, time::Duration timeout) {
+    const time::MonoTime deadline = world_.mono_now() + timeout;
     base::Bytes bytes;
     for (const std::vector<std::string>& words : requests) {
         bytes += encode(words);
@@ -114,4 +114,4 @@ Task<std::vector<Result<RespValue>>> RespClient::ask_all(
     co_return outcomes;
 }
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

@@ -11,25 +11,25 @@
 #include "wire/resp/resp_reply.h"
 #include "world/world.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 class RespClient {
 public:
     explicit RespClient(world::World& world) : world_(world) {}
 
     [[nodiscard]] bool is_connected() const { return stream_ != nullptr; }
-    // Returns an error if nobody answers at the endpoint.
-    world::Task<base::Result<void>> connect(std::string endpoint, time::Duration patience);
+    // Returns an error if the endpoint does not answer.
+    world::Task<base::Result<void>> connect(std::string endpoint, time::Duration timeout);
     void hang_up() { stream_.reset(); }
 
     // Returns kUnknown and closes the connection if no answer comes. An error reply also becomes
     // kUnknown if the server does not know the outcome, and kRetry if nothing has happened.
     world::Task<base::Result<wire::RespValue>> ask(std::vector<std::string> words,
-                                                   time::Duration patience);
+                                                   time::Duration timeout);
 
     // Sends the requests as a pipeline. Returns one outcome for each, in order.
     world::Task<std::vector<base::Result<wire::RespValue>>> ask_all(
-        std::vector<std::vector<std::string>> requests, time::Duration patience);
+        std::vector<std::vector<std::string>> requests, time::Duration timeout);
 
     // Receives RESP3 pushes while the client waits, in their order among the replies. The push that
     // confirms a subscription counts as a reply.
@@ -49,4 +49,4 @@ private:
     wire::RespReplyDecoder replies_;
 };
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

@@ -12,7 +12,7 @@
 #include <algorithm>
 #include <span>
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 namespace {
 
@@ -188,4 +188,4 @@ std::vector<Words> whole_reads(const TypeModel& model, const std::string& tag) {
     return reads;
 }
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

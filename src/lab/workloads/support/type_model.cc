@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 using wire::RespValue;
 using Kind = RespValue::Kind;
@@ -441,4 +441,4 @@ RespValue comparable(const Words& words, RespValue reply) {
     return reply;
 }
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

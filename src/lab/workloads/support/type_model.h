@@ -11,7 +11,7 @@
 
 #include "workloads/support/application.h"
 
-namespace distkv::scenario {
+namespace distkv::workloads {
 
 struct TypeModel {
     using Hash = std::map<std::string, std::int64_t>;
@@ -51,4 +51,4 @@ struct TypeModel {
 // Cuts an error down to its first word, and sorts what comes in no promised order.
 wire::RespValue comparable(const Words& words, wire::RespValue reply);
 
-}  // namespace distkv::scenario
+}  // namespace distkv::workloads

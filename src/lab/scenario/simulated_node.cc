@@ -1,0 +1,43 @@
+#include "scenario/simulated_node.h"
+
+#include <utility>
+
+#include "base/format.h"
+#include "write_buffer/late_engine.h"
+
+namespace distkv::scenario {
+
+using OpenedEngine = world::Task<base::Result<std::unique_ptr<storage::Engine>>>;
+
+node::AssemblyOptions simulated_node(base::NodeId node, std::string region, std::uint64_t contacts,
+                                     directory::Bootstrap cluster) {
+    node::AssemblyOptions options;
+    options.resp.endpoint = fmt::format("node-{}:6379", node);
+    options.enrolment = {.incarnation = {.bytes = {static_cast<std::uint8_t>(node.value)}},
+                         .region = std::move(region),
+                         .info = {.endpoints = {.peer = fmt::format("node-{}:7400", node),
+                                                .resp = options.resp.endpoint},
+                                  .software = "1",
+                                  .feature_level = model::kFeatureLevelKnown}};
+    if (node == base::NodeId{1}) {
+        cluster.feature_level = model::kFeatureLevelKnown;
+        options.enrolment.founds = std::move(cluster);
+    }
+    for (std::uint64_t other = 1; other <= contacts; ++other) {
+        options.contacts.push_back(
+            {.node = {other}, .endpoint = fmt::format("node-{}:7400", other)});
+    }
+    options.open_engine = [](world::World& world) -> OpenedEngine {
+        co_return CO_TRY(co_await memory_engine::MemoryEngine::open(world, {}));
+    };
+    return options;
+}
+
+OpenedEngine open_engine(world::World& world, memory_engine::MemoryEngineOptions options) {
+    auto below = CO_TRY(co_await memory_engine::MemoryEngine::open(world, std::move(options)));
+    const std::size_t bytes = std::size_t{1} << world.rng().between(8, 16);
+    co_return write_buffer::write_late(world, std::move(below),
+                                       {.write_bytes = bytes, .bytes_max = 8 * bytes});
+}
+
+}  // namespace distkv::scenario

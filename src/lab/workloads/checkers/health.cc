@@ -1,0 +1,74 @@
+// Checks what nodes say about their health:
+//
+//  - Status is not healthy for long while a client of that node cannot write, and is healthy once
+//    nothing is broken.
+//  - A node whose disk hangs for good says so.
+#include "node/cluster_status.h"
+#include "node/health_checks.h"
+#include "workloads/workload.h"
+
+namespace distkv::workloads {
+
+using world::Task;
+using world::World;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kHealthLiesAfter = 15s;
+
+node::Verdict verdict_of(const node::Running& running) {
+    return node::judge(node::look(running.directory.state(), running.probes));
+}
+
+class Health final : public Workload {
+public:
+    using Workload::Workload;
+
+    void start_on_server(world::Scope& tasks, node::Running& running) override {
+        tasks.spawn("health", watch(running));
+    }
+
+    void check_settled(const node::Running& /*leader*/) override {
+        for (const auto& [node, running] : bed_.up) {
+            const node::Verdict verdict = verdict_of(*running);
+            if (bed_.dead().contains(node) && node::disk_trouble(running->probes).empty()) {
+                bed_.violate(
+                    fmt::format("the disk of node {} hangs, but /health does not say so", node));
+            } else if (bed_.dead().empty() && !verdict.healthy) {
+                bed_.miss(fmt::format("node {} is not healthy: {}", node, verdict.text));
+            }
+        }
+    }
+
+private:
+    // Writes key after key, each until it succeeds, and reads this node's status meanwhile.
+    Task<void> watch(node::Running& running) {
+        World& world = running.world;
+        time::Duration truthful_at = bed_.now();
+        for (std::uint64_t key = 0; !bed_.is_quiet(); co_await world.sleep_for(500ms)) {
+            const auto written = co_await running.coordinator.execute(
+                {.context = {.keyspace = kDefaultKeyspace,
+                             .budget = time::Budget::starting(world.mono_now(), 2s)},
+                 .ops = {{"health" + std::to_string(key % 8), model::Increment{1}}}});
+            key += written ? 1 : 0;
+            // Bad weather can keep any write from finishing in time, with every node up.
+            const bool is_calm = is_calm_run(run_) || bed_.planet.nemesis().healed();
+            if (written || !is_calm || !verdict_of(running).healthy) {
+                truthful_at = bed_.now();
+            } else if (bed_.now() - truthful_at > kHealthLiesAfter) {
+                bed_.violate(
+                    fmt::format("node {} reports healthy, but its clients cannot write: {}",
+                                world.node(), written.error().detail));
+            }
+        }
+    }
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_health(Testbed& bed) {
+    return std::make_unique<Health>(bed);
+}
+
+}  // namespace distkv::workloads

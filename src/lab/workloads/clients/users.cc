@@ -1,0 +1,74 @@
+// Clients use registers, counters, pairs of keys and keys that expire. support/kv_history.h says
+// what is checked.
+#include "workloads/support/kv_users.h"
+#include "workloads/workload.h"
+
+namespace distkv::workloads {
+
+using world::World;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::uint64_t kUsersPerMachine = 4;
+
+class Users final : public Workload {
+public:
+    using Workload::Workload;
+
+    void start_on_client(world::Scope& tasks, World& world) override {
+        for (std::uint64_t i = 0; i < kUsersPerMachine; ++i) {
+            tasks.spawn("client", users_.be_client(world, world.node().value * 100 + i));
+        }
+    }
+
+    void check() override {
+        if (bed_.has_lost_writes()) {
+            return;
+        }
+        // `skew` covers the distance between two clocks that count as correct, plus how far a new
+        // leader may start ahead of its own clock. A single node cannot detect a wrong clock.
+        const bool erred = bed_.planet.stage().walls_erred();
+        const std::int64_t skew = time::Duration(erred ? 1500ms : 800ms).count();
+        const bool knew_the_time = !erred || (run_.nodes > 1 && !bed_.facts.clocks_misled);
+        const auto verdict =
+            users_.history().check(knew_the_time ? std::optional(skew) : std::nullopt);
+        bed_.violate(verdict.violations);
+        checked_ = verdict.checked;
+        undecided_ = verdict.undecided;
+    }
+
+    void check_settled(const node::Running& /*leader*/) override {
+        if (after_healing_ == 0) {
+            bed_.miss("no request was answered after the healing");
+        }
+    }
+
+private:
+    void note_answer() {
+        ++acknowledged_;
+        after_healing_ += bed_.planet.stage().now() > bed_.planet.heals_at() ? 1 : 0;
+    }
+
+    std::uint64_t& acknowledged_ = bed_.counter("acknowledged");
+    std::uint64_t& after_healing_ = bed_.counter("after the healing");
+    std::uint64_t& checked_ = bed_.counter("operations checked");
+    std::uint64_t& undecided_ = bed_.counter("keys undecided");
+    KvUsers users_{{.endpoints = bed_.layout.endpoints,
+                    .database = run_.database,
+                    .now = [this] { return bed_.now().count(); },
+                    .is_quiet = [this] { return bed_.is_quiet(); },
+                    .answered = [this] { note_answer(); },
+                    .ended = [this] { bed_.report.operations = users_.operations(); },
+                    .looks_nearby = run_.branches,
+                    .homes_fail = run_.disasters,
+                    .pipelines_increments = run_.applications}};
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_users(Testbed& bed) {
+    return std::make_unique<Users>(bed);
+}
+
+}  // namespace distkv::workloads

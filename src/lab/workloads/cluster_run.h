@@ -1,0 +1,45 @@
+// The options of one simulated run of whole nodes.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string_view>
+#include <vector>
+
+#include "node/assembly.h"
+#include "sim/planet.h"
+
+namespace distkv::workloads {
+
+struct ClusterRun {
+    std::uint64_t seed = 1;
+    std::size_t nodes = 3;  // If there are at least three, one more joins later.
+    bool calm = false;
+    std::vector<std::string_view> regions = {};  // Where machines stand, clients too.
+    // Each of `regions` is a region of the cluster too, and all have equally many nodes. The
+    // default keyspace has its home in the first and branches in the others. Some branches are
+    // added later.
+    bool branches = false;
+    // Whole regions die and are cut off. Nodes are replaced only in every fifth seed, in which a
+    // region loses its disks. Requires `branches`.
+    bool disasters = false;
+    bool random_disasters = true;  // false: only `plan` makes a home fail or move.
+    std::uint64_t database = 0;    // The clients' database. A first write creates it, if not 0.
+    // All nodes start with an older program and are upgraded one by one. One node is upgraded early
+    // and then rolled back for a while.
+    bool upgrades = false;
+    // More clients use all types, scripts, blocking commands, channels and tracking. They change
+    // the whole course of a seed.
+    bool applications = false;
+    time::Duration length = std::chrono::seconds(120);
+    std::function<void(std::string_view line)> story = {};  // Receives the nodes' log lines.
+    std::function<void(sim::Planet& planet)> plan = {};     // Schedules additional faults.
+    std::function<void(const node::Running&)> watch = {};   // Called after each event of a node.
+};
+
+// Few failovers finish in bad weather, so every third run has disasters and no other faults.
+inline bool is_calm_run(const ClusterRun& run) {
+    return run.calm || (run.disasters && run.seed % 3 == 0);
+}
+
+}  // namespace distkv::workloads

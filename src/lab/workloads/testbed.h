@@ -1,0 +1,125 @@
+// What the workloads of one run share: the machines, the running nodes, a few facts and the report.
+// Workloads do not know each other.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/format.h"
+#include "workloads/layout.h"
+
+namespace distkv::workloads {
+
+inline constexpr model::KeyspaceId kDefaultKeyspace{1};
+
+// What one workload tells the others. Only the workload named in front of a field writes it.
+struct Facts {
+    // clocks: a node has compared its clock only with wrong ones.
+    bool clocks_misled = false;
+    // failovers: those of the default keyspace, oldest first.
+    std::map<std::pair<std::uint64_t, directory::RegionId>, directory::Failover> failovers;
+    // replacement: the node on which one replica is corrupted; 0: none.
+    base::NodeId corrupted;
+    // replacement, or region_loss in a run with disasters: the spares may join after this time.
+    time::Duration spares_join_at = time::Duration::max();
+    // old_disks: no other disaster strikes before this time.
+    time::Duration disasters_begin_at{};
+    // old_disks: a node has gone back to a backup.
+    bool disk_was_restored = false;
+    // disasters: the policy that the operator wants.
+    directory::Protection protection;
+};
+
+// A workload adds to these lists in its constructor. They are not virtual functions, so that an
+// event costs nothing in a workload that does not watch it.
+struct Watchers {
+    template <class... Arguments>
+    using List = std::vector<std::function<void(Arguments...)>>;
+
+    // After each event, for the node that ran. No other can have changed.
+    List<node::Running&> event;
+    List<node::Running&, base::GroupId, const partition::Record&> replica;      // Each it has.
+    List<node::Running&, base::GroupId, const partition::Record&> home_leader;  // Each it leads.
+
+    List<const node::Running&> stop;  // Also at a crash, and at the end of the run.
+    List<base::NodeId, const base::Error&> failure;
+    List<base::NodeId> disk_restored;
+};
+
+class Testbed {
+public:
+    // The planet need not be constructed yet.
+    Testbed(const ClusterRun& its_run, base::Rng its_rng, sim::Planet& its_planet)
+        : run(its_run), rng(its_rng), layout(run, rng), planet(its_planet) {}
+
+    const ClusterRun& run;
+    base::Rng rng;  // A new workload forks it, so that it does not shift the draws of the others.
+    base::Rng losses_rng = rng.fork("losses");  // For nodes that fail one after the other.
+    base::Rng disks_rng = rng.fork("disks");    // For disks that hang or go back to a backup.
+    const Layout layout;
+    sim::Planet& planet;
+    std::map<base::NodeId, node::Running*> up;  // Only the harness writes this
+    std::set<base::NodeId> joined;              // and this.
+    Facts facts;
+    Watchers on;
+    sim::RunReport report;
+    // What differs from the directory's plan at the end. An error only if all machines are healed.
+    std::vector<std::string> unfinished;
+
+    // Ends the run after this event.
+    void violate(std::string what) { report.violations.push_back(std::move(what)); }
+    void violate(const std::vector<std::string>& all);
+    void miss(std::string what) { unfinished.push_back(std::move(what)); }
+    // Returns the counter of that name, which `distkv sim cluster` reports. The reference lasts.
+    std::uint64_t& counter(const std::string& name) { return report.figures[name]; }
+
+    // Times are true times since the run began.
+    [[nodiscard]] time::Duration now() const { return planet.stage().now().time_since_epoch(); }
+    [[nodiscard]] time::Duration time_until(time::Duration moment) const;
+    void after(time::Duration delay, std::function<void()> event);
+    // Clients begin no write in the last seconds of a run.
+    [[nodiscard]] time::Duration quiet_from() const {
+        return run.length - std::chrono::seconds(15);
+    }
+    [[nodiscard]] bool is_quiet() const { return now() > quiet_from(); }
+
+    // Returns null while no node runs.
+    [[nodiscard]] const directory::State* newest_directory() const;
+    // Returns the nodes that are gone for good.
+    [[nodiscard]] const std::set<base::NodeId>& dead() const { return dead_; }
+    [[nodiscard]] bool may_spares_join() const { return now() > facts.spares_join_at; }
+    // Returns whether a disaster has destroyed the branch.
+    [[nodiscard]] bool is_lost(const directory::Branch& branch) const;
+    // Returns whether neither the weather nor a disaster has left a machine broken.
+    [[nodiscard]] bool is_all_healed() const;
+    // Returns whether a failover has admitted a loss. Clients may then see writes vanish.
+    [[nodiscard]] bool has_lost_writes() const;
+
+    // Kills the node for good. If its machine restarts, it runs nothing.
+    void bury(base::NodeId node);
+    // Counts a node as dead although it runs, such as one whose disk hangs for good.
+    void write_off(base::NodeId node) { dead_.insert(node); }
+    // Crashes the node, and starts it again after `downtime`.
+    void restart(base::NodeId node, time::Duration downtime);
+    // Calls `act` for each node, in any order and with gaps. Returns the time until the last call.
+    time::Duration in_turn(const std::set<base::NodeId>& nodes,
+                           const std::function<void(base::NodeId)>& act);
+    void log_disaster(const std::set<base::NodeId>& nodes, std::string_view what) const;
+
+private:
+    std::set<base::NodeId> dead_;
+};
+
+inline time::Duration up_to(base::Rng& rng, time::Duration longest) {
+    return time::Duration(rng.between(0, longest.count()));
+}
+
+// Submits a command to the directory, as an operator would. Returns whether it changed anything.
+world::Task<bool> submit(node::Running& running, directory::Command command,
+                         time::Duration timeout);
+
+}  // namespace distkv::workloads
