@@ -16,27 +16,28 @@ namespace distkv::world {
 #define DISTKV_MARK_LIST(X)                                                                      \
     X(kHlcWaitedForCeiling, kClocks, "a stamp had to wait until its ceiling was durable")        \
     X(kHlcCeilingWriteFailed, kClocks, "the disk refused a new ceiling")                         \
-    X(kHlcRestartAboveWall, kClocks, "a restarted clock began above its own wall clock")         \
+    X(kHlcRestartAboveWall, kClocks, "a restarted clock started above its own wall clock")       \
     X(kWallJumpSeen, kClocks, "a node noticed that its own wall clock had jumped")               \
-    X(kWallDoubted, kClocks, "a leap of the own wall clock was not stamped with at once")        \
-    X(kClockNamed, kClocks, "a clock was named as off")                                          \
+    X(kWallDoubted, kClocks, "a node did not trust a jump of its wall clock at once")            \
+    X(kClockNamed, kClocks, "a clock was reported as off")                                       \
     X(kOutboxFull, kNetwork, "a frame was not sent because the peer's outbox was full")          \
     X(kFrameMalformed, kNetwork, "a frame could not be decoded")                                 \
     X(kStaleIncarnation, kClocks, "a frame from before a peer's restart arrived after it")       \
     X(kGroupSlept, kGroups, "a group fell asleep")                                               \
     X(kGroupWokenBySilence, kGroups, "a group woke because a neighbour was silent")              \
-    X(kGroupWokenByList, kGroups, "a group woke because the two ends disagreed on who sleeps")   \
-    X(kSnapshotResumed, kGroups, "a snapshot went on where it had stopped")                      \
-    X(kSnapshotCorrupt, kGroups, "a snapshot that had come did not fit its checksum")            \
+    X(kGroupWokenByList, kGroups,                                                                \
+      "a group woke because two nodes disagreed on which groups sleep")                          \
+    X(kSnapshotResumed, kGroups, "a snapshot transfer resumed")                                  \
+    X(kSnapshotCorrupt, kGroups, "a received snapshot failed its checksum")                      \
     X(kSnapshotInstalled, kGroups, "a snapshot was installed")                                   \
-    X(kInstallRedone, kGroups, "a start finished the installation of a snapshot")                \
-    X(kDestructionRedone, kGroups, "a start finished the destruction of a replica")              \
-    X(kLogHoleFound, kGroups, "a start found entries of a group damaged")                        \
+    X(kInstallRedone, kGroups, "a restart finished the installation of a snapshot")              \
+    X(kDestructionRedone, kGroups, "a restart finished the destruction of a replica")            \
+    X(kLogHoleFound, kGroups, "a restart found damaged log entries")                             \
     X(kReplicaLost, kGroups, "a replica did not start, because it may have forgotten a promise") \
-    X(kPersistRefused, kGroups, "the log refused what a group wanted to be durable")             \
-    X(kEntryShared, kPartitions, "a request joined the entry of another one")                    \
-    X(kWritesTakenBack, kRegions, "a branch took back its latest writes")                        \
-    X(kCutGivenUp, kRegions, "a successor could not take back the writes above its cut")
+    X(kPersistRefused, kGroups, "the log refused a write of a group")                            \
+    X(kEntryShared, kPartitions, "two requests shared a log entry")                              \
+    X(kWritesTakenBack, kRegions, "a branch rolled back its latest writes")                      \
+    X(kCutGivenUp, kRegions, "a successor could not roll back the writes above its cut")
 
 enum class MarkArea : std::uint8_t { kNetwork, kClocks, kGroups, kPartitions, kRegions };
 

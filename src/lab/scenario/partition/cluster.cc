@@ -6,7 +6,9 @@
 #include "clock/ceiling_file.h"
 #include "directory/branch.h"
 #include "scenario/any_of.h"
+#include "scenario/places.h"
 #include "scenario/simulated_node.h"
+#include "scenario/spared_disks.h"
 #include "storage/checksum.h"
 
 namespace distkv::scenario {
@@ -269,6 +271,21 @@ void PartitionCluster::finish() {
                               verdict.violations.end());
     report_.figures["operations checked"] = verdict.checked;
     report_.figures["keys undecided"] = verdict.undecided;
+}
+
+sim::RunReport run_partitions(const PartitionRun& run) {
+    PartitionCluster cluster(run);
+    sim::Planet planet({.seed = run.seed,
+                        .sites = sites_in({}, run.nodes),
+                        .length = run.length,
+                        .weather = weather_that_spares_disks(run.seed, run.length),
+                        .reactors_per_node = 1,
+                        .clock_error_max = 50ms},
+                       [&cluster](world::World& world) { return cluster.run_node(world); });
+    cluster.settle_on(planet);
+    planet.run([&cluster] { return !cluster.report().violations.empty(); });
+    cluster.finish();
+    return planet.report(cluster.report());
 }
 
 }  // namespace distkv::scenario

@@ -59,14 +59,164 @@ private:
     };
     using Cache = std::map<std::string, std::string>;
 
-    Task<void> write(World& world);
-    Task<void> publish(World& world, RespClient& client);
-    Task<void> subscribe(World& world);
-    Task<void> keep_cache(World& world);
-    Task<void> compare(World& world, RespClient& client, const Cache& cache);
-    [[nodiscard]] std::string current_page(base::Rng& rng) const;
-    void check_at_end(bool all_healed) override;
-    void check_subscription(const Subscription& subscription, bool all_healed);
+    [[nodiscard]] std::string current_page(base::Rng& rng) const {
+        return "page" + std::to_string(bed_.now() / kPageWrittenFor) + "." +
+               std::to_string(rng.below(kPagesAtATime));
+    }
+
+    Task<void> write(World& world) {
+        base::Rng& rng = world.rng();
+        RespClient client(world);
+        for (; !bed_.is_quiet(); co_await pause(world, kListenerPause)) {
+            if (!client.is_connected()) {
+                co_await connect(client, rng.next());
+            } else if (rng.below(2) == 0) {
+                co_await publish(world, client);
+            } else {
+                const Words words{"HSET", current_page(rng), "version",
+                                  std::to_string(++versions_)};
+                co_await ask(client, {words});
+            }
+        }
+    }
+
+    // Neither command has a key, so both go through the same partition and keep their order.
+    Task<void> publish(World& world, RespClient& client) {
+        Words words = world.rng().below(3) == 0
+                          ? Words{"EVAL", "return redis.call('publish', 'news', ARGV[1])", "0"}
+                          : Words{"PUBLISH", "news"};
+        words.push_back(std::to_string(messages_.size()));
+        Message& message = messages_.emplace_back(Message{.sent = bed_.now()});
+        message.outcome = outcome_of((co_await ask(client, {words})).front());
+        message.answered = bed_.now();
+    }
+
+    Task<void> subscribe(World& world) {
+        for (; !bed_.is_quiet(); co_await pause(world, kListenerPause)) {
+            RespClient client(world);
+            const Words words =
+                split(world.rng().below(2) == 0 ? "SUBSCRIBE news" : "PSUBSCRIBE n*");
+            if (!co_await connect(client, world.rng().next(), {{"HELLO", "3"}, words})) {
+                continue;
+            }
+            Subscription& mine = subscriptions_.emplace_back();
+            mine.confirmed = bed_.now();
+            client.on_push = [&mine](const RespValue& push) {
+                mine.heard.push_back(std::stoull(push.items.back().text));
+            };
+            std::optional<time::Duration> ends;
+            while (client.is_connected() && bed_.now() < ends.value_or(time::Duration::max())) {
+                co_await client.listen(kListenerPause);
+                if (!ends && is_settled()) {
+                    ends = bed_.now() + kPushesArrive;
+                }
+            }
+            mine.has_lasted = (co_await ask(client, {{"PING"}})).front().has_value();
+        }
+    }
+
+    // Reads from the nearest replica, and reads a page again as soon as it is invalidated.
+    Task<void> keep_cache(World& world) {
+        RespClient client(world);
+        Cache cache;
+        std::set<std::string> wanted;
+        client.on_push = [&](const RespValue& push) {
+            if (push.items.at(1).kind == RespValue::Kind::kNull) {
+                cache.clear();
+            }
+            for (const RespValue& key : push.items[1].items) {
+                cache.erase(key.text);
+                wanted.insert(key.text);
+            }
+        };
+        while (!is_settled()) {
+            if (!client.is_connected()) {
+                cache.clear();
+                co_await pause(world, kListenerPause);
+                co_await connect(
+                    client, world.rng().next(),
+                    {{"HELLO", "3"}, {"CONSISTENCY", "eventual"}, {"CLIENT", "TRACKING", "ON"}});
+            } else if (wanted.empty()) {
+                co_await client.listen(kListenerPause / 2);
+                if (const std::string page = current_page(world.rng()); !cache.contains(page)) {
+                    wanted.insert(page);
+                }
+            } else {
+                const std::string page = wanted.extract(wanted.begin()).value();
+                const auto reply = (co_await ask(client, {{"HGET", page, "version"}})).front();
+                if (reply) {
+                    cache[page] = to_string(*reply);
+                }
+            }
+        }
+        co_await compare(world, client, cache);
+    }
+
+    Task<void> compare(World& world, RespClient& client, const Cache& cache) {
+        std::vector<Words> requests{{"CONSISTENCY", "strong"}};
+        for (const auto& [page, version] : cache) {
+            requests.push_back({"HGET", page, "version"});
+        }
+        const Replies stored = co_await ask(client, requests);
+        co_await world.sleep_for(kPushesArrive);
+        if (!(co_await ask(client, {{"PING"}})).front()) {
+            co_return;
+        }
+        for (std::size_t i = 1; i < requests.size(); ++i) {
+            const auto cached = cache.find(requests[i][1]);
+            if (stored[i] && cached != cache.end()) {
+                ++pages_compared_;
+                if (cached->second != to_string(*stored[i])) {
+                    stale_.push_back(cached->first + " is cached as " + cached->second +
+                                     ", but stored as " + to_string(*stored[i]));
+                }
+            }
+        }
+    }
+
+    void check_at_end(bool all_healed) override {
+        for (const Subscription& subscription : subscriptions_) {
+            check_subscription(subscription, all_healed);
+        }
+        if (all_healed) {
+            count("cached keys checked", pages_compared_);
+            for (const std::string& what : stale_) {
+                violate(what);
+            }
+        }
+    }
+
+    void check_subscription(const Subscription& subscription, bool all_healed) {
+        const auto complain = [&](std::size_t number, std::string_view what) {
+            violate(fmt::format("subscription of {} ms: message {} {}",
+                                subscription.confirmed / 1ms, number, what));
+        };
+        std::set<std::size_t> heard;
+        const auto expect_all_before = [&](time::Duration moment) {
+            for (std::size_t number = 0; number < messages_.size(); ++number) {
+                const Message& message = messages_[number];
+                if (message.outcome == Outcome::kAnswered &&
+                    message.sent > subscription.confirmed && message.answered < moment &&
+                    heard.insert(number).second) {
+                    complain(number, "is missing or late");
+                }
+            }
+        };
+        for (const std::size_t number : subscription.heard) {
+            if (number >= messages_.size() || messages_[number].outcome == Outcome::kRefused) {
+                complain(number, "arrived, but was refused or never sent");
+                continue;
+            }
+            expect_all_before(messages_[number].sent);
+            if (!heard.insert(number).second) {
+                complain(number, "arrived twice or late");
+            }
+        }
+        if (all_healed && subscription.has_lasted) {
+            expect_all_before(time::Duration::max());
+        }
+        count("messages checked", subscription.heard.size());
+    }
 
     std::deque<Message> messages_;  // The text of each is its number.
     std::deque<Subscription> subscriptions_;
@@ -74,162 +224,6 @@ private:
     std::size_t pages_compared_ = 0;
     std::vector<std::string> stale_;
 };
-
-std::string Listeners::current_page(base::Rng& rng) const {
-    return "page" + std::to_string(bed_.now() / kPageWrittenFor) + "." +
-           std::to_string(rng.below(kPagesAtATime));
-}
-
-Task<void> Listeners::write(World& world) {
-    base::Rng& rng = world.rng();
-    RespClient client(world);
-    for (; !bed_.is_quiet(); co_await pause(world, kListenerPause)) {
-        if (!client.is_connected()) {
-            co_await connect(client, rng.next());
-        } else if (rng.below(2) == 0) {
-            co_await publish(world, client);
-        } else {
-            const Words words{"HSET", current_page(rng), "version", std::to_string(++versions_)};
-            co_await ask(client, {words});
-        }
-    }
-}
-
-// Neither command has a key, so both go through the same partition and keep their order.
-Task<void> Listeners::publish(World& world, RespClient& client) {
-    Words words = world.rng().below(3) == 0
-                      ? Words{"EVAL", "return redis.call('publish', 'news', ARGV[1])", "0"}
-                      : Words{"PUBLISH", "news"};
-    words.push_back(std::to_string(messages_.size()));
-    Message& message = messages_.emplace_back(Message{.sent = bed_.now()});
-    message.outcome = outcome_of((co_await ask(client, {words})).front());
-    message.answered = bed_.now();
-}
-
-Task<void> Listeners::subscribe(World& world) {
-    for (; !bed_.is_quiet(); co_await pause(world, kListenerPause)) {
-        RespClient client(world);
-        const Words words = split(world.rng().below(2) == 0 ? "SUBSCRIBE news" : "PSUBSCRIBE n*");
-        if (!co_await connect(client, world.rng().next(), {{"HELLO", "3"}, words})) {
-            continue;
-        }
-        Subscription& mine = subscriptions_.emplace_back();
-        mine.confirmed = bed_.now();
-        client.on_push = [&mine](const RespValue& push) {
-            mine.heard.push_back(std::stoull(push.items.back().text));
-        };
-        std::optional<time::Duration> ends;
-        while (client.is_connected() && bed_.now() < ends.value_or(time::Duration::max())) {
-            co_await client.listen(kListenerPause);
-            if (!ends && is_settled()) {
-                ends = bed_.now() + kPushesArrive;
-            }
-        }
-        mine.has_lasted = (co_await ask(client, {{"PING"}})).front().has_value();
-    }
-}
-
-// Reads from the nearest replica, and reads a page again as soon as it is invalidated.
-Task<void> Listeners::keep_cache(World& world) {
-    RespClient client(world);
-    Cache cache;
-    std::set<std::string> wanted;
-    client.on_push = [&](const RespValue& push) {
-        if (push.items.at(1).kind == RespValue::Kind::kNull) {
-            cache.clear();
-        }
-        for (const RespValue& key : push.items[1].items) {
-            cache.erase(key.text);
-            wanted.insert(key.text);
-        }
-    };
-    while (!is_settled()) {
-        if (!client.is_connected()) {
-            cache.clear();
-            co_await pause(world, kListenerPause);
-            co_await connect(
-                client, world.rng().next(),
-                {{"HELLO", "3"}, {"CONSISTENCY", "eventual"}, {"CLIENT", "TRACKING", "ON"}});
-        } else if (wanted.empty()) {
-            co_await client.listen(kListenerPause / 2);
-            if (const std::string page = current_page(world.rng()); !cache.contains(page)) {
-                wanted.insert(page);
-            }
-        } else {
-            const std::string page = wanted.extract(wanted.begin()).value();
-            const auto reply = (co_await ask(client, {{"HGET", page, "version"}})).front();
-            if (reply) {
-                cache[page] = to_string(*reply);
-            }
-        }
-    }
-    co_await compare(world, client, cache);
-}
-
-Task<void> Listeners::compare(World& world, RespClient& client, const Cache& cache) {
-    std::vector<Words> requests{{"CONSISTENCY", "strong"}};
-    for (const auto& [page, version] : cache) {
-        requests.push_back({"HGET", page, "version"});
-    }
-    const Replies stored = co_await ask(client, requests);
-    co_await world.sleep_for(kPushesArrive);
-    if (!(co_await ask(client, {{"PING"}})).front()) {
-        co_return;
-    }
-    for (std::size_t i = 1; i < requests.size(); ++i) {
-        const auto cached = cache.find(requests[i][1]);
-        if (stored[i] && cached != cache.end()) {
-            ++pages_compared_;
-            if (cached->second != to_string(*stored[i])) {
-                stale_.push_back(cached->first + " is cached as " + cached->second +
-                                 ", but stored as " + to_string(*stored[i]));
-            }
-        }
-    }
-}
-
-void Listeners::check_at_end(bool all_healed) {
-    for (const Subscription& subscription : subscriptions_) {
-        check_subscription(subscription, all_healed);
-    }
-    if (all_healed) {
-        count("cached keys checked", pages_compared_);
-        for (const std::string& what : stale_) {
-            violate(what);
-        }
-    }
-}
-
-void Listeners::check_subscription(const Subscription& subscription, bool all_healed) {
-    const auto complain = [&](std::size_t number, std::string_view what) {
-        violate(fmt::format("subscription of {} ms: message {} {}", subscription.confirmed / 1ms,
-                            number, what));
-    };
-    std::set<std::size_t> heard;
-    const auto expect_all_before = [&](time::Duration moment) {
-        for (std::size_t number = 0; number < messages_.size(); ++number) {
-            const Message& message = messages_[number];
-            if (message.outcome == Outcome::kAnswered && message.sent > subscription.confirmed &&
-                message.answered < moment && heard.insert(number).second) {
-                complain(number, "is missing or late");
-            }
-        }
-    };
-    for (const std::size_t number : subscription.heard) {
-        if (number >= messages_.size() || messages_[number].outcome == Outcome::kRefused) {
-            complain(number, "arrived, but was refused or never sent");
-            continue;
-        }
-        expect_all_before(messages_[number].sent);
-        if (!heard.insert(number).second) {
-            complain(number, "arrived twice or late");
-        }
-    }
-    if (all_healed && subscription.has_lasted) {
-        expect_all_before(time::Duration::max());
-    }
-    count("messages checked", subscription.heard.size());
-}
 
 }  // namespace
 

@@ -85,149 +85,144 @@ private:
         Words tokens;                    // Together they cover all that the owner has seen.
     };
 
-    Task<void> own(World& world);
-    Task<void> write(World& world, std::span<RespClient> clients, Property& property);
+    Task<void> own(World& world) {
+        base::Rng& rng = world.rng();
+        std::deque<Property>& mine = properties_[world.node()];
+        std::array clients{RespClient(world), RespClient(world)};
+        for (; !bed_.is_quiet(); co_await pause(world, kOwnerPause)) {
+            if (mine.empty() || mine.back().possible.size() > 1) {
+                const std::string tag = to_string(world.node()) + "." + std::to_string(mine.size());
+                mine.push_back({.tag = "{owner" + tag + "}", .possible = {{}}, .tokens = {}});
+            }
+            Property& property = mine.back();
+            const std::size_t which = rng.below(clients.size());
+            RespClient& client = clients.at(which);
+            if (!client.is_connected() || rng.below(kMovesEvery) == 0) {
+                co_await connect(client, rng.next(), {{"CONSISTENCY", "session"}});
+            } else if (rng.below(3) == 0) {
+                co_await read(client, property,
+                              {draw_read(property.possible[0], property.tag, rng)});
+            } else if (clients.at(1 - which).is_connected() && rng.below(4) == 0) {
+                co_await write(world, clients, property);
+            } else {
+                co_await write(world, {&client, 1}, property);
+            }
+        }
+        co_await until_settled(world);
+        world::Scope inspections(world.scheduler());
+        for (Property& property : mine) {
+            inspections.spawn("inspect", inspect(world, property));
+        }
+        co_await inspections.join();
+    }
+
+    // All clients send the same write at once, so their order does not matter. The leader then
+    // evaluates one write while the other is not yet durable.
+    Task<void> write(World& world, std::span<RespClient> clients, Property& property) {
+        std::deque<TypeModel>& possible = property.possible;
+        const std::vector<Words> commands = draw_write(possible[0], property.tag, world.rng());
+        std::vector<std::string> expected;
+        std::vector<std::string> answers;
+        std::size_t refused = 0;
+        world::Scope sending(world.scheduler());
+        for (RespClient& client : clients) {
+            expected.push_back(expected_of(commands, possible.emplace_back(possible.back())));
+            sending.spawn("send", send(client, commands, property, answers, refused));
+        }
+        co_await sending.join();
+        possible.resize(possible.size() - refused);
+        expected.resize(expected.size() - refused);
+        for (const std::string& answer : answers) {
+            possible.pop_front();
+            if (const auto found = std::ranges::find(expected, answer); found != expected.end()) {
+                expected.erase(found);
+            } else {
+                violate(complaint(commands[0], answer, expected[0]));
+            }
+            count(commands.size() > 1        ? "MULTIs modelled"
+                  : commands[0][0] == "EVAL" ? "scripts modelled"
+                                             : "writes modelled");
+        }
+    }
+
+    // Without its token a write counts as unknown, because a later read need not show it.
     Task<void> send(RespClient& client, std::vector<Words> commands, Property& property,
-                    std::vector<std::string>& answers, std::size_t& refused);
-    Task<bool> read(RespClient& client, Property& property, std::vector<Words> reads);
-    Task<void> inspect(World& world, Property& property);
+                    std::vector<std::string>& answers, std::size_t& refused) {
+        std::vector<Words> requests = commands;
+        if (commands.size() > 1) {
+            requests.insert(requests.begin(), {"MULTI"});
+            requests.push_back({"EXEC"});
+        }
+        requests.push_back({"SESSION"});
+        const Replies replies = co_await ask(client, std::move(requests));
+        const auto& reply = replies[replies.size() - 2];
+        if (outcome_of(reply) == Outcome::kRefused) {
+            ++refused;
+        } else if (outcome_of(reply) == Outcome::kAnswered && replies.back()) {
+            property.tokens.push_back(replies.back()->text);
+            answers.push_back(answer_of(commands, value_of(reply)));
+        }
+    }
+
+    // Returns whether all reads were checked.
+    Task<bool> read(RespClient& client, Property& property, std::vector<Words> reads) {
+        std::vector<Words> requests;
+        for (const std::string& token : property.tokens) {
+            requests.push_back({"SESSION", token});
+        }
+        const std::size_t first = requests.size();
+        requests.insert(requests.end(), reads.begin(), reads.end());
+        requests.push_back({"SESSION"});
+        const Replies replies = co_await ask(client, requests);
+        for (std::size_t i = 0; i < requests.size(); ++i) {
+            if (requests[i][0] != "SESSION" || replies[i]) {
+                continue;
+            }
+            const std::string& why = replies[i].error().detail;
+            if (outcome_of(replies[i]) == Outcome::kAnswered &&
+                !why.contains("lies in the future")) {
+                violate("SESSION answered " + why);
+            }
+            co_return false;
+        }
+        property.tokens = {replies.back()->text};
+        std::size_t checked = 0;
+        for (std::size_t i = 0; i < reads.size(); ++i) {
+            if (outcome_of(replies[first + i]) != Outcome::kAnswered) {
+                continue;
+            }
+            ++checked;
+            const std::string answer = answer_of({reads[i]}, value_of(replies[first + i]));
+            const auto shown = std::ranges::find_if(property.possible, [&](TypeModel& model) {
+                return expected_of({reads[i]}, model) == answer;
+            });
+            if (shown == property.possible.end()) {
+                violate(complaint(reads[i], answer, expected_of({reads[i]}, property.possible[0])));
+            } else {
+                property.possible.erase(property.possible.begin(), shown);
+            }
+        }
+        count("reads modelled", checked);
+        co_return checked == reads.size();
+    }
+
+    Task<void> inspect(World& world, Property& property) {
+        std::set<Words> reads;
+        for (const TypeModel& model : property.possible) {
+            std::ranges::move(whole_reads(model, property.tag), std::inserter(reads, reads.end()));
+        }
+        const std::uint64_t first = world.rng().below(1000);
+        for (std::uint64_t server = first; server < first + kInspections; ++server) {
+            RespClient client(world);
+            if (co_await connect(client, server, {{"CONSISTENCY", "session"}}) &&
+                co_await read(client, property, {reads.begin(), reads.end()})) {
+                count("final states read");
+            }
+        }
+    }
 
     std::map<NodeId, std::deque<Property>> properties_;
 };
-
-Task<void> Owners::own(World& world) {
-    base::Rng& rng = world.rng();
-    std::deque<Property>& mine = properties_[world.node()];
-    std::array clients{RespClient(world), RespClient(world)};
-    for (; !bed_.is_quiet(); co_await pause(world, kOwnerPause)) {
-        if (mine.empty() || mine.back().possible.size() > 1) {
-            const std::string tag = to_string(world.node()) + "." + std::to_string(mine.size());
-            mine.push_back({.tag = "{owner" + tag + "}", .possible = {{}}, .tokens = {}});
-        }
-        Property& property = mine.back();
-        const std::size_t which = rng.below(clients.size());
-        RespClient& client = clients.at(which);
-        if (!client.is_connected() || rng.below(kMovesEvery) == 0) {
-            co_await connect(client, rng.next(), {{"CONSISTENCY", "session"}});
-        } else if (rng.below(3) == 0) {
-            co_await read(client, property, {draw_read(property.possible[0], property.tag, rng)});
-        } else if (clients.at(1 - which).is_connected() && rng.below(4) == 0) {
-            co_await write(world, clients, property);
-        } else {
-            co_await write(world, {&client, 1}, property);
-        }
-    }
-    co_await until_settled(world);
-    world::Scope inspections(world.scheduler());
-    for (Property& property : mine) {
-        inspections.spawn("inspect", inspect(world, property));
-    }
-    co_await inspections.join();
-}
-
-// All clients send the same write at once, so their order does not matter. The leader then
-// evaluates one write while the other is not yet durable.
-Task<void> Owners::write(World& world, std::span<RespClient> clients, Property& property) {
-    std::deque<TypeModel>& possible = property.possible;
-    const std::vector<Words> commands = draw_write(possible[0], property.tag, world.rng());
-    std::vector<std::string> expected;
-    std::vector<std::string> answers;
-    std::size_t refused = 0;
-    world::Scope sending(world.scheduler());
-    for (RespClient& client : clients) {
-        expected.push_back(expected_of(commands, possible.emplace_back(possible.back())));
-        sending.spawn("send", send(client, commands, property, answers, refused));
-    }
-    co_await sending.join();
-    possible.resize(possible.size() - refused);
-    expected.resize(expected.size() - refused);
-    for (const std::string& answer : answers) {
-        possible.pop_front();
-        if (const auto found = std::ranges::find(expected, answer); found != expected.end()) {
-            expected.erase(found);
-        } else {
-            violate(complaint(commands[0], answer, expected[0]));
-        }
-        count(commands.size() > 1        ? "MULTIs modelled"
-              : commands[0][0] == "EVAL" ? "scripts modelled"
-                                         : "writes modelled");
-    }
-}
-
-// Without its token a write counts as unknown, because a later read need not show it.
-Task<void> Owners::send(RespClient& client, std::vector<Words> commands, Property& property,
-                        std::vector<std::string>& answers, std::size_t& refused) {
-    std::vector<Words> requests = commands;
-    if (commands.size() > 1) {
-        requests.insert(requests.begin(), {"MULTI"});
-        requests.push_back({"EXEC"});
-    }
-    requests.push_back({"SESSION"});
-    const Replies replies = co_await ask(client, std::move(requests));
-    const auto& reply = replies[replies.size() - 2];
-    if (outcome_of(reply) == Outcome::kRefused) {
-        ++refused;
-    } else if (outcome_of(reply) == Outcome::kAnswered && replies.back()) {
-        property.tokens.push_back(replies.back()->text);
-        answers.push_back(answer_of(commands, value_of(reply)));
-    }
-}
-
-// Returns whether all reads were checked.
-Task<bool> Owners::read(RespClient& client, Property& property, std::vector<Words> reads) {
-    std::vector<Words> requests;
-    for (const std::string& token : property.tokens) {
-        requests.push_back({"SESSION", token});
-    }
-    const std::size_t first = requests.size();
-    requests.insert(requests.end(), reads.begin(), reads.end());
-    requests.push_back({"SESSION"});
-    const Replies replies = co_await ask(client, requests);
-    for (std::size_t i = 0; i < requests.size(); ++i) {
-        if (requests[i][0] != "SESSION" || replies[i]) {
-            continue;
-        }
-        const std::string& why = replies[i].error().detail;
-        if (outcome_of(replies[i]) == Outcome::kAnswered && !why.contains("lies in the future")) {
-            violate("SESSION answered " + why);
-        }
-        co_return false;
-    }
-    property.tokens = {replies.back()->text};
-    std::size_t checked = 0;
-    for (std::size_t i = 0; i < reads.size(); ++i) {
-        if (outcome_of(replies[first + i]) != Outcome::kAnswered) {
-            continue;
-        }
-        ++checked;
-        const std::string answer = answer_of({reads[i]}, value_of(replies[first + i]));
-        const auto shown = std::ranges::find_if(property.possible, [&](TypeModel& model) {
-            return expected_of({reads[i]}, model) == answer;
-        });
-        if (shown == property.possible.end()) {
-            violate(complaint(reads[i], answer, expected_of({reads[i]}, property.possible[0])));
-        } else {
-            property.possible.erase(property.possible.begin(), shown);
-        }
-    }
-    count("reads modelled", checked);
-    co_return checked == reads.size();
-}
-
-Task<void> Owners::inspect(World& world, Property& property) {
-    std::set<Words> reads;
-    for (const TypeModel& model : property.possible) {
-        std::ranges::move(whole_reads(model, property.tag), std::inserter(reads, reads.end()));
-    }
-    const std::uint64_t first = world.rng().below(1000);
-    for (std::uint64_t server = first; server < first + kInspections; ++server) {
-        RespClient client(world);
-        if (co_await connect(client, server, {{"CONSISTENCY", "session"}}) &&
-            co_await read(client, property, {reads.begin(), reads.end()})) {
-            count("final states read");
-        }
-    }
-}
 
 }  // namespace
 
