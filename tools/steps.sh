@@ -17,6 +17,7 @@ export ASAN_OPTIONS=${ASAN_OPTIONS:-malloc_context_size=6}
 STEPS=(
     "rules         | cores | house rules                                       |"
     "layout        | cores | clang-format                                      |"
+    "python        | cores | flake8                                            |"
     "npm           | fetch | Redis clients from npm                            |"
     "release       | cores | build the program                                 |"
     "tests         | cores | build the unit tests                              | release"
@@ -41,9 +42,8 @@ STEPS=(
     "page          | waits | the page in a browser, a region is cut and healed | release"
     "libraries     | waits | seven clients of Redis use real nodes             | release npm"
     "leader        | waits | a leader is killed, idle groups sleep             | release"
-    "upgrade       | waits | real nodes of a former program get this one       | release"
+    "upgrade       | waits | real nodes are upgraded one by one                | release"
     "tls           | waits | real nodes speak TLS, strangers are refused       | release"
-    "golden        | waits | data directories of all formats open              | release"
 )
 
 # What `./dev test --deep` adds. It also sets DEEP, with which the unit tests leave nothing out.
@@ -67,6 +67,7 @@ DEEP_STEPS=(
 
 step_rules() { tools/lint/tidy.py; }
 step_layout() { verb_fmt --check; }
+step_python() { flake8 tests tools; }
 step_fixtures() {
     configure lint
     tests/rules/run.py --counts "$COUNTS"
@@ -81,7 +82,7 @@ step_planted() { build release distkv_planted; }
 
 # The suites that simulate for minutes, or that look for planted bugs.
 DEEP_SUITES='*Long.*:*Bug.*:*Bugs.*:*Mutants.*'
-OS_TESTS='^(cli|gateway|os|wal|rocks_engine)_test$'
+OS_TESTS='^(cli|resp|http|os|wal|rocks_engine)_test$'
 run_unit_tests() {
     [[ ${DEEP:-} ]] || export GTEST_FILTER=-$DEEP_SUITES
     run_ctest release "$@"
@@ -219,8 +220,6 @@ bad_disks() {
 }
 step_bad_disks() { bad_disks 1; }
 step_bad_disks_3() { bad_disks 3; }
-
-step_golden() { tests/golden/golden.py open; }
 
 step_operations() {
     local greetings

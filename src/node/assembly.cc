@@ -4,13 +4,13 @@
 #include <iterator>
 #include <utility>
 
+#include "base/format.h"
 #include "clock/ceiling_file.h"
-#include "control/directory_machine.h"
-#include "control/hand_over.h"
-#include "control/planner.h"
+#include "control/reconcile/hand_over.h"
 #include "directory/branch.h"
-#include "gateway/http_planet.h"
+#include "http/routes/planet.h"
 #include "node/announcement.h"
+#include "node/assembly/per_reactor.h"
 #include "node/cluster_routes.h"
 #include "node/failover_routes.h"
 #include "node/hang_watch.h"
@@ -26,9 +26,6 @@
 #include "node/served_cluster.h"
 #include "node/served_regions.h"
 #include "node/traffic.h"
-#include "orphans/tend.h"
-#include "partition/entry.h"
-#include "replication/streams.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
 
@@ -37,143 +34,21 @@ namespace distkv::node {
 using base::GroupId;
 using base::NodeId;
 using base::Result;
-using multiraft::Host;
 using world::Task;
 using world::World;
 using namespace std::chrono_literals;
 
 namespace {
 
-// The lowest layer of a node, which also holds the state of its groups.
-struct Ground {
-    Ground(World& its_world, std::unique_ptr<storage::Engine> engine,
-           const AssemblyOptions& options)
-        : world(its_world),
-          level_known(options.enrolment.info.feature_level),
-          store(its_world, std::move(engine), options.tier_bytes, level_known),
-          copy(its_world),
-          addresses(its_world, copy),
-          switchboard(its_world),
-          calls(its_world, switchboard) {}
-
-    World& world;
-    std::uint64_t level_known;
-    partition::Store store;
-    control::DirectoryCopy copy;
-    control::AddressBook addresses;
-    const control::Probes* probes = nullptr;  // Set later, by heed().
-    world::Switchboard switchboard;
-    peer::Calls calls;
-    // Returns the latest stamp of that node that is believed.
-    std::function<time::Hlc(NodeId)> latest_from = [](NodeId) { return time::kHlcMax; };
-
-    [[nodiscard]] bool has_excuse(NodeId node, control::Excuse why) const {
-        return probes != nullptr && probes->excuses_of(node).has(why);
-    }
-
-    multiraft::HostServices services(clock::DurableClock& clock) {
-        return {
-            .address_of = [this](GroupId group,
-                                 raft::ReplicaId id) { return addresses.address_of(group, id); },
-            .make_machine = [this](GroupId group,
-                                   raft::ReplicaId) -> std::unique_ptr<multiraft::Machine> {
-                if (group == control::kDirectoryGroup) {
-                    return std::make_unique<control::DirectoryMachine>(world, "directory", copy,
-                                                                       level_known);
-                }
-                return std::make_unique<partition::StoreMachine>(store, group);
-            },
-            .has_room =
-                [this](GroupId group, world::Address at) {
-                    return !has_excuse(at.node, group == control::kDirectoryGroup
-                                                    ? control::Excuse::kDiskFull
-                                                    : control::Excuse::kNoRoom);
-                },
-            .is_essential =
-                [this](GroupId group, base::ByteView entry) {
-                    return !has_excuse(world.node(), control::Excuse::kDiskFull) &&
-                           (group == control::kDirectoryGroup || partition::is_steering(entry));
-                },
-            .close_time = [&clock] { return clock.stamp_now().value_or(time::Hlc{}); },
-            .ceiling_max = [this](world::Address from) { return latest_from(from.node); },
-            .fell_silent = [this](world::Address there) { calls.give_up(there); }};
-    }
-
-    coordinator::Coordinator::Parts coordinator_parts(Host& host, partition::Partitions& partitions,
-                                                      clock::DurableClock& clock,
-                                                      double distance_share) {
-        return {.world = world,
-                .calls = calls,
-                .host = host,
-                .partitions = partitions,
-                .clock = clock,
-                .directory = [this]() -> const directory::State& { return copy.state(); },
-                .distance_share = distance_share};
-    }
-
-    partition::PartitionOptions partition_options() {
-        return {.latest_from = [this](NodeId node) { return latest_from(node); },
-                .feature_level = [this] { return std::min(level_known, copy.feature_level()); },
-                .notified =
-                    [this] {
-                        return copy.state().contents().settings.text_of(model::kNotifiedSetting);
-                    },
-                .directory_permits =
-                    [this](GroupId home, std::uint64_t epoch) {
-                        return !switchboard.is_deaf() &&
-                               copy.permits(home, epoch, world.mono_now());
-                    }};
-    }
-
-    replication::Parts stream_parts(Host& host, partition::Partitions& partitions,
-                                    const clock::DurableClock& clock) {
-        return {.world = world,
-                .calls = calls,
-                .host = host,
-                .store = store,
-                .partitions = partitions,
-                .clock = clock,
-                .directory = [this]() -> const directory::State& { return copy.state(); },
-                .leader_of = [this](GroupId group) { return probes->leader_of(group); }};
-    }
-
-    RegionWatch::Parts watch_parts(Host& host, const partition::Partitions& partitions,
-                                   const replication::Streams& streams,
-                                   const control::Failovers& failovers) {
-        return {.world = world,
-                .calls = calls,
-                .host = host,
-                .store = store,
-                .partitions = partitions,
-                .streams = streams,
-                .copy = copy,
-                .probes = *probes,
-                .failovers = failovers};
-    }
-
-    void connect(Host& host) {
-        calls.set_detour([&host](world::Address silent) { return host.detour_to(silent); });
-        switchboard.connect(world::FrameFormat::kGroups,
-                            [&host](const world::Frame& frame) { host.receive(frame); });
-    }
-
-    // The probes decide whose stamps are believed, and which groups have room.
-    void heed(const control::Probes& said, partition::Partitions& partitions) {
-        probes = &said;
-        latest_from = [&said](NodeId node) { return said.clocks().latest_from(node); };
-        partitions.writes.set_room([&](GroupId group) { return said.has_room(group, addresses); });
-    }
-};
-
-// Returns text like ", and it does not hear node 2 (10.0.0.2:7400)": operators check that first.
+// Returns text like ", and it cannot reach node 2 (10.0.0.2:7400)": operators check that first.
 std::string unheard(const Running& running) {
     std::string names;
     std::string here;
     for (const control::Seat& seat : running.directory.addresses().seats()) {
         if (seat.node == running.world.node()) {
-            here = "; others look for this one at " + seat.endpoint;
+            here = "; peers expect this node at " + seat.endpoint;
         } else if (!running.probes.is_up(seat.node)) {
-            names += (names.empty() ? ", and it does not hear node " : ", node ") +
+            names += (names.empty() ? ", and it cannot reach node " : ", node ") +
                      to_string(seat.node) + " (" + seat.endpoint + ")";
         }
     }
@@ -186,7 +61,7 @@ std::string waits_for(const Running& running) {
     const directory::State& directory = running.directory.state();
     const directory::Member* const member = directory.find(running.world.node());
     if (running.clock.asks()) {
-        return "it has not compared its clock with those of enough other nodes yet";
+        return "it has not checked its clock against enough peers yet";
     }
     if (member == nullptr) {
         return "this node does not know its cluster yet" + unheard(running);
@@ -200,12 +75,12 @@ std::string waits_for(const Running& running) {
         }
         const NodeId leader = running.probes.leader_of(group);
         if (leader == NodeId{}) {
-            return "nobody is known to lead partition " + to_string(group) + unheard(running);
+            return fmt::format("partition {} has no known leader{}", group, unheard(running));
         }
         const partition::StoreMachine* const here = running.store.find(group);
         if (leader == running.world.node() &&
             (here == nullptr || !here->now().state.is_decided())) {
-            return "partition " + to_string(group) + " is only beginning";
+            return "partition " + to_string(group) + " is still starting";
         }
     }
     return "";
@@ -214,15 +89,17 @@ std::string waits_for(const Running& running) {
 // Returns a warning for the operator about the clock or the network; empty if all is well.
 std::string warning(const Running& running) {
     if (const auto error = running.probes.clocks().own_error()) {
-        return "the clock of this node is off by " + time::to_text(*error) +
-               ": it goes by that of the others, who lead instead where they can";
+        return fmt::format(
+            "the clock of this node is off by {}: it uses the cluster's time, and other nodes lead "
+            "where they can",
+            time::to_text(*error));
     }
     const std::vector<GroupId> here = running.host.groups();
     const auto leaderless = std::ranges::count_if(
         here, [&](GroupId group) { return running.probes.leader_of(group) == NodeId{}; });
     return leaderless == 0 ? ""
-                           : std::to_string(leaderless) + " of the " + std::to_string(here.size()) +
-                                 " groups with a replica here have no leader" + unheard(running);
+                           : fmt::format("{} of the {} groups on this node have no leader{}",
+                                         leaderless, here.size(), unheard(running));
 }
 
 Task<void> enrol(Running& running, control::EnrolmentOptions options, Result<void>& outcome) {
@@ -242,7 +119,7 @@ public:
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes),
           checks_(running.world, running.directory.copy(), running.probes, watch),
           resp_(running.service, options.resp),
-          cluster_(running.service, options.cluster, gateway::Clients::kWhoChooseNodes),
+          cluster_(running.service, options.cluster, resp::Clients::kWhoChooseNodes),
           http_(running.service, options.http,
                 {.waits_for = [this] { return why_unhealthy(); },
                  .warning = [&running] { return warning(running); },
@@ -291,9 +168,9 @@ private:
         return trouble.empty() ? waits_for() : trouble;
     }
 
-    std::vector<gateway::HttpRoute> routes(Running& running, gateway::Regions& regions,
-                                           RegionWatch& watch, const AssemblyOptions& options) {
-        auto all = gateway::planet_routes(running.service, regions);
+    std::vector<http::HttpRoute> routes(Running& running, service::Regions& regions,
+                                        RegionWatch& watch, const AssemblyOptions& options) {
+        auto all = http::planet_routes(running.service, regions);
         const ClusterChange change(running.world, running.directory);
         std::ranges::move(cluster_routes(change, running.directory, running.probes),
                           std::back_inserter(all));
@@ -322,9 +199,9 @@ private:
     ServedRegions regions_;
     HealthChecks checks_;
     bool has_served_ = false;
-    gateway::RespServer resp_;
-    gateway::RespServer cluster_;
-    gateway::HttpServer http_;
+    resp::RespServer resp_;
+    resp::RespServer cluster_;
+    http::HttpServer http_;
 };
 
 // Clients that can move do so first. Leaderships move next, so that clients of other nodes need not
@@ -339,19 +216,19 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Durat
     }
     const auto how_far = [&running](GroupId group, raft::ReplicaId replica) {
         const auto at = running.directory.addresses().address_of(group, replica);
-        return at && !running.probes.excuses_of(at->node).has(control::Excuse::kLeaves)
+        return at && !running.probes.conditions_of(at->node).has(control::Condition::kStopping)
                    ? std::optional(running.host.round_trip(*at))
                    : std::nullopt;
     };
     world.log().info("leaving", {{"node", world.node()}});
-    running.probes.excuse(control::Excuse::kLeaves, true);
+    running.probes.set_condition(control::Condition::kStopping, true);
     co_await redirect_clients_before_stop(running);
     const time::MonoTime due = world.mono_now() + farewell;
     co_await control::hand_over(world, running.host, how_far, std::min(due, world.mono_now() + 1s));
     co_await front.stop();
     const auto flushed =
         co_await world::with_deadline(world.scheduler(), due, running.store.flush());
-    // A node that had not heard of the excuse may have handed a leadership back.
+    // A node that had not heard that this one stops may have handed a leadership back.
     const std::size_t led = co_await control::hand_over(world, running.host, how_far, due);
     static_cast<void>(co_await world::with_deadline(
         world.scheduler(), std::min(due, world.mono_now() + 1s), calls.finish()));
@@ -361,33 +238,17 @@ Task<void> leave(Running& running, peer::Calls& calls, Front& front, time::Durat
     running.host.end();
 }
 
-void tend(world::Scope& actors, Running& running) {
-    actors.spawn("probes", running.probes.run(running.directory));
-    actors.spawn("permission", running.directory.keep_current());
-    actors.spawn("failovers", running.failovers.run());
-    actors.spawn("room", running.room.run());
-    actors.spawn("streams", running.streams.run());
-    actors.spawn("auditor", running.auditor.run());
-    actors.spawn("orphans", orphans::tend(orphan_parts(running)));
-    actors.spawn("reap", running.partitions.upkeep.reap());
-    actors.spawn("trim", running.partitions.upkeep.trim());
-    actors.spawn("sum_up", running.partitions.upkeep.sum_up());
-}
-
 // Lets other nodes lead while this one is short of room, and publishes its disk use.
 void tell_room(Running& running, Room now) {
-    running.probes.excuse(control::Excuse::kNoRoom, now != Room::kEnough);
-    running.probes.excuse(control::Excuse::kDiskFull,
-                          now == Room::kNone && running.room.free_bytes() < kSteeringBytesMin);
+    running.probes.set_condition(control::Condition::kDiskLow, now != Room::kEnough);
+    running.probes.set_condition(
+        control::Condition::kDiskFull,
+        now == Room::kNone && running.room.free_bytes() < kSteeringBytesMin);
     running.host.set_room(now != Room::kNone);
     running.probes.gossip().set_disk(
         {.used_bytes = running.store.engine().stats().disk_bytes + running.host.log().bytes(),
          .free_bytes = running.room.free_bytes(),
          .is_short = now != Room::kEnough});
-}
-
-control::FollowerPlaces places_in(const replication::Streams& streams) {
-    return [&streams](GroupId follower) { return streams.progress_of(follower); };
 }
 
 Task<void> accompany(Running& running, const Companion& companion) {
@@ -402,38 +263,35 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     clock::DurableClock clock(world, std::move(file), floor, options.leap_believed);
     co_await clock.catch_up();
     clock.ask_first();
-    Ground ground(world, CO_TRY(co_await options.open_engine(world)), options);
-    ground.addresses.learn(options.contacts);
+    Bulletin bulletin(world);
+    auto engine = CO_TRY(co_await options.open_engine(world));
+    ReactorStorage storage{world, clock, bulletin, {world, std::move(engine), options.tier_bytes}};
+    bulletin.addresses.learn(options.contacts);
     options.host.ends_with_world = false;
-    const auto host = CO_TRY(co_await Host::open(world, options.host, ground.services(clock)));
-    ground.connect(*host);
+    CO_TRY(co_await storage.open(options));
+    ControlPlane plane(bulletin, storage);
+    ReactorServices services(storage, plane, options);
 
-    partition::Partitions partitions(world, *host, ground.store, clock, ground.partition_options());
-    control::Probes probes(world, *host, partitions, clock, ground.calls, ground.addresses);
-    ground.heed(probes, partitions);
-    control::DirectoryClient directory(
-        world, *host, ground.calls, clock, ground.copy, ground.addresses,
-        [&probes](NodeId from, const control::Probe& probe) { probes.take(from, probe); });
-    replication::Streams streams(ground.stream_parts(*host, partitions, clock));
-    control::Reconciler reconciler(world, *host, ground.store, partitions, directory, probes, clock,
-                                   places_in(streams), std::move(options.watch));
-    control::Planner planner(world, *host, directory, probes);
-    control::Failovers failovers(
-        {world, *host, ground.calls, clock, partitions, directory, probes});
-    control::Auditor auditor(world, *host, ground.calls, partitions, directory,
-                             options.audit_every);
-    coordinator::Coordinator coordinator(
-        ground.coordinator_parts(*host, partitions, clock, options.distance_share));
-
-    RegionWatch watch(ground.watch_parts(*host, partitions, streams, failovers));
-    ServedCluster served(world, clock, coordinator, directory, probes,
-                         Databases(world, clock, directory, probes));
-    gateway::Service service(world, served);
+    RegionWatch watch({world, storage.calls, *storage.host, storage.store, *storage.partitions,
+                       services.replicator, bulletin.copy, plane.probes, plane.failovers});
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
-    Running running{world,  clock,   ground.store, *host,   partitions,  directory,
-                    probes, auditor, failovers,    streams, coordinator, service,
-                    served, room,    ground.calls, {}};
+    Running running{world,
+                    clock,
+                    storage.store,
+                    *storage.host,
+                    *storage.partitions,
+                    plane.directory,
+                    plane.probes,
+                    services.auditor,
+                    plane.failovers,
+                    services.replicator,
+                    services.coordinator,
+                    services.service,
+                    services.served,
+                    room,
+                    storage.calls,
+                    {}};
     tell = [&running](Room now) { tell_room(running, now); };
     Front front(running, watch, options);
     CO_TRY(co_await front.start());
@@ -443,24 +301,25 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     }
 
     Result<void> enrolled;
-    const peer::Calls::Serving serving(ground.calls);
+    const peer::Calls::Serving serving(storage.calls);
     world::Scope actors(world.scheduler());
     actors.spawn("clock", clock.keep());
-    actors.spawn("frames", ground.switchboard.run());
-    actors.spawn("hangs", watch_for_hangs(running, ground.switchboard));
+    actors.spawn("frames", storage.switchboard.run());
+    actors.spawn("hangs", watch_for_hangs(running, storage.switchboard));
     actors.spawn(
         "announcement",
         announce(world, [&front] { return front.waits_for(); }, options.enrolment.info.endpoints));
     actors.spawn("enrolment", enrol(running, std::move(options.enrolment), enrolled));
-    actors.spawn("meeting", find_others(world, directory, std::move(options.meeting)));
-    actors.spawn("reconciler", reconciler.run());
-    actors.spawn("planner", planner.run());
-    tend(actors, running);
-    actors.spawn("leave", leave(running, ground.calls, front, options.farewell));
+    actors.spawn("meeting", find_others(world, plane.directory, std::move(options.meeting)));
+    actors.spawn("reconciler", services.reconciler.run());
+    plane.start(actors);
+    actors.spawn("room", room.run());
+    services.start(actors, running);
+    actors.spawn("leave", leave(running, storage.calls, front, options.farewell));
     if (companion) {
         actors.spawn("companion", accompany(running, companion));
     }
-    CO_TRY(co_await host->run());
+    CO_TRY(co_await storage.host->run());
     co_return enrolled;
 }
 

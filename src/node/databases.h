@@ -1,4 +1,4 @@
-// The databases of gateway/database.h: which keyspaces they are, and how they are created.
+// The databases of service/database.h: which keyspaces they are, and how they are created.
 //
 // A client that has selected one holds a stand-in for the id of its keyspace: the keyspace may not
 // exist yet, and a dropped one comes back under another id. Each request looks it up again.
@@ -10,7 +10,7 @@
 
 #include "clock/durable_clock.h"
 #include "control/directory_client.h"
-#include "control/probes.h"
+#include "control/probes/probes.h"
 #include "model/request.h"
 #include "time/budget.h"
 

@@ -62,9 +62,9 @@ def expect_refusal(founder):
 
 def expect_own_copy(new, others):
     """Waits until the cluster is whole. Then the new node must answer without the others."""
+    check = "/v1/bdbs/1/availability?extend_check=lag&availability_lag_tolerance_ms=1000"
     wait("the region's copy is rebuilt",
-         lambda: status(new).get("healthy") and http(new.http, "/v1/bdbs/1/availability?extend_check=lag"
-                                                "&availability_lag_tolerance_ms=1000")[0] == 200)
+         lambda: status(new).get("healthy") and http(new.http, check)[0] == 200)
     for node in others:
         node.kill()
     expect("the region has the key",
@@ -78,8 +78,10 @@ def region_dies_in_turn():
             node.kill()
             time.sleep(0.5)  # This gap is the fault.
         living = {1, 2, 3, 7, 8, 9}
+        # The leader shows the new voters first. Until the others have them, the old ones count too.
         wait("living nodes replace a dead voter",
-             lambda: len(voters(asked)) == 5 and len(voters(asked) & living) == 4)
+             lambda: all(len(each) == 5 and len(each & living) == 4
+                         for each in (voters(node) for node in nodes if node.number in living)))
         expect("the region is available", http(asked.http, "/v1/bdbs/1/availability")[0] == 200)
         expect("no recovery is advised", "recover" not in status(asked)["verdict"])
         nodes[0].kill()  # Most likely it leads the directory.
@@ -110,7 +112,10 @@ def founder_loses_its_disk_while_all_are_down():
         founder.wait_until_ready()  # Nothing tells this from a first start.
         for node in others:
             node.start()
-        said = lambda: founder.log.read_text().count("second_cluster_not_served")
+
+        def said():
+            return founder.log.read_text().count("second_cluster_not_served")
+
         wait("the second cluster stops serving", lambda: said() == 1)
         expect("it is not healthy", not founder.is_ready())
         founder.kill()

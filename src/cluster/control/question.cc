@@ -14,46 +14,42 @@ using base::Result;
 namespace {
 
 // Which clock fields a reply has.
-enum class Told : std::uint8_t { kNothing = 0, kWall = 1, kOtherTime = 2 };
+enum class ClockFields : std::uint8_t { kNothing = 0, kWall = 1, kOtherTime = 2 };
 
-Told told_of(const std::optional<ClockFacts>& clocks) {
+ClockFields clock_fields_of(const std::optional<ClockFacts>& clocks) {
     if (!clocks) {
-        return Told::kNothing;
+        return ClockFields::kNothing;
     }
     const bool by_wall =
         clocks->goes_by == time::Duration{} && clocks->standing == time::Standing::kAgreed;
-    return by_wall ? Told::kWall : Told::kOtherTime;
+    return by_wall ? ClockFields::kWall : ClockFields::kOtherTime;
 }
 
 }  // namespace
 
-void fields(auto& f, Like<Submit> auto& submit, std::uint8_t /*version*/) {
+void fields(auto& f, Like<Submit> auto& submit) {
     f.tail(submit.command, [](base::ByteView bytes) { return directory::decode_command(bytes); });
 }
 
-void fields(auto& f, Like<Probe> auto& probe, std::uint8_t version) {
+void fields(auto& f, Like<Probe> auto& probe) {
     f(probe.revision);
     f.list(probe.leads, base::limits::kGroupsMax, "group",
            [](auto& f, auto& led) { f(led.group, led.requests_per_s); });
     f.check(std::ranges::adjacent_find(probe.leads, std::greater_equal(), &Led::group) ==
                 probe.leads.end(),
             "groups are out of order");
-    if (version == 2) {
-        f.number(probe.excuses);
-        f.check(probe.excuses.any(), "a probe of version 2 has no excuse");
-    }
+    f.number(probe.conditions);
 }
 
 void fields(auto& f, Like<Question> auto& question) {
-    const auto* const probe = std::get_if<Probe>(&question);
-    const std::uint8_t version = f.version(probe != nullptr && probe->excuses.any() ? 2 : 1, 2);
-    f.variant(question, 1, "kind of question", base::fields_with(version));
+    f.version(1);
+    f.variant(question, 1, "kind of question");
 }
 
 // Does not check that the readings are plausible: time/offset.h judges that.
-void fields(auto& f, Like<ClockFacts> auto& clocks, Told told) {
+void fields(auto& f, Like<ClockFacts> auto& clocks, ClockFields which) {
     f.fixed(clocks.incarnation, clocks.reading.mono, clocks.reading.wall, clocks.reading.apart);
-    if (told == Told::kOtherTime) {
+    if (which == ClockFields::kOtherTime) {
         f.fixed(clocks.goes_by);
         f.choice(clocks.standing, time::Standing::kAgreed, "standing of the clock");
     }
@@ -68,10 +64,10 @@ void fields(auto& f, Like<Reply> auto& reply) {
         f(seat.node, seat.replica);
         f.bytes(seat.endpoint, directory::kEndpointBytesMax);
     });
-    Told told = told_of(reply.clocks);
-    f.choice(told, Told::kOtherTime, "clocks");
-    if (told != Told::kNothing) {
-        fields(f, f.present(reply.clocks), told);
+    ClockFields which = clock_fields_of(reply.clocks);
+    f.choice(which, ClockFields::kOtherTime, "clocks");
+    if (which != ClockFields::kNothing) {
+        fields(f, f.present(reply.clocks), which);
     }
 }
 

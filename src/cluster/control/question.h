@@ -1,14 +1,14 @@
 // What nodes ask each other about the directory, over peer::Calls (Service::kDirectory).
 //
 // A question:
-//     byte    version, 1 or 2
+//     byte    version, 1
 //     byte    1: a command for the leader
 //       the command (directory/command.h): the rest
-//     byte    2: a periodic probe to all nodes (version 2 when the sender has excuses)
+//     byte    2: a periodic probe to all nodes
 //       varint revision of the copy that the sender has
 //       varint count, then of each group that it leads, ascending:
 //              varint group, varint requests a second
-//       varint excuses (excuse.h), in version 2 alone
+//       varint conditions (probes/conditions.h)
 // A reply:
 //     byte    version, 1
 //     varint  node to be asked instead; 0: this is the answer
@@ -30,7 +30,7 @@
 #include "base/bytes.h"
 #include "base/id.h"
 #include "base/result.h"
-#include "control/excuse.h"
+#include "control/probes/conditions.h"
 #include "directory/command.h"
 #include "time/agreed_time.h"
 
@@ -61,7 +61,7 @@ struct Led {
 struct Probe {
     std::uint64_t revision = 0;
     std::vector<Led> leads;
-    Excuses excuses = {};
+    Conditions conditions = {};
     bool operator==(const Probe&) const = default;
 };
 using Question = std::variant<Submit, Probe>;

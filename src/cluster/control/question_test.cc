@@ -11,7 +11,7 @@ using base::Bytes;
 
 const Question kSubmit = Submit{directory::Activate{directory::NodeId{3}}};
 const Question kProbe = Probe{.revision = 300, .leads = {{{1}, 300}, {{7}, 0}}};
-const Question kExcused = Probe{.revision = 1, .leads = {}, .excuses = Excuses(1)};
+const Question kExcused = Probe{.revision = 1, .leads = {}, .conditions = Conditions(1)};
 const Reply kReply{.ask_instead = {2},
                    .answer = {.changed = true, .node = {3}, .replica = {9}, .number = 5},
                    .seats = {{.node = {2}, .replica = {4}, .endpoint = "a:1"}},
@@ -22,8 +22,8 @@ const Reply kReply{.ask_instead = {2},
 
 TEST(ControlQuestion, GoldenBytes) {
     EXPECT_EQ(encode(kSubmit), Bytes("\x01\x01\x01\x05\x03", 5));
-    EXPECT_EQ(encode(kProbe), Bytes("\x01\x02\xac\x02\x02\x01\xac\x02\x07\0", 10));
-    EXPECT_EQ(encode(kExcused), Bytes("\x02\x02\x01\x00\x01", 5));
+    EXPECT_EQ(encode(kProbe), Bytes("\x01\x02\xac\x02\x02\x01\xac\x02\x07\0\0", 11));
+    EXPECT_EQ(encode(kExcused), Bytes("\x01\x02\x01\x00\x01", 5));
     EXPECT_EQ(encode(kReply), Bytes("\x01\x02\x01\x03\0\x09\x05\x01\x02\x04\x03", 11) + "a:1" +
                                   Bytes("\x01\x01\0\0\0\0\0\0\0\x02\0\0\0\0\0\0\0"
                                         "\x03\0\0\0\0\0\0\0\x04\0\0\0\0\0\0\0",

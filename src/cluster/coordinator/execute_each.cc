@@ -77,8 +77,8 @@ struct Coordinator::Batch {
 
     [[nodiscard]] bool writes_here(const Part& part) const {
         const multiraft::GroupView* const group = owner.parts_.host.find(part.route().group);
-        return group != nullptr && group->leads && owner.has_feature_level_2() &&
-               context.explanation == nullptr && context.certificate == nullptr &&
+        return group != nullptr && group->leads && context.explanation == nullptr &&
+               context.certificate == nullptr &&
                std::ranges::any_of(part.places, [this](const Place& one) {
                    return model::writes(ops[one.op].action);
                });
@@ -174,7 +174,7 @@ Task<std::vector<Result<Done>>> Coordinator::execute_each(model::Context context
         const base::GroupId group = part.route().group;
         const Result<void> written = co_await world::with_deadline(
             parts_.world.scheduler(),
-            std::min(began + patience_for(group), batch.context.budget.deadline()),
+            std::min(began + timeout_for(group), batch.context.budget.deadline()),
             parts_.partitions.writes.await_write(group, batch.context, *part.pending));
         if (written) {
             retries_.succeeded();

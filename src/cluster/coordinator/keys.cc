@@ -43,13 +43,9 @@ Result<std::vector<model::SlotRange>> Coordinator::partitions_of(model::Keyspace
 }
 
 Task<Result<ScanPage>> Coordinator::scan_partition(model::Scan scan) {
-    if (!has_feature_level_2()) {  // An older program knows only strong scans of full pages.
-        scan.context.level = model::Level::kStrong;
-        scan.bytes_max = model::kScanBytesMax;
-    }
     const SlotId slot = scan.from.slot();
     const time::Budget budget = scan.context.budget;
-    co_return std::get<ScanPage>(CO_TRY(co_await keep_trying(slot, std::move(scan), budget)));
+    co_return answer_to<model::Scan>(co_await keep_trying(slot, std::move(scan), budget));
 }
 
 // Asks at all places at once, and joins the pages in order, while each reaches the end of its
@@ -94,7 +90,7 @@ Task<Result<ScanPage>> Coordinator::scan(model::Context context, ScanPlace from,
                                          std::uint64_t keys_min) {
     CHECK(keys_min > 0);  // So a scan always advances.
     if (from.slot().value >= model::kSlots) {
-        co_return base::fail(Errc::kInvalid, "no walk through keys comes to that place");
+        co_return base::fail(Errc::kInvalid, "invalid cursor");
     }
     std::vector<ScanPlace> later;
     for (const model::SlotRange slots : CO_TRY(partitions_of(context.keyspace))) {
@@ -177,9 +173,8 @@ Task<Result<std::uint64_t>> Coordinator::count_keys_of(base::GroupId group, time
         .policy_version = parts_.directory().find(branch->keyspace)->policy_version,
         .from = ScanPlace::at(branch->slots.from),
         .keys_min = 0};
-    co_return std::get<ScanPage>(
-        CO_TRY(co_await attempt(likely_leader(group), group, scan, budget)))
-        .keys_there;
+    Result<Answered> page = co_await attempt(likely_leader(group), group, scan, budget);
+    co_return CO_TRY(answer_to<model::Scan>(std::move(page))).keys_there;
 }
 
 Task<Result<model::KeyCount>> Coordinator::count_keys(model::Context context) {
@@ -210,7 +205,7 @@ Task<Result<time::Hlc>> Coordinator::clear(model::Context context) {
     };
     const Result<void> all = co_await in_each_partition(context.keyspace, clear_one);
     if (!all && any) {
-        co_return base::fail(Errc::kUnknown, "some keys have gone; " + all.error().detail);
+        co_return base::fail(Errc::kUnknown, "some keys were deleted; " + all.error().detail);
     }
     CO_TRY(all);
     co_return last;

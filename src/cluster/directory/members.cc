@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "directory/check.h"
 #include "directory/state.h"
 #include "directory/words.h"
@@ -22,30 +23,23 @@ base::Result<void> check_bootstrap(const Bootstrap& command) {
                     "cluster and region need names of 1 to 64 letters a-z, digits, '_-.'");
     }
     if (const std::string wrong = check_info(command.info); !wrong.empty()) {
-        return fail(Errc::kInvalid, "the first node cannot be as it says: " + wrong);
+        return fail(Errc::kInvalid, "the first node is invalid: " + wrong);
     }
     if (command.info.weight == 0) {
         return fail(Errc::kInvalid,
                     "the first node holds the first keyspace: its weight cannot be 0");
     }
     if (command.feature_level > command.info.feature_level) {
-        return fail(Errc::kInvalid, "feature level " + std::to_string(command.feature_level) +
-                                        " is more than the first node's software knows (" +
-                                        std::to_string(command.info.feature_level) + ")");
+        return fail(
+            Errc::kInvalid,
+            fmt::format("feature level {} is more than the first node's software knows ({})",
+                        command.feature_level, command.info.feature_level));
     }
     if (!std::has_single_bit(command.partitions) || command.partitions > kPartitionsMax) {
         return fail(Errc::kInvalid, "a number of partitions must be a power of two up to 8192");
     }
     if (command.replication_factor < 1 || command.replication_factor > kReplicationFactorMax) {
         return fail(Errc::kInvalid, "a replication factor must be 1 to 7");
-    }
-    return {};
-}
-
-// Programs of level 1 refuse weight 0, and all copies of the directory must decide alike.
-base::Result<void> check_weight(const MemberInfo& info, const Cluster& cluster) {
-    if (info.weight == 0 && cluster.feature_level < 2) {
-        return fail(Errc::kInvalid, "weight 0 needs feature level 2: upgrade all nodes first");
     }
     return {};
 }
@@ -60,7 +54,7 @@ base::Result<Answer> State::run(const Bootstrap& command) {
             return Answer{.node = NodeId{1}, .keyspace = KeyspaceId{1}};
         }
         return fail(Errc::kInvalid, "cluster '" + cluster().name +
-                                        "' is here already: join it, or start from empty "
+                                        "' already exists: join it, or start from empty "
                                         "data directories");
     }
     TRY(check_bootstrap(command));
@@ -94,9 +88,9 @@ base::Result<Answer> State::run(const SetFeatureLevel& command) {
     }
     for (const auto& [node, member] : contents_.members) {
         if (!member.is_removed() && member.info.feature_level < command.level) {
-            return fail(Errc::kInvalid, "node " + to_string(node) + " knows only feature level " +
-                                            std::to_string(member.info.feature_level) +
-                                            ": upgrade it first");
+            return fail(Errc::kInvalid,
+                        fmt::format("node {} knows only feature level {}: upgrade it first", node,
+                                    member.info.feature_level));
         }
     }
     const bool changed =
@@ -109,15 +103,15 @@ base::Result<void> State::check_joiner(const Join& command) const {
         return fail(Errc::kInvalid, "a data directory needs an id that is not zero");
     }
     if (const std::string wrong = check_info(command.info); !wrong.empty()) {
-        return fail(Errc::kInvalid, "the node cannot be as it says: " + wrong);
+        return fail(Errc::kInvalid, "the node is invalid: " + wrong);
     }
     if (command.info.feature_level < cluster().feature_level) {
-        return fail(Errc::kInvalid,
-                    "the cluster is at feature level " + std::to_string(cluster().feature_level) +
-                        ", the node's software knows only " +
-                        std::to_string(command.info.feature_level) + ": upgrade it");
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "the cluster is at feature level {}, the node's software knows only {}: upgrade it",
+                cluster().feature_level, command.info.feature_level));
     }
-    TRY(check_weight(command.info, cluster()));
     const auto nodes = std::ranges::count_if(
         contents_.members, [](const auto& at) { return !at.second.is_removed(); });
     if (static_cast<std::size_t>(nodes) >= kNodesMax) {
@@ -171,22 +165,24 @@ base::Result<Member*> State::member_at(NodeId node) {
 base::Result<Answer> State::run(const UpdateMember& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.incarnation != command.incarnation) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " has another data directory: whoever lost his must join "
-                                        "as a new node");
+        return fail(
+            Errc::kInvalid,
+            "node " + to_string(command.node) +
+                " has another data directory: a node that lost its data must join as a new node");
     }
     if (command.said <= member.said) {
         return Answer{.node = command.node};
     }
     if (const std::string wrong = check_info(command.info); !wrong.empty()) {
-        return fail(Errc::kInvalid, "the node cannot be as it says: " + wrong);
+        return fail(Errc::kInvalid, "the node is invalid: " + wrong);
     }
     if (command.info.feature_level < cluster().feature_level) {
-        return fail(Errc::kInvalid, "the cluster is at feature level " +
-                                        std::to_string(cluster().feature_level) + ": start node " +
-                                        to_string(command.node) + " with software that knows it");
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "the cluster is at feature level {}: start node {} with software that knows it",
+                cluster().feature_level, command.node));
     }
-    TRY(check_weight(command.info, cluster()));
     if (command.info.weight == 0 && !branches_on(command.node).empty()) {
         return fail(Errc::kInvalid, "node " + to_string(command.node) +
                                         " holds data, so its weight cannot be 0: start it with its "
@@ -200,8 +196,8 @@ base::Result<Answer> State::run(const UpdateMember& command) {
 base::Result<Answer> State::run(const Activate& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.state == MemberState::kDraining) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " is draining: undrain it if it shall stay");
+        return fail(Errc::kInvalid,
+                    "node " + to_string(command.node) + " is draining: undrain it to keep it");
     }
     const MemberState before = std::exchange(member.state, MemberState::kActive);
     return Answer{.changed = before != member.state};
@@ -210,8 +206,8 @@ base::Result<Answer> State::run(const Activate& command) {
 base::Result<Answer> State::run(const Drain& command) {
     Member& member = *TRY(member_at(command.node));
     if (member.state == MemberState::kJoining) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " holds nothing yet: remove it if it shall not stay");
+        return fail(Errc::kInvalid,
+                    "node " + to_string(command.node) + " holds no data yet: remove it instead");
     }
     const MemberState before = std::exchange(member.state, MemberState::kDraining);
     return Answer{.changed = before != member.state};
@@ -225,30 +221,6 @@ base::Result<Answer> State::run(const Undrain& command) {
     }
     const MemberState before = std::exchange(member.state, MemberState::kActive);
     return Answer{.changed = before != member.state};
-}
-
-base::Result<Answer> State::run(const SetDirectoryVoter& command) {
-    Member& member = *TRY(member_at(command.node));
-    if (member.directory_voter == command.voter) {
-        return Answer{};
-    }
-    if (command.voter && member.state != MemberState::kActive) {
-        return fail(Errc::kInvalid,
-                    "node " + to_string(command.node) + " is not active: it cannot begin to vote");
-    }
-    const auto voters = static_cast<std::size_t>(std::ranges::count_if(
-        contents_.members, [](const auto& at) { return at.second.directory_voter; }));
-    if (command.voter && voters >= kDirectoryVotersMax) {
-        return fail(Errc::kInvalid, "the directory has " + std::to_string(voters) +
-                                        " voters, which is the most: take one out first");
-    }
-    if (!command.voter && voters == 1) {
-        return fail(Errc::kInvalid, "node " + to_string(command.node) +
-                                        " is the directory's last voter: let another one vote "
-                                        "first");
-    }
-    member.directory_voter = command.voter;
-    return Answer{.changed = true};
 }
 
 base::Result<Answer> State::run(const SetDirectoryVoters& command) {

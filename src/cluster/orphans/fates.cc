@@ -3,6 +3,8 @@
 #include <map>
 #include <utility>
 
+#include "base/check.h"
+
 namespace distkv::orphans {
 
 using base::Errc;
@@ -58,8 +60,8 @@ Task<Result<base::Bytes>> ask_home(const Parts& parts, GroupId home, base::Bytes
     }
     // All homes are asked at once, so the outbox towards a node may be full for a moment.
     for (int attempt = 1;; ++attempt) {
-        auto answer = co_await parts.calls.ask({leader, {0}}, peer::Service::kFates, question,
-                                               Parts::kPatience);
+        auto answer = co_await parts.calls.ask(world::data_address(leader), peer::Service::kFates,
+                                               question, Parts::kTimeout);
         if (answer || answer.error().code != Errc::kRetry || attempt == kAskAttempts) {
             co_return answer;
         }
@@ -94,6 +96,7 @@ Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId 
             base::Encoder out;
             out.fixed(kQuestionVersion);
             out.varint(home.value);
+            CHECK(some.size() <= kWritesMax, "the home reads no more");
             for (const std::size_t place : some) {
                 for (const std::uint64_t* field : fields_of(orphans[place].write)) {
                     out.varint(*field);
@@ -101,8 +104,9 @@ Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId 
             }
             const auto answer = co_await ask_home(parts, home, std::move(out).take());
             if (!answer || answer->size() != some.size()) {
-                fates = base::fail(Errc::kRetry, answer ? "a home answered another question"
-                                                        : answer.error().detail);
+                fates = base::fail(Errc::kRetry,
+                                   answer ? "the reply of a home does not match the request"
+                                          : answer.error().detail);
             }
             for (std::size_t i = 0; fates && i < some.size(); ++i) {
                 (*fates)[some[i]] = std::min(static_cast<Fate>((*answer)[i]), Fate::kUnsure);
@@ -114,6 +118,7 @@ Task<Result<std::vector<Fate>>> ask_fates(const Parts& parts, model::KeyspaceId 
         all.spawn("fates", ask(home, its));
     }
     co_await all.join();
+    CHECK(!fates || fates->size() == orphans.size());
     co_return fates;
 }
 

@@ -5,9 +5,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "crdt/header.h"
-#include "partition/evaluation.h"
+#include "partition/write/evaluation.h"
 
 namespace distkv::partition {
 
@@ -18,9 +19,7 @@ using world::Task;
 
 LocalReplicas::LocalReplicas(world::World& world, multiraft::Host& host, Store& store,
                              clock::DurableClock& clock, PartitionOptions options)
-    : world_(world), host_(host), store_(store), clock_(clock), options_(std::move(options)) {
-    store_.feature_level = options_.feature_level;
-}
+    : world_(world), host_(host), store_(store), clock_(clock), options_(std::move(options)) {}
 
 Result<LocalReplica> LocalReplicas::here(GroupId id) const {
     const multiraft::GroupView* group = host_.find(id);
@@ -29,7 +28,7 @@ Result<LocalReplica> LocalReplicas::here(GroupId id) const {
         return base::fail(Errc::kRedirect, "group " + to_string(id) + " has no replica here");
     }
     if (group->loading || group->reopening) {
-        return base::fail(Errc::kRetry, "the replica is receiving its state");
+        return base::fail(Errc::kRetry, "the replica is loading a snapshot");
     }
     return LocalReplica{*group, *machine};
 }
@@ -41,50 +40,51 @@ Result<Leading*> LocalReplicas::lead(GroupId id, const LocalReplica& here) {
         leading_.erase(id);
         return base::fail(Errc::kRedirect,
                           core.leader() == raft::kNobody
-                              ? "no leader of group " + to_string(id) + " is known at present"
-                              : "replica " + to_string(core.leader()) + " leads");
+                              ? fmt::format("group {} has no known leader", id)
+                              : fmt::format("replica {} is the leader", core.leader()));
     }
     if (here.group.applied.at.term != core.term() && !MUTANT(partition_leads_too_early)) {
-        return base::fail(Errc::kRetry, "the leader is new, and has not applied everything yet");
+        return base::fail(Errc::kRetry, "the new leader is still applying its log");
     }
     if (clock_.asks()) {
-        return base::fail(Errc::kRetry, "this node has not compared its clock with others yet");
+        return base::fail(Errc::kRetry,
+                          "this node has not checked its clock against its peers yet");
     }
     Leading& leading = leading_[id];
-    const GroupState& state = here.machine.now().state;
-    if (leading.life != here.group.life || leading.term != core.term() ||
-        leading.epoch != state.epoch) {
-        const bool leads_on = leading.life == here.group.life && leading.term == core.term();
-        const Leading before = std::exchange(leading, Leading{});
-        leading.life = here.group.life;
-        leading.term = core.term();
-        leading.epoch = state.epoch;
-        leading.seen = here.machine.now().seen;
-        if (!MUTANT(partition_forgets_former_promises)) {
-            leading.past_read = state.after;
-        }
-        if (leads_on) {  // Same leader, new epoch: its promises still hold.
-            leading.past_read = std::max(leading.past_read, before.past_read);
-            leading.evaluated_at = before.evaluated_at;
-            leading.closed = before.closed;
-            leading.acknowledged = before.acknowledged;
-            leading.is_verified = before.is_verified;
-        }
-        leading.permitted_at = leads_on ? before.permitted_at : world_.mono_now();
-        leading.heard_at = leads_on ? before.heard_at : world_.mono_now();
-        leading.gone = LastWrites(leading.seen.newest());
-        // Capped: stamps may have run far ahead, but the times at which keys were read cannot.
-        leading.expiry_base =
-            std::min(std::max({core.stamp_floor(), leading.seen.newest(), state.after}),
-                     time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.looks_ahead_max));
-        leading.expiry_base_at = world_.mono_now();
+    if (leading.tenure != Tenure{here.group.life, core.term(), here.machine.now().state.epoch}) {
+        begin_tenure(leading, here);
     }
     const std::uint64_t applied = here.machine.now().mark.at.index;
-    leading.overlay.applied(applied);
-    if (leading.state_index <= applied) {
-        leading.state_proposed.reset();
-    }
+    leading.writes.note_applied(applied);
+    leading.proposals.note_applied(applied);
     return &leading;
+}
+
+void LocalReplicas::begin_tenure(Leading& leading, const LocalReplica& here) {
+    const raft::Core& core = here.group.core;
+    const Record& record = here.machine.now();
+    const time::MonoTime now = world_.mono_now();
+    CHECK(core.role() == raft::Role::kLeader);
+    CHECK(here.group.applied.at.term == core.term() || MUTANT(partition_leads_too_early),
+          "a tenure builds on all that earlier leaders proposed");
+    const Leading before =
+        std::exchange(leading, Leading{.tenure = {here.group.life, core.term(), record.state.epoch},
+                                       .writes = WritesInFlight(record.seen),
+                                       .following = Following(now)});
+    if (before.tenure.life == here.group.life && before.tenure.term == core.term()) {
+        // The same leader in a new epoch: its promises still hold.
+        leading.promises = before.promises;
+        leading.acknowledgements.inherit(before.acknowledgements);
+        leading.following.inherit(before.following);
+    }
+    if (!MUTANT(partition_forgets_former_promises)) {
+        leading.promises.raise_floor(record.state.after);
+    }
+    // Capped: stamps may have run far ahead, but the times at which keys were read cannot.
+    leading.clock.base_ =
+        std::min(std::max({core.stamp_floor(), record.seen.newest(), record.state.after}),
+                 time::Hlc::at(clock_.stamping_wall()).ahead_by(options_.looks_ahead_max));
+    leading.clock.base_at_ = now;
 }
 
 Result<Leading*> LocalReplicas::lead_now(GroupId id) {
@@ -99,12 +99,14 @@ std::uint64_t LocalReplicas::requests_of(GroupId id) const {
 std::optional<Freshness> LocalReplicas::freshness_of(GroupId id) const {
     const Leading* const found = leading_.find(id);
     const multiraft::GroupView* const group = host_.find(id);
-    if (found == nullptr || !found->current_at || group == nullptr ||
-        group->core.role() != raft::Role::kLeader || group->core.term() != found->term ||
-        group->life != found->life || found->epoch != store_.find(id)->now().state.epoch) {
+    if (found == nullptr || !found->following.current_at() || group == nullptr ||
+        group->core.role() != raft::Role::kLeader || group->core.term() != found->tenure.term ||
+        group->life != found->tenure.life ||
+        found->tenure.epoch != store_.find(id)->now().state.epoch) {
         return std::nullopt;
     }
-    return Freshness{world_.mono_now() - *found->current_at, found->closed, found->acknowledged};
+    return Freshness{world_.mono_now() - *found->following.current_at(), found->promises.closed(),
+                     found->acknowledgements.until()};
 }
 
 std::optional<time::Duration> LocalReplicas::age_of(GroupId id) const {
@@ -117,15 +119,15 @@ Task<Result<StoreMachine::Copy>> LocalReplicas::copy(GroupId id,
     static_cast<void>(CO_TRY(lead_now(id)));
     const GroupState& state = store_.find(id)->now().state;
     if (!state.is_decided() || !state.is_home()) {
-        co_return base::fail(Errc::kRetry, "the group is not the home, or not yet");
+        co_return base::fail(Errc::kRetry, "the group is not the home");
     }
     co_return co_await store_.find(id)->copy(take);
 }
 
 Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry::what) what) {
-    const Entry entry{.header = {.feature_level = options_.feature_level()},
-                      .what = std::move(what)};
-    return host_.append(id, raft::Body(encode(entry)));
+    CHECK(!std::holds_alternative<Changes>(what), "a write needs a stamp");
+    CHECK(!std::holds_alternative<Clear>(what), "a write needs a stamp");
+    return host_.append(id, raft::Body(encode(Entry{.what = std::move(what)})));
 }
 
 // ---- Time
@@ -138,15 +140,15 @@ Result<raft::Position> LocalReplicas::append_control(GroupId id, decltype(Entry:
 time::Hlc LocalReplicas::expiry_time(Leading& leading) {
     const time::Hlc wall = time::Hlc::at(clock_.stamping_wall());
     const time::MonoTime now = world_.mono_now();
-    const time::Duration elapsed = now - leading.expiry_base_at;
+    const time::Duration elapsed = now - leading.clock.base_at_;
     const time::Duration lost =
         MUTANT(partition_time_stays_ahead) ? time::Duration::zero() : elapsed / 10;
-    const time::Hlc slowed = leading.expiry_base.ahead_by(elapsed - lost);
+    const time::Hlc slowed = leading.clock.base_.ahead_by(elapsed - lost);
     if (wall >= slowed) {
-        leading.expiry_base = wall;
-        leading.expiry_base_at = now;
+        leading.clock.base_ = wall;
+        leading.clock.base_at_ = now;
     }
-    return std::max({wall, slowed, leading.evaluated_at});
+    return std::max({wall, slowed, leading.promises.expired_until()});
 }
 
 // The ceiling is ahead of the wall clock, so that other reads need not wait. No window is added to
@@ -157,19 +159,25 @@ time::Hlc LocalReplicas::ceiling_for(time::Hlc moment) {
 }
 
 // Returns whether every later leader will find the key expired too: none falls behind the ceiling.
-// More keys may expire soon, so this requests the next ceiling before reads need it.
+// More keys may expire soon, so this renews the ceiling.
 bool LocalReplicas::ceiling_covers(GroupId id, const LocalReplica& here, Leading& leading,
                                    time::Hlc since) {
     const time::Hlc ceiling = here.group.core.ceiling();
     if (since > ceiling) {
         return false;
     }
-    if (since.ahead_by(options_.ceiling_window / 4) > std::max(ceiling, leading.ceiling_wanted)) {
-        leading.ceiling_wanted = ceiling_for(since);
-        host_.want_ceiling(id, leading.ceiling_wanted);
-    }
-    leading.evaluated_at = std::max(leading.evaluated_at, since);
+    renew_ceiling(id, leading, ceiling, since);
+    leading.promises.raise_expired_until(since);
     return true;
+}
+
+void LocalReplicas::renew_ceiling(GroupId id, Leading& leading, time::Hlc ceiling,
+                                  time::Hlc moment) {
+    time::Hlc& wanted = leading.clock.ceiling_wanted_;
+    if (moment.ahead_by(options_.ceiling_window / 4) > std::max(ceiling, wanted)) {
+        wanted = ceiling_for(moment);
+        host_.want_ceiling(id, wanted);
+    }
 }
 
 // ---- Waiting
@@ -180,22 +188,22 @@ Task<Result<void>> LocalReplicas::wait(GroupId id, Attempt& attempt,
     if (auto* needs = std::get_if<NeedsRows>(&attempt.result)) {
         CO_TRY(co_await (needs->is_for_all ? load_rows_once(id, std::move(needs->rows))
                                            : store_.load_rows(std::move(needs->rows))));
-        explain(id, context, began, "waited for keys from the disk");
+        explain(id, context, began, {.kind = model::StepKind::kLoadedKeys});
     } else if (const auto* applied = std::get_if<AwaitApplied>(&attempt.result)) {
         // The outcome is ignored: the next attempt sees it.
         static_cast<void>(co_await host_.outcome(id, applied->at));
-        explain(id, context, began, "waited for an earlier write");
+        explain(id, context, began, {.kind = model::StepKind::kAwaitedWrite});
     } else if (const auto* ceiling = std::get_if<AwaitCeiling>(&attempt.result)) {
         host_.want_ceiling(id, ceiling_for(ceiling->moment));
         CO_TRY(co_await host_.ceiling_reaches(id, ceiling->moment));
-        explain(id, context, began, "waited for a promise of time");
+        explain(id, context, began, {.kind = model::StepKind::kAwaitedCeiling});
     } else if (std::holds_alternative<AwaitClock>(attempt.result)) {
         co_await clock_.ceiling_raised();
-        explain(id, context, began, "waited for the clock of the node");
+        explain(id, context, began, {.kind = model::StepKind::kAwaitedClock});
     } else {
         CHECK(std::holds_alternative<Yield>(attempt.result));
         co_await world_.yield();
-        explain(id, context, began, "let others go first");
+        explain(id, context, began, {.kind = model::StepKind::kYielded});
     }
     co_return Result<void>();
 }
@@ -212,6 +220,7 @@ Task<Result<void>> LocalReplicas::load_rows_once(GroupId id, std::vector<storage
         LocalReplicas& all;
         GroupId id;
         ~End() {
+            CHECK(all.loading_.contains(id));
             all.loading_.erase(id);
             all.loaded_.wake_all();
         }
@@ -221,13 +230,12 @@ Task<Result<void>> LocalReplicas::load_rows_once(GroupId id, std::vector<storage
 }
 
 void LocalReplicas::explain(GroupId id, const model::Context& context, time::MonoTime began,
-                            std::string_view what, time::Hlc at) const {
+                            model::Step step) const {
     if (context.explanation != nullptr) {
-        context.explanation->add({.layer = "partition",
-                                  .what = "node " + to_string(world_.node()) + ", group " +
-                                          to_string(id) + ": " + std::string(what),
-                                  .took_us = model::micros_since(began, world_.mono_now()),
-                                  .at = at});
+        step.node = world_.node();
+        step.group = id;
+        step.took_us = model::micros_since(began, world_.mono_now());
+        context.explanation->add(std::move(step));
     }
 }
 

@@ -9,12 +9,11 @@
 
 #include "base/id_map.h"
 #include "clock/durable_clock.h"
-#include "model/feature_level.h"
 #include "multiraft/host.h"
 #include "partition/attempt.h"
-#include "partition/entry.h"
 #include "partition/leading.h"
-#include "partition/machine.h"
+#include "partition/machine/machine.h"
+#include "partition/state/entry.h"
 #include "time/skew_guard.h"
 
 namespace distkv::partition {
@@ -35,11 +34,6 @@ struct PartitionOptions {
 
     // Requests from that node with a later stamp in their id are refused: its clock must be wrong.
     std::function<time::Hlc(base::NodeId)> latest_from = [](base::NodeId) { return time::kHlcMax; };
-
-    // The level of formats that may be written now (model/feature_level.h): every replica can read
-    // it. The next leader, or this one after a restart, may know only a lower level for a while.
-    // Whatever a group began to write at a higher level must tolerate that.
-    std::function<std::uint64_t()> feature_level = [] { return model::kFeatureLevelKnown; };
 
     // The letters of notify-keyspace-events. The view is valid until the caller waits.
     std::function<base::ByteView()> notified = [] { return base::ByteView(); };
@@ -96,13 +90,15 @@ public:
     [[nodiscard]] time::Hlc ceiling_for(time::Hlc moment);
     [[nodiscard]] bool ceiling_covers(base::GroupId id, const LocalReplica& here, Leading& leading,
                                       time::Hlc since);
+    // Requests the next ceiling if `moment` is close to the present one, so that no read waits.
+    void renew_ceiling(base::GroupId id, Leading& leading, time::Hlc ceiling, time::Hlc moment);
 
     // Waits for what the attempt needs before the next one.
     world::Task<base::Result<void>> wait(base::GroupId id, Attempt& attempt,
                                          const model::Context& context);
     // Adds a step to the explanation, if the client asked for one.
     void explain(base::GroupId id, const model::Context& context, time::MonoTime began,
-                 std::string_view what, time::Hlc at = {}) const;
+                 model::Step step) const;
 
     // Under a memory limit: notes that keys were used, so that eviction spares them.
     void note_read(Leading& leading, const Record& record, base::ByteView key);
@@ -115,6 +111,7 @@ public:
     [[nodiscard]] const PartitionOptions& options() const { return options_; }
 
 private:
+    void begin_tenure(Leading& leading, const LocalReplica& here);
     world::Task<base::Result<void>> load_rows_once(base::GroupId id,
                                                    std::vector<storage::Range> rows);
 

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/format.h"
 #include "base/mutant.h"
 #include "model/slot.h"
 
@@ -14,15 +15,14 @@ using model::Request;
 Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
                          std::uint64_t policy_version) {
     if (!state.is_decided()) {
-        return base::fail(Errc::kRetry, "the group does not know yet what it holds");
+        return base::fail(Errc::kRetry, "the partition is not configured yet");
     }
     if (state.keyspace != keyspace) {
         return base::fail(Errc::kRedirect, "the group holds keyspace " + to_string(state.keyspace));
     }
     if (state.policy_version != policy_version) {
-        return base::fail(Errc::kRedirect, "the policy has version " +
-                                               std::to_string(state.policy_version) + ", not " +
-                                               std::to_string(policy_version));
+        return base::fail(Errc::kRedirect, fmt::format("the policy has version {}, not {}",
+                                                       state.policy_version, policy_version));
     }
     return {};
 }
@@ -30,8 +30,7 @@ Result<void> check_route(const GroupState& state, model::KeyspaceId keyspace,
 Result<void> check_reign(const Reigns& reigns, std::uint64_t epoch) {
     if (epoch > 0 && epoch < reigns.last().epoch) {
         return base::fail(Errc::kRetry,
-                          "the partition has a new home, and the node that was asked has not yet "
-                          "heard of it from the directory");
+                          "the partition has a new home, and this node's directory is out of date");
     }
     return {};
 }

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/fields.h"
+#include "base/format.h"
 #include "world/switchboard.h"
 
 namespace distkv::peer {
@@ -17,36 +18,19 @@ constexpr std::uint8_t kVersion = 1;
 enum class Kind : std::uint8_t { kQuestion = 1, kAnswer = 2 };
 
 // Longer than any real timeout; a larger value is an error.
-constexpr std::uint64_t kPatienceMicrosMax = std::uint64_t{24} * 3600 * 1'000'000;
+constexpr std::uint64_t kTimeoutMicrosMax = std::uint64_t{24} * 3600 * 1'000'000;
 constexpr std::size_t kDetailBytesMax = 4096;
 
+// 0 stands for success.
 std::uint8_t number_of(Errc code) {
-    switch (code) {
-        case Errc::kInvalid:
-            return 1;
-        case Errc::kNotFound:
-            return 2;
-        case Errc::kRedirect:
-            return 3;
-        case Errc::kRetry:
-            return 4;
-        case Errc::kUnknown:
-            return 5;
-        case Errc::kCorrupt:
-            return 6;
-        case Errc::kFull:
-            return 7;
-    }
-    return 5;
+    return static_cast<std::uint8_t>(static_cast<int>(code) + 1);
 }
 
 Result<Errc> code_of(std::uint8_t number) {
-    constexpr Errc kCodes[] = {Errc::kInvalid, Errc::kNotFound, Errc::kRedirect, Errc::kRetry,
-                               Errc::kUnknown, Errc::kCorrupt,  Errc::kFull};
-    if (number == 0 || number > std::size(kCodes)) {
-        return base::fail(Errc::kCorrupt, "no error has the number " + std::to_string(number));
+    if (number == 0 || number > number_of(Errc::kSessionLost)) {
+        return base::fail(Errc::kCorrupt, fmt::format("unknown error code {}", number));
     }
-    return kCodes[number - 1];
+    return static_cast<Errc>(number - 1);
 }
 
 base::Encoder begin(Kind kind) {
@@ -69,7 +53,7 @@ Result<CallFrame> decode_answer(base::Decoder& in) {
     }
     const Errc code = TRY(code_of(error));
     if (in.rest().size() > kDetailBytesMax) {
-        return base::fail(Errc::kCorrupt, "no error is described at such length");
+        return base::fail(Errc::kCorrupt, "the error text is too long");
     }
     return Answer{number, base::fail(code, std::string(in.rest()))};
 }
@@ -79,9 +63,9 @@ Result<CallFrame> decode_answer(base::Decoder& in) {
 void fields(auto& f, Like<Question> auto& question) {
     f(question.number);
     service_field(f, question.service);
-    auto patience = std::chrono::duration_cast<std::chrono::microseconds>(question.patience);
-    f.number(patience, kPatienceMicrosMax, "patience");
-    f.derive(question.patience, patience);
+    auto timeout = std::chrono::duration_cast<std::chrono::microseconds>(question.timeout);
+    f.number(timeout, kTimeoutMicrosMax, "timeout");
+    f.derive(question.timeout, timeout);
     f.rest(question.body);
 }
 
@@ -89,7 +73,7 @@ void fields(auto& f, Like<RelayedCall> auto& relayed) {
     f(relayed.other.node, relayed.other.reactor);
     service_field(f, relayed.service);
     f.check(relayed.service != Service::kPassOn && relayed.service != Service::kForAnother,
-            "a question goes round by one node, not by several");
+            "a call is relayed at most once");
     f.rest(relayed.body);
 }
 
@@ -125,7 +109,7 @@ Result<CallFrame> decode_call(base::ByteView frame) {
     const std::uint8_t format = TRY(in.fixed<std::uint8_t>());
     if (format != static_cast<std::uint8_t>(world::FrameFormat::kCalls)) {
         return base::fail(Errc::kCorrupt,
-                          "a frame of format " + std::to_string(format) + " is no call");
+                          "a frame of format " + std::to_string(format) + " is not a call");
     }
     static_cast<void>(TRY(in.version(kVersion)));
     const std::uint8_t kind = TRY(in.fixed<std::uint8_t>());
@@ -135,7 +119,7 @@ Result<CallFrame> decode_call(base::ByteView frame) {
         case Kind::kAnswer:
             return decode_answer(in);
     }
-    return base::fail(Errc::kCorrupt, "no call has frames of kind " + std::to_string(kind));
+    return base::fail(Errc::kCorrupt, "unknown kind of call frame: " + std::to_string(kind));
 }
 
 }  // namespace distkv::peer

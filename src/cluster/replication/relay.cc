@@ -24,7 +24,7 @@ namespace {
 constexpr time::Duration kEvery = 250ms;
 constexpr time::Duration kSilent = 1s;  // A home counts as silent after this long.
 constexpr time::Duration kGoesOn = 5s;  // Keep asking this long after a relay had newer data.
-constexpr time::Duration kRelayPatience = 5s;
+constexpr time::Duration kRelayTimeout = 5s;
 constexpr time::Duration kKeep = 30s;                       // This much of a branch's log stays.
 constexpr std::size_t kAnswerBytes = std::size_t{1} << 20;  // Unless one entry is larger.
 
@@ -67,7 +67,8 @@ void fields(auto& f, base::Like<Relayed> auto& relayed) {
     f.list(relayed.ages, base::limits::kGroupsMax, "age",
            [](auto& f, auto& age) { f.number(age, INT64_MAX); });
     f.tail(relayed.parcel, decode_parcel);
-    f.check(relayed.parcel.parts.size() == relayed.ages.size(), "each part has an age");
+    f.check(relayed.parcel.parts.size() == relayed.ages.size(),
+            "the numbers of parts and ages differ");
 }
 
 base::Bytes encode(const std::vector<CatchUpRequest>& lacking) {
@@ -108,7 +109,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
             // Read the freshness first, so that the part has all that was here at that moment.
             const auto fresh = parts_.partitions.replicas.freshness_of(mine);
             Result<Part> part =
-                co_await passed_on(one, mine, kAnswerBytes - std::min(kAnswerBytes, bytes));
+                co_await entries_after(one, mine, kAnswerBytes - std::min(kAnswerBytes, bytes));
             if (!part) {
                 continue;
             }
@@ -119,7 +120,7 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
             part->is_all = part->is_all && fresh.has_value();
             part->closed = part->is_all ? fresh->closed : time::Hlc{};
             part->acknowledged = part->is_all ? fresh->acknowledged : time::Hlc{};
-            const bool claims_more = MUTANT(stream_relays_as_if_it_were_new);
+            const bool claims_more = MUTANT(replication_relays_as_current);
             relayed.ages.push_back(part->is_all && !claims_more ? fresh->age : time::Duration{0});
             relayed.parcel.parts.push_back(*std::move(part));
             break;
@@ -130,14 +131,14 @@ Task<Result<base::Bytes>> Relay::serve(base::Bytes question) {
 }
 
 // Returns the entries after the asking branch's position, as many as fit.
-Task<Result<Part>> Relay::passed_on(const CatchUpRequest& lacking, GroupId mine,
-                                    std::size_t bytes_max) {
+Task<Result<Part>> Relay::entries_after(const CatchUpRequest& lacking, GroupId mine,
+                                        std::size_t bytes_max) {
     const partition::StoreMachine* const machine = parts_.store.find(mine);
     const multiraft::GroupView* const group = parts_.host.find(mine);
     if (machine == nullptr || group == nullptr ||
         machine->now().followed.source != lacking.source ||
         machine->now().tip().reign != lacking.reign) {
-        co_return base::fail(Errc::kNotFound, "nothing of that is here");
+        co_return base::fail(Errc::kNotFound, "this node has no replica of that reign");
     }
     const std::uint64_t life = group->life;
     const std::uint64_t have = machine->now().followed.index;
@@ -195,7 +196,7 @@ Task<Result<std::uint64_t>> Relay::find(GroupId mine, GroupId source, std::uint6
         }
     }
     if (found == 0) {
-        co_return base::fail(Errc::kNotFound, "the log does not reach back so far");
+        co_return base::fail(Errc::kNotFound, "the log is already truncated there");
     }
     co_return found;
 }
@@ -278,14 +279,16 @@ void Relay::ask_all() {
 }
 
 Task<void> Relay::ask(NodeId node, std::vector<CatchUpRequest> lacking) {
+    CHECK(!lacking.empty());
+    CHECK(asked_.contains(node), "one request to a node at a time");
     const time::MonoTime asked_at = parts_.world.mono_now();
-    const auto answer = co_await parts_.calls.ask({node, {0}}, peer::Service::kRelays,
-                                                  encode(lacking), kRelayPatience);
+    const auto answer = co_await parts_.calls.ask(world::data_address(node), peer::Service::kRelays,
+                                                  encode(lacking), kRelayTimeout);
     const Result<bool> has_more =
         answer ? co_await take(*answer, asked_at, lacking) : std::unexpected(answer.error());
     asked_.erase(node);
     if (!has_more) {
-        parts_.world.log().debug("not_relayed", {{"node", node}, {"why", has_more.error()}});
+        parts_.world.log().debug("relay_failed", {{"node", node}, {"why", has_more.error()}});
     } else if (*has_more) {
         ask_all();
     }
@@ -299,7 +302,7 @@ Task<Result<bool>> Relay::take(base::Bytes answer, time::MonoTime asked_at,
     for (std::size_t i = 0; i < relayed.parcel.parts.size(); ++i) {
         Part& part = relayed.parcel.parts[i];
         if (std::ranges::find(lacking, part.group, &CatchUpRequest::group) == lacking.end()) {
-            co_return base::fail(Errc::kCorrupt, "nobody asked for that branch");
+            co_return base::fail(Errc::kCorrupt, "the reply names a branch that was not requested");
         }
         const auto current_at =
             part.is_all ? std::optional(asked_at - relayed.ages[i]) : std::nullopt;
@@ -309,7 +312,7 @@ Task<Result<bool>> Relay::take(base::Bytes answer, time::MonoTime asked_at,
         const bool is_new = until > part.what.after;
         // A branch that cannot take it must not keep the others waiting.
         const auto standing = co_await world::with_deadline(
-            parts_.world.scheduler(), parts_.world.mono_now() + kRelayPatience,
+            parts_.world.scheduler(), parts_.world.mono_now() + kRelayTimeout,
             parts_.partitions.follower.follow(part.group, std::move(part.what),
                                               {.epoch = part.epoch,
                                                .current_at = current_at,

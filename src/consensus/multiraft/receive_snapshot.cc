@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "base/mutant.h"
 #include "multiraft/group.h"
 #include "multiraft/notes.h"
@@ -103,8 +104,8 @@ void Snapshots::take(Address, SnapshotChunk& item) {
 Task<void> Snapshots::receive(Group& group) {
     const Guard receiving = on_exit([&group] { group.snapshots.incoming.reset(); });
     const SnapshotOffer offer = group.snapshots.incoming->offer;
-    const std::string path = host_.options.snapshots + "/in-" + to_string(group.id) + "-" +
-                             std::to_string(offer.transfer);
+    const std::string path =
+        fmt::format("{}/in-{}-{}", host_.options.snapshots, group.id, offer.transfer);
     const std::string before = std::exchange(partial_files_[group.id], path);
     if (!before.empty() && before != path) {
         static_cast<void>(co_await host_.world.disk().remove(before));
@@ -157,7 +158,7 @@ Task<Result<void>> Snapshots::pull(Group& group, std::string path) {
     while (incoming.have < offer.size) {
         if (host_.world.mono_now() - incoming.offered >
             kPatience * sleep_.timeouts_to(incoming.from).election_max) {
-            co_return base::fail(Errc::kRetry, "the sender is not heard any more");
+            co_return base::fail(Errc::kRetry, "the sender has gone silent");
         }
         incoming.arrived.erase(incoming.arrived.begin(),
                                incoming.arrived.lower_bound(incoming.have));

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/fields.h"
+#include "base/format.h"
 #include "base/limits.h"
 #include "model/request.h"
 
@@ -56,14 +57,17 @@ void fields(auto& f, Like<OpReply> auto& reply) {
 }
 
 void fields(auto& f, Like<Reply> auto& reply) {
-    const std::uint8_t version = f.version(reply.age_us ? 2 : reply.replicated_to != 0 ? 3 : 1, 3);
-    if (version == 2) {
+    f.version(1);
+    bool has_age = reply.age_us.has_value();
+    bool has_regions = reply.replicated_to != 0;
+    f.bits(reply.watched_changed, has_age, has_regions);
+    if (has_age) {
         f.field(f.present(reply.age_us), "age");
-    } else if (version == 3) {
-        f.field(reply.replicated_to, "replicated to");
-        f.check(reply.replicated_to != 0, "version 3 names no region");
     }
-    f.flag(reply.watched_changed, "watched changed");
+    if (has_regions) {
+        f.field(reply.replicated_to, "replicated to");
+        f.check(reply.replicated_to != 0, "regions are announced, and there is none");
+    }
     f(reply.at);
     f.list(reply.answers, limits::kCommandElementsMax, "answer");
     f.check(!reply.watched_changed || reply.answers.empty(),
@@ -79,9 +83,8 @@ Bytes encode(const Reply& reply) {
 
 Result<Reply> decode_reply(base::ByteView bytes) {
     if (bytes.size() > limits::kRequestBytesMax) {
-        return fail(Errc::kCorrupt, "a reply: " + std::to_string(bytes.size()) +
-                                        " bytes; at most " +
-                                        std::to_string(limits::kRequestBytesMax) + " are allowed");
+        return fail(Errc::kCorrupt, fmt::format("a reply: {} bytes; at most {} are allowed",
+                                                bytes.size(), limits::kRequestBytesMax));
     }
     return base::from_bytes<Reply>(bytes, "a reply");
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/fields.h"
+#include "base/format.h"
 #include "base/limits.h"
 
 namespace distkv::model {
@@ -41,16 +42,14 @@ std::pair<base::ByteView, base::ByteView> bytes_of(const Action& action) {
 
 std::unexpected<base::Error> too_large(std::string_view what, std::size_t bytes,
                                        std::size_t bytes_max) {
-    return fail(Errc::kInvalid, std::string(what) + " of " + std::to_string(bytes) +
-                                    " bytes; at most " + std::to_string(bytes_max) +
-                                    " are allowed");
+    return fail(Errc::kInvalid,
+                fmt::format("{} of {} bytes; at most {} are allowed", what, bytes, bytes_max));
 }
 
 Result<void> check_count(std::string_view what, std::size_t count) {
     if (count > limits::kCommandElementsMax) {
-        return fail(Errc::kInvalid,
-                    std::to_string(count) + " " + std::string(what) + " in one request; at most " +
-                        std::to_string(limits::kCommandElementsMax) + " are allowed");
+        return fail(Errc::kInvalid, fmt::format("{} {} in one request; at most {} are allowed",
+                                                count, what, limits::kCommandElementsMax));
     }
     return {};
 }
@@ -88,18 +87,18 @@ std::size_t bytes_of(const Op& op) {
 Result<void> check(const Request& request) {
     const Context& context = request.context;
     if (context.keyspace.value == 0 || context.keyspace.value > kKeyspaceIdMax) {
-        return fail(Errc::kInvalid,
-                    "keyspace " + std::to_string(context.keyspace.value) + " cannot be");
+        return fail(Errc::kInvalid, "invalid keyspace id " + to_string(context.keyspace));
     }
     if (context.as_of && request.writes()) {
-        return fail(Errc::kInvalid, "the past can be read, not written");
+        return fail(Errc::kInvalid, "a request with an as-of time cannot write");
     }
     if (context.client.name.size() > kClientNameBytesMax) {
         return too_large("a client's name", context.client.name.size(), kClientNameBytesMax);
     }
     if (request.clears &&
         (*request.clears >= SlotId{kSlots} || !request.ops.empty() || !request.watched.empty())) {
-        return fail(Errc::kInvalid, "to clear a partition is a request of its own, for a slot");
+        return fail(Errc::kInvalid,
+                    "a request that clears a partition must name a slot and nothing else");
     }
     TRY(check_count("watched keys", request.watched.size()));
     TRY(check_count("operations", request.ops.size()));
@@ -211,7 +210,7 @@ void fields(auto& f, Like<Watched> auto& watched) {
 }
 
 // The reader gives `explanation` to a request that asks for one.
-void fields_since_version_2(auto& f, Like<Request> auto& request, Explanation* explanation) {
+void context_fields(auto& f, Like<Request> auto& request, Explanation* explanation) {
     auto& context = request.context;
     f.maybe(context.as_of, "as of");
     f.bytes(context.client.name, kClientNameBytesMax, "client");
@@ -232,12 +231,12 @@ void fields_since_version_2(auto& f, Like<Request> auto& request, Explanation* e
     }
 }
 
-void fields(auto& f, Like<Request> auto& request, std::uint8_t written, Explanation* explanation) {
+void fields(auto& f, Like<Request> auto& request, Explanation* explanation) {
     auto& context = request.context;
-    const std::uint8_t version = f.version(written, kRequestVersion);
+    f.version(1);
     f.field(context.keyspace, "keyspace");
     if (context.keyspace.value == 0 || context.keyspace.value > kKeyspaceIdMax) {
-        f.refuse("keyspace " + to_string(context.keyspace) + " cannot be");
+        f.refuse("invalid keyspace id " + to_string(context.keyspace));
     }
     f.field(request.policy_version, "policy version");
     f.choice(context.level, Level::kSession, "level");
@@ -247,9 +246,7 @@ void fields(auto& f, Like<Request> auto& request, std::uint8_t written, Explanat
     if (context.level == Level::kSession) {
         f.field(context.seen, "seen");
     }
-    if (version >= 2) {
-        fields_since_version_2(f, request, explanation);
-    }
+    context_fields(f, request, explanation);
     f.field(request.id.coordinator, "coordinator");
     f.field(request.id.incarnation, "incarnation");
     f.field(request.id.sequence, "sequence");
@@ -264,20 +261,18 @@ void fields(auto& f, Like<Request> auto& request, std::uint8_t written, Explanat
     }
 }
 
-Bytes encode(const Request& request, std::uint8_t version) {
+Bytes encode(const Request& request) {
     base::Encoder out(kRequestHeadBytesMax + (request.ops.empty() ? 0 : bytes_of(request.ops[0])));
-    base::write_fields(out, request, base::fields_with(version, nullptr));
+    base::write_fields(out, request, base::fields_with(nullptr));
     return std::move(out).take();
 }
 
 Result<Request> decode_request(base::ByteView bytes, Explanation* explanation) {
     if (bytes.size() > limits::kRequestBytesMax) {
-        return fail(Errc::kCorrupt, "a request: " + std::to_string(bytes.size()) +
-                                        " bytes; at most " +
-                                        std::to_string(limits::kRequestBytesMax) + " are allowed");
+        return fail(Errc::kCorrupt, fmt::format("a request: {} bytes; at most {} are allowed",
+                                                bytes.size(), limits::kRequestBytesMax));
     }
-    return base::from_bytes<Request>(bytes, "a request",
-                                     base::fields_with(kRequestVersion, explanation));
+    return base::from_bytes<Request>(bytes, "a request", base::fields_with(explanation));
 }
 
 }  // namespace distkv::model

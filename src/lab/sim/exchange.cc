@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/format.h"
 
 namespace distkv::sim {
 namespace {
@@ -50,7 +51,7 @@ base::Result<Port> Exchange::listen(Port at, Wake wake) {
     if (!listeners_.try_emplace(at, Listening{.wake = std::move(wake), .waiting = {}}).second) {
         return base::fail(
             base::Errc::kInvalid,
-            "address already in use: node-" + to_string(at.node) + ":" + std::to_string(at.number));
+            fmt::format("address already in use: node-{}:{}", at.node, at.number));
     }
     return at;
 }
@@ -153,7 +154,7 @@ std::string Exchange::peer(End end) const {
     const Call& call = at(end);
     const std::uint64_t port =
         end.side == 0 ? call.port : kFreePortsFrom + end.call % (UINT16_MAX - kFreePortsFrom);
-    return "node-" + to_string(call.sides[1 - end.side].node) + ":" + std::to_string(port);
+    return fmt::format("node-{}:{}", to_string(call.sides[1 - end.side].node), port);
 }
 
 // ---- bytes

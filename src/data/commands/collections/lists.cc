@@ -42,9 +42,8 @@ Result<Position> position_for(Invocation& call, Collection& list, std::uint64_t 
          TRY(list.elements(has_left ? rank - 1 : 0, has_left && has_right ? 2 : 1))) {
         around.push_back(TRY(crdt::decode_position(item.element)));
     }
-    return crdt::fresh_position_between(has_left ? &around.front() : nullptr,
-                                        has_right ? &around.back() : nullptr,
-                                        call.keys.writer().dot);
+    return crdt::position_between(has_left ? &around.front() : nullptr,
+                                  has_right ? &around.back() : nullptr, call.keys.writer().dot);
 }
 
 Result<void> push_values(Invocation& call, ByteView key, End end, RespArguments values) {
@@ -298,7 +297,7 @@ Result<void> linsert(Invocation& call) {
     const Bytes element =
         crdt::encode_position(TRY(position_for(call, list, pivot[0].rank + (after ? 1 : 0))));
     if (element.size() > base::limits::kListPositionBytesMax) {
-        return refuse("ERR too many insertions inside of one another at this place of the list");
+        return refuse("ERR too many insertions nested at this position of the list");
     }
     TRY(list.put_fresh(element, call.words[4]));
     call.keys.notify('l', "linsert", call.words[1]);
@@ -309,47 +308,47 @@ Result<void> linsert(Invocation& call) {
 // clang-format off: a table is read by its columns.
 constexpr Command kListCommands[] = {
     {"blmove", 6, kWrite | kDenyOom | kBlocking, kTwoKeys, "list", "6.2.0",
-     "As LMOVE, but waits for an element.", lmove<true>},
+     "As LMOVE, but blocks until there is an element.", lmove<true>},
     {"blmpop", -5, kWrite | kBlocking, {.find = keys_counted_by_second}, "list", "7.0.0",
-     "As LMPOP, but waits for an element.", lmpop<true>},
+     "As LMPOP, but blocks until there is an element.", lmpop<true>},
     {"blpop", -3, kWrite | kBlocking, kKeysThenTimeout, "list", "2.0.0",
-     "Takes the first element of one of the lists; waits for one.", blocking_pop<kLeft>},
+     "Pops the first element of one of the lists; blocks until there is one.", blocking_pop<kLeft>},
     {"brpop", -3, kWrite | kBlocking, kKeysThenTimeout, "list", "2.0.0",
-     "Takes the last element of one of the lists; waits for one.", blocking_pop<kRight>},
+     "Pops the last element of one of the lists; blocks until there is one.", blocking_pop<kRight>},
     {"brpoplpush", 4, kWrite | kDenyOom | kBlocking, kTwoKeys, "list", "2.2.0",
-     "As RPOPLPUSH, but waits for an element.", rpoplpush<true>},
+     "As RPOPLPUSH, but blocks until there is an element.", rpoplpush<true>},
     {"lindex", 3, kReadonly, kOneKey, "list", "1.0.0",
-     "Answers the element at an index.", lindex},
+     "Returns the element at an index.", lindex},
     {"linsert", 5, kWrite | kDenyOom, kOneKey, "list", "2.2.0",
      "Inserts an element before or after another.", linsert},
     {"llen", 2, kReadonly | kFast, kOneKey, "list", "1.0.0",
-     "Answers the length of a list.", llen},
+     "Returns the length of a list.", llen},
     {"lmove", 5, kWrite | kDenyOom, kTwoKeys, "list", "6.2.0",
      "Moves an element from an end of one list to an end of another.", lmove<false>},
     {"lmpop", -4, kWrite, {.find = keys_counted_by_first}, "list", "7.0.0",
-     "Takes elements from an end of the first list that has some.", lmpop<false>},
+     "Pops elements from the first non-empty list.", lmpop<false>},
     {"lpop", -2, kWrite | kFast, kOneKey, "list", "1.0.0",
-     "Takes the first elements of a list.", pop<kLeft>},
+     "Pops the first elements of a list.", pop<kLeft>},
     {"lpos", -3, kReadonly, kOneKey, "list", "6.0.6",
-     "Answers the indexes at which a value stands.", lpos},
+     "Returns the indexes of matching elements.", lpos},
     {"lpush", -3, kWrite | kDenyOom | kFast, kOneKey, "list", "1.0.0",
-     "Puts elements at the front of a list; answers its length.", push<kLeft, true>},
+     "Prepends elements to a list; returns its length.", push<kLeft, true>},
     {"lpushx", -3, kWrite | kDenyOom | kFast, kOneKey, "list", "2.2.0",
      "As LPUSH, but only if the list exists.", push<kLeft, false>},
     {"lrange", 4, kReadonly, kOneKey, "list", "1.0.0",
-     "Answers the elements between two indexes.", lrange},
+     "Returns the elements between two indexes.", lrange},
     {"lrem", 4, kWrite, kOneKey, "list", "1.0.0",
-     "Removes elements that have a value; answers how many.", lrem},
+     "Removes matching elements; returns how many.", lrem},
     {"lset", 4, kWrite | kDenyOom, kOneKey, "list", "1.0.0",
      "Sets the element at an index.", lset},
     {"ltrim", 4, kWrite, kOneKey, "list", "1.0.0",
      "Keeps only the elements between two indexes.", ltrim},
     {"rpop", -2, kWrite | kFast, kOneKey, "list", "1.0.0",
-     "Takes the last elements of a list.", pop<kRight>},
+     "Pops the last elements of a list.", pop<kRight>},
     {"rpoplpush", 3, kWrite | kDenyOom, kTwoKeys, "list", "1.2.0",
      "Moves the last element of one list to the front of another.", rpoplpush<false>},
     {"rpush", -3, kWrite | kDenyOom | kFast, kOneKey, "list", "1.0.0",
-     "Puts elements at the end of a list; answers its length.", push<kRight, true>},
+     "Appends elements to a list; returns its length.", push<kRight, true>},
     {"rpushx", -3, kWrite | kDenyOom | kFast, kOneKey, "list", "2.2.0",
      "As RPUSH, but only if the list exists.", push<kRight, false>},
 };

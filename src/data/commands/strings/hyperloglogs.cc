@@ -1,10 +1,10 @@
-// The commands on HyperLogLogs. Their cells are those of crdt/hyperloglog.h, so what several
+// The commands on HyperLogLogs. Their cells are those of crdt/types/hyperloglog.h, so what several
 // regions count adds up. That is why a HyperLogLog is no string here, though TYPE calls it one.
 #include "commands/families.h"
 #include "commands/step.h"
 #include "commands/words.h"
 #include "commands/workspace.h"
-#include "crdt/hyperloglog.h"
+#include "crdt/types/hyperloglog.h"
 
 namespace distkv::commands {
 
@@ -74,11 +74,11 @@ Result<void> pfmerge(Invocation& call) {
 // clang-format off: a table is read by its columns.
 constexpr Command kHyperLogLogCommands[] = {
     {"pfadd", -2, kWrite | kDenyOom | kFast, kOneKey, "hyperloglog", "2.8.9",
-     "Adds elements to a HyperLogLog; answers whether it has changed.", pfadd},
+     "Adds elements to a HyperLogLog; returns whether it has changed.", pfadd},
     {"pfcount", -2, kReadonly, kManyKeys, "hyperloglog", "2.8.9",
-     "Estimates how many different elements were added to the keys.", pfcount},
+     "Estimates the number of distinct elements in HyperLogLogs.", pfcount},
     {"pfmerge", -2, kWrite | kDenyOom, kManyKeys, "hyperloglog", "2.8.9",
-     "Adds to the first HyperLogLog what the others have counted.", pfmerge},
+     "Merges HyperLogLogs into the first one.", pfmerge},
 };
 // clang-format on
 

@@ -85,7 +85,7 @@ TEST(PlantedBugs, AnAnswerGivenToTheNeighbourIsNoticed) {
 }
 
 TEST(PlantedBugs, AStaleCacheIsNoticed) {
-    expect_found("gateway_tracks_stale_reads", "is cached as");
+    expect_found("resp_tracks_stale_reads", "is cached as");
 }
 
 // A node that has a subscriber is cut off from the other nodes for twice as long as they keep

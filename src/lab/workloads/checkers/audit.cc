@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "crdt/merge.h"
-#include "partition/sum.h"
+#include "partition/upkeep/sum.h"
 #include "storage/version_walk.h"
 #include "workloads/support/checksums.h"
 #include "workloads/workload.h"

@@ -1,4 +1,4 @@
-// Upgrades the nodes from an old program, which knows a lower feature level, to the new one.
+// Upgrades the nodes to a new program, which knows the made-up feature level.
 //
 //   node 1       old ── new ── old ─────────────────── new
 //   node 2, ...  old ──────────────── new, one by one
@@ -19,7 +19,6 @@ namespace {
 constexpr time::Duration kUpgradePoll = 200ms;
 constexpr time::Duration kUpgradeDowntime = 1s;
 constexpr time::Duration kUpgradeTimeout = 5s;
-constexpr std::uint64_t kHistoryMs = 7000;
 
 class Upgrade final : public Workload {
 public:
@@ -49,12 +48,11 @@ public:
     }
 
     void configure(NodeId node, node::AssemblyOptions& options) override {
-        const std::uint64_t level = run_.upgrades && !is_upgraded_[node]
-                                        ? model::kFeatureLevelKnown - 1
-                                        : model::kFeatureLevelKnown;
-        options.enrolment.info.feature_level = level;
-        if (options.enrolment.founds) {
-            options.enrolment.founds->feature_level = level;
+        if (is_upgraded_[node]) {
+            options.enrolment.info.feature_level = model::kFeatureLevelMadeUp;
+            if (options.enrolment.founds) {
+                options.enrolment.founds->feature_level = model::kFeatureLevelMadeUp;
+            }
         }
     }
 
@@ -65,12 +63,12 @@ public:
     }
 
     void check_settled(const node::Running& leader) override {
-        const directory::State& state = leader.directory.state();
-        if (state.cluster().feature_level != model::kFeatureLevelKnown) {
-            bed_.miss(fmt::format("the feature level is still {}", state.cluster().feature_level));
+        const std::uint64_t level = leader.directory.state().cluster().feature_level;
+        if (run_.upgrades && level != model::kFeatureLevelMadeUp) {
+            bed_.miss(fmt::format("the feature level is still {}", level));
         }
-        if (run_.upgrades && state.find(kDefaultKeyspace)->history_ms != kHistoryMs) {
-            bed_.miss("the keyspace has no history yet");
+        if (run_.upgrades && !has_rehearsed_) {
+            bed_.miss("no command of the new feature level was accepted");
         }
     }
 
@@ -81,7 +79,7 @@ private:
         const bool must_wait =
             !is_upgraded_[NodeId{1}] && std::ranges::any_of(bed_.up, [](const auto& at) {
                 const directory::Member* first = at.second->directory.state().find(NodeId{1});
-                return first != nullptr && first->info.feature_level == model::kFeatureLevelKnown;
+                return first != nullptr && first->info.feature_level == model::kFeatureLevelMadeUp;
             });
         if (must_wait) {
             bed_.after(1s, [this, node] { upgrade(node); });
@@ -95,22 +93,19 @@ private:
         bed_.restart(node, kUpgradeDowntime);
     }
 
-    // Keeps asking, from the start, for a setting that the old program cannot read.
+    // Keeps submitting, from the start, a command that the old program cannot read.
     Task<void> use_new_feature(node::Running& running) {
-        for (;;) {
+        while (!has_rehearsed_) {
             co_await running.world.sleep_for(kUpgradePoll);
-            const directory::Keyspace* keyspace = running.directory.state().find(kDefaultKeyspace);
-            if (keyspace != nullptr && keyspace->history_ms != kHistoryMs) {
-                co_await submit(running,
-                                directory::SetHistory{.keyspace = kDefaultKeyspace,
-                                                      .expected_version = keyspace->policy_version,
-                                                      .history_ms = kHistoryMs},
-                                kUpgradeTimeout);
-            }
+            const auto done = co_await running.directory.submit(
+                directory::Rehearse{.is_new = true},
+                time::Budget::starting(running.world.mono_now(), kUpgradeTimeout));
+            has_rehearsed_ = has_rehearsed_ || done.has_value();
         }
     }
 
     std::map<NodeId, bool> is_upgraded_;
+    bool has_rehearsed_ = false;
 };
 
 }  // namespace

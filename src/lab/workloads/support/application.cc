@@ -65,7 +65,7 @@ Task<Replies> Application::ask(RespClient& client, std::vector<Words> requests,
                                time::Duration timeout) {
     Replies replies = co_await client.ask_all(std::move(requests), timeout);
     for (const auto& reply : replies) {
-        if (!reply && reply.error().detail.contains("what is stored cannot be read")) {
+        if (!reply && reply.error().detail.contains("the stored data is corrupt")) {
             note(damage_, reply.error().detail);
         }
     }

@@ -1,0 +1,56 @@
+// Keeps comparing the replicas of the partitions that this node leads, one partition at a time. A
+// disk may return wrong data without an error, and software has bugs.
+//
+// A replica that differs from a majority of its group is reported as lost, and is replaced by a new
+// one filled from the others. If no majority agrees, the auditor only logs an error. The replica
+// may be damaged, but it still votes, and without its vote the group might be unable to commit.
+//
+// A question (Service::kAudits): byte version, 2; varint group; varint index. The answer is a sum
+// (partition/upkeep/sum.h), or empty if the replica has not computed it yet.
+#pragma once
+
+#include <optional>
+
+#include "control/audit/checksum_verdict.h"
+#include "control/directory_client.h"
+#include "partition/partitions.h"
+
+namespace distkv::control {
+
+struct AuditCounts {
+    std::uint64_t compared = 0;  // Partitions whose replicas were all equal.
+    std::uint64_t replaced = 0;  // Replicas reported as lost.
+    std::uint64_t undecided = 0;
+};
+
+class Auditor {
+public:
+    // `every` is the interval at which each partition is compared.
+    Auditor(world::World& world, multiraft::Host& host, peer::Calls& calls,
+            partition::Partitions& partitions, DirectoryClient& client, time::Duration every);
+
+    // Runs until it is cancelled.
+    world::Task<void> run();
+
+    [[nodiscard]] const AuditCounts& counts() const { return counts_; }
+
+private:
+    world::Task<base::Result<base::Bytes>> serve(base::Bytes question) const;
+    [[nodiscard]] std::optional<base::GroupId> next_led(base::GroupId after) const;
+    world::Task<base::Result<void>> compare(base::GroupId group);
+    world::Task<Sums> gather(base::GroupId group, std::uint64_t index);
+    // kRetry: the sum is not ready yet. kNotFound: it is gone. kUnknown: the node does not answer.
+    world::Task<base::Result<partition::Sum>> ask(base::NodeId node, base::GroupId group,
+                                                  std::uint64_t index);
+    world::Task<base::Result<void>> judge(base::GroupId group, const Sums& sums);
+
+    world::World& world_;
+    multiraft::Host& host_;
+    peer::Calls& calls_;
+    partition::Partitions& partitions_;
+    DirectoryClient& client_;
+    time::Duration every_;
+    AuditCounts counts_;
+};
+
+}  // namespace distkv::control

@@ -1,0 +1,30 @@
+#include "control/probes/news.h"
+
+#include <algorithm>
+#include <functional>
+
+#include "base/fields.h"
+
+namespace distkv::control {
+
+void fields(auto& f, base::Like<News> auto& news) {
+    f.version(1);
+    f(news.disk.used_bytes, news.disk.free_bytes, news.disk.is_short);
+    f.list(news.hears, kSeatsMax, "node");
+    f.check(std::ranges::adjacent_find(news.hears, std::greater_equal()) == news.hears.end(),
+            "nodes are out of order");
+    f.list(news.seats, kSeatsMax, "seat", [](auto& f, auto& seat) {
+        f(seat.node, seat.replica, seat.said);
+        f.bytes(seat.endpoint, directory::kEndpointBytesMax);
+    });
+}
+
+base::Bytes encode(const News& news) {
+    return base::to_bytes(news);
+}
+
+base::Result<News> decode_news(base::ByteView bytes) {
+    return base::from_bytes<News>(bytes);
+}
+
+}  // namespace distkv::control

@@ -1,0 +1,62 @@
+// Superseded versions. They stay in the store for reads of the past. When they are old enough, they
+// are removed by the names that the entries listed (KeyChange::superseded).
+//
+// The names wait in chunks, oldest first. Chunks are written to the engine only in one batch with
+// the partition's record. So names that the record covers are never lost, and later ones are noted
+// again from the log, after all those in the engine. Versions must be removed in order: if a
+// tombstone went before the version that it hides, that version would show again.
+//
+// For the same reason, the versions that one entry names are removed together.
+//
+//     name of a chunk's row   storage::past_key()
+//     value                   storage::encode_superseded() of each entry
+//       or, at a branch       varint kSlots, then of each entry: varint epoch, 8 bytes stamp, bytes
+//                             of the same. If the entry is taken back, its names do not count.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <vector>
+
+#include "base/result.h"
+#include "partition/regions/cut.h"
+#include "storage/change_set.h"
+#include "storage/version_key.h"
+#include "time/hlc.h"
+
+namespace distkv::partition {
+
+class Past {
+public:
+    struct Chunk {
+        time::Hlc first;  // The stamps of the entries that named them.
+        time::Hlc last;
+        base::Bytes names;
+        bool has_epochs = false;
+    };
+
+    // Notes what the entry stamped `at` supersedes. `epoch` is needed if it may be taken back.
+    void note(time::Hlc at, const storage::ChangeSet& changes, std::optional<std::uint64_t> epoch);
+
+    // Adds the removal of the versions that a chunk names to the batch.
+    static base::Result<void> remove(base::ByteView names, model::SpaceId space, const Cuts& cuts,
+                                     storage::Batch& batch);
+
+    // Adds all chunks in memory to the batch. Call forget() once the batch is applied.
+    void write_down(storage::GroupId group, storage::Batch& batch) const;
+    void forget() { chunks_.clear(), bytes_ = 0; }
+
+    // Returns the first chunk if none of its stamps is above `until`, else null.
+    [[nodiscard]] const Chunk* due(time::Hlc until) const;
+    void drop_first();
+
+    [[nodiscard]] bool empty() const { return chunks_.empty(); }
+    [[nodiscard]] std::size_t bytes() const { return bytes_; }
+
+private:
+    std::deque<Chunk> chunks_;
+    std::size_t bytes_ = 0;
+    base::Encoder noted_;  // The buffer of note().
+};
+
+}  // namespace distkv::partition

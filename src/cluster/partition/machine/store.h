@@ -1,0 +1,94 @@
+// What the partitions of one reactor share: an engine, a memory tier, and flushes. Everything in
+// one engine becomes durable together, so one flush serves all partitions.
+//
+// What an engine keeps of a partition:
+//   * Rows of its slots, as entries were applied.
+//   * A record (record.h): everything else that the entries have come to, as of a mark. It is
+//     written when the engine is to be flushed, not with every entry.
+// After a crash the rows may be ahead of the record. Then the entries behind the record are
+// applied once more, which changes nothing: a cell that is there already is written as it is.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "base/id_map.h"
+#include "base/result.h"
+#include "lua/interpreter.h"
+#include "partition/machine/recent_events.h"
+#include "storage/key_load.h"
+#include "storage/memory_tier.h"
+#include "storage/version_key.h"
+#include "world/signal.h"
+#include "world/world.h"
+
+namespace distkv::partition {
+
+class StoreMachine;
+
+class Store {
+public:
+    Store(world::World& world, std::unique_ptr<storage::Engine> engine, std::size_t tier_bytes);
+    ~Store();
+    Store(const Store&) = delete;
+    Store& operator=(const Store&) = delete;
+
+    [[nodiscard]] world::World& world() { return world_; }
+    [[nodiscard]] storage::Engine& engine() { return *engine_; }
+    [[nodiscard]] storage::MemoryTier& tier() { return tier_; }
+    [[nodiscard]] lua::Interpreter& interpreter() { return interpreter_; }
+
+    // Returns a key's newest state from the tier or the engine, or what must be brought in first.
+    base::Result<storage::Load> load(const model::KeyName& name, const storage::Want& want = {});
+    world::Task<base::Result<void>> load_rows(std::vector<storage::Range> missing);
+
+    // Applies a batch that must not be dropped: waits out a write stall or a full disk.
+    world::Task<base::Result<void>> apply(storage::Batch batch);
+
+    // Makes all partitions durable as they are, or were when a flush that is under way began.
+    world::Task<base::Result<void>> flush();
+
+    // Woken when some partition here has applied something.
+    [[nodiscard]] world::Signal& applied() { return applied_; }
+
+    [[nodiscard]] std::map<storage::GroupId, GroupEvents>& events() { return events_; }
+    [[nodiscard]] GroupEvents& events_of(storage::GroupId group) {
+        return events_.try_emplace(group, world_.scheduler()).first->second;
+    }
+
+    // Each partition here registers its machine for as long as it lives.
+    void enter(storage::GroupId group, StoreMachine& machine);
+    void leave(storage::GroupId group);
+    [[nodiscard]] std::uint64_t next_life() { return ++lives_; }
+    [[nodiscard]] StoreMachine* find(storage::GroupId group);
+    // Groups whose removal is not durable yet: a crash would bring their rows back.
+    [[nodiscard]] std::set<storage::GroupId>& being_removed() { return being_removed_; }
+    [[nodiscard]] const base::IdMap<storage::GroupId, StoreMachine*>& machines() const {
+        return machines_;
+    }
+
+private:
+    struct Recorded;
+
+    world::Task<base::Result<void>> put_record(storage::GroupId group,
+                                               std::vector<Recorded>& recorded);
+    world::Task<base::Result<void>> flush_alone();
+
+    world::World& world_;
+    std::unique_ptr<storage::Engine> engine_;
+    storage::MemoryTier tier_;
+    lua::Interpreter interpreter_;
+    base::IdMap<storage::GroupId, StoreMachine*> machines_;
+    std::set<storage::GroupId> being_removed_;
+    std::map<storage::GroupId, GroupEvents> events_;
+    std::uint64_t lives_ = 0;
+    bool flushing_ = false;
+    world::Signal flushed_;
+    world::Signal applied_;
+};
+
+}  // namespace distkv::partition

@@ -1,0 +1,100 @@
+// Pages of keys. They obey the level as reads do (read.cc).
+#include <utility>
+
+#include "base/check.h"
+#include "partition/read/reads.h"
+#include "partition/read/scan_walk.h"
+#include "partition/route.h"
+
+namespace distkv::partition {
+
+using base::GroupId;
+using base::Result;
+using world::Task;
+
+namespace {
+
+constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
+
+}  // namespace
+
+// Once the state is recent enough for the level, it only gets newer. In a strong scan only a leader
+// may report a key as expired.
+Task<Result<model::ScanPage>> Reads::scan(GroupId id, model::Scan scan) {
+    const bool strong = is_strong(id, CO_TRY(replicas_.here(id)), scan.context);
+    if (strong) {
+        static_cast<void>(CO_TRY(co_await host_.read(id, multiraft::ReadKind::kLease)));
+    } else if (scan.context.level == model::Level::kSession) {
+        CO_TRY(co_await await_session(id, scan.context));
+    }
+    ScanWalk walk(scan);
+    for (int n = 0; n < kAttemptsMax; ++n) {
+        Attempt attempt = CO_TRY(try_scan(id, scan, strong, walk));
+        if (std::holds_alternative<Scanned>(attempt.result)) {
+            CHECK(walk.page.keys.size() <= model::kScanKeysMax);
+            const GroupState& state = store_.find(id)->now().state;
+            if (strong ? state.is_home() : StandbyGate::holds_reads_back(state, scan.context)) {
+                CO_TRY(co_await await_held_back(id, walk.page.at, strong));
+            }
+            co_return std::move(walk.page);
+        }
+        CO_TRY(co_await replicas_.wait(id, attempt, {}));
+    }
+    co_return base::fail(base::Errc::kRetry, "the scan page was not complete after many attempts");
+}
+
+// The leader of a following branch answers a strong scan that only counts.
+Result<Attempt> Reads::try_scan(GroupId id, const model::Scan& scan, bool strong, ScanWalk& walk) {
+    const LocalReplica replica = TRY(replicas_.here(id));
+    const Result<Leading*> leading = replicas_.lead(id, replica);
+    if (!leading) {
+        TRY(strong ? std::unexpected(leading.error()) : check_non_leader_read(replica));
+    }
+    const Record& record = replica.machine.now();
+    TRY(check_route(record.state, scan.context.keyspace, scan.policy_version));
+    TRY(check_reign(record.reigns, scan.epoch));
+    if (strong && (scan.keys_min > 0 || record.state.is_home())) {
+        TRY(standbys_.check_permission(id, replica));
+    }
+    TRY(check_slot(record.state, scan.from.slot()));
+    TRY(check_branch(id, replica, scan.context, strong));
+    walk.page.keys_there = static_cast<std::uint64_t>(record.counts.keys);
+    walk.page.at = record.seen.newest();
+    walk.page.usage = {.expiring = static_cast<std::uint64_t>(record.counts.expiring),
+                       .bytes = record.counts.size(),
+                       .evicted = static_cast<std::uint64_t>(record.counts.evicted)};
+    if (scan.keys_min == 0) {
+        return Attempt{Scanned{}};
+    }
+    if (walk.as_of == time::Hlc{}) {
+        walk.as_of =
+            leading ? replicas_.expiry_time(**leading) : time::Hlc::at(clock_.stamping_wall());
+        walk.space = record.state.space();
+    }
+    if (walk.space != record.state.space()) {
+        return base::fail(base::Errc::kRetry, "this region was resynchronised during the scan");
+    }
+    CHECK(!strong || leading.has_value());
+    if (strong && record.counts.expiring > 0 &&
+        !replicas_.ceiling_covers(id, replica, **leading, walk.as_of)) {
+        return Attempt{AwaitCeiling{walk.as_of}};
+    }
+    storage::Range rows =
+        storage::slots(record.state.space(), {walk.slot(), record.state.slots.until});
+    if (!walk.at.empty()) {
+        rows.from = walk.at;
+    }
+    auto found = TRY(storage::scan_keys(store_.engine(), rows, walk.as_of, kLookAtOnce, nullptr));
+    bool full = false;
+    for (auto key = found.items.begin(); key != found.items.end() && !full; ++key) {
+        full = !walk.take(std::move(*key));
+    }
+    if (full || !found.next) {
+        return walk.end() ? Attempt{Scanned{}} : Attempt{Yield{}};
+    }
+    walk.at = *std::move(found.next);
+    return found.missing.from.empty() ? Attempt{Yield{}}
+                                      : Attempt{NeedsRows{{std::move(found.missing)}}};
+}
+
+}  // namespace distkv::partition

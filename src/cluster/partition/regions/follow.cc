@@ -1,0 +1,189 @@
+// How a branch takes over what another region's branch has committed.
+#include <utility>
+
+#include "base/check.h"
+#include "base/format.h"
+#include "base/mutant.h"
+#include "base/overloaded.h"
+#include "partition/regions/follower.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::GroupId;
+using base::Result;
+using world::Task;
+
+namespace {
+
+// Returns the position in the log of `source`; 0 if there is no whole state from it here.
+std::uint64_t taken_from(GroupId source, const Record& record) {
+    return record.followed.source == source ? record.followed.index : 0;
+}
+
+// Whether the entry brought another branch's data into the log that it is from.
+bool is_second_hand(const Entry& entry) {
+    const base::Overloaded by_kind{
+        [](const base::OneOf<Followed, Copied> auto&) { return true; },
+        [](const base::OneOf<Changes, Clear, Configure, Audit, Joined, Closed, TakenBack> auto&) {
+            return false;
+        }};
+    return std::visit(by_kind, entry.what);
+}
+
+// Refuses entries that no replica could apply: unreadable, or written while the source was no home.
+// Each write names the one before it. Returns the stamp of the last, or nullopt if they do not
+// continue the write `newest`.
+Result<std::optional<time::Hlc>> check_entries(const Followed& next, model::SpaceId space,
+                                               time::Hlc newest) {
+    for (const base::ByteView bytes : TRY(next.unbundled())) {
+        const Entry entry = TRY(decode_entry(bytes, space));
+        if (is_second_hand(entry)) {
+            return base::fail(
+                Errc::kRetry,
+                fmt::format("group {} was not the home when it committed these entries",
+                            next.source));
+        }
+        if (entry.header.hlc != time::Hlc{} &&
+            std::exchange(newest, entry.header.hlc) != entry.header.dependencies.newest()) {
+            return std::nullopt;
+        }
+    }
+    return newest;
+}
+
+}  // namespace
+
+// This is the fence: once a branch has proposed another epoch, it takes nothing of the former one.
+Result<Leading*> Follower::lead_follower(GroupId id, GroupId source, std::uint64_t epoch) {
+    Leading* const leading = TRY(replicas_.lead_now(id));
+    CHECK(leading->tenure.epoch == store_.find(id)->now().state.epoch);
+    const auto follows = [&](const GroupState& state) {
+        return state.follows == source &&
+               (state.epoch == epoch || MUTANT(partition_follows_old_epochs));
+    };
+    if (!follows(store_.find(id)->now().state) ||
+        (leading->proposals.state() && !follows(*leading->proposals.state()))) {
+        return base::fail(Errc::kRetry,
+                          fmt::format("the group does not follow group {} in epoch {}",
+                                      to_string(source), epoch));
+    }
+    return leading;
+}
+
+void Follower::take_news(GroupId id, Leading& leading, const HomeStatus& told) {
+    CHECK(leading.tenure.epoch == told.epoch || MUTANT(partition_follows_old_epochs));
+    Following& following = leading.following;
+    following.current_at_ = std::max(following.current_at_, told.current_at);
+    following.is_verified_ = following.is_verified_ || (told.asks_permission && told.current_at);
+    leading.promises.raise_closed(told.closed);
+    standbys_.take_acknowledged(id, leading, told.acknowledged);
+    followed_.wake_all();
+}
+
+// A leader gives permission only if it is sure that it leads: its lease holds, or it commits an
+// entry. A later leader then knows that all permissions were given before it began.
+Task<Result<BranchStatus>> Follower::follow(GroupId id, Followed next, HomeStatus told) {
+    const GroupId source = next.source;
+    const std::uint64_t until = next.until;
+    Leading* leading = CO_TRY(lead_follower(id, source, told.epoch));
+    const Record* record = &store_.find(id)->now();
+    if (told.asks_permission) {
+        leading->following.permitted_at_ = world_.mono_now();
+    }
+    const Following::Appended last = leading->following.appended_;
+    const bool is_pending = last.index > record->mark.at.index;
+    std::uint64_t expects = is_pending ? last.until : taken_from(source, *record);
+    const bool continues =
+        next.after == expects || (next.after > expects && MUTANT(partition_follows_over_gaps));
+    const bool appends = continues && until > next.after;
+    if (appends || told.closed > leading->promises.closed()) {
+        leading->following.heard_at_ = world_.mono_now();
+    }
+    if (appends) {
+        const std::optional<time::Hlc> newest = CO_TRY(check_entries(
+            next, record->state.space(), is_pending ? last.newest : record->seen.newest()));
+        if (!newest) {
+            co_return BranchStatus{.differs = true};
+        }
+        const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(next)));
+        CHECK(at.index > last.index);
+        expects = until;
+        leading->following.appended_ = {.index = at.index, .until = until, .newest = *newest};
+        leading->proposals.note_data(at.index);
+        CO_TRY(co_await host_.outcome(id, at));
+        leading = CO_TRY(lead_follower(id, source, told.epoch));
+        record = &store_.find(id)->now();
+    }
+    const std::uint64_t taken = taken_from(source, *record);
+    if (until > 0 && (taken >= until || MUTANT(partition_takes_a_part_for_all))) {
+        take_news(id, *leading, told);
+    }
+    co_return BranchStatus{.taken = taken,
+                           .expects = expects,
+                           .newest = record->seen.newest(),
+                           .permits = told.asks_permission && (appends || host_.is_current(id)),
+                           .reign = record->tip().reign};
+}
+
+Task<Result<void>> Follower::join(GroupId id, std::uint64_t epoch, Joined home) {
+    Leading* const leading = CO_TRY(lead_follower(id, home.source, epoch));
+    const Record& record = store_.find(id)->now();
+    // Writes above that stamp are no orphans. This very home made them, and has forgotten them.
+    if (taken_from(home.source, record) > 0 && record.seen.newest() > home.reigns.last().above) {
+        co_return Result<void>();
+    }
+    if (!record.reigns.may_join(record.seen.newest(), home.reigns)) {
+        co_return check_listed(*leading, record, home.reigns);
+    }
+    const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(home)));
+    leading->proposals.note_data(at.index);
+    co_return co_await host_.outcome(id, at);
+}
+
+Result<Survivor> Follower::survivor(GroupId id, bool may_be_empty) {
+    const Leading& leading = *TRY(replicas_.lead_now(id));
+    const Record& record = store_.find(id)->now();
+    if (!record.state.is_decided() || (!record.is_whole() && !may_be_empty)) {
+        return base::fail(Errc::kRetry, "this region has not finished its initial sync");
+    }
+    const time::Hlc told = std::max(leading.promises.closed(), record.cuts.last_closed);
+    CHECK(leading.following.permitted_at_ <= world_.mono_now());
+    CHECK(leading.following.heard_at_ <= world_.mono_now());
+    return Survivor{.epoch = record.state.epoch,
+                    .tip = record.tip(),
+                    .closed = std::max(told, record.seen.newest()),
+                    .silence = replicas_.age_of(id).value_or(time::Duration::max()),
+                    .permitted = world_.mono_now() - leading.following.permitted_at_,
+                    .unheard = world_.mono_now() - leading.following.heard_at_,
+                    .firm = std::min(record.cuts.firm_at(told), record.seen.newest()),
+                    .closed_by_home = told != time::Hlc{},
+                    .is_verified = leading.following.is_verified_};
+}
+
+Task<Result<void>> Follower::take_copy(GroupId id, std::uint64_t epoch, Copied piece) {
+    Leading* const leading = CO_TRY(lead_follower(id, piece.source, epoch));
+    CO_TRY(store_.find(id)->check(piece));
+    leading->following.heard_at_ = world_.mono_now();
+    const Record::Cursor as_of{piece.source, piece.index};
+    const Record::Copying after{as_of, piece.attempt, piece.number + 1};
+    const bool is_last = !piece.record.empty();
+    if (is_last) {
+        const Record home = CO_TRY(decode_record(piece.record));
+        CO_TRY(check_listed(*leading, store_.find(id)->now(), home.reigns));
+    }
+    const raft::Position at = CO_TRY(replicas_.append_control(id, std::move(piece)));
+    leading->proposals.note_data(at.index);
+    CO_TRY(co_await host_.outcome(id, at));
+    const Record& now = CO_TRY(replicas_.here(id)).machine.now();
+    const bool taken = is_last ? now.followed == as_of : now.copying == after;
+    co_return taken ? Result<void>()
+                    : base::fail(Errc::kRetry, "the piece does not continue the current copy");
+}
+
+Task<Result<void>> Follower::wait_followed() {
+    co_await followed_.wait();
+    co_return Result<void>();
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,281 @@
+#include "partition/state/entry.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <utility>
+
+#include "base/fields.h"
+#include "base/format.h"
+#include "base/limits.h"
+#include "base/overloaded.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::kUnbounded;
+using base::Like;
+using base::Result;
+using base::limits::kFrameBytesMax;
+
+namespace {
+
+enum class Kind : std::uint8_t {
+    kConfigure = 2,
+    kClear = 3,
+    kAudit = 4,
+    kChanges = 5,
+    kFollowed = 6,
+    kCopied = 7,
+    kJoined = 8,
+    kClosed = 9,
+    kTakenBack = 10,
+    kBundle = 11,
+};
+
+constexpr std::uint8_t kFailure = 0;  // In place of a reply's version byte.
+
+constexpr auto kFailureFields = [](auto& f, auto& error) {
+    constexpr std::size_t kTextBytesMax = 4096;
+    f.marker(kFailure, true);
+    f.choice(error.code, Errc::kOrphaned, "code of a failure");
+    f.clipped(error.detail, kTextBytesMax);
+};
+
+bool has_hints(const Changes& changes) {
+    return std::ranges::any_of(changes.outcomes, [](const Outcome& outcome) {
+        return outcome.hints != Hints() || !outcome.messages.empty();
+    });
+}
+
+Result<void> unbundle_into(base::ByteView bytes, std::vector<base::ByteView>& all) {
+    static_assert(kBundleHead.back() == static_cast<char>(Kind::kBundle));
+    if (bytes.starts_with(kBundleHead)) {
+        for (base::Decoder in(bytes.substr(kBundleHead.size())); !in.rest().empty();) {
+            all.push_back(TRY(in.bytes(kFrameBytesMax)));
+        }
+    } else if (!bytes.empty()) {
+        all.push_back(bytes);
+    }
+    return {};
+}
+
+}  // namespace
+
+void fields(auto& f, Like<Outcome> auto& outcome, model::SpaceId space) {
+    f(outcome.request.coordinator, outcome.request.incarnation, outcome.request.sequence);
+    f(outcome.needs_from);
+    f.bytes(outcome.client.name, model::kClientNameBytesMax);
+    f(outcome.client.region);
+    f.bytes(outcome.answer, kFrameBytesMax);
+    f(outcome.adds.keys, outcome.adds.expiring, outcome.adds.bytes, outcome.adds.evicted);
+    f.nested(
+        outcome.set, kFrameBytesMax,
+        [space](base::ByteView bytes) { return storage::decode_change_set(bytes, space); },
+        [](const storage::ChangeSet& set, base::Encoder& out) {
+            storage::encode_change_set(set, out);
+        });
+}
+
+void hint_fields(auto& f, Like<Outcome> auto& outcome) {
+    bool has_messages = !outcome.messages.empty();
+    f.bits(outcome.hints.skips_standbys, outcome.hints.is_strong, has_messages);
+    f.list(outcome.hints.increments, kUnbounded, "increment",
+           [](auto& f, auto& increment) { f(increment.place, increment.by, increment.sum); });
+    f.list(outcome.hints.summaries, kUnbounded, "summary", [](auto& f, auto& summary) {
+        f.nested(summary, kFrameBytesMax, crdt::decode_summary, crdt::encode_summary);
+    });
+    if (has_messages) {
+        f.embedded(outcome.messages, model::decode_events);
+        f.check(!outcome.messages.empty(), "a request has messages, but none follow");
+    }
+}
+
+void fields(auto& f, Like<Changes> auto& changes, model::SpaceId space) {
+    f.list(changes.outcomes, kUnbounded, "request", base::fields_with(space));
+    f.check(!changes.outcomes.empty(), "an entry has no requests");
+    if (f.goes_on(has_hints(changes))) {
+        for (auto& outcome : changes.outcomes) {
+            hint_fields(f, outcome);
+        }
+        f.check(has_hints(changes), "an entry ends with empty hints");
+    }
+}
+
+void fields(auto& f, Like<Configure> auto& configure) {
+    f(configure.state);
+}
+
+void fields(auto& f, Like<Clear> auto& clear) {
+    f(clear.needs_from);
+    f.bytes(clear.answer, kFrameBytesMax);
+}
+
+void fields(auto& f, Like<Followed> auto& followed) {
+    f(followed.source, followed.after, followed.until);
+    f.list(followed.entries, kUnbounded, "entry", base::BytesUpTo{kFrameBytesMax});
+    f.check(followed.after < followed.until &&
+                followed.entries.size() == followed.until - followed.after,
+            "the number of replicated entries does not match their range");
+}
+
+void fields(auto& f, Like<Copied> auto& copied) {
+    f(copied.source, copied.index, copied.number);
+    f.list(copied.rows, kUnbounded, "row", [](auto& f, auto& row) {
+        f(row.is_past);
+        f.bytes(row.name, kFrameBytesMax);
+        f.bytes(row.value, kFrameBytesMax);
+    });
+    f.bytes(copied.record, kFrameBytesMax);
+    f(copied.past_from.word, copied.attempt);
+}
+
+void fields(auto& f, Like<Joined> auto& joined) {
+    f(joined.source, joined.since, joined.reigns, joined.has_standbys);
+}
+
+void fields(auto& f, Like<Closed> auto& closed) {
+    f(closed.until.word, closed.is_last);
+}
+
+void fields(auto& f, Like<TakenBack> auto& back) {
+    f.until_end(back.entries, base::BytesUpTo{kFrameBytesMax});
+}
+
+// All that follows the header.
+void fields(auto& f, Like<Entry> auto& entry, model::SpaceId space) {
+    using enum Kind;
+    // In the order of the variant.
+    const std::array kinds = {kChanges, kConfigure, kClear,  kAudit,    kFollowed,
+                              kCopied,  kJoined,    kClosed, kTakenBack};
+    static_assert(kinds.size() == std::variant_size_v<decltype(Entry::what)>);
+    Kind kind = kinds[entry.what.index()];
+    f.fixed(kind);
+    f.check(kind != kBundle, "expected a single entry, found a bundle");
+    const std::size_t index = std::ranges::find(kinds, kind) - kinds.begin();
+    if (index == kinds.size()) {
+        f.refuse("no entry is of kind " + std::to_string(static_cast<int>(kind)));
+    }
+    f.alternative(entry.what, index, [&]<class T>(auto& f, T& what) {
+        if constexpr (Like<T, Changes>) {
+            fields(f, what, space);
+        } else {
+            f(what);
+        }
+    });
+}
+
+void Joined::encode(base::Encoder& out) const {
+    base::write_fields(out, *this);
+}
+
+Result<Joined> Joined::decode(base::Decoder& in) {
+    return base::read_fields<Joined>(in);
+}
+
+bool Entry::is_firm() const {
+    const auto is_strong = [](const Outcome& one) { return one.hints.is_strong; };
+    const base::Overloaded by_kind{
+        [&](const Changes& changes) { return std::ranges::any_of(changes.outcomes, is_strong); },
+        [](const base::OneOf<Clear, Configure, Audit, Followed, Copied, Joined, Closed,
+                             TakenBack> auto&) { return true; }};
+    return std::visit(by_kind, what);
+}
+
+void encode(const Entry& entry, base::Encoder& out) {
+    entry.header.encode(out);
+    base::write_fields(out, entry, base::fields_with(model::SpaceId{}));
+}
+
+base::Bytes encode(const Entry& entry) {
+    base::Encoder out;
+    encode(entry, out);
+    return std::move(out).take();
+}
+
+Result<std::vector<base::ByteView>> unbundle(base::ByteView bytes) {
+    std::vector<base::ByteView> all;
+    TRY(unbundle_into(bytes, all));
+    return all;
+}
+
+Result<std::vector<base::ByteView>> Followed::unbundled() const {
+    std::vector<base::ByteView> all;
+    for (const base::Bytes& entry : entries) {
+        TRY(unbundle_into(entry, all));
+    }
+    return all;
+}
+
+Result<Entry> decode_entry(base::ByteView bytes, model::SpaceId space) {
+    base::Decoder in(bytes);
+    Entry entry{.header = TRY(model::EntryHeader::decode(in)), .what = {}};
+    const std::uint64_t level = entry.header.feature_level;
+    if (level > model::kFeatureLevelKnown) {
+        return base::fail(Errc::kInvalid,
+                          fmt::format("an entry needs feature level {}, and this program knows {}: "
+                                      "it is too old for this cluster",
+                                      level, model::kFeatureLevelKnown));
+    }
+    base::FromBytes f(in);
+    fields(f, entry, space);
+    f.end();
+    if (!f.ok()) {
+        return std::move(f).error();
+    }
+    return entry;
+}
+
+bool is_steering(base::ByteView bytes) {
+    base::Decoder in(bytes);
+    if (!model::EntryHeader::decode(in)) {
+        return false;
+    }
+    using enum Kind;
+    switch (static_cast<Kind>(in.fixed<std::uint8_t>().value_or(0))) {
+        case kConfigure:
+        case kJoined:
+            return true;
+        case kChanges:
+        case kBundle:
+        case kClear:
+        case kAudit:
+        case kFollowed:
+        case kCopied:
+        case kClosed:
+        case kTakenBack:
+            break;
+    }
+    return false;
+}
+
+Result<std::optional<Followed>> followed_in(const raft::Entry& entry,
+                                            std::optional<base::GroupId> source) {
+    if (entry.kind != raft::EntryKind::kNormal) {
+        return std::nullopt;
+    }
+    base::Decoder in(entry.body.view());
+    static_cast<void>(TRY(model::EntryHeader::decode(in)));
+    if (TRY(in.fixed<std::uint8_t>()) != static_cast<std::uint8_t>(Kind::kFollowed)) {
+        return std::nullopt;
+    }
+    Followed followed = TRY(base::from_bytes<Followed>(in.rest()));
+    return !source || followed.source == source ? std::optional(std::move(followed)) : std::nullopt;
+}
+
+base::Bytes encode_answer(const Result<model::Reply>& answer) {
+    return answer ? model::encode(*answer) : base::to_bytes(answer.error(), kFailureFields);
+}
+
+Result<model::Reply> decode_answer(base::ByteView bytes) {
+    if (!is_failure(bytes)) {
+        return model::decode_reply(bytes);
+    }
+    return std::unexpected(TRY(base::from_bytes<base::Error>(bytes, {}, kFailureFields)));
+}
+
+bool is_failure(base::ByteView answer) {
+    return answer.starts_with(static_cast<char>(kFailure));
+}
+
+}  // namespace distkv::partition

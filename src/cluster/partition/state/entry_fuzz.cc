@@ -1,0 +1,20 @@
+// Any log entry is refused, or keeps its meaning when it is encoded again.
+#include "partition/state/entry.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "base/check.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+    using namespace distkv;
+    const base::ByteView bytes(reinterpret_cast<const char*>(data), size);
+    for (const base::ByteView one :
+         partition::unbundle(bytes).value_or(std::vector<base::ByteView>())) {
+        if (const auto entry = partition::decode_entry(one, {1})) {
+            CHECK(partition::encode(*entry) == one);
+        }
+    }
+    return 0;
+}

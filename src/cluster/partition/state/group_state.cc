@@ -1,0 +1,73 @@
+#include "partition/state/group_state.h"
+
+#include <string>
+
+#include "base/fields.h"
+#include "base/format.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::Result;
+
+Result<void> GroupState::check_next(const GroupState& next) const {
+    if (!next.is_decided() || next.slots.from >= next.slots.until ||
+        next.slots.until.value > model::kSlots) {
+        return base::fail(Errc::kInvalid, "a partition needs a keyspace and at least one slot");
+    }
+    if (!is_decided()) {
+        return {};
+    }
+    if (next.keyspace != keyspace || next.lineage != lineage) {
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format("this group holds a part of keyspace {}, lineage {}, and no other",
+                        keyspace, lineage));
+    }
+    if (next.own_space != own_space) {
+        return base::fail(Errc::kInvalid, "the storage space of a group cannot change");
+    }
+    if (next.follows != follows && next.epoch <= epoch) {
+        return base::fail(Errc::kInvalid, "a change of home needs a new epoch");
+    }
+    if (sealed && !next.sealed && next.epoch == epoch) {
+        return base::fail(Errc::kInvalid, "unsealing a group needs a new epoch");
+    }
+    if (next.epoch == epoch && next.standbys_version < standbys_version) {
+        return base::fail(Errc::kInvalid, "the group has a newer set of standbys");
+    }
+    if (next.epoch < epoch || next.policy_version < policy_version) {
+        return base::fail(
+            Errc::kInvalid,
+            fmt::format("epoch {} and policy version {} cannot decrease", epoch, policy_version));
+    }
+    return {};
+}
+
+void fields(auto& f, base::Like<GroupState> auto& state) {
+    f.version(1);
+    f.number(state.keyspace, model::kKeyspaceIdMax, "keyspace");
+    f(state.policy_version, state.lineage, state.epoch);
+    f(state.slots.from, state.slots.until);
+    f.check(state.slots.from <= state.slots.until && state.slots.until.value <= model::kSlots,
+            "the slot range is invalid");
+    f(state.sealed);
+    f.number(state.own_space, model::kSpaceIdMax, "space");
+    f(state.origin, state.history_ms, state.follows);
+    f(state.after.word, state.home_since);
+    f.bits(state.has_branches, state.has_standbys, state.needs_standby);
+    f(state.standbys_version);
+    f.list(state.standbys, base::kUnbounded, "standby");
+    f(state.limit.bytes);
+    f.choice(state.limit.eviction, model::Eviction::kNone, "eviction");
+}
+
+void GroupState::encode(base::Encoder& out) const {
+    base::write_fields(out, *this);
+}
+
+Result<GroupState> GroupState::decode(base::Decoder& in) {
+    return base::read_fields<GroupState>(in);
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,72 @@
+// What a partition's group knows about itself, as its own log has decided it. The directory only
+// proposes; every request is checked against this.
+//
+//     byte    version, 1
+//     varint  keyspace, policy version, lineage, epoch
+//     varint  first slot, slot behind the last
+//     byte    1 sealed, else 0
+//     varint  own space, region, incarnation, history in milliseconds, group that it follows
+//     varint  stamp above which it writes, position from which on it is the home; byte 1 has
+//             branches + 2 has standbys + 4 needs one; varint version of the standbys, their
+//             number, each group
+//     varint  memory limit in bytes; byte its policy
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "base/codec.h"
+#include "base/result.h"
+#include "model/key_name.h"
+#include "model/memory_limit.h"
+#include "time/hlc.h"
+
+namespace distkv::partition {
+
+struct GroupState {
+    model::KeyspaceId keyspace;        // 0: nothing was decided yet.
+    std::uint64_t policy_version = 0;  // The version of the keyspace's policy that applies here.
+    std::uint64_t lineage = 0;         // Stays the same when a partition is split.
+    std::uint64_t epoch = 0;           // Identifies the writer; grows with each hand-over.
+    model::SlotRange slots;
+    bool sealed = false;  // No more writes as of this epoch, and no strong reads.
+    // The space under which the store keeps the rows; 0 means the keyspace's (model/key_name.h).
+    // Only a copy from another branch changes it (branch.cc).
+    model::SpaceId own_space;
+    model::Origin origin{{1}, 1};  // The origin of writes made here.
+    // How long superseded versions are kept; 0 means kShortHistory.
+    std::uint64_t history_ms = 0;
+    // The branch whose log this one takes over (entry.h, Followed); 0: it takes writes itself.
+    base::GroupId follows;
+    // For a home that was a follower before: `after` bounds what the former home stamped or
+    // promised. Its log is a home's from `home_since` on; before that, it holds followed entries.
+    time::Hlc after;
+    std::uint64_t home_since = 0;
+    bool has_branches = false;  // Another branch could take over, so a home needs permission.
+    // Writes may be unacknowledged. A branch learns it from its home's log, before any such write.
+    bool has_standbys = false;
+    bool needs_standby = false;  // The home takes no writes without one.
+    // At a home: the branches that must have a write before it is acknowledged.
+    std::uint64_t standbys_version = 0;
+    std::vector<base::GroupId> standbys;
+    model::MemoryLimit limit = {};  // This partition's share.
+
+    bool operator==(const GroupState&) const = default;
+
+    [[nodiscard]] bool is_home() const { return follows == base::GroupId{}; }
+    [[nodiscard]] bool is_decided() const { return keyspace.value != 0; }
+    [[nodiscard]] model::SpaceId space() const {
+        return own_space.value == 0 ? model::SpaceId{keyspace.value} : own_space;
+    }
+    [[nodiscard]] bool holds(model::SlotId slot) const {
+        return slots.from <= slot && slot < slots.until;
+    }
+
+    // Checks that `next` may replace this state: same keyspace, same lineage, nothing goes back.
+    [[nodiscard]] base::Result<void> check_next(const GroupState& next) const;
+
+    void encode(base::Encoder& out) const;
+    static base::Result<GroupState> decode(base::Decoder& in);
+};
+
+}  // namespace distkv::partition

@@ -1,0 +1,48 @@
+// How many keys a partition has and how large they are, so that no scan is needed to find out. The
+// leader counts what a request changes, because only it has the keys loaded. Every replica adds
+// these changes up.
+//
+// An expired key counts until it has been reaped, as in Redis.
+//
+//     signed varint  keys, expiring, bytes, evicted
+#pragma once
+
+#include <cstdint>
+
+#include "base/bytes.h"
+#include "crdt/key_state.h"
+
+namespace distkv::partition {
+
+struct KeyCounts {
+    std::int64_t keys = 0;
+    std::int64_t expiring = 0;  // Keys that need the reaper: they have an expiry, or debris.
+    std::int64_t bytes = 0;     // The size of keys and values.
+    std::int64_t evicted = 0;   // Keys evicted so far.
+
+    bool operator==(const KeyCounts&) const = default;
+
+    KeyCounts& operator+=(const KeyCounts& other) {
+        keys += other.keys;
+        expiring += other.expiring;
+        bytes += other.bytes;
+        evicted += other.evicted;
+        return *this;
+    }
+    KeyCounts& operator-=(const KeyCounts& other) {
+        keys -= other.keys;
+        expiring -= other.expiring;
+        bytes -= other.bytes;
+        evicted -= other.evicted;
+        return *this;
+    }
+    [[nodiscard]] std::uint64_t size() const {
+        return bytes < 0 ? 0 : static_cast<std::uint64_t>(bytes);
+    }
+    [[nodiscard]] bool is_possible() const { return expiring >= 0 && keys >= 0; }
+};
+
+// Returns what one key contributes: a count of one or zero.
+KeyCounts counted(base::ByteView key, const crdt::KeyState& state);
+
+}  // namespace distkv::partition

@@ -1,0 +1,164 @@
+#include "partition/state/remembered.h"
+
+#include <algorithm>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "base/check.h"
+#include "base/fields.h"
+#include "base/limits.h"
+#include "base/mutant.h"
+
+namespace distkv::partition {
+
+using base::Errc;
+using base::Result;
+
+Result<std::optional<base::Bytes>> Remembered::find(const model::ProposalId& id) const {
+    if (id.sequence == 0 || MUTANT(partition_forgets_proposals)) {
+        return std::nullopt;
+    }
+    const auto life = lives_.find({id.coordinator, id.incarnation});
+    const std::uint64_t gone = life == lives_.end() ? forgotten_ : life->second.gone;
+    if (life != lives_.end()) {
+        const auto answer = life->second.answers.find(id.sequence);
+        if (answer != life->second.answers.end()) {
+            return answer->second;
+        }
+    }
+    if (id.sequence <= gone) {
+        return base::fail(Errc::kUnknown,
+                          "the request is too old to be deduplicated; it may have been applied");
+    }
+    return std::nullopt;
+}
+
+void Remembered::add(const model::ProposalId& id, std::uint64_t needs_from, time::Hlc at,
+                     base::Bytes answer) {
+    if (id.sequence == 0) {
+        return;
+    }
+    const auto [place, is_new] = lives_.try_emplace({id.coordinator, id.incarnation});
+    Life& life = place->second;
+    life.last = std::max(life.last, at);
+    if (is_new && !MUTANT(partition_forgets_forgotten)) {
+        life.gone = forgotten_;  // This coordinator may have been forgotten earlier.
+    }
+    // The number may be among those dropped already. The leader could not know that when it
+    // evaluated the request: earlier entries were not applied yet.
+    if (id.sequence > life.gone) {
+        const auto [kept, is_first] = life.answers.try_emplace(id.sequence);
+        if (is_first) {
+            life.bytes += answer.size();
+            bytes_ += answer.size();
+            kept->second = std::move(answer);
+        }
+    }
+    while (!life.answers.empty() &&
+           (life.answers.begin()->first < needs_from || life.answers.size() > limits_.answers_max ||
+            life.bytes > limits_.bytes_max)) {
+        drop_first(life);
+    }
+    keep_within_bounds();
+    // Only for a new coordinator, and by stamps alone, so all replicas forget at the same entry.
+    if (is_new) {
+        forget_the_silent(at);
+    }
+}
+
+void Remembered::remove(const model::ProposalId& id) {
+    const auto life = lives_.find({id.coordinator, id.incarnation});
+    if (life == lives_.end()) {
+        return;
+    }
+    if (const auto answer = life->second.answers.extract(id.sequence)) {
+        CHECK(life->second.bytes >= answer.mapped().size());
+        life->second.bytes -= answer.mapped().size();
+        bytes_ -= answer.mapped().size();
+    }
+}
+
+void Remembered::drop_first(Life& life) {
+    const auto first = life.answers.begin();
+    life.gone = std::max(life.gone, first->first);
+    life.bytes -= first->second.size();
+    bytes_ -= first->second.size();
+    life.answers.erase(first);
+}
+
+// The coordinator that has been silent longest loses all its answers at once. They are the least
+// likely to be needed, and this keeps the search for a victim rare.
+void Remembered::keep_within_bounds() {
+    while (bytes_ > limits_.all_bytes_max) {
+        const auto silent = std::ranges::min_element(lives_, {}, [](const auto& life) {
+            return std::tuple(life.second.answers.empty(), life.second.last, life.first);
+        });
+        CHECK(!silent->second.answers.empty(), "bytes_ counts only answers that are kept");
+        while (!silent->second.answers.empty()) {
+            drop_first(silent->second);
+        }
+    }
+}
+
+// Forgets coordinators that have long been silent; then, while too many are left, the least recent.
+void Remembered::forget_the_silent(time::Hlc now) {
+    const auto forget = [this](auto life) {
+        const Life& its = life->second;
+        const std::uint64_t last = its.answers.empty() ? 0 : its.answers.rbegin()->first;
+        forgotten_ = std::max({forgotten_, its.gone, last});
+        CHECK(bytes_ >= its.bytes);
+        bytes_ -= its.bytes;
+        return lives_.erase(life);
+    };
+    for (auto life = lives_.begin(); life != lives_.end();) {
+        life = life->second.last.ahead_by(limits_.forgotten_after) < now ? forget(life)
+                                                                         : std::next(life);
+    }
+    while (lives_.size() > limits_.coordinators_max) {
+        forget(std::ranges::min_element(
+            lives_, {}, [](const auto& life) { return std::pair(life.second.last, life.first); }));
+    }
+}
+
+std::size_t Remembered::answers() const {
+    std::size_t sum = 0;
+    for (const auto& [name, life] : lives_) {
+        sum += life.answers.size();
+    }
+    return sum;
+}
+
+void remembered_fields(auto& f, auto& lives, auto& forgotten) {
+    const auto each_name = [](auto& f, auto& name) { f(name.coordinator, name.incarnation); };
+    const auto each_life = [](auto& f, auto& life) {
+        f(life.gone, life.last);
+        f.table(life.answers, base::kUnbounded, "request",
+                base::BytesUpTo{base::limits::kFrameBytesMax});
+        f.check(life.answers.empty() || life.answers.begin()->first > life.gone,
+                "it has an answer that was dropped");
+    };
+    f.version(1);
+    f.table(lives, base::kUnbounded, "remembered coordinator", each_life, each_name);
+    f(forgotten);
+}
+
+void Remembered::encode(base::Encoder& out) const {
+    base::ToBytes f(out);
+    remembered_fields(f, lives_, forgotten_);
+}
+
+Result<Remembered> Remembered::decode(base::Decoder& in, RememberedLimits limits) {
+    return base::read_fields<Remembered>(in, {}, [&limits](auto& f, Remembered& all) {
+        all.limits_ = limits;
+        remembered_fields(f, all.lives_, all.forgotten_);
+        for (auto& [name, life] : all.lives_) {
+            for (const auto& [sequence, answer] : life.answers) {
+                life.bytes += answer.size();
+            }
+            all.bytes_ += life.bytes;
+        }
+    });
+}
+
+}  // namespace distkv::partition

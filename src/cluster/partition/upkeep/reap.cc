@@ -1,0 +1,142 @@
+// Removes expired keys, at the leader. They are invisible already, so there is no hurry; but they
+// take space, and are still counted.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "partition/upkeep/upkeep.h"
+#include "storage/scan.h"
+
+namespace distkv::partition {
+
+using base::GroupId;
+using base::Result;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kReapEvery = 1s;
+constexpr storage::PageLimit kLookAtOnce{.items = 1000, .looked_at = 2000};
+constexpr std::size_t kAtOnce = 100;  // Keys per entry.
+
+// The pause between two walks through a partition is this many times as long as a walk.
+constexpr std::int64_t kRestFactor = 20;
+
+std::uint64_t millis_of(time::Hlc now) {
+    return now.micros() / 1000;
+}
+
+}  // namespace
+
+Task<void> Upkeep::reap() {
+    for (;;) {
+        co_await world_.sleep_for(kReapEvery);
+        for (const GroupId group : host_.groups()) {
+            const bool is_done = (co_await reap(group)).has_value();
+            if (Leading* const leading = replicas_.last_led(group);
+                leading != nullptr && !is_done) {
+                leading->reaping.next_expiry_ms_ = 0;  // The next walk finds it again.
+            }
+            co_await shrink(group);
+        }
+    }
+}
+
+Task<Result<void>> Upkeep::reap(GroupId id) {
+    Leading* leading = CO_TRY(replicas_.lead_now(id));
+    const GroupState state = store_.find(id)->now().state;
+    const std::uint64_t term = leading->tenure.term;
+    const time::MonoTime began = world_.mono_now();
+    if (!state.is_decided() || !state.is_home() || store_.find(id)->now().counts.expiring == 0 ||
+        leading->reaping.next_expiry_ms_ > millis_of(replicas_.expiry_time(*leading)) ||
+        began < leading->reaping.again_) {
+        co_return Result<void>();
+    }
+    leading->reaping.next_expiry_ms_ =
+        UINT64_MAX;  // From now on, each write with an expiry lowers it.
+    std::uint64_t next_expiry_ms = UINT64_MAX;
+    storage::Range rows = storage::slots(state.space(), state.slots);
+    for (bool ended = false; !ended;) {
+        leading = CO_TRY(replicas_.lead_now(id));
+        auto found = CO_TRY(storage::scan_keys(
+            store_.engine(), rows, replicas_.expiry_time(*leading), kLookAtOnce, nullptr));
+        std::vector<base::Bytes> gone;
+        for (storage::ScannedKey& key : found.items) {
+            if (key.expired || key.has_debris) {
+                gone.push_back(std::move(key.name.key));
+            }
+            if (!key.expired) {
+                next_expiry_ms = std::min(next_expiry_ms, key.expires_ms.value_or(UINT64_MAX));
+            }
+        }
+        CO_TRY(co_await remove_keys(id, state, std::move(gone)));
+        if (!found.missing.from.empty()) {
+            CO_TRY(co_await store_.load_rows({std::move(found.missing)}));
+        }
+        co_await world_.yield();
+        ended = !found.next;
+        rows.from = std::move(found.next).value_or(base::Bytes());
+    }
+    leading = CO_TRY(replicas_.lead_now(id));
+    if (leading->tenure.term == term) {
+        leading->reaping.note_expiry(next_expiry_ms);
+        const time::MonoTime now = world_.mono_now();
+        leading->reaping.again_ = now + kRestFactor * (now - began);
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> Upkeep::remove_keys(GroupId id, GroupState state,
+                                       std::vector<base::Bytes> keys) {
+    std::size_t at_once = kAtOnce;
+    while (!keys.empty()) {
+        model::Request request{.context = {.keyspace = state.keyspace},
+                               .policy_version = state.policy_version,
+                               .watched = {},
+                               .ops = {},
+                               .clears = {}};
+        for (; !keys.empty() && request.ops.size() < at_once; keys.pop_back()) {
+            request.ops.push_back({.key = std::move(keys.back()), .action = model::Reap{}});
+        }
+        CHECK(!request.ops.empty());
+        const Result<model::Reply> reply = co_await write_for_upkeep(id, request);
+        // Collections with long members may be too much for one entry together.
+        if (!reply &&
+            (reply.error().code != base::Errc::kInvalid || std::exchange(at_once, 1) == 1)) {
+            co_return std::unexpected(reply.error());
+        }
+        CHECK(!reply || reply->answers.size() == request.ops.size());
+        for (std::size_t i = 0; i < request.ops.size(); ++i) {
+            if (!reply || std::get<std::int64_t>(reply->answers[i].answer) == model::Reap::kMore) {
+                keys.push_back(std::move(request.ops[i].key));
+            }
+        }
+    }
+    co_return Result<void>();
+}
+
+// No client hears of this write, so it does not wait for the standbys.
+Task<Result<model::Reply>> Upkeep::write_for_upkeep(GroupId id, const model::Request& request) {
+    CHECK(request.id.sequence == 0, "with an id, a failover would list it as an orphan");
+    PendingWrite pending = CO_TRY(co_await writes_.begin_write(id, request));
+    const model::Context context{.write_level = model::WriteLevel::kQuorum};
+    CO_TRY(co_await writes_.await_write(id, context, pending));
+    co_return std::move(pending.reply);
+}
+
+// A limit may be lowered while no client writes. A request without operations only makes room.
+Task<void> Upkeep::shrink(GroupId id) {
+    const StoreMachine* const machine = store_.find(id);
+    if (machine == nullptr) {
+        co_return;
+    }
+    const Record& record = machine->now();
+    if (record.state.limit.is_set() && record.counts.size() > record.state.limit.bytes) {
+        const model::Request request{.context = {.keyspace = record.state.keyspace},
+                                     .policy_version = record.state.policy_version};
+        static_cast<void>(co_await write_for_upkeep(id, request));
+    }
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,166 @@
+// Keeps a partition within its memory limit, at the leader. A write that finds the partition full
+// evicts first, in the same step. Removals count as soon as they are appended, so the write need
+// not wait for them.
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "crdt/liveness.h"
+#include "partition/write/evaluation.h"
+#include "partition/write/writes.h"
+
+namespace distkv::partition {
+
+using base::GroupId;
+using base::Result;
+using world::Task;
+
+namespace {
+
+constexpr storage::PageLimit kPage{.items = 64, .looked_at = 256};
+constexpr int kPagesAtOnce = 32;
+
+// Eviction frees the limit divided by this on top of the need, so one entry serves many writes.
+constexpr std::uint64_t kSpareShare = 64;
+
+std::unexpected<base::Error> out_of_memory() {
+    return base::fail(base::Errc::kFull, "OOM command not allowed when used memory > 'maxmemory'.");
+}
+
+// Returns the counts as they will be when all pending entries are applied.
+KeyCounts counts_ahead(Cache& cache, const Record& record) {
+    cache.note_applied(record.mark.at.index);
+    KeyCounts counts = cache.pending();
+    return counts += record.counts;
+}
+
+bool may_go(const commands::OpenKey& key, time::Hlc sampled, const model::MemoryLimit& limit) {
+    return MUTANT(partition_evicts_as_sampled) ||
+           (crdt::last_written(key.core) <= sampled &&
+            limit.may_evict(key.header.expires_ms.has_value()));
+}
+
+}  // namespace
+
+// Returns nullopt if there is room, else what to wait for.
+Result<std::optional<Attempt>> Writes::make_room(GroupId id, Leading& leading,
+                                                 const LocalReplica& here, const GroupState& state,
+                                                 const model::Request& request) {
+    const model::MemoryLimit& limit = state.limit;
+    CHECK(limit.is_set());
+    const KeyCounts counts = counts_ahead(leading.cache, here.machine.now());
+    leading.cache.note_limit(limit.bytes, counts.size());
+    if (counts.size() <= limit.bytes) {
+        return std::nullopt;
+    }
+    if (!limit.may_evict(counts.expiring > 0)) {
+        return out_of_memory();
+    }
+    const auto has_room = [&](std::uint64_t size) {
+        return size <= (request.ops.empty() ? limit.bytes : leading.cache.allowed());
+    };
+    if (has_room(counts.size())) {
+        return std::nullopt;
+    }
+    if (auto waits = TRY(sample(leading, state))) {
+        return waits;
+    }
+    CHECK(leading.cache.has_candidates());
+    const std::uint64_t excess = counts.size() - limit.bytes + (limit.bytes / kSpareShare);
+    Attempt evicted = TRY(evict(id, leading, here, state, excess));
+    const auto* const appended = std::get_if<PendingWrite>(&evicted.result);
+    if (appended == nullptr) {
+        return evicted;
+    }
+    CHECK(appended->at.index > 0);  // evict() finishes only requests that change something.
+    const std::uint64_t size = counts_ahead(leading.cache, here.machine.now()).size();
+    leading.cache.note_freed(counts.size() - size);
+    return has_room(size) ? std::nullopt : std::optional(Attempt{AwaitApplied{appended->at}});
+}
+
+// Cycles through the keys. They are ordered by slot, which is as good as a random order. Returns
+// nullopt if there are candidates.
+Result<std::optional<Attempt>> Writes::sample(Leading& leading, const GroupState& state) {
+    Cache& cache = leading.cache;
+    CHECK(state.is_home(), "only the home evicts");
+    for (int n = 0; n < kPagesAtOnce && cache.wants_samples(); ++n) {
+        storage::Range rows = storage::slots(state.space(), state.slots);
+        if (cache.cursor.empty()) {
+            cache.lap_found_none = true;
+        } else {
+            rows.from = cache.cursor;
+        }
+        auto page = TRY(storage::scan_keys(store_.engine(), rows, replicas_.expiry_time(leading),
+                                           kPage, nullptr));
+        for (storage::ScannedKey& key : page.items) {
+            if (key.type != crdt::Type::kNone &&
+                state.limit.may_evict(key.expires_ms.has_value()) &&
+                !leading.writes.overlay_.find(storage::key_prefix(key.name))) {
+                cache.add_sample(std::move(key), world_.rng());
+            }
+        }
+        cache.cursor = page.next.value_or(base::Bytes());
+        if (!page.missing.from.empty()) {
+            return Attempt{NeedsRows{{std::move(page.missing)}, true}};
+        }
+        if (!page.next && cache.has_candidates()) {
+            cache.forgive_samples();
+        } else if (!page.next && cache.lap_found_none) {
+            if (leading.writes.overlay_.empty()) {
+                return out_of_memory();
+            }
+            return Attempt{AwaitApplied{{leading.proposals.last_index(), leading.tenure.term}}};
+        }
+    }
+    return cache.has_candidates() ? std::nullopt : std::optional(Attempt{Yield{}});
+}
+
+// A key stays if it was written since it was sampled. One that has expired is reaped instead.
+Result<Attempt> Writes::evict(GroupId id, Leading& leading, const LocalReplica& here,
+                              const GroupState& state, std::uint64_t bytes) {
+    const auto chosen =
+        leading.cache.choose(bytes, state.limit.eviction, replicas_.expiry_time(leading));
+    CHECK(!chosen.empty(), "eviction makes progress");
+    model::Request request{.context = {.keyspace = state.keyspace}};
+    for (const Cache::Candidate& each : chosen) {
+        request.ops.push_back({.key = each.key.name.key, .action = model::Reap{}});
+    }
+    Evaluation evaluation(store_, state, &leading.writes.overlay_);
+    if (!TRY(evaluation.open_keys(request))) {
+        return Attempt{NeedsRows{evaluation.missing(), true}};
+    }
+    model::Reply reply;
+    if (auto first = TRY(take_stamps(leading, here, chosen.size(), reply.at))) {
+        return *std::move(first);
+    }
+    commands::Workspace& keys = evaluation.workspace();
+    keys.begin(leading.promises.expired_until(), {reply.at, state.origin}, leading.writes.seen_);
+    keys.set_notified(options_.notified());
+    for (const Cache::Candidate& each : chosen) {
+        const base::Bytes& key = each.key.name.key;
+        const bool goes = TRY(keys.type_of(key)) != crdt::Type::kNone &&
+                          may_go(*TRY(keys.open(key)), each.key.written, state.limit);
+        const Result<model::OpReply> done =
+            goes ? evaluation.evict(key) : keys.act(key, model::Reap{});
+        if (auto missing = evaluation.missing(); !missing.empty()) {
+            return Attempt{NeedsRows{std::move(missing), true}};
+        }
+        static_cast<void>(TRY(done));
+    }
+    leading.cache.drop(chosen.size());
+    if (!keys.has_changes()) {
+        return Attempt{Yield{}};
+    }
+    return finish(id, leading, header_of(leading, state, {}), request, evaluation,
+                  std::move(reply));
+}
+
+void Writes::note_written(Leading& leading, const Record& record, Evaluation& evaluation) {
+    CHECK(leading.proposals.last_index() > record.mark.at.index, "the write is counted once");
+    leading.cache.note_applied(record.mark.at.index);
+    leading.cache.note_appended(leading.proposals.last_index(), evaluation.adds());
+    replicas_.note_read(leading, record, evaluation);
+}
+
+}  // namespace distkv::partition

@@ -1,0 +1,37 @@
+// The table of routes, in order. It finds the route for a request.
+#pragma once
+
+#include <expected>
+#include <vector>
+
+#include "http/route.h"
+
+namespace distkv::http {
+
+class HttpRoutes {
+public:
+    // Adds those that list the table itself: "/" for people, "/v1" and "/openapi.json" for
+    // programs.
+    explicit HttpRoutes(std::vector<HttpRoute> routes);
+    HttpRoutes(const HttpRoutes&) = delete;
+    HttpRoutes& operator=(const HttpRoutes&) = delete;
+
+    // Returns the route; or a problem that names the path's methods, or the nearest paths.
+    [[nodiscard]] std::expected<const HttpRoute*, HttpReply> find(
+        base::ByteView method, const wire::HttpTarget& target) const;
+
+    [[nodiscard]] base::Bytes text() const;
+    [[nodiscard]] base::Bytes json() const;
+    [[nodiscard]] base::Bytes openapi() const;
+
+private:
+    struct Entry {
+        HttpRoute route;
+        std::vector<base::Bytes> segments;
+    };
+    [[nodiscard]] base::Bytes nearest(const wire::HttpTarget& target) const;
+
+    std::vector<Entry> entries_;
+};
+
+}  // namespace distkv::http

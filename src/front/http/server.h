@@ -1,0 +1,41 @@
+// Serves HTTP at one endpoint: the keys of all keyspaces, the state of this node, and any routes
+// that the caller adds.
+//
+//     HttpServer http(service, {.endpoint = "0.0.0.0:8009"},
+//                     {.waits_for = [&] { return reconciler.waits_for(); },
+//                      .add_metrics = [&](metrics::MetricsText& text) { return write(text); }},
+//                     cluster_routes());
+#pragma once
+
+#include <vector>
+
+#include "http/route_table.h"
+#include "http/routes/node.h"
+#include "service/server.h"
+#include "wire/http/http_request.h"
+
+namespace distkv::http {
+
+class HttpServer {
+public:
+    // The service must outlive the server.
+    HttpServer(service::Service& service, service::Server::Options options, NodeHooks node,
+               std::vector<HttpRoute> more_routes = {});
+
+    // See Server.
+    world::Task<base::Result<void>> start() { return server_.start(); }
+    world::Task<void> stop() { return server_.stop(); }
+    void set_connections_max(std::size_t most) { server_.set_connections_max(most); }
+    [[nodiscard]] std::uint16_t port() const { return server_.port(); }
+    [[nodiscard]] std::size_t connections() const { return server_.connections(); }
+
+private:
+    HttpRoutes routes_;  // Sessions refer to it, so it is declared before the server.
+    service::Server server_;
+};
+
+// Appends an answer of this server, dated `now`.
+void append_http_reply(base::Bytes& out, const HttpReply& reply, const wire::HttpManner& manner,
+                       time::WallTime now);
+
+}  // namespace distkv::http

@@ -1,0 +1,57 @@
+// One client's connection over HTTP/1.1, from its first byte to its last: answers every request in
+// it, in order, one at a time, and sends answers together when requests came together.
+//
+// The head of a request is checked before its body is read. A request that is refused there ends
+// the connection: otherwise the body would have to be read to find the next request. Nothing
+// depends on how the bytes were split into reads.
+//
+// The memory per client is bounded: one request (its target, fields and body), its answer, and
+// kRepliesBytesMax of earlier answers. Nothing is read while answers wait to be sent.
+#pragma once
+
+#include <optional>
+
+#include "http/route_table.h"
+#include "service/service.h"
+#include "service/session.h"
+#include "wire/http/http_request.h"
+
+namespace distkv::http {
+
+class HttpSession final : public service::Session {
+public:
+    // Beyond this, answers are sent before the next request is looked at.
+    static constexpr std::size_t kRepliesBytesMax = std::size_t{64} << 10;
+    static constexpr std::size_t kReadBytes = std::size_t{64} << 10;
+
+    // The arguments must outlive the session.
+    HttpSession(service::Service& service, const HttpRoutes& routes, world::Stream& stream);
+
+    world::Task<void> run() override;
+    [[nodiscard]] bool is_idle() const override { return idle_; }
+    // The next answer is the last, and says so; a request that has begun to arrive gets it.
+    void leave() override { leaving_ = true; }
+
+private:
+    world::Task<bool> answer_all();
+    world::Task<bool> take_in(const wire::HttpRequest& head);
+    world::Task<bool> answer(const wire::HttpRequest& request);
+    std::optional<HttpReply> judge(const wire::HttpRequest& head);
+    void append(const HttpReply& reply, const wire::HttpManner& manner);
+    world::Task<bool> send();
+
+    service::Service& service_;
+    const HttpRoutes& routes_;
+    world::Stream& stream_;
+    const std::string peer_;
+    wire::HttpRequestDecoder decoder_;
+    base::Bytes replies_;
+    service::Stopwatch stopwatch_;
+    // These two belong to the request that was judged last.
+    wire::HttpTarget target_;
+    const HttpRoute* route_ = nullptr;
+    bool idle_ = false;
+    bool leaving_ = false;
+};
+
+}  // namespace distkv::http

@@ -1,0 +1,138 @@
+// How a connection waits in a blocking command.
+#include "commands/blocking.h"
+
+#include <algorithm>
+
+#include "model/slot.h"
+#include "resp/answer.h"
+#include "resp/handlers/handlers.h"
+#include "resp/losses.h"
+#include "resp/session.h"
+#include "resp/words.h"
+#include "world/deadline.h"
+
+namespace distkv::resp {
+
+using Release = Waiters::Waiter::Release;
+using world::Task;
+
+namespace {
+
+constexpr std::uint64_t kForeverMs = std::uint64_t{1} << 40;  // 35 years.
+
+Waiters::Kind kind_of(const Command& command) {
+    return command.group == "stream" ? Waiters::Kind::kStream
+           : command.group == "list" ? Waiters::Kind::kList
+                                     : Waiters::Kind::kSortedSet;
+}
+
+}  // namespace
+
+// The timeout never ends an attempt: that could lose an element that it has taken.
+Task<void> RespSession::block(Turn& turn) {
+    const time::MonoTime began = service_.world().mono_now();
+    model::Op& op = plan_.ops.front();
+    std::vector<base::ByteView> keys = command_->keys.in(turn.words);
+    std::vector<base::Bytes> destination;
+    if (command_->name == "blmove" || command_->name == "brpoplpush") {
+        destination.emplace_back(keys.back());
+        keys.pop_back();  // In its destination's line it would take another client's turn.
+    }
+    Waiters::Waiter waiter(service_.waiters(), {.client = client_.id,
+                                                .keyspace = client_.keyspace->id,
+                                                .keys = keys,
+                                                .kind = kind_of(*command_),
+                                                .takes = plan_.writes()});
+    world::Scope watching(service_.world().scheduler());
+    for (bool is_first = true;; is_first = false) {
+        service_.tracking().note_reads(client_, plan_.ops);
+        model::Context context = *context_of(turn, plan_.ops);
+        waiter.begin_attempt(context);
+        const auto results = co_await service_.cluster().run_each(context, plan_.ops);
+        const base::Result<model::Done>& done = results.front();
+        if (!done) {
+            say_failure(turn, done.error(), plan_.writes());
+            co_return;
+        }
+        learn(client_, op.action, model::slot_of(op.key), *done);
+        const auto* const answer = std::get_if<model::MaybeBytes>(&done->reply.answer);
+        if (answer != nullptr && *answer && done->reply.did_nothing) {
+            commands::Wait wait =
+                commands::decode_blocked(**answer).value_or(commands::Blocked()).wait;
+            auto& call = std::get<model::Call>(op.action);
+            call.has_waited = true;
+            if (!wait.words.empty()) {
+                call.words = std::move(wait.words);
+            }
+            if (is_first) {
+                watching.spawn("watch_client", watch_client(waiter));
+            }
+            const std::uint64_t ms = std::min(wait.timeout_ms - 1, kForeverMs) + 1;
+            if (co_await pause(waiter, began + std::chrono::milliseconds(ms))) {
+                continue;
+            }
+        } else if (answer != nullptr) {
+            waiter.served(!model::is_wide(op) && done->reply.version == model::Version());
+            if (!destination.empty()) {
+                co_await service_.waiters().offer(context.keyspace, std::move(destination));
+            }
+        }
+        if (answer != nullptr && done->reply.did_nothing &&
+            waiter.released() == Release::kAsError) {
+            turn.out.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
+        } else if (!client_.closing) {
+            plan_.say({.of = {&done->reply, 1}, .at = done->at}, turn.out);
+        }
+        co_return;
+    }
+}
+
+// Returns true if the command is to be tried again.
+Task<bool> RespSession::pause(Waiters::Waiter& waiter, time::MonoTime due) {
+    waiter.found_nothing();
+    stopwatch_.sent(service_.world(), service_.counters());
+    client_.closing = !co_await send() || leaving_ || client_.closing;
+    if (!client_.closing) {
+        become_idle();
+        static_cast<void>(
+            co_await world::with_deadline(service_.world().scheduler(), due, waiter.wait()));
+        idle_ = false;
+        stopwatch_.received(service_.world());
+    }
+    client_.closing = client_.closing || waiter.released() == Release::kClientIsGone;
+    co_return !client_.closing && waiter.released() == Release::kNo &&
+        service_.world().mono_now() < due;
+}
+
+// A client that has gone must not take an element. What it sends meanwhile is kept for later.
+Task<void> RespSession::watch_client(Waiters::Waiter& waiter) {
+    while (early_.size() < kEarlyBytesMax) {
+        const auto received = co_await stream_.read(kReadBytes);
+        if (!received || received->empty()) {
+            waiter.release(Release::kClientIsGone);
+            co_return;
+        }
+        early_ += *received;
+    }
+}
+
+void answer::client_unblock(Turn& turn) {
+    const auto id = integer_in(turn.words[2]);
+    const bool as_error = turn.words.size() == 4 && says(turn.words[3], "ERROR");
+    if (turn.words.size() > 4) {
+        turn.out.error(kSyntaxError);
+    } else if (turn.words.size() == 4 && !as_error && !says(turn.words[3], "TIMEOUT")) {
+        turn.out.error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+    } else if (!id) {
+        turn.out.error(kNotAnInteger);
+    } else {
+        Waiters::Waiter* const waiter =
+            turn.service.waiters().find(static_cast<std::uint64_t>(*id));
+        if (waiter != nullptr) {
+            waiter->release(as_error ? Release::kAsError : Release::kAsTimeout);
+        }
+        turn.out.integer(waiter != nullptr ? 1 : 0);
+    }
+}
+
+}  // namespace distkv::resp

@@ -1,0 +1,54 @@
+// A RESP server on the simulated planet, and clients that talk to it in typed lines.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "memory_cluster/memory_cluster.h"
+#include "resp/server.h"
+#include "wire/resp/resp_reply.h"
+
+namespace distkv::resp {
+
+class Client {
+public:
+    explicit Client(std::unique_ptr<world::Stream> stream) : stream_(std::move(stream)) {}
+
+    // Sends a line as a person would type it, and returns the reply as one line.
+    world::Task<std::string> ask(std::string line);
+
+    world::Task<void> send(base::Bytes bytes);
+    // Returns the next reply, or "closed" if there is none.
+    world::Task<std::string> reply();
+    world::Task<wire::RespValue> value();
+    // Returns all bytes until the other side closes.
+    world::Task<base::Bytes> rest();
+    void hang_up() { stream_.reset(); }
+
+private:
+    std::unique_ptr<world::Stream> stream_;
+    wire::RespReplyDecoder decoder_;
+};
+
+struct Stage {
+    world::World& world;
+    memory_cluster::MemoryCluster& cluster;
+    RespService& service;
+    RespServer& server;
+
+    world::Task<Client> connect();
+};
+using Story = std::function<world::Task<void>(Stage& stage)>;
+
+// Runs the story to its end.
+void play(const Story& story, RespServer::Options options = {}, Clients clients = Clients::kAny);
+
+// Sends the dialogue's lines on one connection, and checks each reply.
+using Dialogue = std::vector<std::pair<std::string, std::string>>;
+void expect_dialogue(const Dialogue& dialogue);
+world::Task<void> speak(Client& client, Dialogue dialogue);
+
+}  // namespace distkv::resp

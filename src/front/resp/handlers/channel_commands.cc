@@ -1,0 +1,142 @@
+// SUBSCRIBE, PUBLISH, PUBSUB and their kin.
+#include "base/limits.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
+
+namespace distkv::resp::answer {
+
+using base::ByteView;
+using Kind = Subscriptions::Kind;
+
+namespace {
+
+constexpr std::size_t kSubscribedBytesMax = std::size_t{32} << 20;  // Per connection.
+
+void confirm(Turn& turn, Kind kind, std::optional<ByteView> name) {
+    const auto& names = turn.client.subscribed.names;
+    turn.out.push(3);
+    turn.out.bulk(lower_case(turn.words[0]));
+    name ? turn.out.bulk(*name) : turn.out.null();
+    turn.out.integer(kind == Kind::kShard
+                         ? std::ssize(names[kind])
+                         : std::ssize(names[Kind::kChannel]) + std::ssize(names[Kind::kPattern]));
+}
+
+Kind kind_of_subscription(const Command& command) {
+    const ByteView name = command.name;
+    if (name == "ssubscribe" || name == "sunsubscribe" || name.starts_with("pubsub|shard")) {
+        return Kind::kShard;
+    }
+    return name == "psubscribe" || name == "punsubscribe" ? Kind::kPattern : Kind::kChannel;
+}
+
+const Channels::Subscribers& subscribers_of(const Turn& turn, Kind kind) {
+    return turn.service.channels().subscribers(turn.client.keyspace.value_or(service::Keyspace{
+                                                   .name = std::string(service::kDefaultKeyspace)}),
+                                               kind);
+}
+
+}  // namespace
+
+Task<void> subscribe(Turn& turn) {
+    const Kind kind = kind_of_subscription(turn.command);
+    std::size_t bytes = turn.client.subscribed.bytes;
+    for (const ByteView name : turn.words.subspan(1)) {
+        bytes += Subscriptions::kBytesOfEach + name.size();
+        if (name.size() > base::limits::kKeyBytesMax || bytes > kSubscribedBytesMax) {
+            turn.out.error(
+                "ERR subscription too large; a channel name has the size limit of a key, and a "
+                "connection's subscriptions may take " +
+                std::to_string(kSubscribedBytesMax) + " bytes in total");
+            co_return;
+        }
+    }
+    base::Result<void> ready;
+    if (const auto keyspace = keyspace_of(turn); !keyspace) {
+        ready = std::unexpected(keyspace.error());
+    } else if (turn.client.subscribed.empty()) {
+        ready =
+            co_await turn.service.channels().prepare(*turn.client.keyspace, turn.service.budget());
+    } else if (turn.client.subscribed.space != Channels::space_of(*turn.client.keyspace)) {
+        ready = base::fail(base::Errc::kInvalid,
+                           "this connection has subscriptions in another keyspace; unsubscribe "
+                           "first, or use another connection");
+    }
+    if (!ready) {
+        turn.out.error(error_text(ready.error(), false));
+        co_return;
+    }
+    for (const ByteView name : turn.words.subspan(1)) {
+        turn.service.channels().subscribe(turn.client, kind, name);
+        confirm(turn, kind, name);
+    }
+}
+
+void unsubscribe(Turn& turn) {
+    const Kind kind = kind_of_subscription(turn.command);
+    const auto& own = turn.client.subscribed.names[kind];
+    std::vector<base::Bytes> names(turn.words.begin() + 1, turn.words.end());
+    if (names.empty()) {
+        names.assign(own.begin(), own.end());
+    }
+    if (names.empty()) {
+        confirm(turn, kind, std::nullopt);
+    }
+    for (const base::Bytes& name : names) {
+        turn.service.channels().unsubscribe(turn.client, kind, name);
+        confirm(turn, kind, name);
+    }
+}
+
+void pubsub_channels(Turn& turn) {
+    const Kind kind = kind_of_subscription(turn.command);
+    if (turn.words.size() > 3) {
+        turn.out.error("ERR unknown subcommand or wrong number of arguments for " +
+                       quoted(turn.words[1]) + ". Try PUBSUB HELP.");
+        return;
+    }
+    std::vector<ByteView> found;
+    for (const auto& [name, clients] : subscribers_of(turn, kind)) {
+        if (turn.words.size() == 2 || matches(turn.words[2], name)) {
+            found.emplace_back(name);
+        }
+    }
+    turn.out.array(found.size());
+    std::ranges::for_each(found, [&turn](ByteView name) { turn.out.bulk(name); });
+}
+
+void pubsub_numsub(Turn& turn) {
+    const Kind kind = kind_of_subscription(turn.command);
+    const Channels::Subscribers& all = subscribers_of(turn, kind);
+    turn.out.array(2 * (turn.words.size() - 2));
+    for (const ByteView name : turn.words.subspan(2)) {
+        const auto found = all.find(name);
+        turn.out.bulk(name);
+        turn.out.integer(found == all.end() ? 0 : std::ssize(found->second));
+    }
+}
+
+void pubsub_numpat(Turn& turn) {
+    turn.out.integer(std::ssize(subscribers_of(turn, Kind::kPattern)));
+}
+
+// PUBLISH has no key, so all of a keyspace's go through one partition and keep their order.
+base::Result<void> publish(const Turn& turn, Plan& plan) {
+    if (const auto keyspace = keyspace_of(turn); !keyspace) {
+        return refuse(error_text(keyspace.error(), false));
+    }
+    const bool is_sharded = says(turn.words[0], "SPUBLISH");
+    const std::string receivers = std::to_string(
+        turn.service.channels().receivers(*turn.client.keyspace, is_sharded, turn.words[1]));
+    plan.ops.push_back(
+        {.key = base::Bytes(is_sharded ? turn.words[1] : ""),
+         .action = model::Call{.words = {base::Bytes(turn.words[0]), base::Bytes(turn.words[1]),
+                                         base::Bytes(turn.words[2]), receivers},
+                               .writes = true}});
+    plan.say = commands::say::encoded;
+    return {};
+}
+
+}  // namespace distkv::resp::answer

@@ -1,0 +1,120 @@
+// The commands CONSISTENCY, SESSION and REGION: how recent the answers of a connection must be.
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "model/session_token.h"
+#include "resp/answer.h"
+#include "resp/error_text.h"
+#include "resp/handlers/handlers.h"
+#include "resp/words.h"
+
+namespace distkv::resp::answer {
+
+// From now on any replica may answer this client's reads.
+void readonly(Turn& turn) {
+    turn.client.consistency.level = model::Level::kEventual;
+    say_ok(turn);
+}
+
+void readwrite(Turn& turn) {
+    turn.client.consistency.level = model::Level::kStrong;
+    say_ok(turn);
+}
+
+// CONSISTENCY [strong | session | bounded age | eventual | default] [ONLAG word] [WRITE level]
+void consistency(Turn& turn) {
+    auto words = turn.words.subspan(1);
+    if (words.empty()) {
+        const auto context = context_of(turn);
+        if (!context) {
+            turn.out.error(error_text(context.error(), false));
+            return;
+        }
+        std::string said(name_of(context->level));
+        said += context->level == model::Level::kBounded
+                    ? " " + std::to_string(context->age_max_ms) + "ms"
+                    : "";
+        said += context->on_lag != model::OnLag::kRedirect
+                    ? " onlag " + std::string(name_of(context->on_lag))
+                    : "";
+        if (context->write_level != model::WriteLevel::kKeyspace) {
+            said += " write " + std::string(service::word_for(context->write_level));
+        }
+        turn.out.bulk(said);
+        return;
+    }
+    service::Consistency wanted;
+    if (says(words[0], "DEFAULT")) {
+        words = words.subspan(1);
+    } else if (const auto said = service::take_consistency(words)) {
+        // Words about reads leave writes as they are, and the other way round.
+        const service::Consistency& before = turn.client.consistency;
+        wanted = said->level || said->on_lag ? *said : before;
+        wanted.write_level = said->write_level ? said->write_level : before.write_level;
+    } else {
+        turn.out.error(error_text(said.error(), false));
+        return;
+    }
+    if (!words.empty()) {
+        turn.out.error("ERR unknown CONSISTENCY option " + quoted(words[0]) +
+                       "; for example: CONSISTENCY bounded 500ms ONLAG fail");
+        return;
+    }
+    turn.client.consistency = wanted;
+    say_ok(turn);
+}
+
+// SESSION [token]
+void session(Turn& turn) {
+    service::Cluster& cluster = turn.service.cluster();
+    if (turn.words.size() > 2) {
+        turn.out.error("ERR SESSION takes at most one argument, a token");
+        return;
+    }
+    if (cluster.id() == base::ClusterId{}) {  // A token names its cluster.
+        turn.out.error(
+            error_text({base::Errc::kRetry, "this node does not know its cluster yet"}, false));
+        return;
+    }
+    if (turn.words.size() == 1) {
+        turn.out.bulk(model::to_token(cluster.id(), turn.client.token()));
+        return;
+    }
+    const auto seen = service::seen_with(cluster, turn.client.token(), turn.words[1]);
+    if (!seen) {
+        turn.out.error(error_text(seen.error(), false));
+        return;
+    }
+    turn.client.seen = seen->seen;
+    turn.client.at_stake = *seen;
+    turn.client.no_loss_up_to = {};
+    // A token is of use at session level only, so that becomes the default of the connection.
+    turn.client.consistency.level = turn.client.consistency.level.value_or(model::Level::kSession);
+    say_ok(turn);
+}
+
+// REGION [name]: where the client is, and so which region answers what it reads.
+void region(Turn& turn) {
+    service::Cluster& cluster = turn.service.cluster();
+    if (turn.words.size() > 2) {
+        turn.out.error("ERR REGION takes at most one argument, a region");
+        return;
+    }
+    if (turn.words.size() == 1) {
+        const service::Region region =
+            turn.client.region ? *turn.client.region : cluster.region_of_client(turn.client.peer);
+        turn.out.bulk(region.name.empty() ? cluster.region_of(turn.service.world().node())
+                                          : region.name);
+        return;
+    }
+    auto found = cluster.find_region(turn.words[1]);
+    if (!found) {
+        turn.out.error(error_text(found.error(), false));
+        return;
+    }
+    turn.client.region = *std::move(found);
+    say_ok(turn);
+}
+
+}  // namespace distkv::resp::answer

@@ -1,0 +1,30 @@
+// Sessions across a failover that has lost writes.
+#include <gtest/gtest.h>
+
+#include "resp/conversation_test.h"
+
+namespace distkv::resp {
+namespace {
+
+using world::Task;
+
+TEST(Losses, AConnectionHearsItOnce) {
+    play([](Stage& stage) -> Task<void> {
+        Client client = co_await stage.connect();
+        co_await speak(client, {{"SET a 1", "OK"}});
+        const std::string token = co_await client.ask("SESSION");
+        co_await speak(client, {{"MULTI", "OK"}, {"INCR a", "QUEUED"}});
+        stage.cluster.lost = {.all = {{9, "default", {100}}}, .latest = 9, .keyspaces = 1};
+        EXPECT_TRUE((co_await client.ask("EXEC")).starts_with("(error) LOST "));
+        co_await speak(client, {{"INCR a", "2"}, {"INCR a", "3"}});
+
+        Client later = co_await stage.connect();
+        co_await speak(later, {{"INCR a", "4"}, {"INCR a", "5"}});
+        EXPECT_EQ(co_await later.ask("SESSION " + token.substr(1, token.size() - 2)), "OK");
+        EXPECT_TRUE((co_await later.ask("GET a")).contains("lost in failover"));
+        co_await speak(later, {{"INCR a", "6"}});
+    });
+}
+
+}  // namespace
+}  // namespace distkv::resp

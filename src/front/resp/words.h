@@ -1,0 +1,17 @@
+// Handlers read words as commands do.
+#pragma once
+
+#include "commands/words.h"
+
+namespace distkv::resp {
+
+using commands::integer_in;
+using commands::kNotAnInteger;
+using commands::kSyntaxError;
+using commands::lower_case;
+using commands::matches;
+using commands::quoted;
+using commands::refuse;
+using commands::says;
+
+}  // namespace distkv::resp

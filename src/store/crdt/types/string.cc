@@ -1,0 +1,74 @@
+#include "crdt/types/string.h"
+
+#include <utility>
+
+#include "crdt/command.h"
+#include "crdt/counted.h"
+#include "crdt/elements.h"
+
+namespace distkv::crdt {
+
+using base::Bytes;
+using base::Result;
+
+namespace {
+
+Effects set_over(const KeyState& state, Bytes value, StringSet options, const Writer& writer) {
+    const Header header = header_of(state);
+    const Type type = type_at(state, header, writer.now);
+    if (type != Type::kString && type != Type::kNone) {
+        if (options.keeps_ttl) {
+            options = {.expires_ms = header.expires_ms};
+        }
+        Effects clearing = clear_key(state, writer);
+        Effects then = set_over(cleared(state, clearing), std::move(value), options, writer);
+        return combine(std::move(clearing), std::move(then));
+    }
+    Effects effects;
+    effects.reserve(2);
+    put_element(state, Tag::kRegister, {}, writer, std::move(value), effects);
+    const bool keeps = options.keeps_ttl && type == Type::kString;
+    if (options.expires_ms) {
+        effects.push_back(
+            set_expiry(state, writer, ExpirySetting::Kind::kExpires, *options.expires_ms));
+    } else if (header.any_setting_lives && !keeps) {
+        effects.push_back(set_expiry(state, writer, ExpirySetting::Kind::kLifted, 0));
+    }
+    return effects;
+}
+
+}  // namespace
+
+Result<Outcome<bool>> string_set(const KeyState& state, Bytes value, StringSet options,
+                                 const Writer& writer) {
+    TRY(check_value(value));
+    if (options.expires_ms && *options.expires_ms <= writer.now.micros() / 1000) {
+        return Outcome<bool>{true, std::move(TRY(key_remove(state, writer)).effects)};
+    }
+    return on_visible(state, writer, [&](const KeyState& visible) -> Result<Outcome<bool>> {
+        return Outcome<bool>{true, set_over(visible, std::move(value), options, writer)};
+    });
+}
+
+Result<std::optional<Bytes>> string_get(const KeyState& state, time::Hlc now) {
+    if (!TRY(exists_as(state, Type::kString, now))) {
+        return std::optional<Bytes>();
+    }
+    return counted_text(state, Tag::kRegister, {}, header_of(state));
+}
+
+Result<Outcome<std::int64_t>> string_increment(const KeyState& state, std::int64_t by,
+                                               const Writer& writer) {
+    return on_typed(state, writer, Type::kString, [&](const KeyState& visible) {
+        return add_to_counted(visible, Tag::kRegister, {}, by, writer);
+    });
+}
+
+Result<Outcome<bool>> key_remove(const KeyState& state, const Writer& writer) {
+    if (type_at(state, writer.now) == Type::kNone) {
+        return Outcome<bool>{};
+    }
+    return Outcome<bool>{true, clear_key(state, writer)};
+}
+
+}  // namespace distkv::crdt
