@@ -49,9 +49,8 @@ base::Result<Port> Exchange::listen(Port at, Wake wake) {
         }
     }
     if (!listeners_.try_emplace(at, Listening{.wake = std::move(wake), .waiting = {}}).second) {
-        return base::fail(
-            base::Errc::kInvalid,
-            fmt::format("address already in use: node-{}:{}", at.node, at.number));
+        return base::fail(base::Errc::kInvalid,
+                          fmt::format("address already in use: node-{}:{}", at.node, at.number));
     }
     return at;
 }

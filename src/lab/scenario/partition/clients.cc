@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/format.h"
 #include "model/slot.h"
 #include "scenario/partition/cluster.h"
 
@@ -278,8 +279,8 @@ void PartitionCluster::check_stamp(base::GroupId group, time::Hlc before, bool w
                                    const Reply& reply) {
     const bool changed = writes && !reply.answers.at(0).did_nothing;
     if (reply.at < before || (changed && reply.at == before)) {
-        report_.violations.push_back("group " + to_string(group) + ": " + to_string(reply.at) +
-                                     " was stamped after " + to_string(before));
+        report_.violations.push_back(
+            fmt::format("group {}: {} was stamped after {}", group, reply.at, before));
     }
     newest_[group] = std::max(newest_[group], reply.at);
 }

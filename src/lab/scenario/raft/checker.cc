@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/format.h"
+
 namespace distkv::scenario {
 
 using base::GroupId;
@@ -18,9 +20,8 @@ void RaftChecker::look(const GroupView& group, const wal::Log& log, std::uint64_
     if (life.life != group.life || life.boot != boot) {
         // A term that was never durable may be forgotten: nothing was promised in it.
         if (core.term() < disk.term && !disks_rot_) {
-            violated(group.id, "replica " + to_string(group.replica) + " starts in term " +
-                                   std::to_string(core.term()) + ", and " +
-                                   std::to_string(disk.term) + " was durable");
+            violated(group.id, fmt::format("replica {} starts in term {}, and {} was durable",
+                                           group.replica, core.term(), disk.term));
         }
         life = {.life = group.life,
                 .boot = boot,
@@ -68,8 +69,10 @@ void RaftChecker::look_at_applied(const GroupView& group) {
         return;
     }
     if (*log.membership_at(index).membership != group.applied.membership) {
-        violated(group.id, "replica " + to_string(group.replica) + " has applied entry " +
-                               std::to_string(index) + ", but its membership differs from its log");
+        violated(
+            group.id,
+            fmt::format("replica {} has applied entry {}, but its membership differs from its log",
+                        group.replica, index));
     }
 }
 
@@ -85,9 +88,10 @@ void RaftChecker::look_at_durable(const GroupView& group, const wal::Log& log) {
     const wal::GroupLog* disk = log.find(group.id);
     const wal::EntryPlace* entry = disk == nullptr ? nullptr : disk->entry(index);
     if (entry == nullptr || entry->term != core.log().term_at(index)) {
-        violated(group.id, "replica " + to_string(group.replica) + " believes that entry " +
-                               std::to_string(index) +
-                               " is durable, but its disk does not have it");
+        violated(group.id,
+                 fmt::format(
+                     "replica {} believes that entry {} is durable, but its disk does not have it",
+                     group.replica, index));
     }
 }
 
@@ -95,17 +99,17 @@ void RaftChecker::look_at_leader(const GroupView& group, OneGroup& all) {
     const raft::Core& core = group.core;
     const auto [leader, is_new] = all.leaders.try_emplace(core.term(), group.replica);
     if (leader->second != group.replica) {
-        violated(group.id, "election safety: replicas " + to_string(group.replica) + " and " +
-                               to_string(leader->second) + " both lead in term " +
-                               std::to_string(core.term()));
+        violated(group.id, fmt::format("election safety: replicas {} and {} both lead in term {}",
+                                       group.replica, leader->second, core.term()));
     }
     for (auto it = all.agreed.lower_bound(core.log().first_index()); it != all.agreed.end(); ++it) {
         // The leader of an earlier term may be elected late. It will never commit anything.
         const auto& [index, agreed] = *it;
         if (agreed.committed_in < core.term() && !core.log().holds({index, agreed.term})) {
-            violated(group.id, "leader completeness: replica " + to_string(group.replica) +
-                                   " leads in term " + std::to_string(core.term()) +
-                                   " without entry " + std::to_string(index));
+            violated(
+                group.id,
+                fmt::format("leader completeness: replica {} leads in term {} without entry {}",
+                            group.replica, core.term(), index));
             return;
         }
     }
@@ -148,8 +152,10 @@ void RaftChecker::look_at_commit(const GroupView& group, OneGroup& all, std::uin
         const std::uint64_t term = core.log().term_at(index).value_or(0);
         const auto [agreed, is_new] = all.agreed.try_emplace(index, Agreed{term, core.term()});
         if (agreed->second.term != term) {
-            violated(group.id, "state-machine safety: replica " + to_string(group.replica) +
-                                   " commits a different entry at index " + std::to_string(index));
+            violated(group.id,
+                     fmt::format(
+                         "state-machine safety: replica {} commits a different entry at index {}",
+                         group.replica, index));
             return;
         }
     }
@@ -166,8 +172,9 @@ void RaftChecker::look_at_commit(const GroupView& group, OneGroup& all, std::uin
     // In one event a leader may commit under one membership and then switch to the next.
     const auto has_it = [&](ReplicaId member) { return has(all, group.id, member, at); };
     if (!core.membership().is_quorum(has_it) && !membership_before.is_quorum(has_it)) {
-        violated(group.id, "replica " + to_string(group.replica) + " commits entry " +
-                               std::to_string(at.index) + ", which is not durable in a quorum");
+        violated(group.id,
+                 fmt::format("replica {} commits entry {}, which is not durable in a quorum",
+                             group.replica, at.index));
     }
 }
 
@@ -221,9 +228,9 @@ void RaftChecker::applied(GroupId group, const raft::Entry& entry, std::uint32_t
     const OneGroup& all = groups_[group];
     const auto agreed = all.agreed.find(entry.index);
     if (agreed != all.agreed.end() && agreed->second.term != entry.term) {
-        violated(group, "entry " + std::to_string(entry.index) + " of term " +
-                            std::to_string(entry.term) +
-                            " is applied, but another was committed there");
+        violated(group,
+                 fmt::format("entry {} of term {} is applied, but another was committed there",
+                             entry.index, entry.term));
     }
     compare_sum(group, entry.index, sum);
 }

@@ -1,6 +1,7 @@
 // The clients of a Raft run. Each uses the host of its own node, and records the answers.
 #include <utility>
 
+#include "base/format.h"
 #include "scenario/raft/cluster.h"
 #include "world/deadline.h"
 
@@ -142,7 +143,7 @@ void RaftCluster::check_history() {
     for (const auto& [key, ops] : by_key) {
         const history::Verdict verdict = history::check_linearizable(ops, {.steps_max = 200'000});
         if (verdict.answer == history::Verdict::Answer::kViolated) {
-            violated("group " + std::to_string(key % 16) + ": not linearizable: " + verdict.why);
+            violated(fmt::format("group {}: not linearizable: {}", key % 16, verdict.why));
         }
         undecided_ += verdict.answer == history::Verdict::Answer::kUndecided ? 1 : 0;
     }

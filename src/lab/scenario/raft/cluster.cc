@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/format.h"
 #include "geo/geography.h"
 #include "scenario/any_of.h"
 #include "world/switchboard.h"
@@ -37,7 +38,7 @@ constexpr time::Duration kReconcileEvery = 100ms;
 RaftCluster::RaftCluster(const RaftRun& run)
     : run_(run),
       rng_(base::Rng(run.seed).fork("raft")),
-      checker_([this](std::string what) { violated(std::move(what)); }) {
+      checker_([this](const std::string& what) { violated(what); }) {
     CHECK(run.voters >= 1 && run.voters <= kVotersMax);
     groups_ = 1 + rng_.below(3);
     is_lan_ = rng_.below(2) == 0;
@@ -251,8 +252,9 @@ Task<void> RaftCluster::bury_lost(NodeId node, Host& host) {
         const multiraft::LostReplica lost = host.lost().front();
         const bool excused = disks_rot_ || damaged_disks_.contains(node);
         if (!excused) {
-            violated("group " + to_string(lost.group) + ": node " + to_string(node) +
-                     " has lost its replica, but its disk was not damaged: " + lost.why);
+            violated(fmt::format(
+                "group {}: node {} has lost its replica, but its disk was not damaged: {}",
+                lost.group, node, lost.why));
         }
         for (auto& [replica, known] : directory_) {
             if (replica.first == lost.group && known.node == node) {
@@ -289,9 +291,9 @@ void RaftCluster::tell(const Running& running) {
         std::string& told = told_[{id, group.replica}];
         if (line != told) {
             told = line;
-            run_.story("{\"at_ns\":" + std::to_string(now().time_since_epoch().count()) +
-                       ",\"node\":" + to_string(running.world.node()) +
-                       ",\"group\":" + to_string(id) + ",\"state\":" + line + "}");
+            run_.story(fmt::format("{{\"at_ns\":{},\"node\":{},\"group\":{},\"state\":{}}}",
+                                   now().time_since_epoch().count(), running.world.node(), id,
+                                   line));
         }
     }
 }
@@ -309,12 +311,11 @@ void RaftCluster::tell_sent(GroupId group, const raft::Message& m) {
                ",\"rejected\":" + (m.rejected ? "true" : "false") + "}}");
 }
 
-void RaftCluster::violated(std::string what) {
+void RaftCluster::violated(const std::string& what) {
     if (report_.violations.size() < kViolationsKept) {
         const auto ms =
             std::chrono::duration_cast<std::chrono::milliseconds>(now().time_since_epoch());
-        report_.violations.push_back("at " + std::to_string(ms.count()) +
-                                     " ms: " + std::move(what));
+        report_.violations.push_back(fmt::format("at {} ms: {}", ms.count(), what));
     }
 }
 

@@ -70,7 +70,7 @@ private:
     world::Task<void> give_up(world::World& world, base::Error why);
     world::Task<bool> obey(multiraft::Host& host, const Order& order);
     world::Task<void> bury_lost(base::NodeId node, multiraft::Host& host);
-    void violated(std::string what);
+    void violated(const std::string& what);
     void tell(const Running& running);
     void tell_sent(multiraft::GroupId group, const raft::Message& message);
     [[nodiscard]] sim::TrueTime now() const { return planet_->stage().now(); }

@@ -2,6 +2,7 @@
 // a minority stays cut off.
 #include <algorithm>
 
+#include "base/format.h"
 #include "scenario/raft/cluster.h"
 
 namespace distkv::scenario {
@@ -68,9 +69,9 @@ void RaftCluster::check_alive() {
     for (std::uint64_t g = 1; g <= groups_; ++g) {
         const GroupId id{g};
         if (can_work(id) && now() - last_write_[id] > kFresh) {
-            violated("group " + std::to_string(g) + ": nothing was written since " +
-                     std::to_string(last_write_[id].time_since_epoch() / 1ms) +
-                     " ms, although a quorum is healthy");
+            violated(fmt::format(
+                "group {}: nothing was written since {} ms, although a quorum is healthy", g,
+                last_write_[id].time_since_epoch() / 1ms));
         }
     }
 }

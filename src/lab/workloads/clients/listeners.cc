@@ -60,8 +60,7 @@ private:
     using Cache = std::map<std::string, std::string>;
 
     [[nodiscard]] std::string current_page(base::Rng& rng) const {
-        return "page" + std::to_string(bed_.now() / kPageWrittenFor) + "." +
-               std::to_string(rng.below(kPagesAtATime));
+        return fmt::format("page{}.{}", bed_.now() / kPageWrittenFor, rng.below(kPagesAtATime));
     }
 
     Task<void> write(World& world) {
@@ -167,8 +166,9 @@ private:
             if (stored[i] && cached != cache.end()) {
                 ++pages_compared_;
                 if (cached->second != to_string(*stored[i])) {
-                    stale_.push_back(cached->first + " is cached as " + cached->second +
-                                     ", but stored as " + to_string(*stored[i]));
+                    stale_.push_back(fmt::format("{} is cached as {}, but stored as {}",
+                                                 cached->first, cached->second,
+                                                 to_string(*stored[i])));
                 }
             }
         }

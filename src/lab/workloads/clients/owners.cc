@@ -91,7 +91,7 @@ private:
         std::array clients{RespClient(world), RespClient(world)};
         for (; !bed_.is_quiet(); co_await pause(world, kOwnerPause)) {
             if (mine.empty() || mine.back().possible.size() > 1) {
-                const std::string tag = to_string(world.node()) + "." + std::to_string(mine.size());
+                const std::string tag = fmt::format("{}.{}", world.node(), mine.size());
                 mine.push_back({.tag = "{owner" + tag + "}", .possible = {{}}, .tokens = {}});
             }
             Property& property = mine.back();

@@ -154,8 +154,7 @@ private:
         std::vector<Words> requests;
         std::vector<Job*> sent;
         while (sent.size() < count) {
-            const std::string name =
-                "job" + std::to_string(kind) + "." + std::to_string(jobs.size());
+            const std::string name = fmt::format("job{}.{}", kind, jobs.size());
             sent.push_back(&jobs[name]);
             requests.push_back(command_of(kKinds[kind].put, name));
         }

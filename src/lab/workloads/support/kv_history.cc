@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/format.h"
+
 namespace distkv::workloads {
 
 namespace {
@@ -51,8 +53,8 @@ void KvHistory::check_registers(Verdict& verdict) const {
     for (const auto& [key, ops] : by_key) {
         const auto answer = history::check_linearizable(ops, {.steps_max = kStepsMax});
         if (answer.answer == history::Verdict::Answer::kViolated) {
-            verdict.violations.push_back("register " + std::to_string(key) +
-                                         " is not linearizable: " + answer.why);
+            verdict.violations.push_back(
+                fmt::format("register {} is not linearizable: {}", key, answer.why));
         }
         verdict.undecided += answer.answer == history::Verdict::Answer::kUndecided ? 1 : 0;
     }
@@ -78,9 +80,9 @@ void KvHistory::check_glances(Verdict& verdict) const {
             return set.second > seen && set.second <= glance.at;
         });
         if (is_from_later || is_too_old) {
-            verdict.violations.push_back("a replica showed register " + std::to_string(glance.key) +
-                                         (is_too_old ? " as it was before" : " as it was after") +
-                                         " the time that it named");
+            verdict.violations.push_back(
+                fmt::format("a replica showed register {}{} the time that it named", glance.key,
+                            is_too_old ? " as it was before" : " as it was after"));
         }
     }
 }
@@ -98,9 +100,9 @@ void KvHistory::check_looks(Verdict& verdict) const {
         ++verdict.checked;
         const auto set = asked.find({look.key, look.read});
         if (set == asked.end() || set->second > look.returned) {
-            verdict.violations.push_back("a replica showed " + std::to_string(look.read) +
-                                         " in register " + std::to_string(look.key) +
-                                         ", but no client had written that");
+            verdict.violations.push_back(
+                fmt::format("a replica showed {} in register {}, but no client had written that",
+                            look.read, look.key));
         }
     }
 }
@@ -116,18 +118,17 @@ void KvHistory::check_increments(Verdict& verdict) const {
         for (std::size_t i = 0; i < known.size(); ++i) {
             const std::string name = "counter " + std::to_string(key);
             if (i > 0 && known[i].sum == known[i - 1].sum) {
-                verdict.violations.push_back(name + " reached " + std::to_string(known[i].sum) +
-                                             " twice");
+                verdict.violations.push_back(
+                    fmt::format("{} reached {} twice", name, known[i].sum));
             }
             if (*known[i].returned < latest_call) {
-                verdict.violations.push_back(
-                    name + ": " + std::to_string(known[i].sum) +
-                    " was returned before the increment with a lower sum was sent");
+                verdict.violations.push_back(fmt::format(
+                    "{}: {} was returned before the increment with a lower sum was sent", name,
+                    known[i].sum));
             }
             if (known[i].sum < 1 || known[i].sum > static_cast<std::int64_t>(all.size())) {
-                verdict.violations.push_back(name + " reached " + std::to_string(known[i].sum) +
-                                             " with only " + std::to_string(all.size()) +
-                                             " increments");
+                verdict.violations.push_back(fmt::format("{} reached {} with only {} increments",
+                                                         name, known[i].sum, all.size()));
             }
             latest_call = std::max(latest_call, known[i].called);
         }
@@ -152,13 +153,13 @@ void KvHistory::check_lifetimes(std::int64_t skew, Verdict& verdict) const {
             const bool is_after = read.called > *life.returned;
             if (is_after && !read.there && read.returned < life.called + life.ms * kMilli - skew) {
                 verdict.violations.push_back(
-                    name + " expired early, by " +
-                    std::to_string((life.called - read.returned) / kMilli + life.ms) + " ms");
+                    fmt::format("{} expired early, by {} ms", name,
+                                (life.called - read.returned) / kMilli + life.ms));
             }
             if (read.there && read.called > *life.returned + life.ms * kMilli + skew) {
                 verdict.violations.push_back(
-                    name + " expired late, by " +
-                    std::to_string((read.called - *life.returned) / kMilli - life.ms) + " ms");
+                    fmt::format("{} expired late, by {} ms", name,
+                                (read.called - *life.returned) / kMilli - life.ms));
             }
             if (read.there && read.called > seen_gone) {
                 verdict.violations.push_back(name + " came back after it had expired");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include "base/format.h"
 #include "model/slot.h"
 #include "node/orphan_parts.h"
 
@@ -119,9 +120,8 @@ std::vector<std::string> Ledger::check(time::Hlc kept_until) const {
             violations.push_back(write.key + " was refused, but exists");
         } else if ((!is_there || is_repaired(write)) && write.acknowledged &&
                    (write.stamp <= kept_until || write.is_outside_rpo)) {
-            violations.push_back(write.key + " was acknowledged at " +
-                                 std::to_string(*write.acknowledged / 1'000'000) +
-                                 " ms, but is lost");
+            violations.push_back(fmt::format("{} was acknowledged at {} ms, but is lost", write.key,
+                                             *write.acknowledged / 1'000'000));
         }
     }
     return violations;

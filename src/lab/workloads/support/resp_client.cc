@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/format.h"
 #include "world/deadline.h"
 
 namespace distkv::workloads {
@@ -18,7 +19,7 @@ constexpr std::size_t kReadBytes = 4096;
 base::Bytes encode(const std::vector<std::string>& words) {
     base::Bytes out = "*" + std::to_string(words.size()) + "\r\n";
     for (const std::string& word : words) {
-        out += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
+        out += fmt::format("${}\r\n{}\r\n", word.size(), word);
     }
     return out;
 }
