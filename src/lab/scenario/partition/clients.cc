@@ -50,7 +50,7 @@ std::optional<Reply> get_now(coordinator::Coordinator& coordinator, model::Keysp
     return Reply{.answers = {{.answer = base::Bytes(value->bytes), .version = value->version}}};
 }
 
-// Executes the operations as the gateway executes a pipeline.
+// Executes the operations as the RESP front executes a pipeline.
 Task<Result<Reply>> execute_in_pipeline(coordinator::Coordinator& coordinator,
                                         model::Context context, std::vector<model::Op> ops) {
     Reply reply;
