@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "admin/routes/health_checks.h"
+#include "admin/routes/routes.h"
 #include "base/format.h"
 #include "clock/ceiling_file.h"
 #include "control/reconcile/hand_over.h"
@@ -11,21 +13,14 @@
 #include "http/routes/planet.h"
 #include "node/announcement.h"
 #include "node/assembly/per_reactor.h"
-#include "node/cluster_routes.h"
-#include "node/failover_routes.h"
+#include "node/clients/redirect_clients.h"
+#include "node/clients/served_cluster.h"
+#include "node/clients/served_regions.h"
 #include "node/hang_watch.h"
-#include "node/health_checks.h"
-#include "node/joining.h"
-#include "node/keyspace_routes.h"
+#include "node/joining/joining.h"
 #include "node/node_metrics.h"
 #include "node/orphan_parts.h"
-#include "node/orphan_routes.h"
-#include "node/recovery_routes.h"
-#include "node/redirect_clients.h"
-#include "node/region_routes.h"
-#include "node/served_cluster.h"
-#include "node/served_regions.h"
-#include "node/traffic.h"
+#include "node/recovery/routes.h"
 #include "time/duration_text.h"
 #include "world/deadline.h"
 
@@ -48,8 +43,9 @@ std::string unheard(const Running& running) {
         if (seat.node == running.world.node()) {
             here = "; peers expect this node at " + seat.endpoint;
         } else if (!running.probes.is_up(seat.node)) {
-            names += (names.empty() ? ", and it cannot reach node " : ", node ") +
-                     to_string(seat.node) + " (" + seat.endpoint + ")";
+            names +=
+                fmt::format("{}{} ({})", names.empty() ? ", and it cannot reach node " : ", node ",
+                            seat.node, seat.endpoint);
         }
     }
     return names.empty() ? names : names + here;
@@ -114,7 +110,7 @@ Task<void> enrol(Running& running, control::EnrolmentOptions options, Result<voi
 // The servers for clients, each started only if it has an endpoint.
 class Front {
 public:
-    Front(Running& running, RegionWatch& watch, const AssemblyOptions& options)
+    Front(Running& running, admin::RegionWatch& watch, const AssemblyOptions& options)
         : running_(running),
           regions_(running.world, running.coordinator, running.directory.copy(), running.probes),
           checks_(running.world, running.directory.copy(), running.probes, watch),
@@ -164,31 +160,19 @@ public:
 
 private:
     std::string why_unhealthy() {
-        const std::string trouble = disk_trouble(running_.probes);
+        const std::string trouble = admin::disk_trouble(running_.probes);
         return trouble.empty() ? waits_for() : trouble;
     }
 
     std::vector<http::HttpRoute> routes(Running& running, service::Regions& regions,
-                                        RegionWatch& watch, const AssemblyOptions& options) {
+                                        admin::RegionWatch& watch, const AssemblyOptions& options) {
         auto all = http::planet_routes(running.service, regions);
-        const ClusterChange change(running.world, running.directory);
-        std::ranges::move(cluster_routes(change, running.directory, running.probes),
+        std::ranges::move(admin::routes({running.world, running.clock, running.directory,
+                                         running.probes, running.failovers, running.coordinator,
+                                         running.service, watch, orphan_parts(running)}),
                           std::back_inserter(all));
         all.push_back(join_route(running.directory, options.peers_speak_tls));
-        std::ranges::move(keyspace_routes(change, {.world = running.world,
-                                                   .clock = running.clock,
-                                                   .directory = running.directory,
-                                                   .probes = running.probes,
-                                                   .coordinator = running.coordinator,
-                                                   .watch = watch}),
-                          std::back_inserter(all));
-        std::ranges::move(region_routes(change, watch, running.probes), std::back_inserter(all));
-        std::ranges::move(
-            failover_routes({change, running.clock, running.failovers, watch, running.probes}),
-            std::back_inserter(all));
-        std::ranges::move(orphan_routes(orphan_parts(running)), std::back_inserter(all));
         all.push_back(meet_route(options.meeting, running.directory));
-        all.push_back(traffic_route(running));
         std::ranges::move(checks_.routes(), std::back_inserter(all));
         std::ranges::move(recovery_routes(running, options.start_again), std::back_inserter(all));
         all.insert(all.end(), options.more_routes.begin(), options.more_routes.end());
@@ -197,7 +181,7 @@ private:
 
     Running& running_;
     ServedRegions regions_;
-    HealthChecks checks_;
+    admin::HealthChecks checks_;
     bool has_served_ = false;
     resp::RespServer resp_;
     resp::RespServer cluster_;
@@ -272,8 +256,9 @@ Task<Result<void>> run(World& world, AssemblyOptions options, Companion companio
     ControlPlane plane(bulletin, storage);
     ReactorServices services(storage, plane, options);
 
-    RegionWatch watch({world, storage.calls, *storage.host, storage.store, *storage.partitions,
-                       services.replicator, bulletin.copy, plane.probes, plane.failovers});
+    admin::RegionWatch watch({world, storage.calls, *storage.host, storage.store,
+                              *storage.partitions, services.replicator, bulletin.copy, plane.probes,
+                              plane.failovers});
     std::function<void(Room)> tell;
     RoomWatch room(world, options.reserve_bytes, [&tell](Room now) { tell(now); });
     Running running{world,

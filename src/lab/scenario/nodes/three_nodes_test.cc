@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "node/http_call.h"
+#include "admin/http_call.h"
 #include "scenario/simulated_node.h"
 
 namespace distkv::scenario::test {
@@ -136,10 +136,10 @@ Task<void> ThreeNodes::submit(node::Running& running, directory::Command command
 Task<void> ThreeNodes::protect(node::Running& running, directory::Acknowledge acknowledge,
                                time::Duration timeout) {
     const auto& [id, keyspace] = *running.directory.state().contents().keyspaces.begin();
-    co_await submit(
-        running,
-        directory::SetProtection{id, keyspace.policy_version, {.acknowledge = acknowledge}},
-        timeout);
+    co_await submit(running,
+                    directory::set_policy(id, keyspace, &directory::Policy::protection,
+                                          {.acknowledge = acknowledge}),
+                    timeout);
 }
 
 Task<void> ThreeNodes::pause(node::Running& running, std::string_view region) {
@@ -178,7 +178,7 @@ Task<void> ThreeNodes::write_through(World& world, std::uint64_t node, std::uint
 
 Task<void> ThreeNodes::ask_health(World& world, std::uint64_t node) {
     for (;;) {
-        const auto said = co_await node::http_call(
+        const auto said = co_await admin::http_call(
             world, {.endpoint = host_of(node) + ":8009", .target = "/health"},
             time::Budget::starting(world.mono_now(), 1s));
         healths_.push_back({.node = {node}, .at = now(), .status = said ? said->status : 0});

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "node/http_call.h"
-#include "node/new_keyspace.h"
+#include "admin/http_call.h"
+#include "admin/keyspaces/new_keyspace.h"
 #include "scenario/nodes/three_nodes_test.h"
 
 namespace distkv::scenario::test {
@@ -44,12 +44,12 @@ struct Lister {
 // The keyspace has 64 partitions and no other clients.
 Task<void> make_shop(node::Running& running) {
     const directory::State& state = running.directory.state();
-    node::NewKeyspace wanted{.name = "shop", .partitions = 64, .replication = 1};
+    admin::NewKeyspace wanted{.name = "shop", .partitions = 64, .replication = 1};
     for (const std::string_view name : three_continents()) {
         wanted.regions.push_back(state.region_named(name).value());
     }
     co_await ThreeNodes::submit(
-        running, node::planned(std::move(wanted), running.clock, state, running.probes).value(),
+        running, admin::planned(std::move(wanted), running.clock, state, running.probes).value(),
         kListTimeout);
     co_await running.world.sleep_for(8s);
 }
@@ -87,7 +87,7 @@ Task<void> list_seven_keys(Lister& lister, std::string level, time::Duration bou
     EXPECT_LT(lister.took, bound);
     EXPECT_EQ(lister.took > kLocal, level == "strong");
     const time::MonoTime began = lister.world.mono_now();
-    const auto said = co_await node::http_call(
+    const auto said = co_await admin::http_call(
         lister.world,
         {.endpoint = "node-3:8009", .target = "/v1/keyspaces/shop/keys?level=" + level},
         time::Budget::starting(began, kListTimeout));

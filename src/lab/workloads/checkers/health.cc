@@ -3,8 +3,8 @@
 //  - Status is not healthy for long while a client of that node cannot write, and is healthy once
 //    nothing is broken.
 //  - A node whose disk hangs for good says so.
-#include "node/cluster_status.h"
-#include "node/health_checks.h"
+#include "admin/routes/health_checks.h"
+#include "admin/status/cluster_status.h"
 #include "workloads/workload.h"
 
 namespace distkv::workloads {
@@ -17,8 +17,8 @@ namespace {
 
 constexpr time::Duration kHealthLiesAfter = 15s;
 
-node::Verdict verdict_of(const node::Running& running) {
-    return node::judge(node::look(running.directory.state(), running.probes));
+admin::Verdict verdict_of(const node::Running& running) {
+    return admin::judge(admin::look(running.directory.state(), running.probes));
 }
 
 class Health final : public Workload {
@@ -31,8 +31,8 @@ public:
 
     void check_settled(const node::Running& /*leader*/) override {
         for (const auto& [node, running] : bed_.up) {
-            const node::Verdict verdict = verdict_of(*running);
-            if (bed_.dead().contains(node) && node::disk_trouble(running->probes).empty()) {
+            const admin::Verdict verdict = verdict_of(*running);
+            if (bed_.dead().contains(node) && admin::disk_trouble(running->probes).empty()) {
                 bed_.violate(
                     fmt::format("the disk of node {} hangs, but /health does not say so", node));
             } else if (bed_.dead().empty() && !verdict.healthy) {

@@ -152,8 +152,8 @@ private:
             }
             if (keyspace->protection != protection_) {
                 co_await submit(running,
-                                directory::SetProtection{kDefaultKeyspace, keyspace->policy_version,
-                                                         protection_},
+                                directory::set_policy(kDefaultKeyspace, *keyspace,
+                                                      &directory::Policy::protection, protection_),
                                 3s);
             } else if (run_.random_disasters && bed_.now() > bed_.facts.disasters_begin_at &&
                        bed_.now() < run_.length * 3 / 5 && running.world.rng().below(60) == 0) {

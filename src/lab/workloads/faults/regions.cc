@@ -22,11 +22,12 @@ std::optional<directory::Command> next_setting(const directory::Keyspace& keyspa
                                                bool disasters) {
     constexpr directory::Protection kAsync{.acknowledge = Acknowledge::kAsync};
     if (!disasters && keyspace.protection != kAsync) {
-        return directory::SetProtection{kDefaultKeyspace, keyspace.policy_version, kAsync};
+        return directory::set_policy(kDefaultKeyspace, keyspace, &directory::Policy::protection,
+                                     kAsync);
     }
     if (!keyspace.regions.empty() && keyspace.level != model::Level::kSession) {
-        return directory::SetLevel{kDefaultKeyspace, keyspace.policy_version,
-                                   model::Level::kSession};
+        return directory::set_policy(kDefaultKeyspace, keyspace, &directory::Policy::level,
+                                     model::Level::kSession);
     }
     return std::nullopt;
 }

@@ -1,0 +1,213 @@
+// `distkv keyspace ...`: lists, creates, changes and drops keyspaces.
+#include <algorithm>
+#include <istream>
+#include <ostream>
+#include <utility>
+
+#include "admin/api/keyspaces.h"
+#include "admin/keyspaces/less_protection.h"
+#include "base/format.h"
+#include "cli/admin/verbs.h"
+#include "cli/text/number_text.h"
+#include "cli/text/table.h"
+#include "directory/words.h"
+
+namespace distkv::cli {
+
+using admin::SafetyState;
+using base::Errc;
+using base::Result;
+using world::Task;
+
+namespace {
+
+struct KeyspaceOptions {
+    std::string name;
+    std::vector<std::string> settings;  // "history=24h"
+    bool yes = false;                   // Really drop it, or lower its protection.
+};
+
+Result<admin::SettingValues> settings_in(const KeyspaceOptions& options, bool is_new_keyspace) {
+    if (!directory::is_name(options.name)) {
+        return base::fail(
+            Errc::kInvalid,
+            in_quotes(options.name) + " is not a keyspace name; use 1 to 64 of a-z, 0-9 and '_-.'");
+    }
+    admin::SettingValues settings;
+    for (const std::string& word : options.settings) {
+        static_cast<void>(TRY(settings.take(word, is_new_keyspace)));
+    }
+    return settings;
+}
+
+Cell protection_cell(SafetyState state) {
+    const bool is_chosen = state == SafetyState::kAsync || state == SafetyState::kOneRegion;
+    return {shown(state), state == SafetyState::kProtected ? Tone::kGood
+                          : is_chosen                      ? Tone::kPlain
+                                                           : Tone::kWarn};
+}
+
+std::string rpo_cell(const admin::RpoInfo& rpo) {
+    return rpo_text(rpo) + (rpo.cut_off ? "; cut off: up to " + rpo_text(*rpo.cut_off) : "");
+}
+
+void print_keyspaces(const admin::KeyspaceList& list, const Output& output) {
+    Table table({{"keyspace"},
+                 {"home"},
+                 {"regions"},
+                 {"paused"},
+                 {"partitions", Align::kRight},
+                 {"replication", Align::kRight},
+                 {"history", Align::kRight},
+                 {"level"},
+                 {"protection"},
+                 {"RPO"}});
+    for (const admin::KeyspaceInfo& each : list.keyspaces) {
+        table.row({shown(each.name) + (each.state == "dropping" ? " (being dropped)" : ""),
+                   shown(each.home), shown(each.regions), Cell(shown(each.paused), Tone::kWarn),
+                   shown(each.partitions), shown(each.policy.text("replication")),
+                   shown(each.policy.text("history")), shown(each.policy.text("level")),
+                   each.safety ? protection_cell(each.safety->state) : Cell(""),
+                   each.safety ? rpo_cell(each.safety->rpo) : ""});
+    }
+    table.print(output.out, output.out_colours);
+}
+
+// Prints every field, so that a new setting needs nothing here.
+void print_keyspace(const admin::KeyspaceDetails& details, const Output& output) {
+    const admin::KeyspaceInfo& keyspace = details.keyspace;
+    const wire::Json all = to_json(details);
+    for (const auto& [name, value] : *all.members()) {
+        std::string text = shown(value);
+        if (name == "quorums" && keyspace.quorums) {
+            const auto [n, r, w] = *keyspace.quorums;
+            const bool has_standbys = keyspace.safety && !keyspace.safety->standbys.empty();
+            text = fmt::format("N={} R={} W={}{}", n, r, w,
+                               has_standbys ? ", and a majority in each standby" : "");
+        }
+        const char* const if_empty = name.starts_with("rpo_") ? "unknown" : "-";
+        output.out << fmt::format("{:12} {}\n", name, text.empty() ? if_empty : text);
+    }
+}
+
+Task<Result<void>> keyspace_list(const Asker& asker, const Output& output) {
+    const admin::KeyspaceList list = CO_TRY(co_await asker.ask(admin::kListKeyspaces));
+    co_return show(list, print_keyspaces, output);
+}
+
+Task<Result<void>> keyspace_describe(const Asker& asker, const KeyspaceOptions& options,
+                                     const Output& output) {
+    const admin::KeyspaceDetails details =
+        CO_TRY(co_await asker.ask(admin::kDescribeKeyspace, {options.name}));
+    co_return show(details, print_keyspace, output);
+}
+
+Task<Result<void>> keyspace_create(const Asker& asker, const KeyspaceOptions& options,
+                                   const Output& output) {
+    const admin::CreateKeyspace request{options.name, CO_TRY(settings_in(options, true))};
+    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kCreateKeyspace, request));
+    co_return report(to_json(done),
+                     fmt::format("Keyspace {0} is created. Over HTTP its keys are /v1/kv/{0}/KEY.",
+                                 options.name),
+                     output);
+}
+
+// Says what would be lost. Without --yes it asks, if a person is there.
+Result<void> get_consent(const KeyspaceOptions& options, std::string lost, const Output& output) {
+    lost = lost.substr(0, lost.rfind(admin::kConsentNeeded));
+    std::string answer = options.yes ? "yes" : "";
+    if (options.yes || (output.in_terminal && output.err_terminal)) {
+        output.err << "This lowers the protection: " << printable(lost) << ".\n";
+        if (!options.yes) {
+            output.err << "Continue? [y/N] " << std::flush;
+            std::getline(*output.in, answer);
+        }
+    }
+    return answer == "y" || answer == "Y" || answer == "yes"
+               ? Result<void>()
+               : base::fail(Errc::kInvalid, lost + "; add --yes to confirm");
+}
+
+Task<Result<void>> keyspace_set(const Asker& asker, const KeyspaceOptions& options,
+                                const Output& output) {
+    for (const std::string& word : options.settings) {
+        admin::ChangeSetting request{.name = options.name};
+        request.setting = CO_TRY(request.values.take(word, false))->name;
+        const auto send = [&] {
+            return asker.send(question_for(admin::kChangeSetting, request, asker.at()));
+        };
+        admin::HttpCallResult said = CO_TRY(co_await send());
+        if (said.is_problem(http::Problem::kLowersProtection)) {
+            CO_TRY(get_consent(options, said.problem(), output));
+            request.forced = true;
+            said = CO_TRY(co_await send());
+        }
+        const admin::Changed done = CO_TRY(answer_in(admin::kChangeSetting, said));
+        CO_TRY(report(
+            to_json(done),
+            fmt::format("Keyspace {} {} {} {} {}.", options.name, done.changed ? "has" : "had",
+                        request.setting, request.values.text(request.setting),
+                        done.changed ? "now" : "already"),
+            output));
+    }
+    co_return Result<void>();
+}
+
+Task<Result<void>> keyspace_drop(const Asker& asker, const KeyspaceOptions& options,
+                                 const Output& output) {
+    const admin::KeyspaceDetails found =
+        CO_TRY(co_await asker.ask(admin::kDescribeKeyspace, {options.name}));
+    if (!options.yes) {
+        co_return base::fail(
+            Errc::kInvalid,
+            fmt::format("this deletes keyspace {} with {} for good; add --yes to confirm",
+                        options.name, found.keys ? counted(*found.keys, "key") : "all its keys"));
+    }
+    const admin::Changed done = CO_TRY(co_await asker.ask(admin::kDropKeyspace, {options.name}));
+    co_return report(to_json(done), fmt::format("Keyspace {} is dropped.", options.name), output);
+}
+
+std::string keyspace_examples() {
+    std::string text = "Settings (* only for create):\n";
+    for (const admin::Setting& each : admin::keyspace_settings()) {
+        text += fmt::format("{} {}={}\n      {}\n", each.is_fixed ? '*' : ' ', each.name,
+                            each.example, each.help);
+    }
+    return text + R"(
+Try:
+  distkv keyspace list
+  distkv keyspace create shop regions=eu-west,us-east history=24h
+  distkv keyspace set shop history=forever acknowledge=sync
+  distkv keyspace drop shop)";
+}
+
+}  // namespace
+
+void add_keyspace_verbs(AdminVerbs& verbs) {
+    auto& options = verbs.family<KeyspaceOptions>(
+        "keyspace", "Create keyspaces, and change their settings",
+        "Any node answers for the whole cluster. A keyspace has its home in one region, which "
+        "takes the writes and replicates them to its other regions.",
+        keyspace_examples());
+    const auto named = [&options](Verb verb, bool is_new = false) {
+        return verb.option({"name", "NAME"}, options.name, "The keyspace")
+            .required()
+            .check([&options, is_new](const std::string&) -> Result<void> {
+                TRY(settings_in(options, is_new));
+                return {};
+            });
+    };
+    const OptionName settings{"settings", "SETTING=VALUE"};
+    verbs.add("list", "List keyspaces, with their settings and protection", keyspace_list);
+    named(verbs.add("describe", "Show the settings and size of one", options, keyspace_describe));
+    named(verbs.add("create", "Create a keyspace", options, keyspace_create), true)
+        .option(settings, options.settings, "See below");
+    named(verbs.add("set", "Change the settings of a keyspace", options, keyspace_set))
+        .option(settings, options.settings, "See below")
+        .required()
+        .flag("--yes", options.yes, "Even if it lowers the protection");
+    named(verbs.add("drop", "Delete a keyspace with all its keys", options, keyspace_drop))
+        .flag("--yes", options.yes, "Confirm it");
+}
+
+}  // namespace distkv::cli

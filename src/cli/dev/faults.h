@@ -1,0 +1,99 @@
+// Faults that users inject into a running `distkv dev`: cut or slow links between regions, wrong
+// clocks, and dead regions. The nodes read them from their own threads.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "admin/api/operation.h"
+#include "base/result.h"
+#include "cli/dev/plan.h"
+#include "os/endpoint.h"
+#include "time/instant.h"
+
+namespace distkv::cli {
+
+struct Fault {
+    std::string fault;
+    std::vector<std::string> regions = {};
+    std::optional<std::string> by = {};
+    admin::Fields fields() {
+        return {{"fault", fault, "cut, slow, skew, kill, revive or heal."},
+                admin::maybe({"regions", regions,
+                              "One region means all its links; none, with heal, everything."}),
+                admin::maybe(
+                    {"by", by, "For slow and skew: a duration. A clock may be behind, by -2s."})};
+    }
+};
+
+struct FaultList {
+    std::vector<Fault> faults;
+    admin::Fields fields() { return {{"faults", faults}}; }
+};
+inline constexpr admin::Operation<admin::NoFields, FaultList> kListFaults{
+    {"GET", "/v1/dev/faults", admin::Permission::kMonitor,
+     "Lists the active faults of a planet of distkv dev."}};
+inline constexpr admin::Operation<Fault, FaultList> kInjectFault{
+    {"POST", "/v1/dev/faults", admin::Permission::kClusterAdmin,
+     "Injects a fault into a planet of distkv dev.",
+     R"({"fault":"cut","regions":["us-east","eu-west"]})"}};
+
+class DevFaults {
+public:
+    // Ends and starts the nodes of a region.
+    struct Power {
+        std::function<void(std::string_view region)> kill;
+        std::function<base::Result<void>(std::string_view region)> revive;
+    };
+    explicit DevFaults(Power power) : power_(std::move(power)) {}
+
+    // Returns kInvalid if the fault is malformed or would kill the last region, and kRedirect if it
+    // would kill the region that answers; nothing changes then. One thread calls this at a time.
+    base::Result<void> take(const Fault& wanted, std::string_view asked_in);
+
+    [[nodiscard]] FaultList active() const;
+
+    // For os::NetworkOptions and os::NodeOptions of that node. The faults must outlive them.
+    [[nodiscard]] std::function<std::optional<time::Duration>(const os::Endpoint&)> ways_from(
+        const DevPlan& plan, const node::Settings& node) const;
+    [[nodiscard]] std::function<time::Duration()> clock_of(const node::Settings& node) const;
+
+private:
+    using Region = std::size_t;  // An index into kDevRegions.
+    struct Link {
+        std::atomic<bool> cut = false;
+        std::atomic<time::Duration::rep> slower = 0;  // Per round trip.
+    };
+    struct Wanted {
+        std::string_view fault;
+        std::set<Region> regions;
+        time::Duration by{};
+    };
+    static base::Result<Wanted> understand(const Fault& wanted);
+    base::Result<void> kill(Region region, std::string_view asked_in);
+    base::Result<void> revive(Region region);
+
+    // The two ends in any order.
+    [[nodiscard]] const Link& link(Region one, Region other) const {
+        return links_.at(std::min(one, other)).at(std::max(one, other));
+    }
+
+    std::array<std::array<Link, kDevRegions.size()>, kDevRegions.size()> links_;
+    std::array<std::atomic<time::Duration::rep>, kDevRegions.size()> clocks_ahead_{};
+    std::array<std::atomic<bool>, kDevRegions.size()> dead_{};
+    Power power_;
+};
+
+// Calls DevFaults::take() on a thread that may wait.
+using TakeFault = std::function<world::Task<base::Result<void>>(const Fault& wanted)>;
+
+// GET and POST /v1/dev/faults. With null `faults` they answer that this is no `distkv dev` planet.
+std::vector<http::HttpRoute> fault_routes(const DevFaults* faults, const TakeFault& take);
+
+}  // namespace distkv::cli

@@ -1,0 +1,17 @@
+// `distkv planet ...`: cuts links, moves clocks and kills regions of a running `distkv dev`.
+#pragma once
+
+#include <string>
+
+#include "cli/admin/verbs.h"
+#include "cli/dev/faults.h"
+
+namespace distkv::cli {
+
+void add_planet_verbs(AdminVerbs& verbs);
+
+// Describe an active fault, "us-east is dead", and its end, "us-east starts again".
+std::string fault_text(const Fault& fault);
+std::string healed_text(const Fault& fault);
+
+}  // namespace distkv::cli

@@ -1,0 +1,116 @@
+#include "cli/dev/ready.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "admin/api/cluster.h"
+#include "admin/api/keyspaces.h"
+#include "cli/admin/verbs.h"
+#include "directory/contents.h"
+#include "world/scope.h"
+
+namespace distkv::cli {
+
+using base::Result;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+// Nine nodes on two busy cores have needed half a minute.
+constexpr time::Duration kReadyWithin = 3min;
+constexpr time::Duration kAskIfReadyEvery = 50ms;
+
+Result<void> expect_that(bool holds, std::string otherwise) {
+    return holds ? Result<void>() : base::fail(base::Errc::kRetry, std::move(otherwise));
+}
+
+// Returns the entry of the default keyspace, if there is one.
+template <class Entry>
+std::optional<Entry> of_default(const std::vector<Entry>& all, std::string Entry::* name) {
+    const auto found = std::ranges::find(all, directory::kDefaultKeyspace, name);
+    return found == all.end() ? std::nullopt : std::optional(*found);
+}
+
+// A planet that starts again is as its users left it: async perhaps, paused, or in fewer regions.
+Task<Result<void>> check_planet(const Asker& asker, std::size_t nodes) {
+    using enum admin::SafetyState;
+    const auto cluster = CO_TRY(co_await asker.ask(admin::kClusterStatus));
+    CO_TRY(
+        expect_that(cluster.nodes.size() >= nodes &&
+                        std::ranges::count(cluster.nodes, "joining", &admin::NodeInfo::state) == 0,
+                    "not all nodes have joined"));
+    const auto list = CO_TRY(co_await asker.ask(admin::kListKeyspaces, {.rpo = false}));
+    const auto keyspace = of_default(list.keyspaces, &admin::KeyspaceInfo::name);
+    CO_TRY(expect_that(keyspace && keyspace->safety &&
+                           (!keyspace->spreads || keyspace->regions.size() >= kDevRegions.size()),
+                       "the keyspace default is not in all regions"));
+    const admin::SafetyState state = keyspace->safety->state;
+    CO_TRY(expect_that(state == kProtected || state == kAsync || state == kOneRegion ||
+                           (state == kDegraded && !keyspace->paused.empty()),
+                       "the keyspace default is " + shown(state)));
+    const auto lags = CO_TRY(co_await asker.ask(admin::kReplicationLag));
+    const auto lag =
+        of_default(lags.keyspaces, &admin::KeyspaceLag::keyspace).value_or(admin::KeyspaceLag());
+    for (const admin::RegionLag& region : lag.regions) {
+        CO_TRY(expect_that(region.state == admin::LagState::kPaused ||
+                               (region.state == admin::LagState::kFollowing && region.age_ms),
+                           region.region + " does not follow the home"));
+    }
+    const auto plan = CO_TRY(co_await asker.ask(admin::kPlanFailover, {shown(keyspace->home)}));
+    CO_TRY(expect_that(plan.voters_settled, "the directory is choosing its voters"));
+    const auto failover = of_default(plan.keyspaces, &admin::KeyspaceFailover::keyspace);
+    const bool can_move =
+        failover && failover->way == admin::FailoverWay::kPlanned && plan.directory.keeps_majority;
+    co_return expect_that(can_move || state != kProtected, "no region could take over");
+}
+
+Task<Result<void>> check_node(const Asker& asker, const Asker& shared, const DevPlan& plan) {
+    const auto health = CO_TRY(co_await asker.send({.endpoint = asker.at(), .target = "/health"}));
+    CO_TRY(expect_that(health.status == 200, health.problem()));
+    CO_TRY(co_await shared.ask(admin::kListKeyspaces, {.rpo = false}));
+    if (plan.is_planet()) {
+        CO_TRY(co_await check_planet(asker, plan.nodes.size()));
+    }
+    co_return Result<void>();
+}
+
+// Each node has its own copy of the directory, so each is asked.
+Task<Result<void>> await_nodes(world::World& world, const DevPlan& plan) {
+    const time::Budget budget = time::Budget::starting(world.mono_now(), kReadyWithin);
+    Result<void> outcome;
+    const Asker shared(world, plan.http);
+    const auto await_one = [&](const node::Settings& node) -> Task<void> {
+        const Asker asker(world, node.advertise_http);
+        Result<void> checked = co_await check_node(asker, shared, plan);
+        while (!checked && !budget.spent(world.mono_now())) {
+            co_await world.sleep_for(kAskIfReadyEvery);
+            checked = co_await check_node(asker, shared, plan);
+        }
+        if (!checked) {
+            outcome = base::fail(base::Errc::kRetry,
+                                 node.region + " is not ready: " + checked.error().detail);
+        }
+    };
+    world::Scope asking(world.scheduler());
+    for (const node::Settings& node : plan.nodes) {
+        asking.spawn("await_node", await_one(node));
+    }
+    co_await asking.join();
+    co_return outcome;
+}
+
+}  // namespace
+
+Result<void> wait_until_ready(const DevPlan& plan, os::Together& together) {
+    const auto asker = TRY(os::Node::make(
+        {.node = {1}, .grace = 0s, .together = &together, .log_level = base::LogLevel::kOff}));
+    Result<void> outcome = base::fail(base::Errc::kRetry, "it was stopped");
+    asker->start(
+        [&](world::World& world) -> Task<void> { outcome = co_await await_nodes(world, plan); });
+    asker->join();
+    return outcome;
+}
+
+}  // namespace distkv::cli

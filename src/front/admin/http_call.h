@@ -1,0 +1,43 @@
+// Makes one HTTP request. A node uses it to join a cluster, and the program to query one.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "http/problem.h"
+#include "time/budget.h"
+#include "world/world.h"
+
+namespace distkv::admin {
+
+struct HttpText {
+    std::string name;
+    std::string value;
+};
+
+struct HttpQuestion {
+    std::string endpoint;  // "host:port"
+    std::string method = "GET";
+    std::string target = "/";
+    std::string body = {};
+    bool is_json = false;
+    std::vector<HttpText> fields = {};  // Additional header fields.
+    std::string host = {};              // The server's name; if empty, the endpoint.
+};
+
+struct HttpCallResult {
+    int status = 0;
+    base::Bytes body;
+    std::vector<HttpText> fields = {};
+
+    // Returns the error's own description (RFC 9457), or else its status.
+    [[nodiscard]] std::string problem() const;
+    [[nodiscard]] bool is_problem(http::Problem kind) const;
+};
+
+// Fails with kRetry if the server cannot be reached, kUnknown if it was asked and did not answer.
+world::Task<base::Result<HttpCallResult>> http_call(world::World& world, HttpQuestion question,
+                                                    time::Budget budget);
+
+}  // namespace distkv::admin

@@ -1,0 +1,34 @@
+// Plans a new keyspace, and where the first replicas of its partitions go.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "clock/durable_clock.h"
+#include "control/probes/probes.h"
+#include "directory/state.h"
+#include "time/budget.h"
+#include "world/world.h"
+
+namespace distkv::admin {
+
+struct NewKeyspace {
+    std::string name;
+    std::uint64_t partitions = 64;
+    std::uint64_t replication = 3;
+    std::vector<directory::RegionId> regions;  // Its home first. Empty: all, also future ones.
+    directory::RegionId home = {};             // Only without `regions`. 0: the home of `default`.
+};
+
+base::Result<directory::CreateKeyspace> planned(NewKeyspace wanted, clock::DurableClock& clock,
+                                                const directory::State& directory,
+                                                const control::Probes& probes);
+
+// Waits until a new keyspace would survive the loss of its home, so that its first writes do. Gives
+// up after a few seconds, as semi-sync does, and at once if no other region is up.
+world::Task<void> await_standbys(world::World& world, const directory::State& directory,
+                                 const control::Probes& probes, std::string name,
+                                 time::Budget budget);
+
+}  // namespace distkv::admin

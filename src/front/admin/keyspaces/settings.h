@@ -1,0 +1,63 @@
+// The settings of a keyspace. One table (settings.cc) gives their parsing and checks, the JSON, the
+// routes, the program's NAME=VALUE words and help, and docs/reference/keyspace-settings.md.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/api/fields.h"
+#include "directory/state.h"
+
+namespace distkv::admin {
+
+// What the settings of one request are applied to. Only `policy` starts with present values.
+struct KeyspaceDraft {
+    const directory::State& state;
+    directory::Policy policy;
+    std::vector<directory::RegionId> regions = {};
+    directory::RegionId home = {};
+    std::optional<std::uint64_t> partitions = {};
+};
+
+struct Setting {
+    // In JSON. A flag may also be "true" or "false", and a size a number or a string like "1gb".
+    enum class Type : std::uint8_t { kText, kNumber, kFlag, kSize, kList };
+
+    std::string_view name;
+    Type type = Type::kText;
+    std::string_view example;  // As on the command line.
+    std::string_view by_default;
+    std::string_view help;
+    bool is_fixed = false;  // Only a new keyspace can be given it.
+
+    // Checks a value of that type, and stores it.
+    base::Result<void> (*parse)(const wire::Json& value, KeyspaceDraft& draft);
+    // Null unless it is a part of the policy.
+    wire::Json (*show)(const directory::Policy& policy, const directory::State& state) = nullptr;
+
+    // Returns the JSON for a value on the command line.
+    [[nodiscard]] base::Result<wire::Json> json_of(const std::string& text) const;
+};
+
+std::span<const Setting> keyspace_settings();
+const Setting& setting_named(std::string_view name);  // It must exist.
+
+struct SettingValues {
+    static SettingValues of(const directory::Policy& policy, const directory::State& state);
+
+    // Takes "history=24h", and returns its row.
+    base::Result<const Setting*> take(const std::string& word, bool is_new_keyspace);
+    [[nodiscard]] std::string text(std::string_view name) const;
+    base::Result<void> apply_to(KeyspaceDraft& draft) const;
+
+    Field field(const Setting& setting);
+    Fields fields();  // Those of the policy.
+
+    std::map<std::string_view, std::optional<wire::Json>> values;  // By the name in the table.
+};
+
+}  // namespace distkv::admin

@@ -1,0 +1,131 @@
+// Answers the operations of api/cluster.h.
+#include <map>
+#include <utility>
+
+#include "admin/routes/handlers.h"
+#include "admin/status/cluster_info.h"
+#include "base/format.h"
+#include "directory/branch.h"
+#include "world/scope.h"
+
+namespace distkv::admin {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using world::Task;
+
+namespace {
+
+Task<Result<ClusterInfo>> show_cluster(const Parts& parts, NoFields /*request*/, Call& call) {
+    CO_TRY(check_ready(parts, call));
+    co_return cluster_info(parts.state(), parts.probes);
+}
+
+Task<Result<RebalancePlan>> show_rebalancing(const Parts& parts, NoFields /*request*/, Call& call) {
+    CO_TRY(check_ready(parts, call));
+    co_return rebalance_plan(parts.state(), parts.probes);
+}
+
+Result<Commands> drain_node(const Parts& /*parts*/, const NodeRequest& request) {
+    return Commands{directory::Drain{request.node}};
+}
+
+Result<Commands> undrain_node(const Parts& /*parts*/, const NodeRequest& request) {
+    return Commands{directory::Undrain{request.node}};
+}
+
+Result<Commands> remove_node(const Parts& parts, const RemoveNode& request) {
+    const auto [node, forced] = request;
+    if (forced && parts.probes.is_up(node)) {
+        return fail(Errc::kInvalid,
+                    fmt::format("node {} is alive; drain it, or stop it first", node));
+    }
+    const directory::Member* const member = parts.state().find(node);
+    const std::size_t holds = parts.state().branches_on(node).size();
+    if (!forced && holds > 0 && member != nullptr &&
+        member->state == directory::MemberState::kActive) {
+        return fail(
+            Errc::kInvalid,
+            fmt::format("node {0} has replicas of {1} partitions: distkv cluster drain {0} moves "
+                        "them away first; if it is lost for good, distkv cluster remove {0} --dead",
+                        node, holds));
+    }
+    return Commands{directory::Remove{.node = node, .forced = forced}};
+}
+
+Result<Commands> move_replica(const Parts& parts, const MoveReplica& request) {
+    const auto groups =
+        parts.state().branches_in(TRY(find_keyspace(parts.state(), request.keyspace)));
+    if (request.partition >= groups.size()) {
+        return fail(Errc::kInvalid, fmt::format("'{}' has partitions 0 to {}", request.keyspace,
+                                                groups.size() - 1));
+    }
+    const base::GroupId group = groups[request.partition];
+    const directory::Branch& branch = *parts.state().find(group);
+    const raft::ReplicaId leaves = directory::wanted_on(branch, request.from);
+    if (leaves == raft::kNobody) {
+        return fail(Errc::kInvalid, fmt::format("node {} has no replica of partition {}",
+                                                request.from, request.partition));
+    }
+    return Commands{directory::Place{
+        .group = group, .expected_change = branch.change, .add = request.to, .remove = leaves}};
+}
+
+std::uint64_t requests_in(const metrics::Histogram& times) {
+    std::uint64_t all = 0;
+    for (std::size_t bucket = 0; bucket < metrics::Histogram::kBuckets; ++bucket) {
+        all += times.count_in(bucket);
+    }
+    return all;
+}
+
+// Leaves `traffic` as it is unless the node answers in time.
+Task<void> ask_for_traffic(world::World& world, std::string at, NodeTraffic& traffic) {
+    constexpr time::Duration kTimeout = std::chrono::milliseconds(500);
+    const auto said =
+        co_await http_call(world, question_for(kTraffic, {.here = true}, std::move(at)),
+                           time::Budget::starting(world.mono_now(), kTimeout));
+    if (const auto its = answer_in(kTraffic, said.value_or(HttpCallResult()));
+        its && its->nodes.size() == 1) {
+        traffic = its->nodes.front();
+    }
+}
+
+Task<Result<Traffic>> show_traffic(const Parts& parts, TrafficRequest request, Call& /*call*/) {
+    const service::Counters& resp = parts.service.counters();
+    const service::Counters& http = parts.service.http_counters();
+    std::map<base::NodeId, NodeTraffic> nodes;
+    nodes[parts.world.node()] = {.reads = requests_in(resp.reads) + requests_in(http.reads),
+                                 .writes = requests_in(resp.writes) + requests_in(http.writes)};
+    world::Scope asking(parts.world.scheduler());
+    for (const auto& [node, member] : parts.state().contents().members) {
+        const std::string& at = member.info.endpoints.http;
+        if (!request.here && !member.is_removed() && !nodes.contains(node) && !at.empty()) {
+            asking.spawn("ask", ask_for_traffic(parts.world, at, nodes[node]));
+        }
+    }
+    co_await asking.join();
+    Traffic traffic;
+    for (const auto& [node, its] : nodes) {
+        traffic.nodes.push_back({.node = node, .reads = its.reads, .writes = its.writes});
+        if (const directory::Member* const member = parts.state().find(node)) {
+            traffic.nodes.back().region = parts.state().cluster().regions.at(member->region).name;
+        }
+    }
+    co_return traffic;
+}
+
+}  // namespace
+
+Routes cluster_routes(const Parts& parts) {
+    return {route(kClusterStatus, parts, show_cluster),
+            route(kRebalancePlan, parts, show_rebalancing),
+            change_route(kDrainNode, parts, drain_node),
+            change_route(kUndrainNode, parts, undrain_node),
+            change_route(kRemoveNode, parts, remove_node),
+            change_route(kMoveReplica, parts, move_replica),
+            route(kTraffic, parts, show_traffic)};
+}
+
+}  // namespace distkv::admin

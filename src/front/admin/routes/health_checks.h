@@ -1,0 +1,42 @@
+// Answers the health checks by which Redis clients choose a region (api/regions.h).
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "admin/api/regions.h"
+#include "admin/status/region_watch.h"
+#include "world/scope.h"
+
+namespace distkv::admin {
+
+// Says why this node cannot write; empty if its disk is in order.
+std::string disk_trouble(const control::Probes& probes);
+
+class HealthChecks {
+public:
+    // The arguments must outlive it, and it must outlive its routes.
+    HealthChecks(world::World& world, const control::DirectoryCopy& copy,
+                 const control::Probes& probes, RegionWatch& watch)
+        : world_(world), copy_(copy), probes_(probes), watch_(watch), asking_(world.scheduler()) {}
+
+    std::vector<http::HttpRoute> routes();
+
+private:
+    world::Task<base::Result<std::vector<Bdb>>> list(Call& call) const;
+    world::Task<base::Result<Availability>> await_available(const AvailabilityRequest& request);
+    world::Task<base::Result<void>> check(const AvailabilityRequest& request);
+    world::Task<void> ask_nodes();
+
+    world::World& world_;
+    const control::DirectoryCopy& copy_;
+    const control::Probes& probes_;
+    RegionWatch& watch_;
+
+    // Every client probes every region, so probes share one round of questions to the nodes.
+    RegionReports reports_;
+    time::MonoTime reported_;
+    world::Scope asking_;
+};
+
+}  // namespace distkv::admin

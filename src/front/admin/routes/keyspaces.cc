@@ -1,0 +1,229 @@
+// Answers the operations of api/keyspaces.h.
+#include "admin/api/keyspaces.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "admin/keyspaces/less_protection.h"
+#include "admin/keyspaces/new_keyspace.h"
+#include "admin/routes/handlers.h"
+#include "admin/status/region_info.h"
+#include "base/format.h"
+#include "directory/overview.h"
+#include "service/database.h"
+
+namespace distkv::admin {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using directory::KeyspaceId;
+using directory::RegionId;
+using directory::State;
+using world::Task;
+
+namespace {
+
+// ---- Describing keyspaces
+
+// Counts the partitions whose home is still moving to the first region.
+std::uint64_t moving_of(const State& state, KeyspaceId id) {
+    const std::vector<directory::GroupId> homes = state.branches_in(id);
+    return static_cast<std::uint64_t>(
+        std::ranges::count_if(homes, [&state](directory::GroupId home) {
+            const directory::Branch& branch = *state.find(home);
+            const auto& regions = state.find(branch.keyspace)->regions;
+            return !regions.empty() && regions.front() != branch.region;
+        }));
+}
+
+// Other nodes are asked only if a keyspace in several regions lacks a standby.
+Task<RegionReports> reports_for_rpo(RegionWatch& watch, time::Budget budget) {
+    const Safety safety = watch.safety();
+    for (const auto& [id, keyspace] : safety.state.contents().keyspaces) {
+        if (keyspace.regions.size() > 1 && safety.state_of(id) != SafetyState::kProtected) {
+            co_return co_await watch.ask_for_rpo(budget);
+        }
+    }
+    co_return RegionReports();
+}
+
+KeyspaceInfo keyspace_info(const Safety& safety, KeyspaceId id, const RegionReports& reports) {
+    const State& state = safety.state;
+    const directory::Keyspace& keyspace = *state.find(id);
+    KeyspaceInfo info{.name = keyspace.name,
+                      .state = std::string(directory::name_of(keyspace.state)),
+                      .moving = moving_of(state, id),
+                      .regions = region_names(state, keyspace.regions),
+                      .spreads = keyspace.spreads,
+                      .paused = region_names(state, keyspace.paused),
+                      .partitions = keyspace.partitions,
+                      .policy = SettingValues::of(keyspace.policy(), state)};
+    if (!keyspace.regions.empty()) {
+        info.mode = "primary";
+        info.home = state.cluster().regions.at(actual_home(state, id)).name;
+    }
+    const std::vector<directory::GroupId> homes = state.branches_in(id);
+    if (!homes.empty()) {
+        const std::uint64_t replicas = state.replicas_wanted(*state.find(homes.front()));
+        info.quorums = Quorums{.n = replicas, .r = 1, .w = replicas / 2 + 1};
+    }
+    if (has_safety(keyspace)) {
+        info.safety = SafetyInfo{.state = safety.state_of(id),
+                                 .standbys = region_names(state, safety.standbys_of(id)),
+                                 .rpo = safety.rpo_of(homes, reports).info()};
+    }
+    return info;
+}
+
+Task<Result<KeyspaceList>> list_keyspaces(const Parts& parts, ListKeyspaces request, Call& call) {
+    RegionReports reports;
+    if (request.rpo) {
+        reports = co_await reports_for_rpo(parts.watch, call.turn.budget);
+    }
+    KeyspaceList list;
+    for (const auto& [id, keyspace] : parts.state().contents().keyspaces) {
+        list.keyspaces.push_back(keyspace_info(parts.watch.safety(), id, reports));
+    }
+    co_return list;
+}
+
+Task<Result<KeyspaceDetails>> describe_keyspace(const Parts& parts, const KeyspaceRequest& request,
+                                                Call& call) {
+    constexpr time::Duration kCountTimeout = std::chrono::seconds(1);
+    const KeyspaceId id = CO_TRY(find_keyspace(parts.state(), request.name));
+    const time::MonoTime now = parts.clock.read_clocks().mono;
+    const model::Context context{
+        .keyspace = id,
+        .budget = time::Budget::starting(now, std::min(kCountTimeout, call.turn.budget.left(now)))};
+    const auto keys = co_await parts.coordinator.count_keys(context);
+    const RegionReports reports = co_await reports_for_rpo(parts.watch, call.turn.budget);
+    if (parts.state().find(id) == nullptr) {
+        co_return fail(Errc::kNotFound, "the keyspace has been dropped");
+    }
+    KeyspaceInfo info = keyspace_info(parts.watch.safety(), id, reports);
+    co_return keys
+        ? KeyspaceDetails{std::move(info), keys->keys, keys->usage.bytes, keys->usage.evicted}
+        : KeyspaceDetails{.keyspace = std::move(info)};
+}
+
+// ---- Changing keyspaces
+
+// Moves the home to the front, if one is named.
+Result<std::vector<RegionId>> home_first(std::vector<RegionId> regions, RegionId home) {
+    const auto place = std::ranges::find(regions, home);
+    if (place != regions.end()) {
+        std::rotate(regions.begin(), place, place + 1);
+    } else if (home != RegionId{}) {
+        return fail(Errc::kInvalid,
+                    "home: must be one of the keyspace's regions; add it to 'regions' first");
+    }
+    return regions;
+}
+
+Result<void> check_sync(const directory::Policy& policy, const std::vector<RegionId>& regions) {
+    if (policy.protection.acknowledge == directory::Acknowledge::kSync && regions.size() < 2) {
+        return fail(Errc::kInvalid,
+                    "a sync keyspace needs at least two regions; name them in 'regions', or choose "
+                    "another 'acknowledge'");
+    }
+    return {};
+}
+
+Result<Commands> plan_keyspace(const Parts& parts, const CreateKeyspace& request) {
+    NewKeyspace wanted{.name = request.name};
+    KeyspaceDraft draft{parts.state(), {.replication_factor = wanted.replication}};
+    TRY(request.settings.apply_to(draft));
+    if (!wanted.name.empty() && wanted.name.find_first_not_of("0123456789") == std::string::npos) {
+        return fail(Errc::kInvalid, "name: a bare number is what Redis clients call a database");
+    }
+    if (wanted.name.starts_with("_orphans.")) {
+        return fail(Errc::kInvalid, "name: the prefix '_orphans.' is reserved");
+    }
+    const bool is_database = service::database_named(wanted.name).value_or(0) != 0;
+    wanted.partitions = draft.partitions.value_or(is_database ? 1 : wanted.partitions);
+    if (is_database && wanted.partitions != 1) {
+        return fail(
+            Errc::kInvalid,
+            fmt::format("partitions: '{}' is a Redis database, which has one", wanted.name));
+    }
+    wanted.replication = draft.policy.replication_factor;
+    if (draft.regions.empty()) {
+        wanted.home = draft.home;
+    } else {
+        wanted.regions = TRY(home_first(draft.regions, draft.home));
+    }
+    auto command = TRY(planned(std::move(wanted), parts.clock, parts.state(), parts.probes));
+    draft.policy.level = draft.policy.level_is_named ? draft.policy.level : command.policy.level;
+    command.policy = draft.policy;
+    TRY(check_sync(command.policy, command.regions));
+    return Commands{std::move(command)};
+}
+
+// Answers when the keyspace is protected.
+Task<Result<Changed>> create_keyspace(const Parts& parts, const CreateKeyspace& request,
+                                      Call& call) {
+    const Changed done =
+        CO_TRY(co_await submit(parts, call, [&] { return plan_keyspace(parts, request); }));
+    co_await await_standbys(parts.world, parts.state(), parts.probes, request.name,
+                            call.turn.budget);
+    co_return done;
+}
+
+Result<Commands> drop_keyspace(const Parts& parts, const KeyspaceRequest& request) {
+    if (request.name == directory::kDefaultKeyspace) {
+        return fail(Errc::kInvalid, "keyspace 'default' cannot be dropped; FLUSHDB empties it");
+    }
+    return Commands{directory::DropKeyspace{TRY(find_keyspace(parts.state(), request.name))}};
+}
+
+Result<directory::Command> command_for(const State& state, const ChangeSetting& request) {
+    const KeyspaceId id = TRY(find_keyspace(state, request.name));
+    const directory::Keyspace& keyspace = *state.find(id);
+    KeyspaceDraft draft{state, keyspace.policy()};
+    TRY(request.values.apply_to(draft));
+    const bool keeps_regions = draft.regions.empty();
+    std::vector<RegionId> regions =
+        TRY(home_first(keeps_regions ? keyspace.regions : draft.regions, draft.home));
+    TRY(check_sync(draft.policy, regions));
+    if (keeps_regions && draft.home == RegionId{}) {
+        return directory::SetPolicy{id, keyspace.policy_version, draft.policy};
+    }
+    return directory::SetRegions{id, keyspace.policy_version, std::move(regions),
+                                 keeps_regions && keyspace.spreads};
+}
+
+Task<Result<Changed>> change_setting(const Parts& parts, const ChangeSetting& request, Call& call) {
+    return submit(parts, call, [&]() -> Result<Commands> {
+        directory::Command command = TRY(command_for(parts.state(), request));
+        if (std::string lost = protection_lost_by(parts.state(), command);
+            !lost.empty() && !request.forced) {
+            return call.fail(http::Problem::kLowersProtection, lost.append(kConsentNeeded));
+        }
+        return Commands{std::move(command)};
+    });
+}
+
+}  // namespace
+
+Routes keyspace_routes(const Parts& parts) {
+    Routes all{route(kListKeyspaces, parts, list_keyspaces),
+               route(kCreateKeyspace, parts, create_keyspace),
+               route(kDescribeKeyspace, parts, describe_keyspace),
+               change_route(kDropKeyspace, parts, drop_keyspace)};
+    for (const Setting& setting : keyspace_settings()) {
+        if (!setting.is_fixed) {
+            const std::string name(setting.name);
+            http::HttpRoute& one =
+                all.emplace_back(route(kChangeSetting, parts, change_setting, {.setting = name}));
+            one.path.replace(one.path.rfind('{'), std::string::npos, name);
+            one.what = setting.help;
+            one.json = wire::Json(wire::Json::Object{
+                                      {name, *setting.json_of(std::string(setting.example))}})
+                           .line();
+        }
+    }
+    return all;
+}
+
+}  // namespace distkv::admin

@@ -1,0 +1,154 @@
+// Answers the operations of api/orphans.h.
+#include "admin/api/orphans.h"
+
+#include <utility>
+
+#include "admin/routes/handlers.h"
+#include "base/format.h"
+#include "orphans/resolve.h"
+#include "wire/base64.h"
+#include "wire/json_string.h"
+
+namespace distkv::admin {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using world::Task;
+
+namespace {
+
+void show_bytes(base::ByteView bytes, std::optional<std::string>& text,
+                std::optional<std::string>& base64) {
+    if (wire::is_text(bytes)) {
+        text = bytes;
+    } else {
+        base64 = wire::to_base64(bytes);
+    }
+}
+
+OrphanInfo orphan_info(const directory::State& state, const orphans::Listed& one) {
+    constexpr const char* kWrites[] = {"set",   "delete", "increment", "expire",
+                                       "flush", "gap",    "elements"};
+    constexpr const char* kStates[] = {"open", "resolving", "applied", "discarded"};
+    OrphanInfo info{
+        .id = one.id(),
+        .write = kWrites[std::to_underlying(one.kind)],
+        .time = time::to_string(one.write.at.physical()),
+        .cutoff = time::to_string(one.write.cutoff.physical()),
+        .client = one.client.name.empty() ? std::nullopt : std::optional(one.client.name),
+        .acknowledged = one.never_acknowledged ? "never" : "maybe",
+        .retried = one.unsure ? "maybe" : "no",
+        .state = kStates[std::to_underlying(one.state)],
+        .note = one.note};
+    if (const directory::Keyspace* const keyspace = state.find(one.keyspace)) {
+        info.keyspace = keyspace->name;
+    }
+    if (one.has_key()) {
+        show_bytes(one.key, info.key, info.key_base64);
+    } else {
+        info.first_slot = one.slot.value;
+    }
+    if (one.kind == orphans::Kind::kSet || !one.value.empty()) {
+        show_bytes(one.value, info.value, info.value_base64);
+        info.value_bytes = one.value_bytes;
+    }
+    if (one.kind == orphans::Kind::kIncrement) {
+        info.by.emplace(one.has_request() ? std::optional(one.by) : std::nullopt);
+    }
+    if (one.lifetime.kind == model::Lifetime::Kind::kUntil) {
+        info.expires_ms = one.lifetime.ms;
+    }
+    if (const model::ProposalId& id = one.write.request; one.has_request()) {
+        info.request = fmt::format("{}-{}-{}", id.coordinator, id.incarnation, id.sequence);
+    }
+    return info;
+}
+
+// Returns the list of the named keyspace, or all lists.
+Task<Result<std::vector<orphans::List>>> lists_of(const Parts& parts,
+                                                  const std::optional<std::string>& keyspace) {
+    CO_TRY(co_await parts.directory.catch_up(parts.orphans.budget()));
+    std::vector<orphans::List> lists = orphans::List::all(parts.orphans);
+    if (keyspace) {
+        const auto id = CO_TRY(find_keyspace(parts.state(), *keyspace));
+        std::erase_if(lists, [id](const orphans::List& list) { return list.keyspace() != id; });
+    }
+    co_return lists;
+}
+
+Task<Result<OrphanList>> list_orphans(const Parts& parts, const ListOrphans& request,
+                                      Call& /*call*/) {
+    const std::vector<orphans::List> lists = CO_TRY(co_await lists_of(parts, request.keyspace));
+    OrphanList shown;
+    for (const orphans::List& list : lists) {
+        std::vector<orphans::Listed> all = CO_TRY(co_await list.read());
+        for (orphans::Listed& one : all) {
+            if (request.id && *request.id != one.id()) {
+                continue;
+            }
+            if (request.id) {
+                one.value = CO_TRY(co_await list.whole_value(one));
+            }
+            ++(one.is_resolved() ? shown.resolved : shown.open);
+            if (shown.orphans.size() < request.limit &&
+                (request.state == OrphanFilter::kAll || !one.is_resolved())) {
+                shown.orphans.push_back(orphan_info(parts.state(), one));
+            }
+        }
+    }
+    co_return shown;
+}
+
+Result<orphans::Order> order_for(const ResolveOrphans& request) {
+    // In the order of directory::OrphanRule, where the first is kReview.
+    constexpr std::string_view kRules[] = {"discard", "newest",  "first-write",
+                                           "sum",     "minimum", "union"};
+    orphans::Order order{.id = request.id.value_or(""), .from = request.from};
+    if (order.id.empty() != request.keyspace.has_value()) {
+        return fail(Errc::kInvalid, "give either the id of one orphan or a keyspace");
+    }
+    if (request.rule) {
+        const auto rule = read_choice(*request.rule, kRules);
+        if (!rule) {
+            return fail(Errc::kInvalid, "rule: " + rule.error().detail);
+        }
+        order.discards = *rule == 0;
+        order.rule = order.discards ? std::nullopt
+                                    : std::optional(static_cast<directory::OrphanRule>(*rule));
+    }
+    return order;
+}
+
+Task<Result<ResolvedOrphans>> resolve_orphans(const Parts& parts, const ResolveOrphans& request,
+                                              Call& call) {
+    constexpr time::Duration kResolveFor = std::chrono::seconds(4);  // Then the answer has `next`.
+    orphans::Order order = CO_TRY(order_for(request));
+    order.until = parts.world.mono_now() + kResolveFor;
+    const std::vector<orphans::List> lists = CO_TRY(co_await lists_of(parts, request.keyspace));
+    orphans::Resolved done;
+    const auto has_found = [&done] { return done.applied + done.discarded + done.open > 0; };
+    for (auto list = lists.begin(); list != lists.end() && !has_found(); ++list) {
+        const auto some = co_await orphans::resolve(parts.orphans, *list, order);
+        if (!some) {
+            co_return call.fail(
+                http::Problem::kUnknownOutcome,
+                "some orphans may be resolved, and it is safe to retry: " + some.error().detail);
+        }
+        done = *some;
+    }
+    if (!has_found() && !order.id.empty()) {
+        co_return fail(Errc::kInvalid,
+                       "no open orphan has that id; distkv orphans list shows ids and states");
+    }
+    co_return ResolvedOrphans{done.applied, done.discarded, done.open, done.next};
+}
+
+}  // namespace
+
+Routes orphan_routes(const Parts& parts) {
+    return {route(kListOrphans, parts, list_orphans),
+            route(kResolveOrphans, parts, resolve_orphans)};
+}
+
+}  // namespace distkv::admin

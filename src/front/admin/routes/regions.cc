@@ -1,0 +1,89 @@
+// Answers the operations of api/regions.h, except the health checks.
+#include <algorithm>
+
+#include "admin/routes/handlers.h"
+#include "admin/status/region_info.h"
+#include "base/format.h"
+#include "directory/region_names.h"
+
+namespace distkv::admin {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using world::Task;
+
+namespace {
+
+Task<Result<RegionList>> list_regions(const Parts& parts, NoFields /*request*/, Call& call) {
+    CO_TRY(check_ready(parts, call));
+    const RegionReports reports = co_await parts.watch.ask_all(call.turn.budget);
+    co_return region_list(parts.state(), reports,
+                          [&parts](base::NodeId node) { return parts.probes.is_up(node); });
+}
+
+Task<Result<LagList>> show_lag(const Parts& parts, NoFields /*request*/, Call& call) {
+    CO_TRY(check_ready(parts, call));
+    const RegionReports reports = co_await parts.watch.ask_all(call.turn.budget);
+    co_return lag_list(parts.state(), reports);
+}
+
+Result<Commands> add_region(const Parts& parts, const AddRegion& request) {
+    const std::string name = directory::region_name(request.name);
+    if (name.empty()) {
+        return fail(Errc::kInvalid,
+                    "name: must be 1 to 64 letters, digits and '_-.', like eu-west");
+    }
+    const auto known = directory::find_region(parts.state(), name);
+    directory::Region region =
+        known ? parts.state().cluster().regions.at(*known) : directory::Region{.name = name};
+    if (request.place) {
+        const auto at = geo::locate(*request.place);
+        if (!at) {
+            return fail(Errc::kInvalid, "place: " + at.error().detail);
+        }
+        region.at = to_string(*at);
+    } else if (!directory::place_of(region).at) {
+        return fail(Errc::kInvalid, fmt::format("place: the location of '{}' is unknown; give "
+                                                "latitude and longitude, like 50.11,8.68",
+                                                name));
+    }
+    return Commands{directory::AddRegion{region.name, region.at}};
+}
+
+template <bool kPaused>
+Result<Commands> set_paused(const Parts& parts, const RegionScope& request) {
+    const directory::State& state = parts.state();
+    const directory::RegionId region = TRY(directory::find_region(state, request.region));
+    if (request.keyspace) {
+        return Commands{
+            directory::PauseRegion{TRY(find_keyspace(state, *request.keyspace)), region, kPaused}};
+    }
+    Commands commands;
+    for (const auto& [id, keyspace] : state.contents().keyspaces) {
+        const auto place = std::ranges::find(keyspace.regions, region);
+        if (keyspace.state == directory::KeyspaceState::kActive &&
+            place != keyspace.regions.end() && place != keyspace.regions.begin()) {
+            commands.emplace_back(directory::PauseRegion{id, region, kPaused});
+        }
+    }
+    if (commands.empty()) {
+        return fail(
+            Errc::kInvalid,
+            fmt::format(
+                "nothing is replicated to {}: no keyspace has its home elsewhere and a copy there",
+                state.cluster().regions.at(region).name));
+    }
+    return commands;
+}
+
+}  // namespace
+
+Routes region_routes(const Parts& parts) {
+    return {route(kListRegions, parts, list_regions), change_route(kAddRegion, parts, add_region),
+            change_route(kPauseRegion, parts, set_paused<true>),
+            change_route(kResumeRegion, parts, set_paused<false>),
+            route(kReplicationLag, parts, show_lag)};
+}
+
+}  // namespace distkv::admin

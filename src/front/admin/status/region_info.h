@@ -1,0 +1,19 @@
+// The answers about regions, from the reports of the nodes. Pure.
+#pragma once
+
+#include <functional>
+
+#include "admin/api/regions.h"
+#include "admin/status/region_report.h"
+#include "directory/state.h"
+
+namespace distkv::admin {
+
+RegionList region_list(const directory::State& directory, const RegionReports& reports,
+                       const std::function<bool(base::NodeId)>& is_up);
+LagList lag_list(const directory::State& directory, const RegionReports& reports);
+
+std::vector<std::string> region_names(const directory::State& directory,
+                                      const std::vector<directory::RegionId>& regions);
+
+}  // namespace distkv::admin

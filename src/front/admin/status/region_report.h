@@ -1,0 +1,54 @@
+// What only this node knows about regions, served over peer::Calls (Service::kRegions). The
+// question is byte 1, or byte 2 to include exposed homes. The answer:
+//
+//     byte    version, 1
+//     varint  count, then of each node that it hears, ascending: varint node, varint microseconds
+//             to there and back
+//     varint  count, then of each branch that it leads and that follows another region's,
+//             ascending: varint group; byte 1 if it has all of a copy, else 0; varint 1 + how many
+//             microseconds old it is at most, or 0: that is not known
+//     varint  count, then of each branch that it sends to, ascending: varint group, varint entries
+//             that it lacks
+//     varint  count, then of each exposed home, ascending: varint group, varint lag
+//             in microseconds, varint 1 + writes, or 0: they were not counted
+//     varint  count, then of each home, ascending: varint group, closed stamp
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/id.h"
+#include "base/result.h"
+
+namespace distkv::admin {
+
+struct RegionReport {
+    struct Branch {
+        bool is_whole = false;
+        std::optional<std::uint64_t> age_us;
+
+        bool operator==(const Branch&) const = default;
+    };
+    // A home without a standby: what a failover to its foremost living branch may lose.
+    struct Exposed {
+        std::uint64_t lag_us = 0;
+        std::optional<std::uint64_t> writes;
+
+        bool operator==(const Exposed&) const = default;
+    };
+    std::map<base::NodeId, std::uint64_t> round_trips_us;
+    std::map<base::GroupId, Branch> branches;
+    std::map<base::GroupId, std::uint64_t> behind;
+    std::map<base::GroupId, Exposed> exposed;
+    std::map<base::GroupId, std::uint64_t> closed;  // For the foremost branch of each such home.
+
+    bool operator==(const RegionReport&) const = default;
+};
+using RegionReports = std::map<base::NodeId, RegionReport>;
+
+base::Bytes encode(const RegionReport& report);
+base::Result<RegionReport> decode_region_report(base::ByteView bytes);
+
+}  // namespace distkv::admin

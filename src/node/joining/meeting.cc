@@ -1,0 +1,119 @@
+#include "node/joining/meeting.h"
+
+#include <utility>
+
+#include "admin/api/operation.h"
+#include "base/format.h"
+#include "wire/digest.h"
+#include "world/endpoint.h"
+
+namespace distkv::node {
+
+using base::Errc;
+using base::fail;
+using base::Result;
+using world::Task;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr time::Duration kMeetTimeout = 2s;
+constexpr time::Duration kMeetAgainAfter = 1s;
+
+struct MeetRequest {
+    std::string cluster;
+    std::string secret;
+    std::vector<SeatInfo> seats;
+    admin::Fields fields() { return {{"cluster", cluster}, {"secret", secret}, {"seats", seats}}; }
+};
+struct MeetAnswer {
+    std::vector<SeatInfo> seats;
+    admin::Fields fields() { return {{"seats", seats}}; }
+};
+constexpr admin::Operation<MeetRequest, MeetAnswer> kMeet{
+    {"POST", "/v1/cluster/meet", admin::Permission::kNode,
+     "Exchanges the addresses of nodes after they have moved. Only nodes call this.", "",
+     std::size_t{64} << 10}};
+
+Task<Result<void>> meet_at(world::World& world, control::DirectoryClient& directory,
+                           const Meeting& meeting, std::string endpoint) {
+    const MeetRequest request{to_string(meeting.cluster), meeting.secret,
+                              seat_infos(directory.addresses().seats())};
+    const admin::HttpCallResult said =
+        CO_TRY(co_await admin::http_call(world, admin::question_for(kMeet, request, endpoint),
+                                         time::Budget::starting(world.mono_now(), kMeetTimeout)));
+    const auto answer = admin::answer_in(kMeet, said);
+    const auto seats = answer ? seats_of(answer->seats) : std::unexpected(answer.error());
+    if (!seats) {
+        co_return fail(seats.error().code, endpoint + ": " + seats.error().detail);
+    }
+    directory.addresses().learn(*seats);
+    co_return Result<void>();
+}
+
+}  // namespace
+
+std::vector<SeatInfo> seat_infos(const std::vector<control::Seat>& seats) {
+    std::vector<SeatInfo> infos;
+    for (const control::Seat& seat : seats) {
+        infos.push_back({seat.node, seat.replica, seat.endpoint,
+                         seat.said == time::Hlc{} ? std::nullopt
+                                                  : std::optional(std::to_string(seat.said.word))});
+    }
+    return infos;
+}
+
+Result<std::vector<control::Seat>> seats_of(const std::vector<SeatInfo>& infos) {
+    if (infos.size() > control::kSeatsMax) {
+        return fail(Errc::kInvalid,
+                    fmt::format("seats: at most {} are allowed", control::kSeatsMax));
+    }
+    std::vector<control::Seat> seats;
+    for (const SeatInfo& info : infos) {
+        if (info.node == base::NodeId{} || !world::parse_endpoint(info.endpoint)) {
+            return fail(Errc::kInvalid,
+                        "seats: each needs a node, and an endpoint like \"host:1\"");
+        }
+        seats.push_back({info.node,
+                         info.replica,
+                         info.endpoint,
+                         {TRY(admin::from_json<std::uint64_t>(info.said.value_or("0")))}});
+    }
+    return seats;
+}
+
+http::HttpRoute meet_route(Meeting meeting, control::DirectoryClient& directory) {
+    const auto meet = [&directory](const Meeting& ours, const MeetRequest& request,
+                                   admin::Call&) -> Task<Result<MeetAnswer>> {
+        if (request.cluster != to_string(ours.cluster)) {
+            co_return fail(Errc::kInvalid, "this node belongs to another cluster");
+        }
+        if (!wire::same_digest(wire::digest_of(request.secret), wire::digest_of(ours.secret))) {
+            co_return fail(
+                Errc::kInvalid,
+                "wrong secret; cluster.secret_file must hold the same secret on every node");
+        }
+        const std::vector<control::Seat> seats = CO_TRY(seats_of(request.seats));
+        directory.addresses().learn(seats);
+        co_return MeetAnswer{seat_infos(directory.addresses().seats())};
+    };
+    return admin::route(kMeet, std::move(meeting), meet);
+}
+
+Task<void> find_others(world::World& world, control::DirectoryClient& directory, Meeting meeting) {
+    std::string told;
+    while (!directory.is_fresh() && !meeting.endpoints.empty()) {
+        std::string why;
+        for (const std::string& endpoint : meeting.endpoints) {
+            if (const auto met = co_await meet_at(world, directory, meeting, endpoint); !met) {
+                why += (why.empty() ? "" : "; ") + met.error().detail;
+            }
+        }
+        if (why != std::exchange(told, why) && !why.empty()) {
+            world.log().warn("others_not_found", {{"why", why}});
+        }
+        co_await world.sleep_for(kMeetAgainAfter);
+    }
+}
+
+}  // namespace distkv::node
