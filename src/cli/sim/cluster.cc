@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/format.h"
-#include "scenario/cluster_run.h"
+#include "scenario/cluster/run.h"
 
 namespace distkv::cli {
 

@@ -28,10 +28,9 @@ constexpr Named kNamed[] = {
 };
 
 std::unexpected<base::Error> no_recipe() {
-    return fail(
-        Errc::kInvalid,
-        "unknown workload; use a, b, c, d, f, get, set or shares of read, update, insert and "
-        "modify that add up to 100, like read=80,update=20");
+    return fail(Errc::kInvalid,
+                "unknown workload; use a, b, c, d, f, get, set, or percentages of read, update, "
+                "insert and modify that add up to 100, such as read=80,update=20");
 }
 
 // Adds a share such as "read=80" to the recipe.
@@ -53,7 +52,7 @@ bool add_share(std::string_view text, Recipe& recipe) {
 Result<Recipe> parse_recipe(std::string_view text) {
     if (text == "e") {
         return fail(Errc::kInvalid,
-                    "workload e reads ranges of keys in order, for which Redis' protocol has no "
+                    "workload e needs ordered range scans, for which Redis has no "
                     "command; use a, b, c, d or f");
     }
     if (const auto* const named = std::ranges::find(kNamed, text, &Named::name);

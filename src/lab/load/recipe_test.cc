@@ -41,7 +41,7 @@ TEST(Recipe, WhatIsNoneIsRefusedWithWhatWouldBeRight) {
         ASSERT_FALSE(recipe.has_value()) << text;
         EXPECT_TRUE(recipe.error().detail.contains("; use ")) << text;
     }
-    EXPECT_TRUE(parse_recipe("e").error().detail.contains("ranges"));
+    EXPECT_TRUE(parse_recipe("e").error().detail.contains("range scans"));
 }
 
 TEST(Recipe, DistributionsHaveNames) {

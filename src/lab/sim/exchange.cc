@@ -49,9 +49,8 @@ base::Result<Port> Exchange::listen(Port at, Wake wake) {
         }
     }
     if (!listeners_.try_emplace(at, Listening{.wake = std::move(wake), .waiting = {}}).second) {
-        return base::fail(
-            base::Errc::kInvalid,
-            fmt::format("somebody listens already at node-{}:{}", at.node, at.number));
+        return base::fail(base::Errc::kInvalid,
+                          fmt::format("address already in use: node-{}:{}", at.node, at.number));
     }
     return at;
 }
@@ -141,7 +140,7 @@ void Exchange::knock(std::uint64_t number) {
 
 base::Result<bool> Exchange::is_open(End end) const {
     if (at(end).sides[end.side].broken) {
-        return base::fail(base::Errc::kRetry, "nobody answers");
+        return base::fail(base::Errc::kRetry, "connection timed out");
     }
     return at(end).answered;
 }

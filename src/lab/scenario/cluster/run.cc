@@ -1,0 +1,222 @@
+#include "scenario/cluster/run.h"
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "scenario/simulated_node.h"
+#include "scenario/spared_disks.h"
+#include "workloads/workload.h"
+
+namespace distkv::scenario {
+
+using base::NodeId;
+using world::Task;
+using world::World;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::uint64_t kPartitions = 8;
+constexpr std::size_t kClientMachines = 2;
+constexpr time::Duration kRestartServerAfter = 200ms;
+constexpr time::Duration kJoinPoll = 100ms;
+
+template <class List, class... Arguments>
+void notify(const List& watchers, Arguments&... arguments) {
+    for (const auto& watcher : watchers) {
+        watcher(arguments...);
+    }
+}
+
+sim::PlanetOptions planet_options(const ClusterRun& run, const workloads::Layout& layout) {
+    std::vector<sim::Site> sites = sites_in(run.regions, layout.servers + kClientMachines);
+    for (std::size_t i = run.nodes; run.branches && i < layout.servers; ++i) {
+        sites[i].place = sites[layout.stands_like({i + 1}).value - 1].place;
+    }
+    return {.seed = run.seed,
+            .sites = std::move(sites),
+            .length = run.length,
+            .heal_percent = 50,
+            .weather = is_calm_run(run) ? sim::Weather::calm()
+                                        : weather_that_spares_disks(run.seed, run.length),
+            .reactors_per_node = 1,
+            .clock_error_max = 50ms,
+            .good_clocks = layout.good_clocks,
+            .calm_for = run.disasters ? run.length / 6 : 0ns};
+}
+
+// Runs a node on each server, and the workloads' tasks on every machine.
+class ClusterPlanet {
+public:
+    ClusterPlanet(const ClusterRun& run, base::Rng rng)
+        : run_(run),
+          engine_{.would_block_ppm = rng.below(2) == 0 ? 0U : 100'000U,
+                  .stall_ppm = rng.below(2) == 0 ? 0U : 20'000U,
+                  .flush_every = 2s},
+          bed_(run, rng, planet_),
+          planet_(planet_options(run, bed_.layout), [this](World& world) {
+              return world.node().value <= bed_.layout.servers ? run_server(world)
+                                                               : run_client(world);
+          }) {
+        planet_.stage().diary = run.story;
+        planet_.stage().peers_are_strangers = true;
+        workloads_ = workloads::make_workloads(bed_);
+    }
+
+    ClusterReport run() {
+        if (run_.plan) {
+            run_.plan(planet_);
+        }
+        planet_.run([this] {
+            after_event();
+            return !bed_.report.violations.empty();
+        });
+        if (bed_.report.violations.empty()) {
+            check();
+        }
+        return {planet_.report(bed_.report), bed_.unfinished,
+                planet_.nemesis().broken_for_ever().empty()};
+    }
+
+private:
+    void after_event() {
+        const auto ran = bed_.up.find(std::exchange(planet_.stage().ran_last, {}));
+        if (ran == bed_.up.end()) {
+            return;
+        }
+        node::Running& node = *ran->second;
+        notify(bed_.on.event, node);
+        if (run_.watch) {
+            run_.watch(node);
+        }
+        for (const auto& [group, machine] : node.store.machines()) {
+            const partition::Record& record = machine->now();
+            notify(bed_.on.replica, node, group, record);
+            const multiraft::GroupView* here =
+                record.state.is_home() ? node.host.find(group) : nullptr;
+            if (here != nullptr && here->is_leader() &&
+                here->applied.at.term == here->core.term()) {
+                notify(bed_.on.home_leader, node, group, record);
+            }
+        }
+    }
+
+    void check() {
+        const auto leader = std::ranges::find_if(
+            bed_.up, [](const auto& at) { return at.second->directory.leads_in_term() != 0; });
+        for (const auto& workload : workloads_) {
+            workload->check();
+            if (leader != bed_.up.end()) {
+                workload->check_settled(*leader->second);
+            }
+        }
+        if (leader == bed_.up.end()) {
+            std::string replicas;
+            for (const auto& [node, running] : bed_.up) {
+                if (const auto* const group = running->host.find(directory::kDirectoryGroup)) {
+                    raft::Status status = group->core.status();
+                    status.terms.clear();
+                    replicas += fmt::format("; node {} {}", node, to_json(status));
+                }
+            }
+            bed_.miss("the directory has no leader" + replicas);
+        }
+    }
+
+    Task<void> run_client(World& world) {
+        world::Scope tasks(world.scheduler());
+        for (const auto& workload : workloads_) {
+            workload->start_on_client(tasks, world);
+        }
+        co_await tasks.join();
+    }
+
+    Task<void> run_server(World& world) {
+        const NodeId id = world.node();
+        while (!may_join(id)) {
+            co_await world.sleep_for(kJoinPoll);
+        }
+        while (!world.stopping() && !bed_.dead().contains(id)) {
+            const base::Result<void> ended =
+                co_await node::run(world, options_for(id),
+                                   [this](node::Running& running) { return accompany(running); });
+            if (!ended) {
+                notify(bed_.on.failure, id, ended.error());
+            }
+            co_await world.sleep_for(kRestartServerAfter);
+        }
+    }
+
+    // Nodes join in the order of their ids, so that the directory gives each its simulated id.
+    [[nodiscard]] bool may_join(NodeId node) const {
+        for (std::uint64_t before = 1; before < node.value; ++before) {
+            if (!bed_.joined.contains(NodeId{before})) {
+                return false;
+            }
+        }
+        return node.value <= run_.nodes || bed_.may_spares_join();
+    }
+
+    Task<void> accompany(node::Running& running) {
+        const NodeId id = running.world.node();
+        bed_.up[id] = &running;
+        const OnExit on_exit([this, id, &running] {
+            notify(bed_.on.stop, running);
+            bed_.up.erase(id);
+        });
+        while (running.directory.state().find(id) == nullptr) {
+            co_await running.world.sleep_for(kJoinPoll);
+        }
+        bed_.joined.insert(id);
+        world::Scope tasks(running.world.scheduler());
+        for (const auto& workload : workloads_) {
+            workload->start_on_server(tasks, running);
+        }
+        co_await tasks.join();
+        co_await running.world.sleep_for(1h);
+    }
+
+    node::AssemblyOptions options_for(NodeId node) {
+        node::AssemblyOptions options =
+            simulated_node(node, bed_.layout.regions.at(node), std::min<std::size_t>(run_.nodes, 3),
+                           {.cluster = {run_.seed + 1},
+                            .name = "simulated",
+                            .partitions = run_.disasters ? kPartitions / 4 : kPartitions,
+                            .replication_factor = bed_.layout.replicas});
+        // Only in the first region does each node have a rack of its own. So a planner that looked
+        // at racks alone would put all replicas there.
+        if (run_.branches && options.enrolment.region == run_.regions.front()) {
+            options.enrolment.info.rack = fmt::format("rack-{}", node);
+        }
+        options.open_engine = [this](World& world) { return open_engine(world, engine_); };
+        options.host.log.segment_bytes = 1 << 20;
+        options.host.log.zeros_ahead = 4096;
+        options.host.flush_bytes = 256 << 10;
+        options.host.laggard_bytes_max = 16 << 10;
+        // A large write of an owner must fit, or it is evaluated hundreds of times.
+        options.tier_bytes = run_.applications ? 256 << 10 : 64 << 10;
+        options.audit_every = 15s;
+        options.resp.farewell = 1s;
+        options.farewell = 2s;
+        for (const auto& workload : workloads_) {
+            workload->configure(node, options);
+        }
+        return options;
+    }
+
+    const ClusterRun& run_;
+    memory_engine::MemoryEngineOptions engine_;
+    workloads::Testbed bed_;
+    std::vector<std::unique_ptr<workloads::Workload>> workloads_;
+    sim::Planet planet_;  // Destroyed first: its tasks use the workloads.
+};
+
+}  // namespace
+
+ClusterReport run_cluster(const ClusterRun& run) {
+    CHECK(run.nodes >= 1 &&
+          run.nodes <= kClusterNodesMax * std::max<std::size_t>(run.regions.size(), 1));
+    return ClusterPlanet(run, base::Rng(run.seed).fork("cluster")).run();
+}
+
+}  // namespace distkv::scenario

@@ -1,0 +1,31 @@
+// One simulated run of Raft groups, from a seed to a report. Hosts keep real logs on simulated
+// disks, clients read and write, members come and go, and all kinds of faults happen.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string_view>
+
+#include "sim/planet.h"
+#include "sim/report.h"
+
+namespace distkv::scenario {
+
+inline constexpr std::size_t kVotersMax = 9;
+
+struct RaftRun {
+    std::uint64_t seed = 1;
+    std::size_t voters = 3;  // At the beginning; two more nodes stand by.
+    time::Duration length = std::chrono::seconds(60);
+    std::optional<sim::Weather> weather = std::nullopt;  // Drawn from the seed when not given.
+    bool members_change = true;
+    // Receives every message and every change of a replica's state, as one JSON object per line.
+    std::function<void(std::string_view line)> story = {};
+    // Schedules events in addition to the weather's faults.
+    std::function<void(sim::Planet& planet)> arrange = {};
+};
+
+sim::RunReport run_raft(const RaftRun& run);
+
+}  // namespace distkv::scenario
