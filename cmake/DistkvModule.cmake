@@ -6,6 +6,7 @@
 #   x_test.cc   part of <module>_test          x_fuzz.cc  fuzz/<module>/x (libFuzzer)
 #   x_bench.cc  bench/<module>_x_bench         x_main.cc  the program x
 #   other .cc   the library
+# PUBLIC names the headers that other modules may include; tools/lint/tidy.py checks that.
 # TEST_DEPS names modules that only tests and benchmarks may use. TEST_SHARDS splits tests that take
 # minutes into that many processes, so that all cores stay busy until the end. Test code is not
 # optimised, which makes it compile three times as fast. OPTIMISE_TESTS is for the few modules whose
@@ -48,7 +49,7 @@ function(distkv_add_modules layers_file)
 endfunction()
 
 function(distkv_module module)
-  cmake_parse_arguments(M "OPTIMISE_TESTS" "TEST_SHARDS" "LIBS;TEST_DEPS" ${ARGN})
+  cmake_parse_arguments(M "OPTIMISE_TESTS" "TEST_SHARDS" "LIBS;PUBLIC;TEST_DEPS" ${ARGN})
   if(M_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "distkv_module(${module}): unknown argument ${M_UNPARSED_ARGUMENTS}")
   endif()

@@ -68,20 +68,8 @@ LIBRARIES = [
 ]
 LIBRARIES = [(re.compile(header), may, may_in_header) for header, may, may_in_header in LIBRARIES]
 
-# The only headers of these modules that other modules may include.
-PUBLIC_HEADERS = {
-    "multiraft": {"host.h", "group_view.h", "machine.h", "blob_machine.h", "refound.h"},
-    "partition": {"partitions.h", "state/entry.h", "regions/following.h", "regions/loss.h", "upkeep/sum.h"},
-    "control": {"directory_client.h", "directory_copy.h", "directory_machine.h", "enrolment.h", "question.h",
-                "probes/probes.h", "audit/auditor.h", "reconcile/reconciler.h", "reconcile/planner.h",
-                "reconcile/cluster_view.h", "reconcile/hand_over.h", "failover/failovers.h",
-                "failover/standbys.h", "failover/succession.h"},
-    "replication": {"replicator.h"},
-    "coordinator": {"coordinator.h"},
-    "orphans": {"parts.h", "list.h", "resolve.h", "search.h", "worker.h"},
-    "resp": {"server.h", "service.h"},
-    "http": {"server.h", "route.h", "problem.h", "routes/planet.h", "routes/past.h"},
-}
+# All headers of these modules are public. The others name theirs in their CMakeLists.txt.
+VOCABULARY = {"base", "time", "model", "world", "wire"}
 
 # (file, what it may use): the reason for the exemption. Keep this list short.
 EXEMPT = {
@@ -208,7 +196,7 @@ def check_words(file):
             yield number, f"{hit[0]}: finish it or open an issue"
 
 
-def check_includes(file, allowed):
+def check_includes(file, allowed, public):
     may_include = allowed.get(file.module, set()) | {file.module}
     for hit in INCLUDE.finditer(file.text):
         number, ours, theirs = file.at(hit.start(1 if hit[1] else 2)), hit[1], hit[2]
@@ -224,13 +212,18 @@ def check_includes(file, allowed):
         elif module not in may_include and not file.is_test:
             yield number, (f"{file.module} may not include {module}: see layers.txt; move the code "
                            "or pass the value in")
-        elif module != file.module and is_private(ours):
-            yield number, f'"{ours}" is private to {module}: see PUBLIC_HEADERS in tools/lint/tidy.py'
+        elif not (module == file.module or module in VOCABULARY or ours in public or file.is_test):
+            yield number, f'"{ours}" is private to {module}: see PUBLIC in its CMakeLists.txt'
 
 
-def is_private(header):
-    module, name = header.split("/", 1)
-    return module in PUBLIC_HEADERS and name not in PUBLIC_HEADERS[module]
+def public_headers(folders):
+    """Returns the headers that follow PUBLIC in the call of distkv_module, as includes name them."""
+    public = set()
+    for module, folder in folders.items():
+        lists = folder / "CMakeLists.txt"
+        named = lists.exists() and re.search(r"distkv_module\([^)]*\bPUBLIC([^A-Z)]*)", lists.read_text())
+        public |= {f"{module}/{header}" for header in (named[1].split() if named else [])}
+    return public
 
 
 def foreign_include(file, number, header):
@@ -342,10 +335,13 @@ def check_tree(root):
     errors += [f"{src}/ratchet.txt:1: {name} is gone: drop its line"
                for name in sorted(ratchet.keys() - {file.key for file in files})]
     errors += check_crowding(files)
+    public = public_headers(folders)
+    errors += [f"{src}/layers.txt:1: the public header {name} is gone: drop it from PUBLIC"
+               for name in sorted(public - {file.key for file in files})]
     warnings = []
     for file in files:
         found = [*check_sizes(file, ratchet), *check_blocks(file), *check_words(file),
-                 *check_includes(file, allowed), *check_shape(file)]
+                 *check_includes(file, allowed, public), *check_shape(file)]
         errors += [f"{file.path}:{number}: {what}" for number, what in sorted(found)]
         warnings += [f"{file.path}:{file.at(hit.start())}: shared_ptr to something mutable: who "
                      "owns it?" for hit in SHARED.finditer(file.code) if "os" not in file.roles]

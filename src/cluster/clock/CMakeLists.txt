@@ -1,1 +1,1 @@
-distkv_module(clock TEST_DEPS sim)
+distkv_module(clock TEST_DEPS sim PUBLIC ceiling_file.h durable_clock.h)

@@ -1,1 +1,1 @@
-distkv_module(coordinator TEST_DEPS sim memory_engine)
+distkv_module(coordinator TEST_DEPS sim memory_engine PUBLIC coordinator.h)

@@ -1,1 +1,1 @@
-distkv_module(orphans)
+distkv_module(orphans PUBLIC list.h parts.h resolve.h worker.h)

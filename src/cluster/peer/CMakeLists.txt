@@ -1,1 +1,1 @@
-distkv_module(peer TEST_DEPS sim)
+distkv_module(peer TEST_DEPS sim PUBLIC calls.h)

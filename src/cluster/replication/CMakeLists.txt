@@ -1,1 +1,1 @@
-distkv_module(replication LIBS zstd TEST_DEPS sim memory_engine)
+distkv_module(replication LIBS zstd TEST_DEPS sim memory_engine PUBLIC replicator.h)

@@ -1,1 +1,2 @@
-distkv_module(commands)
+distkv_module(commands
+  PUBLIC blocking.h evaluate.h gate.h plan.h scan.h scripts.h table.h words.h workspace.h)

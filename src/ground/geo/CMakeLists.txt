@@ -1,1 +1,1 @@
-distkv_module(geo LIBS GeographicLib)
+distkv_module(geo LIBS GeographicLib PUBLIC geography.h light.h route.h service_tree.h)

@@ -1,1 +1,1 @@
-distkv_module(metrics)
+distkv_module(metrics PUBLIC histogram.h metrics_text.h)

@@ -1,1 +1,1 @@
-distkv_module(history)
+distkv_module(history PUBLIC levels.h linearizability.h)

@@ -1,1 +1,1 @@
-distkv_module(memory_cluster)
+distkv_module(memory_cluster PUBLIC memory_cluster.h memory_regions.h)

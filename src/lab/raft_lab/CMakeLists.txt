@@ -1,1 +1,1 @@
-distkv_module(raft_lab)
+distkv_module(raft_lab PUBLIC script.h)

@@ -3,7 +3,8 @@
 find_library(ROCKSDB_STATIC librocksdb.a REQUIRED)
 distkv_module(rocks_engine OPTIMISE_TESTS
   LIBS ${ROCKSDB_STATIC} snappy bz2 z lz4 zstd Threads::Threads ${CMAKE_DL_LIBS}
-  TEST_DEPS sim write_buffer os)
+  TEST_DEPS sim write_buffer os
+  PUBLIC rocks_engine.h)
 if(TARGET rocks_engine_test)
   target_sources(rocks_engine_test PRIVATE ${PROJECT_SOURCE_DIR}/src/store/storage/engine_conformance_test.cc
     ${PROJECT_SOURCE_DIR}/src/store/storage/engine_ledger_test.cc

@@ -1,1 +1,1 @@
-distkv_module(write_buffer LIBS xxhash)
+distkv_module(write_buffer LIBS xxhash PUBLIC late_engine.h)
