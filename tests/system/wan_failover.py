@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 """Real nodes on three continents lose their home region again and again, under load. The clients
-and the checks are those of planet.py; counters also show whether a retried write counts once.
+and the checks are those of wan_planet.py; counters also show whether a retried write counts once.
 Each region also has a client that writes in pipelines (../pipelines.py).
 
     tests/system/wan_failover.py [--kills 20] [--power 5] [--cuts 5] [--acknowledge semi-sync|sync]
 
-Prints how long writes paused. Needs what planet.py needs; cutting the power also needs xfsprogs.
+Prints how long writes paused. Needs what wan_planet.py needs; cutting the power also needs xfsprogs.
 """
 import argparse
 import collections

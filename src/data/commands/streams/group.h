@@ -1,4 +1,4 @@
-// The consumer groups of a stream. They are further elements of its collection (xstream.h):
+// The consumer groups of a stream. They are further elements of its collection (stream.h):
 //
 //     element                              value, after a version byte (1)
 //     'c' bytes group, consumer            varint when it was seen last, in ms

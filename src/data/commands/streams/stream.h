@@ -5,7 +5,7 @@
 //     'm'          id last; id highest that XDEL took; varint entries that were removed
 //     'x' id       bytes of each field and each value
 //
-// An id is its two numbers, each in eight bytes, big-endian. xstream_group.h has further elements,
+// An id is its two numbers, each in eight bytes, big-endian. group.h has further elements,
 // which sort before the entries.
 //
 // XADD writes only its entry: the last id is that of the last entry, unless 'm' has a higher one.

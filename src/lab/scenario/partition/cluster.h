@@ -47,7 +47,7 @@ private:
         coordinator::Coordinator* coordinator = nullptr;
     };
 
-    // partition_cluster.cc
+    // cluster.cc
     world::Task<base::Result<void>> run_once(world::World& world);
     world::Task<base::Result<void>> create_groups(world::World& world, multiraft::Host& host);
     world::Task<void> reconciler(Node& node);
@@ -59,7 +59,7 @@ private:
     [[nodiscard]] std::int64_t now() const;
     [[nodiscard]] bool is_quiet() const;
 
-    // partition_clients.cc
+    // clients.cc
     struct Client {
         Node& node;
         std::uint64_t number;

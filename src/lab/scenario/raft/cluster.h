@@ -62,7 +62,7 @@ private:
         sim::TrueTime made{};
     };
 
-    // raft_cluster.cc
+    // cluster.cc
     [[nodiscard]] multiraft::HostOptions host_options() const;
     [[nodiscard]] multiraft::HostServices services(world::World& world);
     world::Task<void> run_host(world::World& world, multiraft::Host& host);
@@ -75,7 +75,7 @@ private:
     void tell_sent(multiraft::GroupId group, const raft::Message& message);
     [[nodiscard]] sim::TrueTime now() const { return planet_->stage().now(); }
 
-    // raft_clients.cc
+    // clients.cc
     world::Task<void> client(world::World& world, multiraft::Host& host, multiraft::GroupId group);
     world::Task<void> operate(world::World& world, multiraft::Host& host, multiraft::GroupId group,
                               bool leads);
@@ -85,7 +85,7 @@ private:
                                                 multiraft::GroupId group, history::Op op);
     void check_history();
 
-    // raft_director.cc
+    // director.cc
     world::Task<void> director(world::World& world, multiraft::Host& host);
     world::Task<void> direct(world::World& world, multiraft::Host& host, multiraft::GroupId group);
     [[nodiscard]] std::optional<raft::Change> choose_change(base::Rng& rng,
@@ -95,7 +95,7 @@ private:
     world::Task<void> clear_away(multiraft::Host& host, multiraft::GroupId group);
     [[nodiscard]] raft::Member new_replica(multiraft::GroupId group, base::NodeId node);
 
-    // raft_alive.cc
+    // liveness.cc
     [[nodiscard]] bool can_work(multiraft::GroupId group) const;
     [[nodiscard]] bool hears(base::NodeId a, base::NodeId b) const;
     void check_alive();
