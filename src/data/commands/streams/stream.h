@@ -1,5 +1,4 @@
-// The stream of Redis (XADD), as the elements of one collection. The module `stream` is something
-// else: replication between regions.
+// The stream of Redis (XADD), as the elements of one collection.
 //
 //     element      value, after a version byte (1)
 //     'm'          id last; id highest that XDEL took; varint entries that were removed

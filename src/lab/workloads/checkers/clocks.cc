@@ -154,8 +154,7 @@ private:
 
     std::set<NodeId> asking_;                     // Nodes that have not compared their clocks yet.
     std::map<NodeId, time::Hlc> highest_stamps_;  // Of each node, across restarts.
-    std::uint64_t& faster_than_light_ =
-        bed_.counter("faster than light");  // Answers, by the clocks.
+    std::uint64_t& faster_than_light_ = bed_.counter("faster than light");
 };
 
 }  // namespace

@@ -35,8 +35,8 @@ public:
         const time::Duration turn = run_.length / 30;
         const time::Duration founded = 6 * turn;
         bed.after(founded, [this, turn] {
-            if (bed_.joined.size() >=
-                3) {  // The others keep the level low, so node 1 can roll back.
+            // The others keep the level low, so node 1 can roll back.
+            if (bed_.joined.size() >= 3) {
                 install(NodeId{1}, true);
                 bed_.after(turn, [this] { install(NodeId{1}, false); });
             }
