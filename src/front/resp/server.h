@@ -1,6 +1,7 @@
 // Serves RESP at one endpoint.
 #pragma once
 
+#include "resp/service.h"
 #include "service/server.h"
 
 namespace distkv::resp {

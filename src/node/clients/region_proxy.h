@@ -9,6 +9,7 @@
 
 #include "geo/geography.h"
 #include "node/settings/client_networks.h"
+#include "service/server.h"
 
 namespace distkv::node {
 
