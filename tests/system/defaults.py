@@ -46,7 +46,7 @@ def servers(stack, folder):
     wait("default is protected", lambda: '"protected"' in http(far.http, "/v1/keyspaces/default")[1])
     wait("all three vote", lambda: all(
         '"voters_settled":true' in http(node.http, "/v1/regions/us-east/failover")[1] for node in nodes))
-    expect("shop is made", "is there" in says(far.http, "keyspace create shop"))
+    expect("shop is made", "is created" in says(far.http, "keyspace create shop"))
     for keyspace in ("shop", "db1"):
         expect(f"{keyspace} takes a write", http(far.http, f"/v1/kv/{keyspace}/a", b"one")[0] == 201)
     home.kill()

@@ -59,8 +59,8 @@ def check_files(certificates):
     for file in certificates.iterdir():
         must(file.stat().st_mode & 0o777 == 0o600, f"others can read {file}")
     before = {file: file.read_bytes() for file in certificates.iterdir()}
-    must("is there already" in run("cert", "create", "--out", certificates, fails=True), "replaced")
-    must("is there already" in run("cert", "node", "--out", certificates, "--name", "node-1", fails=True),
+    must("exists already" in run("cert", "create", "--out", certificates, fails=True), "replaced")
+    must("exists already" in run("cert", "node", "--out", certificates, "--name", "node-1", fails=True),
          "replaced")
     must(before == {file: file.read_bytes() for file in certificates.iterdir()}, "a file was changed")
 
@@ -119,7 +119,7 @@ def check_strangers(cluster):
     three.config.write_text(three.plain)
     three.start()
     wait_for(three, "the peer speaks TLS, and this node does not")
-    wait_for(one, "the peer speaks no TLS")
+    wait_for(one, "the peer does not use TLS")
     three.kill()
     three.config.write_text(with_certificate)
     three.start()

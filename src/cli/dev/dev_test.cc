@@ -155,7 +155,7 @@ void expect_time_used(const std::string& far) {
                                   .target = "/read/a?level=bounded&max_staleness=1ms&on_lag=wait",
                                   .fields = {{"X-DistKV-Timeout", "1500ms"}}})
                                  .body;
-    EXPECT_TRUE(said.contains("of the time that there was, 1.")) << said;
+    EXPECT_TRUE(said.contains("; 1.")) << said;
     EXPECT_TRUE(said.contains("s was spent waiting for node 3")) << said;
 }
 

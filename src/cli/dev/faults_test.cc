@@ -118,7 +118,7 @@ TEST_F(Faults, ARegionThatCannotStartStaysDead) {
 TEST_F(Faults, WhatIsNoneIsRefusedAndChangesNothing) {
     take(R"({"fault":"cut","regions":["us-east","eu-west"]})");
     refused(R"({"fault":"burn"})",
-            "there is no fault 'burn'; cut, slow, skew, kill, revive or heal");
+            "there is no fault 'burn'; use cut, slow, skew, kill, revive or heal");
     refused("[]", "must be a JSON object");
     refused(R"({"fault":"cut"})", "cut does not take 0 regions");
     refused(R"({"fault":"cut","regions":["frankfurt"]})", "there is no region 'frankfurt' here");

@@ -57,7 +57,7 @@ TEST(BudgetFile, SaysWhatIsWrong) {
              {"[services.a]", "has no region"},
              {"services.a = 3", "is not a table"},
              {"[services.a]\nregion = 3", "wrong kind"},
-             {"[services.a]\nregion = 'atlantis'", "no place is called"},
+             {"[services.a]\nregion = 'atlantis'", "unknown place"},
              {"[services.a]\nregion = '99,0'", "latitude"},
              {"[services.a]\nregion = 'tokyo'\ntimeout = 5", "use \"250ms\""},
              {"[services.a]\nregion = 'tokyo'\ntimeout = '0s'", "too short"},

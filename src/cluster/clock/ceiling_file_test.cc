@@ -124,7 +124,7 @@ TEST(CeilingFile, TwoDamagedCopiesAreReportedAndNeverGuessed) {
                 EXPECT_EQ(*found, time::Hlc{77});
             } else {
                 EXPECT_EQ(found.error().code, base::Errc::kCorrupt);
-                EXPECT_NE(found.error().detail.find("new identity"), std::string::npos);
+                EXPECT_NE(found.error().detail.find("join as a new node"), std::string::npos);
                 ++refused;
             }
         });

@@ -114,7 +114,7 @@ TEST(RegionProxy, TheNearestThatLivesServes) {
         asia.answers = false;
         EXPECT_EQ(co_await client.ask("GET", "asia-pac"), "us-east: GET /a x");
         const int asked = us.asked;
-        EXPECT_TRUE((co_await client.ask("PUT", "asia-pac")).contains("hung up"));
+        EXPECT_TRUE((co_await client.ask("PUT", "asia-pac")).contains("closed the connection"));
         EXPECT_EQ(us.asked, asked) << "what may have happened is not done again";
         co_await proxy.stop();
     });

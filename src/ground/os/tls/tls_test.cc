@@ -171,7 +171,7 @@ TEST_F(Tls, NewFilesCountForConnectionsToCome) {
 TEST_F(Tls, PlainAndTlsDoNotMix) {
     Lines lines;
     expect_refused(quiet_options(1), options(2, "node-2", &lines));
-    EXPECT_TRUE(lines.contains("the peer speaks no TLS"));
+    EXPECT_TRUE(lines.contains("the peer does not use TLS"));
     expect_refused(options(1, "node-1"), quiet_options(2, &lines));
     EXPECT_TRUE(lines.contains("the peer speaks TLS, and this node does not"));
     const auto node = make_node(options(2, "node-2", &lines));
