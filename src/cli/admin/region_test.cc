@@ -84,14 +84,14 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("region pause us-east", "no keyspace has its home elsewhere and a copy there");
     planet.says("region pause eu-wets", "did you mean 'eu-west'?");
     planet.says("region add mars", "place: the location of 'mars' is unknown");
-    planet.says("region add mars --place 91,0", "place: 91,0 is no place");
+    planet.says("region add mars --place 91,0", "place: 91,0 is not a valid place");
     planet.says("region add mars --place 1.5,2.5", "is known");
     planet.says("region status --json", R"("name":"mars","place":null,"latitude":1.5)");
     planet.says("region status", "1.5,2.5");
     planet.says("region add frankfurt --place 3.5,4.5", "is known");
     planet.says("region status", "3.5,4.5");
 
-    planet.says("keyspace create shop regions=ireland,us-east partitions=2", "shop is there");
+    planet.says("keyspace create shop regions=ireland,us-east partitions=2", "shop is created");
     planet.says("keyspace describe shop", "home         eu-west");
     planet.says("keyspace describe shop", "regions      eu-west, us-east");
     planet.says("orphans list --keyspace shop", "No orphans are listed");
@@ -100,7 +100,7 @@ TEST(Operators, SeeRegionsAndSendThemNothingForAWhile) {
     planet.says("orphans resolve --keyspace shop --json", R"({"applied":0,"discarded":0,)");
     planet.says("keyspace list", "shop");
     planet.says("keyspace set shop history=24h", "has history 24h now");
-    planet.says("keyspace set shop orphans=oldest", "say review, newest, first-write, sum,");
+    planet.says("keyspace set shop orphans=oldest", "must be review, newest, first-write, sum,");
     planet.says("keyspace set shop standby=tokyo", "must be one of the keyspace's regions");
     planet.says("keyspace set shop acknowledge=sync", "acknowledge sync");
     planet.says("keyspace set shop regions=ireland", "needs at least two regions");

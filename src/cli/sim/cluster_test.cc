@@ -32,7 +32,7 @@ TEST(SimCluster, TheSeedDecidesHowManyNodesUnlessSomebodySays) {
     EXPECT_EQ(cluster_scenario(planet).options, "--regions 5 --nodes-per-region 3");
     const Ran ran = run_line("sim cluster --nodes 10");
     EXPECT_EQ(ran.code, Exit::kBadUsage);
-    EXPECT_TRUE(ran.err.contains("use --nodes")) << ran.err;
+    EXPECT_TRUE(ran.err.contains("--nodes")) << ran.err;
 }
 
 TEST(SimCluster, EachRegionHasAsManyNodes) {

@@ -229,7 +229,7 @@ std::string Size::take(const Value& value, Settings& into) const {
                                                       : "");
     if (!bytes || *bytes < min) {
         return R"(a size like "512MiB", from )" + size_text(min) + " (" + std::string(because) +
-               ") to " + size_text(kSizeMax) + ",";
+               ") to " + size_text(kSizeMax);
     }
     into.*at = *bytes;
     return "";

@@ -248,7 +248,7 @@ Result<const Setting*> SettingValues::take(const std::string& word, bool is_new_
         if (setting.name == name) {
             TRY(require(
                 is_new_keyspace || !setting.is_fixed,
-                fmt::format("setting '{}' cannot be changed after a keyspace is created", name)));
+                fmt::format("setting '{}' cannot be changed; give it to `keyspace create`", name)));
             TRY(require(
                 word.size() > name.size() + 1,
                 fmt::format("setting '{0}' needs a value, like {0}={1}", name, setting.example)));
