@@ -151,7 +151,7 @@ TEST_F(Scripts, HaveBoundedMemory) {
                "ended: ERR the script needs too much memory");
     expect_all(
         {"local s = string.rep('x', 1e6) local t = {} for i = 1, 99 do t[i] = s end return t"},
-        "ended: ERR the reply of the script is too long");
+        "ended: ERR the script's reply is too long");
     EXPECT_EQ(run("return #string.rep('x', 2^24)"), ":16777216\r\n");
 }
 
